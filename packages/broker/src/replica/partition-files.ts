@@ -143,7 +143,7 @@ export function moveToRetained(disk: Disk, from: string, to: string): void {
   moveOpenDirectory(disk, { from, to, trash: deletionPath(from, 'empty'), marker: RETAINING_MARKER })
 }
 
-type RemovalReason = 'deleted' | 'stray'
+export type RemovalReason = 'deleted' | 'stray'
 
 interface DirectoryMove {
   readonly from: string

@@ -42,6 +42,8 @@ export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly logProbe: LogProbe
   /** A disk error after which the process must exit without another acknowledgement. */
   readonly onFatal: (error: DiskError) => void
+  /** A partition directory without an open log could not be identified or renamed, so it stays in place. */
+  readonly onDirectorySkipped?: (error: DiskError) => void
   /** A random number from 0 to 1, drawn per log, that spreads time-based segment rolls. */
   readonly jitterShare: () => number
   /** If true, recovered logs are fsynced in the background, and the caller awaits `recoverySyncs`. Default: false. */

@@ -1,18 +1,32 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
 
-import type { Timer } from '@streambus/base'
+import type { Disk, Timer } from '@streambus/base'
 import { BackgroundTasks } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
-import type { MetadataImage } from '../metadata/image.ts'
+import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import type { TopicEntry } from './hosted-partition.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
-import { findDeleted, readTopicId, setAside, setAsideDurably } from './partition-files.ts'
+import { findDeleted, type RemovalReason, readTopicId, setAside, setAsideDurably } from './partition-files.ts'
 import { isSameTopic } from './partition-locator.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
 
 /** Whether a partition was opened. If the metadata has dropped it since, applying that change removes it. */
 type IsHosted = (topic: string, index: number) => boolean
+
+/**
+ * What to do with a directory that the metadata does not assign to this broker. Deletion needs evidence: the topic id
+ * was deleted, or the partition has moved to other brokers with all its records. Anything else is quarantined.
+ */
+export function removalReasonOf(
+  disk: Disk,
+  image: MetadataImage,
+  { path, topicId }: { readonly path: string; readonly topicId: string },
+  partition: PartitionImage | undefined
+): RemovalReason {
+  const hasMoved = partition !== undefined && !predatesUncleanElection(disk, path, partition.uncleanEpoch)
+  return hasMoved || image.wasDeleted(topicId) ? 'deleted' : 'stray'
+}
 
 export class ReplicaRemover {
   readonly #options: ReplicaOpenerOptions
@@ -104,28 +118,26 @@ export class ReplicaRemover {
 
   /**
    * At startup, deletes or quarantines the partition directories that the metadata does not assign to this broker. One
-   * directory per step. Deletion needs evidence: the metadata says that this topic id was deleted, or that the
-   * partition has moved to other brokers with all its records. Anything else is quarantined. `image` may change between
-   * steps. Throws DiskError.
+   * directory per step. `image` may change between steps. Throws DiskError.
    */
   *#setAsideLeftovers(logDir: LogDirectory, image: MetadataImage, isHosted: IsHosted): Generator<void, void> {
-    const { disk, nodeId, onStray } = this.#options
+    const { disk, nodeId, onStray, onDirectorySkipped } = this.#options
     const strayPaths: string[] = []
     let isChanged = false
     for (const { topic, partition, path } of logDir.partitions()) {
       yield
       const topicImage = image.topicByName(topic)
-      const { replicas, uncleanEpoch } = topicImage?.partitions[partition] ?? {}
-      if (replicas?.includes(nodeId) === true || isHosted(topic, partition)) continue
-      const id = readTopicId(disk, path)
-      // Not a partition: the metadata log of data format 1, or a directory that an operator made.
+      const partitionImage = topicImage?.partitions[partition]
+      if (partitionImage?.replicas.includes(nodeId) === true || isHosted(topic, partition)) continue
+      const id = tryDisk(() => readTopicId(disk, path), onDirectorySkipped)
+      // Unreadable, or not a partition: the metadata log of data format 1, or a directory that an operator made.
       if (id === null) continue
       // RetainedReplicas renames the directories of a topic that was deleted during startup.
       if (id !== topicImage?.id && (image.retained.byId(id) ?? image.topicById(id)?.undeletions) !== undefined) continue
-      const hasMoved =
-        replicas !== undefined && id === topicImage?.id && !predatesUncleanElection(disk, path, uncleanEpoch)
-      if (hasMoved || image.wasDeleted(id)) setAside(disk, path, id, 'deleted')
-      else strayPaths.push(setAside(disk, path, id, 'stray'))
+      const reassigned = id === topicImage?.id ? partitionImage : undefined
+      const reason = removalReasonOf(disk, image, { path, topicId: id }, reassigned)
+      const newPath = setAside(disk, path, id, reason)
+      if (reason === 'stray') strayPaths.push(newPath)
       isChanged = true
     }
     // Fsync the renames before any file is deleted, or a power loss could leave a partial log under its old name.

@@ -1,6 +1,6 @@
 // Keeps the directories of deleted topics under other names, and puts them back when a topic is undeleted.
 
-import { DiskError, mark, readWhole } from '@streambus/base'
+import { type DiskError, mark, readWhole } from '@streambus/base'
 import { type LogDirectory, syncLastSegment } from '@streambus/storage-log'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
@@ -9,6 +9,7 @@ import {
   interruptedMove,
   moveToRetained,
   RETAINING_MARKER,
+  type RemovalReason,
   type RetainedDirectory,
   type RetainedOffsets,
   readTopicId,
@@ -17,10 +18,12 @@ import {
 } from './partition-files.ts'
 import type { Replica } from './replica.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
-import type { ReplicaRemover } from './replica-remover.ts'
+import { type ReplicaRemover, removalReasonOf } from './replica-remover.ts'
 
 /** How long the files of a topic that is about to be undeleted are exempt from eviction. */
 const PIN_MS = 10_000
+/** How long one `retry` may block the event loop. */
+const RETRY_BUDGET_MS = 100
 const LARGE_REPLICA_BYTES = 1024 * 1024
 /** Beyond this many candidates, `collect` lists the log directories instead. */
 const CANDIDATES_MAX = 10_000
@@ -156,16 +159,23 @@ export class RetainedReplicas {
       this.#candidates = new Map()
       for (const logDir of directories)
         failure = (yield* this.#collectIn(logDir, image, candidates?.values())) ?? failure
+      if (failure !== null && failure.path !== this.#failure?.path) this.#options.onDirectorySkipped?.(failure)
       this.#failure = failure
       this.#collectedVersion = version
     }
   }
 
-  /** Repeats a `collect` that had a disk error. */
+  /** Repeats a `collect` that had a disk error. If time runs out, the next retry or metadata change does the rest. */
   retry(image: MetadataImage): void {
     if (this.#failure === null || this.#closing.size > 0) return
     this.#collectedVersion = -1
-    for (const _ of this.collect(image));
+    const { clock } = this.#options
+    const deadlineMs = clock.monotonicMs() + RETRY_BUDGET_MS
+    for (const _ of this.collect(image)) {
+      if (clock.monotonicMs() < deadlineMs) continue
+      this.#candidates = null
+      return
+    }
   }
 
   /**
@@ -197,13 +207,14 @@ export class RetainedReplicas {
     return offsetsByPath
   }
 
-  /** Erases the directories of purged topics, and of undeleted partitions that have moved to other brokers. */
+  /** Erases or quarantines the directories that the metadata neither retains nor assigns to this broker. */
   *sweep(image: MetadataImage): Generator<void, void> {
     for (const [topicId, replicas] of this.#replicasByTopicId) {
       for (const replica of replicas) {
         if (this.#isStopped || image.retained.byId(topicId) !== undefined) break
-        if (image.topicById(topicId)?.partitions[replica.index]?.replicas.includes(this.#options.nodeId)) continue
-        this.#erase(replica)
+        const partition = image.topicById(topicId)?.partitions[replica.index]
+        if (partition?.replicas.includes(this.#options.nodeId)) continue
+        this.#remove(replica, removalReasonOf(this.#options.disk, image, replica, partition))
         yield
       }
     }
@@ -224,7 +235,7 @@ export class RetainedReplicas {
       if ((this.#pinnedUntilMs.get(topic.id) ?? 0) > nowMs) continue
       let count = 0
       for (const replica of this.of(topic.id)) {
-        if (replica.logDir !== logDir || replica.sizeBytes < bytesMin || !this.#erase(replica)) continue
+        if (replica.logDir !== logDir || replica.sizeBytes < bytesMin || !this.#remove(replica, 'deleted')) continue
         if (count++ === 0) this.#options.onEvicted?.(topic, logDir.path)
         yield replica.sizeBytes
       }
@@ -244,15 +255,7 @@ export class RetainedReplicas {
     candidates?: Iterable<PartitionName>
   ): Generator<void, DiskError | null> {
     let failure: DiskError | null = null
-    const attempt = <T>(work: () => T): T | null => {
-      try {
-        return work()
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error
-        failure = error
-        return null
-      }
-    }
+    const attempt = <T>(work: () => T): T | null => tryDisk(work, error => (failure = error))
     for (const { topic, partition } of candidates ?? attempt(() => logDir.partitions()) ?? []) {
       if (this.#isStopped || this.#isOpen({ logDir, topic, partition })) continue
       attempt(() => this.#collectOne({ logDir, topic, partition }, image))
@@ -305,13 +308,14 @@ export class RetainedReplicas {
   }
 
   /** The rename is durable before any file is deleted, so that a partial log is never undeleted. */
-  #erase(replica: RetainedReplica): boolean {
+  #remove(replica: RetainedReplica, reason: RemovalReason): boolean {
     const { logDir, path, topicId } = replica
-    const rename = (): string => setAsideDurably(this.#options.disk, path, topicId, 'deleted')
-    const deletedPath = tryDisk(() => logDir.ballast.withReserve(rename))
-    if (deletedPath === null) return false
+    const rename = (): string => setAsideDurably(this.#options.disk, path, topicId, reason)
+    const newPath = tryDisk(() => logDir.ballast.withReserve(rename))
+    if (newPath === null) return false
     this.#forget(replica)
-    this.#remover.deleteLater(deletedPath, topicId)
+    if (reason === 'stray') this.#options.onStray(newPath)
+    else this.#remover.deleteLater(newPath, topicId)
     return true
   }
 }

@@ -32,12 +32,13 @@ export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFai
 }
 
 /** Returns the result of `work`, or null if it throws DiskError. */
-export function tryDisk<T>(work: () => T): T | null {
+export function tryDisk<T>(work: () => T, onError?: (error: DiskError) => void): T | null {
   try {
     return work()
   } catch (error) {
-    if (error instanceof DiskError) return null
-    throw error
+    if (!(error instanceof DiskError)) throw error
+    onError?.(error)
+    return null
   }
 }
 
