@@ -1,6 +1,6 @@
 // Deleted topics: undelete, purge, expiry and eviction on whole simulated brokers.
-import { alterShareGroupOffsetsApi, DELETION_PROTECTION } from '@streambus/protocol'
-import { expect, test } from 'vitest'
+import { alterShareGroupOffsetsApi, DELETION_PROTECTION, deleteTopicsApi, Errors } from '@streambus/protocol'
+import { expect, test, vi } from 'vitest'
 import { commitOffset, offsetsOf, purge, undelete } from '../../safety/deleted-topics.ts'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { TransactionalProducer } from '../../safety/producers.ts'
@@ -228,5 +228,65 @@ test('neither a protected topic nor an unfinished restore is replaced', LIMIT, (
     expect(await replace(guarded)).toMatch(/^POLICY_VIOLATION/)
     expect(await replace(hidden)).toContain('is being restored')
     expect(await undelete(cluster.session(), topic, { newName: 'hidden' })).toContain('is being restored')
+  })
+)
+
+test('a broker that was down erases a purged topic, and quarantines one that the metadata does not know', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const [purged, unknown] = [await filled(cluster, 'purged', [3]), await filled(cluster, 'n'.repeat(249), [3])]
+    for (const topic of [purged, unknown]) await cluster.admin.deleteTopic(topic)
+    await cluster.healed()
+    await cluster.stop('graceful', 3)
+    expect(await purge(cluster.session(), purged)).toBe('NONE')
+    await forceSnapshot(cluster)
+    const path = `/data/${directoriesOf(cluster, 3)[0]}`
+    cluster.machine(3).disk.rename(path, path.replace(unknown.id, 'A'.repeat(22)))
+    cluster.start(3)
+    await cluster.healed()
+    expect(directoriesOf(cluster, 3)).toEqual([expect.stringMatching(/^n+-0\..*-stray$/)])
+  })
+)
+
+test('a broker starts although the topic id file of a deleted topic is unreadable', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings, linesMax: 300 }, async cluster => {
+    const topic = await filled(cluster, 't', [3])
+    await cluster.stop('power', 3)
+    await cluster.admin.deleteTopic(topic)
+    const repair = cluster.machine(3).disk.failAlways('read', { code: 'EIO', path: '/t-0/partition.metadata' })
+    cluster.start(3)
+    await cluster.healed()
+    expect(cluster.trace.lines().join('\n')).toMatch(/cannot be read or renamed.*t-0/)
+    repair()
+    await cluster.sleep(15_000)
+    expect(await undelete(cluster.session(), topic)).toBe('NONE')
+    expect(await valuesOf(cluster, topic)).toEqual(['old'])
+  })
+)
+
+test.for([3, 4])('a static retention causes a warning only if protocol version %i ignores it', LIMIT, version => {
+  const cluster = new SimCluster({ brokers: 1, settings: { 'delete.topic.retention.ms': '60000' } })
+  cluster.machine(1).maxVersion = version
+  return cluster.run(async () => {
+    const warnings = cluster.trace.lines().filter(line => /has no effect.*metadata.version=29/.test(line))
+    expect(warnings).toHaveLength(version === 3 ? 1 : 0)
+  })
+})
+
+test('a deletion that is delayed on its way to the controller does not delete the undeleted topic', LIMIT, () =>
+  withSimCluster({ brokers: 5, settings }, async cluster => {
+    const topic = await filled(cluster, 't', [1])
+    const id = cluster.controllerId === 5 ? 4 : 5
+    const controller = cluster.machine(id).running?.controller ?? expect.fail('the broker is down')
+    const { deleteTopic } = controller
+    vi.spyOn(controller, 'deleteTopic').mockImplementationOnce(async (...args) => {
+      await cluster.admin.deleteTopic(topic)
+      await undelete(cluster.session(), topic)
+      return deleteTopic(...args)
+    })
+    const connection = await cluster.session().client.node(id)
+    for (const { code } of [Errors.POLICY_VIOLATION, Errors.NONE]) {
+      const response = await connection.send(deleteTopicsApi, { topicNames: ['t'], timeoutMs: 5_000 }, { version: 5 })
+      expect(response.responses).toMatchObject([{ errorCode: code }])
+    }
   })
 )

@@ -24,7 +24,13 @@ import { checkProtection, protectionError } from './deletion-protection.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
-import { deletionRecords, retentionSettingError, type UndeletionRequest, undeletionRecords } from './topic-deletion.ts'
+import {
+  deletionRecords,
+  retentionSettingError,
+  staleDeletionError,
+  type UndeletionRequest,
+  undeletionRecords
+} from './topic-deletion.ts'
 
 export type { ApiError } from './command-queue.ts'
 
@@ -215,14 +221,17 @@ export class Controller {
     return this.#autoCreation.ensure(names)
   }
 
-  /** No other topic ever gets a deleted topic's id. */
-  deleteTopic(topicId: string): Promise<{ readonly errorCode: number; readonly errorMessage?: string }> {
+  /** No other topic ever gets a deleted topic's id. `undeletionEpoch` fences a delayed request. */
+  deleteTopic(
+    topicId: string,
+    undeletionEpoch?: number
+  ): Promise<{ readonly errorCode: number; readonly errorMessage?: string }> {
     return this.#queue.run<{ readonly errorCode: number }>(
       'delete_topic',
       () => {
         const topic = this.#state.topicById(topicId)
         if (topic === undefined) return { records: [], respond: () => ({ errorCode: Errors.UNKNOWN_TOPIC_ID.code }) }
-        const violation = protectionError(topic)
+        const violation = protectionError(topic) ?? staleDeletionError(topic, undeletionEpoch)
         if (violation !== null) return { records: [], respond: () => violation }
         const records = deletionRecords(this.#state, topic, this.#options.retention?.() ?? null)
         return { records, respond: () => ({ errorCode: Errors.NONE.code }) }

@@ -17,6 +17,8 @@ const NEW_CLUSTER_RETENTION_MS = 24 * 3_600_000
 export const RETAINED_PARTITIONS_MAX = 50_000
 /** An earlier undeletion matters only if the topic was deleted again before its leaders had written their markers. */
 const UNDELETIONS_MAX = 8
+const REQUIRED_LEVEL = metadataLevelOf(TOPIC_RECOVERY_VERSION)
+const UPGRADE_STEPS = `upgrade all brokers and run \`streambus feature set metadata.version=${REQUIRED_LEVEL}\``
 
 /** Whether a broker has the files of a partition of a retained topic; undefined if the broker did not respond. */
 export type HasFiles = (nodeId: number, index: number) => boolean | undefined
@@ -44,11 +46,27 @@ export function retentionSettingError(
   changes: ReadonlyMap<string, string | null>
 ): ApiError | null {
   if (changes.get('delete.topic.retention.ms') == null || image.protocolVersion >= TOPIC_RECOVERY_VERSION) return null
-  const command = `streambus feature set metadata.version=${metadataLevelOf(TOPIC_RECOVERY_VERSION)}`
-  return apiError(
-    'INVALID_CONFIG',
-    `to set delete.topic.retention.ms, first upgrade all brokers and run \`${command}\``
-  )
+  return apiError('INVALID_CONFIG', `to set delete.topic.retention.ms, first ${UPGRADE_STEPS}`)
+}
+
+/** A static retention gets only a warning, because the broker must start before the version can be raised. */
+export function retentionSettingWarning(
+  image: MetadataImage,
+  settings: Pick<ConfigValues, 'delete.topic.retention.ms'>
+): string | null {
+  if ((settings['delete.topic.retention.ms'] ?? 0) === 0 || image.protocolVersion >= TOPIC_RECOVERY_VERSION) return null
+  return `delete.topic.retention.ms has no effect, so deleted topics are erased at once: ${UPGRADE_STEPS}`
+}
+
+/** The leader epoch of the topic's last undeletion, or 0. It increases with each undeletion. */
+export function undeletionEpochOf({ undeletions }: TopicImage): number {
+  return undeletions?.at(-1)?.leaderEpoch ?? 0
+}
+
+/** Rejects a deletion that was requested before the topic's last undeletion. Kafka clients do not retry this error. */
+export function staleDeletionError(topic: TopicImage, undeletionEpoch: number | undefined): ApiError | null {
+  if (undeletionEpoch === undefined || undeletionEpoch === undeletionEpochOf(topic)) return null
+  return apiError('POLICY_VIOLATION', `topic ${topic.name} has just been undeleted: to delete it, repeat the request`)
 }
 
 export function retentionAt(nowMs: number, retentionMs: number): Retention | null {

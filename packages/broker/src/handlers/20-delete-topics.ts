@@ -4,6 +4,7 @@
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { deleteTopicsApi, Errors, ZERO_UUID } from '@streambus/protocol'
 import type { ApiError, Commands } from '../controller/controller.ts'
+import { undeletionEpochOf } from '../controller/topic-deletion.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
 import { invalidRequestError, QUOTA_EXCEEDED_ERROR, TOPIC_DENIED } from './errors.ts'
@@ -104,7 +105,7 @@ async function deleteTopic(
   topic: TopicImage | undefined,
   isMetadataCurrent: boolean
 ): Promise<TopicResponse> {
-  const result = topic === undefined ? null : await controller.deleteTopic(topic.id)
+  const result = topic === undefined ? null : await controller.deleteTopic(topic.id, undeletionEpochOf(topic))
   if (topic !== undefined && result?.errorCode === Errors.NONE.code) {
     return { name: topic.name, topicId: topic.id, errorCode: Errors.NONE.code }
   }
