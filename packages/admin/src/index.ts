@@ -47,7 +47,9 @@ export { changesCleanup } from './previews/cleanup-configs.ts'
 export { type ConfigEdit, dataLossWarnings, diffConfig } from './previews/config-diff.ts'
 export type { ProposedChanges } from './previews/data-loss.ts'
 export { dataLossReport } from './previews/data-loss-report.ts'
+export { replacementWarnings } from './previews/deleted-topics.ts'
 export { protectedTopics } from './previews/protected-topics.ts'
+export { findTopicReaders } from './previews/topic-readers.ts'
 export { createAcls, deleteAcls, describeAcls, readAcls, readAuthorizer } from './requests/acls.ts'
 export {
   alterConfigs,

@@ -39,7 +39,7 @@ function subcommandsOf(change: AdminChange): string[] {
       return [subcommand('topic delete', [change.topic])]
     case 'undelete-topic': {
       const { topic, topicId, newName, replace } = change
-      const naming = [...option('--as', newName === topic ? null : newName), ...(replace ? ['--replace'] : [])]
+      const naming = [...option('--as', newName === topic ? null : newName), ...(replace ? ['--replace', '--yes'] : [])]
       return [subcommand('topic undelete', [topic], [...option('--id', topicId), ...naming])]
     }
     case 'purge-topic':

@@ -44,6 +44,15 @@ export async function undeletionNotice(sender: Sender, names: readonly string[])
   return `For ${formatDuration(list.retentionMs)}, "${command}" can undo the deletion, unless the disks run low on space.`
 }
 
+/** These always apply, because brokers cannot detect an idle producer or a consumer without a group. */
+export function replacementWarnings(name: string): string[] {
+  return [
+    `The topic that is named ${name} now is deleted. It can be undeleted in turn.`,
+    `Stop the producers and consumers of ${name} first. A running consumer would skip or repeat records, and a ` +
+      'running idempotent producer would fail with OUT_OF_ORDER_SEQUENCE_NUMBER.'
+  ]
+}
+
 export async function planUndeleteTopic(context: TaskContext, change: ChangeOf<'undelete-topic'>): Promise<Plan> {
   const { topic: name, topicId, newName, replace } = change
   const deleted = await requireDeleted(context, change)
@@ -59,7 +68,7 @@ export async function planUndeleteTopic(context: TaskContext, change: ChangeOf<'
     change,
     differences: [{ name: 'Topic', before: descriptionOf(deleted), after }],
     warnings: [
-      ...(isReplacing ? [`The topic that is named ${newName} now is deleted. It can be undeleted in turn.`] : []),
+      ...(isReplacing ? replacementWarnings(newName) : []),
       ...(newName === name ? [] : [`The ACLs and schema subjects of ${newName} apply, not those of ${name}.`])
     ],
     ...(isReplacing && { confirmation: newName }),

@@ -1,5 +1,13 @@
 // `streambus topic list-deleted`, `undelete` and `purge`: the commands for deleted topics whose files still exist.
-import { counted, formatBytes, formatDuration, formatTimestamp, partialNotice } from '@streambus/admin/format'
+import { findTopicReaders, replacementWarnings } from '@streambus/admin'
+import {
+  counted,
+  formatBytes,
+  formatDuration,
+  formatTimestamp,
+  partialNotice,
+  printable
+} from '@streambus/admin/format'
 import { check } from '@streambus/client'
 import {
   type ApiSchema,
@@ -7,6 +15,7 @@ import {
   type Input,
   type ListDeletedTopicsResponse,
   listDeletedTopicsApi,
+  type Message,
   purgeTopicApi,
   undeleteTopicApi,
   ZERO_UUID
@@ -23,6 +32,7 @@ const POLL_MS = 100
 const CHOICES_MAX = 5
 
 type DeletedTopic = ListDeletedTopicsResponse['topics'][number]
+type UndeleteRequest = Message<typeof undeleteTopicApi.request>
 
 interface UndeleteOptions {
   readonly id?: string
@@ -30,6 +40,13 @@ interface UndeleteOptions {
   readonly replace?: boolean
   readonly allowIncomplete?: boolean
   readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+interface PurgeOptions {
+  readonly id?: string
+  readonly all?: boolean
+  readonly yes?: boolean
 }
 
 export async function topicListDeleted(call: Call): Promise<number> {
@@ -55,17 +72,13 @@ export async function topicUndelete(call: Call<UndeleteOptions>): Promise<number
   const { io, args, options } = call
   const name = args[0] as string
   const { as: newName = name, allowIncomplete = false, dryRun = false } = options
+  const { topicId, incompletePartitions, replacedId } = await withController(call, async cluster => ({
+    ...onlyOne(await findDeleted(cluster, name, options.id)),
+    replacedId: options.replace ? ((await liveTopic(cluster, newName))?.topicId ?? null) : null
+  }))
+  const request = { name, topicId, newName, replacedId: replacedId ?? ZERO_UUID, allowIncomplete, validateOnly: dryRun }
+  if (replacedId !== null && !(await confirmReplacement(call, request))) return ExitCode.failure
   const result = await withController(call, async cluster => {
-    const { topicId, incompletePartitions } = onlyOne(await findDeleted(cluster, name, options.id))
-    const replacedId = options.replace ? ((await liveTopic(cluster, newName))?.topicId ?? null) : null
-    const request = {
-      name,
-      topicId,
-      newName,
-      replacedId: replacedId ?? ZERO_UUID,
-      allowIncomplete,
-      validateOnly: dryRun
-    }
     await send(cluster, `topic ${name}`, undeleteTopicApi, request)
     const incomplete = allowIncomplete ? incompletePartitions : []
     const isOnline = !dryRun && (await awaitLeaders(call, cluster, { name: newName, topicId, incomplete }))
@@ -73,11 +86,10 @@ export async function topicUndelete(call: Call<UndeleteOptions>): Promise<number
   })
   if (options.json) printJson(io.stdout, result)
   else {
-    const { replacedId, incompletePartitions } = result
     io.stdout.line(`topic ${name} ${dryRun ? 'can be ' : ''}undeleted${newName === name ? '' : ` as ${newName}`}`)
     if (replacedId !== null)
       printIndented(io.stdout, `it replaces the topic with id ${replacedId}, which can be undeleted in turn`)
-    if (incompletePartitions.length > 0)
+    if (result.incompletePartitions.length > 0)
       printIndented(io.stdout, `these partitions are offline or have lost records: ${incompletePartitions.join(', ')}`)
     if (!dryRun)
       printIndented(io.stdout, `retention and compaction are paused; see \`streambus topic describe ${newName}\``)
@@ -87,14 +99,35 @@ export async function topicUndelete(call: Call<UndeleteOptions>): Promise<number
   return ExitCode.failure
 }
 
-export async function topicPurge(call: Call<{ readonly id?: string; readonly yes?: boolean }>): Promise<number> {
+/** Returns false if the user declines. Throws BrokerError instead of asking about an invalid request. */
+async function confirmReplacement(call: Call<UndeleteOptions>, request: UndeleteRequest): Promise<boolean> {
+  const { name, newName, validateOnly } = request
+  const { stderr } = call.io
+  const { byTopic } = await withController(call, async cluster => {
+    await send(cluster, `topic ${name}`, undeleteTopicApi, { ...request, validateOnly: true })
+    return findTopicReaders(cluster)
+  })
+  for (const line of replacementWarnings(newName)) stderr.line(line)
+  for (const { kind, groupId, memberCount } of byTopic.get(newName) ?? []) {
+    if (memberCount > 0)
+      printIndented(stderr, `${kind} ${printable(groupId)} still has ${counted(memberCount, 'member')}`)
+  }
+  return validateOnly || confirmChange(call, `replace topic ${newName}?`)
+}
+
+export async function topicPurge(call: Call<PurgeOptions>): Promise<number> {
   const { io, args, options } = call
-  const name = args[0] as string
-  const topics = await withCluster(call, cluster => findDeleted(cluster, name, options.id))
-  const question = `Permanently erase ${counted(topics.length, 'deleted topic')} named ${name}?`
-  if (!(await confirmChange(call, question, 'purged'))) return ExitCode.failure
+  const [selectedName] = args
+  if (options.all ? (selectedName ?? options.id) !== undefined : selectedName === undefined)
+    throw new UsageError('pass either a topic name, optionally with --id, or --all')
+  const topics = await withCluster(call, async cluster =>
+    selectedName === undefined ? (await listDeleted(cluster)).topics : findDeleted(cluster, selectedName, options.id)
+  )
+  const question = `Permanently erase ${counted(topics.length, 'deleted topic')}${options.all ? '' : ` named ${selectedName}`}?`
+  if (topics.length === 0) io.stderr.line('no deleted topics')
+  else if (!(await confirmChange(call, question, 'purged'))) return ExitCode.failure
   await withController(call, async cluster => {
-    for (const { topicId } of topics) {
+    for (const { name, topicId } of topics) {
       await send(cluster, `topic ${name}`, purgeTopicApi, { name, topicId })
       if (!options.json) io.stdout.line(`deleted topic ${name} (${topicId}) purged`)
     }
@@ -102,7 +135,7 @@ export async function topicPurge(call: Call<{ readonly id?: string; readonly yes
   if (options.json)
     printJson(
       io.stdout,
-      topics.map(({ topicId: id }) => ({ name, id, purged: true }))
+      topics.map(({ name, topicId: id }) => ({ name, id, purged: true }))
     )
   return ExitCode.ok
 }

@@ -40,11 +40,31 @@ test('the CLI selects among topics of one name, replaces a namesake, and purges 
   expect(await streambus(`topic undelete orders --id ${first} --dry-run`)).toContain('can be undeleted')
   await streambus(`topic undelete orders --id ${second}`)
   await expect(streambus('topic undelete orders')).rejects.toThrow('--replace')
-  expect(await streambus('topic undelete orders --replace')).toContain(second)
+  const consumer = streambus('consume orders --group billing -n 2')
+  await expect
+    .poll(() => streambus('topic undelete orders --replace').catch(String), { timeout: 5_000 })
+    .toMatch(/Stop the producers.*consumer group billing still has 1 member.*--yes/s)
+  await streambus('produce orders', 'a\nb\n')
+  await consumer
+  expect(await streambus('topic undelete orders --replace --dry-run')).toContain('can be undeleted')
+  const change = { kind: 'undelete-topic', topic: 'orders', topicId: first, newName: 'orders', replace: true } as const
+  await streambus('acl add bob all --topic orders')
+  expect(JSON.stringify(await new AdminClient(broker, BOB).preview(change))).toContain('Stop the producers')
+  const [command] = parseInShell(changeCommand(change, broker.bootstrap) ?? '')
+  expect(await cli(broker, command?.args ?? [])).toContain(second)
   await expect(streambus('topic purge orders')).rejects.toThrow('--yes')
   expect(await streambus('topic purge orders --yes')).toContain(second)
   await expect(streambus('topic purge orders --yes')).rejects.toThrow('no topic with this name')
   expect(await streambus('consume orders -n 1')).toContain('first')
+})
+
+test('purge --all erases every deleted topic, and excludes a name or an id', async () => {
+  for (const name of ['a', 'b']) await deleted(name, 'x')
+  for (const args of ['--yes', 'a --all --yes', '--id x --all --yes'])
+    await expect(streambus(`topic purge ${args}`)).rejects.toThrow('either a topic name')
+  await expect(streambus('topic purge --all')).rejects.toThrow('--yes')
+  expect(JSON.parse(await streambus('topic purge --all --yes --json'))).toMatchObject([{ name: 'a' }, { name: 'b' }])
+  expect(JSON.parse(await streambus('topic purge --all --json'))).toEqual([])
 })
 
 test('the console follows the ACLs, prints a working command, and is audited', async () => {
