@@ -338,8 +338,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'f14',
     name: 'a removed replica is deleted with records that an unclean election has lost',
     file: 'replica/replica-remover.ts',
-    within: '#setAsideLeftovers',
-    text: '!predatesUncleanElection(disk, path, uncleanEpoch)',
+    within: 'removalReasonOf',
+    text: '!predatesUncleanElection(disk, path, partition.uncleanEpoch)',
     replacement: 'true'
   },
   {

@@ -7,6 +7,7 @@ import { addressText } from './config/listeners.ts'
 import { staticDefaultsOf, writeStaticDefaults } from './config/static-defaults.ts'
 import { markerOf } from './controller/quorum/meta-properties.ts'
 import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
+import { retentionSettingWarning } from './controller/topic-deletion.ts'
 import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
 import { HistoryRecorder } from './http/history/history-recorder.ts'
 import { SchemaService } from './http/schema-registry/schema-service.ts'
@@ -227,6 +228,8 @@ export class Broker {
       if (this.#settings.update(controller.image)) this.#security?.reload()
     }
     applySettings()
+    const warning = retentionSettingWarning(controller.image, context.settings())
+    if (warning !== null) context.log.warn(warning, { event: 'setting_ignored' })
     await logChecks.run(controller.image, signal)
     const onChanged = (): void => context.diagnosis.onMetadata(controller.image)
     onChanged()

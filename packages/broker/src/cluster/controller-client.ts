@@ -145,7 +145,7 @@ export class ControllerClient {
         routedCommands
           .ensureTopics(names)
           .catch(onRejected(({ errorCode }) => new Map(names.map(name => [name, errorCode])))),
-      deleteTopic: id => routedCommands.deleteTopic(id).catch(onRejected(rejection => rejection)),
+      deleteTopic: (...args) => routedCommands.deleteTopic(...args).catch(onRejected(rejection => rejection)),
       createPartitions: request => routedCommands.createPartitions(request).catch(onRejected(rejection => rejection)),
       alterAllConfigs: alterations =>
         routedCommands.alterAllConfigs(alterations).catch(onRejected(rejection => alterations.map(() => rejection))),

@@ -17,6 +17,8 @@ import type { Coordinators } from './coordinators.ts'
 import { respond } from './runtime/shard.ts'
 
 const EXPIRY_CHECK_MS = 1_000
+/** Far below DELETED_TOPICS_MAX, because a broker erases files only while the metadata still has the purged id. */
+const PURGES_PER_CHECK = 1_000
 const BROKER_TIMEOUT_MS = 2_000
 /** How long an undeletion waits for the coordinators, and how often it polls them. */
 const SETTLE = { timeoutMs: 3_000, pollMs: 100 }
@@ -209,6 +211,7 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
     const purges = (): MetadataRecord[] =>
       [...controller.image.retained.all()]
         .filter(({ expiresMs }) => expiresMs <= nowMs)
+        .slice(0, PURGES_PER_CHECK)
         .map(({ topic }) => ({ type: 'topic-purged', topicId: topic.id }))
     if (isActiveController() && purges().length > 0) await this.#commit('delete_topic', purges)
     this.#timer = null

@@ -79,12 +79,12 @@ export function array<T>(item: Shape<T>): Shape<readonly T[]> {
   }
 }
 
-/** Elements beyond the declared ones are dropped. */
+/** Elements beyond the declared ones are dropped. Optional elements at the end may be omitted. */
 export function tuple<const S extends readonly Shape<unknown>[]>(...items: S): Shape<Tuple<S>> {
   return {
     convert(value, direction) {
       if (!Array.isArray(value)) throw mismatchError('an array', value)
-      return items.map((item, index) => item.convert(value[index], direction)) as Tuple<S>
+      return items.map((item, index) => item.convert(value[index], direction)).slice(0, value.length) as Tuple<S>
     }
   }
 }

@@ -297,7 +297,7 @@ export const RPCS = {
     array(struct({ ...errorFields, topic: optional(topic) }))
   ),
   ensureTopics: rpc('ensureTopics', [strings], map(number)),
-  deleteTopic: rpc('deleteTopic', [string], apiError),
+  deleteTopic: rpc('deleteTopic', [string, optional(number)], apiError),
   createPartitions: rpc(
     'createPartitions',
     [struct({ name: string, partitionCount: number, assignments, validateOnly: boolean })],

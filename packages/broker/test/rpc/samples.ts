@@ -85,7 +85,7 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   }
 }
 
-export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, response: RpcResponse<Name>] } = {
+export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name>>, response: RpcResponse<Name>] } = {
   createTopics: [
     [
       [{ name: 't', partitionCount: 1, replicationFactor: -1, assignments: [[1, 2]], configs }],
@@ -241,6 +241,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: RpcRequest<Name>, respo
 
 /** RPCs with the optional fields that later releases have added: the name, the arguments and the response. */
 export const OPTIONAL_FIELD_SAMPLES: Record<string, readonly [RpcName, readonly unknown[], unknown]> = {
+  'deleteTopic with an undeletion epoch': ['deleteTopic', ['T', 2], { errorCode: 0 }],
   'register with an epoch marker': ['register', [{ ...broker, clusterId: 'c', hasEpochMarker: true }], undefined],
   'alterInSync with options': [
     'alterPartition',

@@ -119,7 +119,9 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
 /** Logs the records and directories that this broker discards or quarantines. */
 export function quarantineLines(
   log: Log
-): Required<Pick<ReplicaManagerOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray' | 'onEvicted'>> {
+): Required<
+  Pick<ReplicaManagerOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray' | 'onEvicted' | 'onDirectorySkipped'>
+> {
   return {
     onRemoteRestart: ({ topic, index: partition, remote }, logEndOffset) =>
       log.warn('the leader lacks uploaded records, so it discards its log and continues at the end of its remote log', {
@@ -140,6 +142,12 @@ export function quarantineLines(
         topic,
         topic_id: id,
         directory
+      }),
+    onDirectorySkipped: error =>
+      log.warn('a partition directory cannot be read or renamed: repair it, or move it out of log.dirs', {
+        event: 'partition_directory_skipped',
+        path: error.path,
+        err: error
       }),
     onStray: directory =>
       log.warn('a directory was quarantined: it may hold the only copy of its records', {
