@@ -193,7 +193,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // Imports only types from tiered-storage, which is loaded on first use.
   metadata: ['admin/acl', 'config', 'protocol', 'rpc', 'security', 'tiered-storage'],
-  config: ['admin/acl', 'protocol/records', 'security', 'storage-log'],
+  config: ['admin/acl', 'protocol/cleanup-pause', 'protocol/records', 'security', 'storage-log'],
   security: ['admin/acl', 'base/certificates', 'base/keystore'],
   rpc: ['protocol']
 }

@@ -69,6 +69,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'console/history',
     'metrics',
     'protocol',
+    'protocol/cleanup-pause',
     'protocol/consumer-protocol',
     'protocol/group-records',
     'protocol/records',

@@ -1,6 +1,6 @@
 // Defines the topic setting that pauses retention, compaction and group offset expiry, so that restored records can be
 // read. A topic is paused for as long as it has the setting; the active controller removes it when its time has passed.
-import { CLEANUP_PAUSE, UNTIL_REMOVED } from '@streambus/protocol'
+import { CLEANUP_PAUSE, UNTIL_REMOVED } from '@streambus/protocol/cleanup-pause'
 import { type Setting, string } from './setting.ts'
 
 export { CLEANUP_PAUSE, UNTIL_REMOVED }
