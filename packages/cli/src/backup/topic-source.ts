@@ -29,8 +29,8 @@ export async function withTopicSource(
   use: (source: TopicSource) => Promise<void>
 ): Promise<void> {
   const { io, options, args: names } = call
-  if (!options.from.includes('://')) return use(await openDirectory(options, host))
-  checkOptions(options, 'bucket')
+  if (!options.from.includes('://')) return use(await openDirectory(call, host))
+  checkOptions(call, 'bucket')
   const { clock } = io
   const resumedCut = isCutName(resumedPoint ?? '') ? resumedPoint : undefined
   await withStore(options.from, async store => {
@@ -45,12 +45,13 @@ export async function withTopicSource(
   })
 }
 
-async function openDirectory(options: SourceOptions, host: TaskHost): Promise<TopicSource> {
+async function openDirectory(call: Call<SourceOptions>, host: TaskHost): Promise<TopicSource> {
+  const { options } = call
   const backup = path.resolve(options.from)
   if (fs.existsSync(path.join(backup, 'cluster.json')))
     throw new UsageError(`${backup} is an object store: give its URL, ${pathToFileURL(backup).href}`)
   const manifest = readManifest(backup)
-  checkOptions(options, 'logDirs' in manifest ? 'broker' : 'cluster')
+  checkOptions(call, 'logDirs' in manifest ? 'broker' : 'cluster')
   if (!('logDirs' in manifest)) return directorySource(nodeDisk, backup, manifest, topicCatalog)
   return brokerSource(backup, {
     ...host,
