@@ -1,10 +1,15 @@
-// What the CLI reports about a restored cluster that cannot read the old cluster's segments, and the repair.
+// What the CLI reports about a cluster that cannot read its remote segments, and the repair.
 import fs from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { startBroker } from '@streambus/testkit'
+import { startBroker, startCluster } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { cli, run } from './parts.ts'
-import { place, QUICK_TIERING, untilTiered, writeHistory } from './tiered-topic.ts'
+import { keysIn, place, QUICK_TIERING, untilTiered, writeHistory } from './tiered-topic.ts'
+
+/** The exit codes of `cluster status` and `cluster health`. */
+function exitCodes(at: readonly string[]): Promise<number[]> {
+  return Promise.all(['status', 'health'].map(async name => (await run(['cluster', name, ...at])).exitCode))
+}
 
 test('status and doctor fail until the brokers can read the old prefix, which needs no cluster.json', async () => {
   const root = place()
@@ -16,7 +21,10 @@ test('status and doctor fail until the brokers can read the old prefix, which ne
     })
     onTestFinished(() => broker.kill())
     const at = ['-b', broker.bootstrap, '--admin', broker.adminUrl]
-    const findings = async () => JSON.stringify(JSON.parse(await cli(['cluster', 'status', '--json', ...at])).findings)
+    const findings = async () => {
+      const { stdout } = await run(['cluster', 'status', '--json', ...at])
+      return JSON.stringify(JSON.parse(stdout.toString()).findings)
+    }
     return { broker, at, findings }
   }
   const { broker: original } = await start('original', { 'remote.storage.url': urlOf('old') })
@@ -37,9 +45,34 @@ test('status and doctor fail until the brokers can read the old prefix, which ne
     await expect.poll(findings, { timeout: 20_000 }).toContain(problem)
     const { exitCode, stdout } = await run(['doctor', '--json', ...at])
     expect([exitCode, stdout.toString()]).toEqual([1, expect.stringContaining(problem)])
+    expect(await exitCodes(at)).toEqual([1, 1])
     await broker.stop()
   }
   const { broker, findings } = await start('data', { ...store, 'remote.storage.origin.url': urlOf('moved') })
   expect(await cli(['consume', 'history', '-b', broker.bootstrap])).toBe(history)
   expect(await findings()).toBe('[]')
+})
+
+test('status and health fail on every broker while only the leader knows of a missing segment', async () => {
+  const root = place()
+  const config = {
+    ...QUICK_TIERING,
+    'remote.backup.interval.ms': 0,
+    'remote.storage.url': pathToFileURL(`${root}/store`).href
+  }
+  const cluster = await startCluster(3, { dataDir: `${root}/data`, config })
+  onTestFinished(() => cluster.kill())
+  await writeHistory(cluster.bootstrap)
+  for (const id of [1, 2, 3]) await untilTiered(`${root}/data/${id}/history-0`)
+  const allCodes = async (): Promise<number[]> => {
+    const codes = cluster.brokers.map(({ bootstrap, adminUrl }) => exitCodes(['-b', bootstrap, '--admin', adminUrl]))
+    return [...new Set((await Promise.all(codes)).flat())]
+  }
+  const poll = { timeout: 30_000, interval: 1_000 }
+  const segment = `${root}/store/${(await keysIn(config['remote.storage.url'], 'segments/'))[0]}`
+  fs.renameSync(segment, `${root}/lost`)
+  await run(['consume', 'history', '--timeout', '2s', '-b', cluster.bootstrap])
+  await expect.poll(allCodes, poll).toEqual([1])
+  fs.renameSync(`${root}/lost`, segment)
+  await expect.poll(allCodes, poll).toEqual([0])
 })

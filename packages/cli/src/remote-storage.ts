@@ -1,9 +1,9 @@
 // Reads and formats the state of tiered storage and the continuous backup, which only the admin API reports.
 import { type ClusterFinding, type ClusterState, ConfigResourceType } from '@streambus/admin'
 import { counted, formatBytes, formatCount, formatDuration, printable } from '@streambus/admin/format'
-import { getInCamelCase } from '@streambus/admin/monitoring'
+import { getInCamelCase, type HealthCheck } from '@streambus/admin/monitoring'
 import { describeConfigsApi } from '@streambus/protocol'
-import type { ClusterClient } from '@streambus/wire-client'
+import type { ClusterClient, Connection } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from './admin-port.ts'
 import type { Call } from './io.ts'
 
@@ -104,7 +104,8 @@ export function remoteStatusReader(call: Call<AdminOption>): RemoteStatusReader 
     if (url !== undefined) return readStatus(call, cluster, url)
     // A restored cluster that was started without the setting cannot read its tiered records.
     const [id] = urls.keys()
-    if (id !== undefined) isTiered ??= await hasTieredTopic(cluster, id, partitions).catch(() => undefined)
+    const topics = partitions.map(({ topic }) => topic)
+    if (id !== undefined) isTiered ??= await hasTieredTopic(cluster.node(id), topics).catch(() => undefined)
     return isTiered === true ? readStatus(call, cluster, 'unknown') : null
   }
 }
@@ -131,17 +132,13 @@ async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
   return results.flatMap(({ configs }) => configs).find(({ name }) => name === STORE_URL_SETTING)?.value ?? ''
 }
 
-async function hasTieredTopic(
-  cluster: ClusterClient,
-  id: number,
-  partitions: ClusterState['partitions']
-): Promise<boolean> {
-  const resources = Array.from(new Set(partitions.map(({ topic }) => topic)), resourceName => ({
+async function hasTieredTopic(connection: Promise<Connection>, topics: readonly string[]): Promise<boolean> {
+  const resources = Array.from(new Set(topics), resourceName => ({
     resourceType: ConfigResourceType.topic,
     resourceName,
     configurationKeys: ['remote.storage.enable']
   }))
-  const { results } = await (await cluster.node(id)).send(describeConfigsApi, { resources })
+  const { results } = await (await connection).send(describeConfigsApi, { resources })
   return results.some(({ configs }) => configs.some(({ value }) => value?.toLowerCase() === 'true'))
 }
 
@@ -161,11 +158,36 @@ export function remoteStatusFields(status: RemoteStatus | null): StatusField[] {
   ]
 }
 
+function failingBrokersOf({ brokers }: KnownStatus): StoreBroker[] {
+  return brokers.filter(({ state }) => state !== 'usable' && state !== 'checking')
+}
+
+/** Whether a broker reports an unreadable segment, or cannot use a store that has segments. */
+export function hasUnreadableRecords(status: RemoteStatus | null): boolean {
+  if (status === null || 'unknown' in status) return false
+  return failingBrokersOf(status).some(({ state }) => state === 'unreadable' || status.segments > 0)
+}
+
+/** Checks all brokers if a topic is tiered. A broker's `/health` lacks the unreadable segments that others found. */
+export async function checkTieredRecords(
+  call: Call<AdminOption>,
+  cluster: ClusterClient,
+  topics: readonly string[]
+): Promise<HealthCheck[]> {
+  const isTiered = await hasTieredTopic(cluster.any(), topics).catch(() => false)
+  const status = isTiered ? await readStatus(call, cluster, 'unknown') : null
+  if (status === null) return []
+  const check = 'tiered records'
+  if ('unknown' in status) return [{ check, isHealthy: true, detail: `not checked: ${status.unknown}` }]
+  const isHealthy = !hasUnreadableRecords(status)
+  const detail = isHealthy ? 'no broker reports a problem' : 'some are unreadable. Run `streambus cluster status`'
+  return [{ check, isHealthy, detail }]
+}
+
 export function remoteFindings(status: RemoteStatus | null): ClusterFinding[] {
   if (status === null || 'unknown' in status) return []
-  const failingBrokers = status.brokers.filter(({ state }) => state !== 'usable' && state !== 'checking')
   const findings = Array.from(
-    Map.groupBy(failingBrokers, ({ state }) => state),
+    Map.groupBy(failingBrokersOf(status), ({ state }) => state),
     ([state, brokers]): ClusterFinding => ({
       problem: `${brokers.length === 1 ? 'broker' : 'brokers'} ${brokers.map(({ id }) => id).join(', ')} ${state === 'unreadable' ? 'cannot read all tiered records' : `cannot use the object store (${state})`}`,
       wayOut: printable(brokers[0]?.problem ?? 'the broker log has the cause (event remote_store_unusable)')

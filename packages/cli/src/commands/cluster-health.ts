@@ -6,6 +6,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printTable } from '../output/table.ts'
+import { checkTieredRecords } from '../remote-storage.ts'
 
 export async function clusterHealth(call: Call<AdminOption>): Promise<number> {
   const { io, options } = call
@@ -14,7 +15,9 @@ export async function clusterHealth(call: Call<AdminOption>): Promise<number> {
     const fenced = await readFencedBrokers(viaAnyBroker(cluster))
     const noQuorum = await quorumError(cluster).catch(() => null)
     const activeId = await readActiveController(cluster, metadata.controllerId).catch(() => null)
-    return [checkBrokers(metadata, fenced), ...checkMetadata(metadata, noQuorum, activeId)]
+    const topics = metadata.topics.flatMap(({ name }) => name ?? [])
+    const tieredChecks = await checkTieredRecords(call, cluster, topics)
+    return [checkBrokers(metadata, fenced), ...checkMetadata(metadata, noQuorum, activeId), ...tieredChecks]
   })
   const checks = [...clusterChecks, ...(await checkAdmin(call))]
   const isHealthy = checks.every(check => check.isHealthy)

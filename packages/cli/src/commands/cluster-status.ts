@@ -24,6 +24,7 @@ import type { Call } from '../io.ts'
 import { bold, printFields, printIndented, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import {
+  hasUnreadableRecords,
   type RemoteStatus,
   type RemoteStatusReader,
   remoteFindings,
@@ -60,7 +61,8 @@ export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Pro
   const status = await withCluster(call, cluster => readStatus(cluster, readRemote))
   if (options.json) printJson(io.stdout, toJson(status))
   else printStatus(io.stdout, status)
-  return ExitCode.ok
+  // Scripts poll this command during restarts and reassignments, so other findings do not change the exit code.
+  return hasUnreadableRecords(status.remoteStorage) ? ExitCode.failure : ExitCode.ok
 }
 
 async function readStatus(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {

@@ -46,10 +46,11 @@ function defineStatus(definition: Definition, cluster: Command): void {
     .action(lazy(definition, async () => (await import('../commands/cluster-status.ts')).clusterStatus))
     .addHelpText(
       'after',
-      examples([
+      `${examples([
         ['streambus cluster status', ''],
         ['streambus cluster status --watch', 'during a reassignment or a rolling restart']
-      ])
+      ])}
+The exit code is 1 while tiered records are unreadable. Other problems do not change it; use cluster health for those.`
     )
 }
 
