@@ -63,6 +63,8 @@ export interface StoreRequest {
 
 export interface StoreOptions {
   readonly onRequest?: (request: StoreRequest) => void
+  /** If true, an AWS profile that the URL does not name supplies only credentials. */
+  readonly ignoresImplicitProfile?: boolean
 }
 
 /** Opens a store without sending a request. Rejects with a `misconfigured` StoreError if the URL is malformed. */

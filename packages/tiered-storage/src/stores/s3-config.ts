@@ -1,7 +1,7 @@
 // Resolves how to reach a bucket from the store's URL, the environment and AWS's profile files.
 import { readFile } from 'node:fs/promises'
 import { parseKnownFiles } from '@smithy/core/config'
-import { StoreError } from '../object-store.ts'
+import { StoreError, type StoreOptions } from '../object-store.ts'
 import { type Addressing, parseEndpoint, REGION, type S3Location } from './store-url.ts'
 
 const DEFAULT_REGION = 'us-east-1'
@@ -39,13 +39,21 @@ type Profile = Partial<Record<'endpoint' | 'region' | 'addressing' | 'caFile', S
  * The order of precedence is: the URL's parameters, a profile that the URL names, the environment, and the profile of
  * AWS_PROFILE or the default one. Rejects with a `misconfigured` StoreError.
  */
-export async function resolveS3Config(location: S3Location, env: Environment): Promise<S3Config> {
+export async function resolveS3Config(
+  location: S3Location,
+  env: Environment,
+  options: StoreOptions = {}
+): Promise<S3Config> {
   // The default profile may belong to another tool and another service than the credentials in the environment.
   const defaultName = CREDENTIAL_VARIABLES.some(variable => env[variable]) ? undefined : 'default'
   const name = location.profile ?? (env['AWS_PROFILE'] || defaultName)
   if (name === undefined) return configOf(location, env, {})
   try {
-    return await configOf(location, env, await readProfile(name, location, env))
+    const profile = await readProfile(name, location, env)
+    if (location.profile !== undefined || options.ignoresImplicitProfile !== true)
+      return await configOf(location, env, profile)
+    const note = `this cluster takes only credentials from the AWS profile ${name}, unless the URL has profile=${name}`
+    return { ...(await configOf(location, env, {})), ...(Object.values(profile).some(Boolean) && { note }) }
   } catch (error) {
     if (location.profile !== undefined) throw error
     // A profile that the URL does not name must not keep a broker from starting.

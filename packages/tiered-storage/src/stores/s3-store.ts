@@ -19,7 +19,8 @@ const WRITER_HEADER = 'x-amz-meta-streambus-writer'
 const SSE_HEADER = 'x-amz-server-side-encryption'
 
 export async function openS3Store(location: S3Location, options: S3Options): Promise<ObjectStore> {
-  return new S3Store(location, new S3Client(location, await resolveS3Config(location, options.env), options))
+  const config = await resolveS3Config(location, options.env, options)
+  return new S3Store(location, new S3Client(location, config, options))
 }
 
 class S3Store implements ObjectStore {

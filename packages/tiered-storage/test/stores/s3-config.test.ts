@@ -72,7 +72,7 @@ async function opened(url: string, env: Environment): Promise<ObjectStore> {
   return store
 }
 
-function resolved(query: string, env: Environment = {}): Promise<S3Config> {
+function resolved(query: string, env: Environment = {}, ignoresImplicitProfile = false): Promise<S3Config> {
   const profiles = [
     '[default]\nendpoint_url = http://default\nregion = default\ns3 =\n  addressing_style = virtual',
     '[profile old]\nendpoint_url = http://all\nregion = old\nservices = old',
@@ -86,7 +86,7 @@ function resolved(query: string, env: Environment = {}): Promise<S3Config> {
     '[profile off]\nendpoint_url = http://off\nignore_configured_endpoint_urls = true'
   ]
   vi.stubEnv('AWS_CONFIG_FILE', fileWith(...profiles))
-  return resolveS3Config(parseStoreUrl(`s3://bucket/a?${query}`) as S3Location, env)
+  return resolveS3Config(parseStoreUrl(`s3://bucket/a?${query}`) as S3Location, env, { ignoresImplicitProfile })
 }
 
 const ENV = { AWS_ENDPOINT_URL: 'http://env', AWS_REGION: 'env' }
@@ -124,6 +124,12 @@ test.each(['endpoint', 'services', 'region', 'ca', 'ip'])('an invalid AWS_PROFIL
     endpoint: undefined,
     note: expect.stringContaining(`the AWS profile ${name} is ignored`)
   })
+})
+
+test.each([{}, { AWS_PROFILE: 'old' }])('with %j, only the URL gives an upgraded cluster a profile', async env => {
+  const note = expect.stringContaining('unless the URL has profile=')
+  expect(await resolved('', env, true)).toEqual({ region: 'us-east-1', isRegionFixed: false, agent: {}, note })
+  expect((await resolved('profile=old', env, true)).endpoint?.host).toBe('old')
 })
 
 test('an error names the profile that supplied the endpoint', async () => {
