@@ -37,7 +37,7 @@ async function nextCut(url: string): Promise<string> {
   return (await find()) as string
 }
 
-function stateOf(bootstrap: string): Promise<string[]> {
+async function stateOf(bootstrap: string): Promise<string[]> {
   const commands = [
     'user list',
     'acl list',
@@ -46,7 +46,9 @@ function stateOf(bootstrap: string): Promise<string[]> {
     'consume _schemas',
     'group describe reader'
   ]
-  return Promise.all(commands.map(command => cli([...command.split(' '), '-b', bootstrap])))
+  const outputs = await Promise.all(commands.map(command => cli([...command.split(' '), '-b', bootstrap])))
+  // The group's coordinator depends on the order in which the brokers register, and on failovers.
+  return outputs.map(output => output.replace(/^coordinator:.*$/m, ''))
 }
 
 /** `offset:first letter` of each record of `history`, as a KafkaJS group receives it. */
