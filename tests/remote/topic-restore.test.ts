@@ -11,7 +11,9 @@ import {
   withClient
 } from '@streambus/client'
 import { startBroker } from '@streambus/testkit'
-import { expect, onTestFinished, test } from 'vitest'
+import { openStore } from '@streambus/tiered-storage/open'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { MOCK_KEYS, MockS3, s3Error } from '../sim/kit/mock-s3.ts'
 import { cli, expectAtomic, run, Transfers } from './parts.ts'
 import { testStore } from './test-store.ts'
 import { keysIn, place, QUICK_TIERING, untilTiered, writeHistory } from './tiered-topic.ts'
@@ -109,6 +111,37 @@ test('a deleted topic comes back from the last cut that has it, or from a chosen
   expect(description).toMatch(/retention.ms.*7776000000/)
   expect(description).toContain('streambus.cleanup.paused.until')
   expect(description).not.toContain('max.message.bytes')
+})
+
+test("a restore downloads only its topic's bytes, waits through an outage, and needs no write permission", async () => {
+  const [mock, { url }] = [await new MockS3().start(), await testStore()]
+  onTestFinished(() => mock.stop())
+  const source = await start(url)
+  await source.command('produce large', `${'x'.repeat(500_000)}\n`)
+  await source.command('produce small', 'one\n')
+  await nextCut(url)
+  await source.broker.kill()
+  const store = await openStore(url)
+  for (const key of await keysIn(url)) mock.objects.set(`a/${key}`, { bytes: await store.get(key), writer: '' })
+  store.close()
+  for (const [name, value] of Object.entries(MOCK_KEYS)) vi.stubEnv(name, value)
+  // The store's own retries end after four attempts.
+  let failuresLeft = 5
+  let packBytes = 0
+  mock.intercept = ({ operation, key, headers }) => {
+    if (operation === 'put') return s3Error(403, 'AccessDenied')
+    if (!key.startsWith('a/packs/')) return undefined
+    if (failuresLeft-- > 0) return s3Error(503, 'ServiceUnavailable')
+    const [first = 0, last = Number.NaN] = headers.range?.match(/\d+/g)?.map(Number) ?? []
+    packBytes += last - first + 1
+    return undefined
+  }
+  const { command, failure } = await start()
+  const output = await failure(`topic restore small --from ${mock.url('a')} --progress`)
+  expect(output).toMatch(/^0 .*has no lease.*store is unavailable/s)
+  expect(output).toContain(`of ${packBytes} B`)
+  expect(packBytes).toBeLessThan(100)
+  expect(await command('consume small')).toBe('one\n')
 })
 
 test('a re-created or excluded topic requires --at, and group offsets stay apart from those of deleted topics', async () => {
