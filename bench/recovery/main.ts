@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { tuneGcForDownloads } from '@streambus/base/node'
 import { fetchPartition, LATEST, listOffsets, Producer, withClient } from '@streambus/client'
 import { listCuts, type ObjectStore, PACKS_PREFIX } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
@@ -142,6 +143,8 @@ await runBench(HELP, readOptions, async ({ records }) => {
   const minio = await startMinio()
   Object.assign(process.env, minio.env)
   const store = await openStore(minio.url('recovery'))
+  // The plain download gets the same GC flag as the CLI.
+  tuneGcForDownloads()
   const figures: Figures = new Map()
   const note: Note = (name, system, unit, sample) => record(figures, { name, system, unit }, sample)
   try {

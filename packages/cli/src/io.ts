@@ -12,6 +12,8 @@ export interface Io {
   readonly stderr: Sink
   readonly env: Readonly<Record<string, string | undefined>>
   readonly clock: Clock
+  /** Changes the whole process, so it is absent if the command runs inside another program. */
+  readonly tuneGcForDownloads?: () => void
   /** Opens a connection to a broker. Default: TCP. */
   readonly dial?: (address: Address) => Promise<Socket>
   /**

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Runs the command line with the streams and signals of this process, and exits with its code.
-import { nodeClock } from '@streambus/base/node'
+import { nodeClock, tuneGcForDownloads } from '@streambus/base/node'
 import { onInterrupt } from './interrupts.ts'
 import type { Io } from './io.ts'
 import { runCli } from './program.ts'
@@ -13,6 +13,7 @@ export function processIo(): Io {
     stderr: new Sink(withCompleteWrites(process.stderr), process.env['TERM']),
     env: process.env,
     clock: nodeClock,
+    tuneGcForDownloads,
     onInterrupt: run => onInterrupt(run, { source: process, clock: nodeClock })
   }
 }

@@ -25,6 +25,8 @@ export function taskHost(call: TaskCall): Required<TaskHost> {
   return {
     clock,
     async withProgress(run, size) {
+      // Not at startup, because a V8 flag invalidates the compile cache of the modules that are loaded later.
+      io.tuneGcForDownloads?.()
       let bytes = size?.doneBytes ?? 0
       const removeInterruptHandler = io.onInterrupt(() => {
         isInterrupted = true
