@@ -2,7 +2,7 @@ export { AssertionError, assert, unreachable } from './assert.ts'
 export { BufferPool } from './buffer-pool.ts'
 export type { ByteSource, ReadInto } from './byte-source.ts'
 export { ageMs, type Clock, microtask, skippedMs, type Timer, type TimeSkip, type TimeSkips } from './clock.ts'
-export { crc32c } from './crc32c.ts'
+export { crc32c, shiftCrc32c } from './crc32c.ts'
 export {
   type DirectoryEntry,
   type Disk,

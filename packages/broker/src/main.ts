@@ -1,4 +1,5 @@
 // Runs the broker as a process: loads the configuration, handles signals and sets the exit code.
+
 import { once } from 'node:events'
 import fs from 'node:fs'
 import { createRequire } from 'node:module'
@@ -12,7 +13,8 @@ import {
   nodeDisk,
   nodePrng,
   placeOf,
-  supportsDirectoryFsync
+  supportsDirectoryFsync,
+  tuneGcForDownloads
 } from '@streambus/base/node'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { type Addresses, Broker, type BrokerOptions } from './broker.ts'
@@ -26,7 +28,7 @@ import { bindLogLines } from './observability/metrics/broker.ts'
 import { diskFailure } from './replica/log-dirs/disk-failure.ts'
 import { logDirPaths } from './replica/log-dirs/paths.ts'
 import { CheckThreads } from './replica/log-dirs/recovery/worker-threads.ts'
-import { tuneGc, tuneGcForDownloads } from './server/startup/gc-flags.ts'
+import { tuneGc } from './server/startup/gc-flags.ts'
 import { identified } from './server/startup/identity.ts'
 import { revisionIn } from './server/startup/revision.ts'
 import { StartCancelled, startFailure } from './server/startup/start-failure.ts'

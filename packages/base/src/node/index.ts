@@ -2,6 +2,7 @@
 
 export { keepsNames } from '../deprecated.ts'
 export { nodeDisk, type Place, placeOf, supportsDirectoryFsync } from './disk.ts'
+export { tuneGcForDownloads } from './download-gc.ts'
 export { type LineOutput, lineOutput } from './line-output.ts'
 export { lockHolder } from './lock-file.ts'
 export { inNextTurn } from './real-timers.ts'

@@ -1,7 +1,9 @@
 // Prepares the batches of another log, such as a backup, for a leader that appends them with their own offsets.
+import { shiftCrc32c } from '@streambus/base'
 import {
   CRC_AT,
   computeCrc,
+  HEADER_BYTES,
   LEADER_EPOCH_AT,
   PRODUCER_ID_AT,
   readCrc,
@@ -50,11 +52,13 @@ export function prepareImport(batches: Buffer, logEndOffset: number, leaderEpoch
   return batches.subarray(start)
 }
 
-/** A CRC that did not match before does not match afterwards, so the log still rejects a corrupt batch. */
+/** Adjusts the CRC without reading the records. A wrong CRC stays wrong, so the log still rejects a corrupt batch. */
 function mapProducerId(batches: Buffer, start: number, end: number): void {
   const producerId = readProducerId(batches, start)
   if (producerId < 0 || isImportedProducer(producerId)) return
-  const mismatch = readCrc(batches, start) ^ computeCrc(batches, start, end)
+  const headerEnd = start + HEADER_BYTES
+  const oldHeaderCrc = computeCrc(batches, start, headerEnd)
   writeInt64(batches, start + PRODUCER_ID_AT, importedProducerId(producerId))
-  batches.writeInt32BE(computeCrc(batches, start, end) ^ mismatch, start + CRC_AT)
+  const difference = shiftCrc32c(oldHeaderCrc ^ computeCrc(batches, start, headerEnd), end - headerEnd)
+  batches.writeInt32BE(readCrc(batches, start) ^ difference, start + CRC_AT)
 }

@@ -23,6 +23,12 @@ const OWNER_CHECK_INTERVAL_MS = 60_000
 /** A failed owner check is cached for this long, so that callers' retries do not multiply the requests. */
 const RETRY_MS = 1_000
 
+/**
+ * Begins the store ids of clusters that take the endpoint and region from AWS_PROFILE or the default profile. Earlier
+ * releases took only credentials from there. Their clusters still do, so that an upgrade cannot move their store.
+ */
+const STORE_ID_PREFIX = 'v2:'
+
 const SHARED_STORE_HINT =
   'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
 
@@ -67,7 +73,7 @@ interface OwnerCheck {
 
 export class Stores {
   readonly #options: StoresOptions
-  readonly #storesByUrl = new Map<string, Promise<ObjectStore>>()
+  readonly #openStores = new Map<string, Promise<ObjectStore>>()
   #check: OwnerCheck | null = null
   /** The check that the log directories are not a stale copy. Undefined until run as the active controller. */
   #staleCopyCheck: Promise<void> | undefined
@@ -142,14 +148,17 @@ export class Stores {
 
   close(): void {
     this.#isClosed = true
-    for (const opening of this.#storesByUrl.values()) void opening.then(store => store.close()).catch(() => {})
+    for (const opening of this.#openStores.values()) void opening.then(store => store.close()).catch(() => {})
   }
 
   /** Opens a store, without sending a request or checking the owner. */
   open(url = this.#options.url): Promise<ObjectStore> {
     if (this.#isClosed) return Promise.reject(new StoreError('unavailable', 'the broker is stopping'))
-    const storePromise = this.#storesByUrl.get(url) ?? this.#options.openStore(url)
-    this.#storesByUrl.set(url, storePromise)
+    const { controller, openStore } = this.#options
+    const ignoresImplicitProfile = controller.image.remote.store?.storeId.startsWith(STORE_ID_PREFIX) === false
+    const key = `${ignoresImplicitProfile} ${url}`
+    const storePromise = this.#openStores.get(key) ?? openStore(url, { ignoresImplicitProfile })
+    this.#openStores.set(key, storePromise)
     return storePromise
   }
 
@@ -183,6 +192,8 @@ export class Stores {
     const owner = await readOwner(store).catch((error: StoreError) =>
       error.kind === 'corrupt' ? failWithRepair(error) : Promise.reject(error)
     )
+    // A starting broker may have opened the store before its metadata had the store id.
+    if (store !== (await this.open())) throw new UnclaimedStore('unavailable', `${store.url} is being reopened`)
     if (owner !== null) return owner
     return this.#wasMounted || hasOwnSegments(controller.image)
       ? this.#claim(store).catch(failWithRepair)
@@ -203,7 +214,7 @@ export class Stores {
     let storeId = controller.image.remote.store?.storeId
     if (storeId === undefined && this.#options.isActiveController()) await requireUnused(store)
     if (storeId === undefined || storeId !== this.#unwrittenId) {
-      storeId = storeId === undefined ? randomUuid(prng) : `${lineageOf(storeId)}.${randomUuid(prng)}`
+      storeId = `${storeId === undefined ? STORE_ID_PREFIX : `${lineageOf(storeId)}.`}${randomUuid(prng)}`
       await this.#commitStoreId(store, storeId)
       this.#unwrittenId = storeId
     }

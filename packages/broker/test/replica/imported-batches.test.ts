@@ -11,8 +11,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { prepareImport } from '../../src/replica/imported-batches.ts'
 
-function batchAt(baseOffset: number): Buffer {
-  const builder = new RecordBatchBuilder().append({ key: null, value: Buffer.from('value'), timestamp: 1 })
+function batchAt(baseOffset: number, valueBytes = 5): Buffer {
+  const builder = new RecordBatchBuilder().append({ key: null, value: Buffer.alloc(valueBytes, 'value'), timestamp: 1 })
   return builder.build({ baseOffset, leaderEpoch: 9, producerId: 5, producerEpoch: 0, baseSequence: 0 })
 }
 
@@ -24,6 +24,10 @@ test('a new batch gets the local epoch and an imported producer id, which a seco
   const batch = prepareImport(Buffer.concat([batchAt(0), batchAt(1)]), 1, 2)
   expect([readLeaderEpoch(batch, 0), readProducerId(batch, 0), isIntact(batch)]).toEqual([2, 2 ** 52 + 5, true])
   expect(prepareImport(Buffer.from(batch), 0, 2)).toEqual(batch)
+})
+
+test('a batch of any size keeps a valid CRC', () => {
+  fc.assert(fc.property(fc.nat(2 ** 21), valueBytes => isIntact(prepareImport(batchAt(0, valueBytes), 0, 0))))
 })
 
 test('an incomplete batch and a huge gap are rejected', () => {

@@ -34,7 +34,7 @@ function controllerWith(
     ...own
   })
   const changes = () => execute.mock.calls.length + store.requests.filter(({ operation }) => operation !== 'get').length
-  return { stores, changes }
+  return { stores, changes, remote }
 }
 
 test.each([
@@ -45,6 +45,16 @@ test.each([
 ])('the controller does not claim %s', async (_, state, message) => {
   const { stores, changes } = controllerWith(state)
   await expect(stores.own()).rejects.toThrow(message)
+  expect(changes()).toBe(0)
+})
+
+test("a store that was opened before the metadata had an earlier release's store id is not claimed", async () => {
+  const { stores, changes, remote } = controllerWith({ segments: [] })
+  const { store } = remote
+  Object.assign(remote, { store: undefined })
+  const result = stores.own()
+  remote.store = store
+  await expect(result).rejects.toThrow('reopened')
   expect(changes()).toBe(0)
 })
 

@@ -18,14 +18,6 @@ export function tuneGc(nodeOptions: string): void {
   if (!/heap[-_]growing/.test(nodeOptions)) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
 }
 
-/**
- * Sets the GC flag for a broker with an object store. node:http allocates a buffer for each chunk, and V8 13 would run
- * a major GC for every 10 MB of a download. The flag is set only on V8 13, where its effect was measured.
- */
-export function tuneGcForDownloads(): void {
-  if (process.versions.v8.startsWith('13.')) setFlagsFromString('--external-memory-accounted-in-global-limit')
-}
-
 /** Caps the young generation by setting its growth factor to 1, because V8 reads the maximum size only at startup. */
 function limitYoungGeneration(): void {
   const observer = new PerformanceObserver(() => {

@@ -34,7 +34,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
     ...context,
     url,
     originUrl: config.values['remote.storage.origin.url'],
-    openStore: storeUrl => open(storeUrl, { onRequest }),
+    openStore: (storeUrl, options) => open(storeUrl, { ...options, onRequest }),
     versionProblem: () => versionProblem(context.controller.image.protocolVersion)
   })
   const segmentCheck = new SegmentCheck({ image: context.controller.image, stores, clock })
