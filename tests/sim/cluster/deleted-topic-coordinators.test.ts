@@ -1,17 +1,27 @@
 // How the group and transaction coordinators treat deleted topics, on whole simulated brokers.
 import { coordinatorOf } from '@streambus/client'
-import { beginTopicRestoreApi, OFFSETS_TOPIC, offsetFetchApi, txnOffsetCommitApi } from '@streambus/protocol'
+import {
+  beginTopicRestoreApi,
+  OFFSETS_TOPIC,
+  offsetFetchApi,
+  TRANSACTIONS_TOPIC,
+  txnOffsetCommitApi
+} from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { commitOffset, offsetsOf, purge, undelete } from '../../safety/deleted-topics.ts'
+import { beginOffsetCommit, commitOffset, offsetsOf, purge, undelete } from '../../safety/deleted-topics.ts'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { initProducerId, TransactionalProducer } from '../../safety/producers.ts'
 import { errorName, type TopicRef } from '../../safety/session.ts'
+import { forceSnapshot } from './force-snapshot.ts'
 import type { Machine } from './machine.ts'
+import { nextCut } from './remote/backup-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
+import { STORE_URL } from './tiered-topic.ts'
 
 const LIMIT = { timeout: 120_000 }
 const settings = { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' }
+const backupSettings = { ...settings, 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '1000' }
 
 function create(cluster: SimCluster, name: string, replicas = cluster.ids): Promise<TopicRef> {
   const staleIds = Array.from(cluster.image.retained.all(), ({ topic }) => topic.id)
@@ -22,6 +32,12 @@ function coordinatorsOf(cluster: SimCluster): NonNullable<Machine['running']>['c
   const { running } = cluster.machine(1)
   if (running === null) throw new Error('broker 1 is not running')
   return running.coordinators
+}
+
+async function restartAll(cluster: SimCluster): Promise<void> {
+  await cluster.stop('kill', ...cluster.ids)
+  cluster.start(...cluster.ids)
+  await cluster.healed({ mayHang: true })
 }
 
 async function openTransaction(cluster: SimCluster, topic: TopicRef): Promise<TransactionalProducer> {
@@ -123,5 +139,125 @@ test.for(['before', 'after'])('a re-created topic inherits no offset after a pur
     await create(cluster, 't')
     await cluster.sleep(2_000)
     expect(await offsetsOf(session, 'g')).toEqual([])
+  })
+)
+
+test.for([1, 2] as const)('a fenced leader does not merge two transactions of version %i', LIMIT, version =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const session = cluster.session()
+    await initProducerId(session, 'creates the transaction log')
+    const controllerId = cluster.controllerId ?? -1
+    const [leaderId = -1, coordinatorId = -1] = cluster.ids.filter(id => id !== controllerId)
+    const transactionLog = { topic: cluster.image.topicByName(TRANSACTIONS_TOPIC) as TopicRef, index: 0 }
+    await cluster.admin.reassign(transactionLog, [coordinatorId])
+    await cluster.healed()
+    const topic = await create(cluster, 't', [leaderId])
+    const ledger = new PartitionLedger({ topic, index: 0 }, false)
+    const producer = new TransactionalProducer(session, 'p', version)
+    await producer.write(ledger, 2)
+    // The leader still reaches the coordinator.
+    cluster.network.cut(`n${controllerId}`, `n${leaderId}`)
+    cluster.network.cut(`n${leaderId}`, `n${controllerId}`)
+    await cluster.sleep(5_000)
+    await cluster.admin.deleteTopic(topic)
+    await create(cluster, 't', [coordinatorId])
+    await producer.end('commit')
+    for (let attempt = 0; attempt < 2; attempt++) {
+      await producer.writeToBroker(ledger, leaderId)
+      await producer.end('abort')
+    }
+    expect(cluster.machine(leaderId).running?.metadata.image.topicById(topic.id)).toBeDefined()
+    cluster.reconnect()
+    await cluster.healed()
+    expect(await undelete(session, topic, { newName: 'u' })).toBe('NONE')
+    await cluster.healed()
+    expect((await cluster.read({ topic: { ...topic, name: 'u' }, index: 0 })).records).toHaveLength(2)
+  })
+)
+
+test('a producer continues in a re-created topic if all replicas have applied the deletion', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const old = await create(cluster, 't')
+    const producer = await openTransaction(cluster, old)
+    await cluster.admin.deleteTopic(old)
+    const ledger = new PartitionLedger({ topic: await create(cluster, 't'), index: 0 }, false)
+    await producer.end('commit')
+    await producer.write(ledger, 1)
+    await producer.end('commit')
+    expect(ledger.committed()).toHaveLength(1)
+  })
+)
+
+test('an undeletion does not abort a transaction of the re-created topic, also after a restart', LIMIT, () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const old = await create(cluster, 't')
+    await cluster.admin.deleteTopic(old)
+    await openTransaction(cluster, await create(cluster, 't'))
+    await restartAll(cluster)
+    expect(await undelete(cluster.session(), old, { newName: 'u' })).toBe('NONE')
+    const partitions = new Map([['t', new Set([0])]])
+    expect([...coordinatorsOf(cluster).transactions.all()]).toMatchObject([{ state: 'Ongoing', partitions }])
+  })
+)
+
+test.for([
+  { action: 'purge', expected: [] },
+  { action: 'undeletion', expected: ['u=1'] }
+])('a re-created topic inherits no offset from a coordinator that missed the $action', LIMIT, ({ action, expected }) =>
+  withSimCluster({ brokers: 3, settings: { ...settings, 'offsets.topic.replication.factor': '1' } }, async cluster => {
+    const session = cluster.session()
+    const topic = await create(cluster, 't')
+    await commitOffset(session, 'g', 't', 1)
+    const coordinatorId = cluster.image.topicByName(OFFSETS_TOPIC)?.partitions[0]?.leader ?? -1
+    await cluster.stop('graceful', coordinatorId)
+    await cluster.admin.deleteTopic(topic)
+    const choice = { newName: 'u', allowIncomplete: true }
+    expect(await (action === 'purge' ? purge(session, topic) : undelete(session, topic, choice))).toBe('NONE')
+    await create(cluster, 't')
+    await cluster.sleep(5_000)
+    await forceSnapshot(cluster)
+    cluster.start(coordinatorId)
+    await cluster.healed()
+    expect(await offsetsOf(session, 'g')).toEqual(expected)
+    await cluster.until(() => (cluster.image.retained.offsetOwners.size > 0 ? 'the offset owner remains' : null))
+    await restartAll(cluster)
+    expect(await offsetsOf(session, 'g')).toEqual(expected)
+  })
+)
+
+test('a cut has the offsets of each topic while open transactions delay their moves', LIMIT, () =>
+  withSimCluster({ brokers: 1, settings: backupSettings }, async cluster => {
+    const session = cluster.session()
+    const old = await create(cluster, 't')
+    await commitOffset(session, 'g', 't', 1)
+    const endTransaction = await beginOffsetCommit(session, 'g', 't', 2)
+    await cluster.admin.deleteTopic(old)
+    const young = await create(cluster, 't')
+    const inherited = await (await nextCut(cluster)).groupOffsets(young, 'g')
+    await endTransaction(true)
+    await commitOffset(session, 'g', 't', 3)
+    await beginOffsetCommit(session, 'g', 't', 4)
+    expect(await undelete(session, old, { replacedId: young.id })).toBe('NONE')
+    const undeleted = await (await nextCut(cluster)).groupOffsets(old, 'g')
+    expect({ inherited, undeleted }).toEqual({ inherited: [], undeleted: [2] })
+  })
+)
+
+test('a cut right after an undeletion has a transaction that was committed meanwhile', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings: backupSettings }, async cluster => {
+    const topic = await create(cluster, 't', [1])
+    const producer = await openTransaction(cluster, topic)
+    await cluster.admin.deleteTopic(topic)
+    await producer.end('commit')
+    const leaderOf = () => cluster.machine(1).running?.partitions.leaderById(topic.id, 0)
+    const reportedEnds = new Set<number>()
+    cluster.loop.afterEach(() => {
+      const leader = leaderOf()
+      if (typeof leader === 'object' && leader.isHighWatermarkCurrent) reportedEnds.add(leader.replica.highWatermark)
+    })
+    expect(await undelete(cluster.session(), topic)).toBe('NONE')
+    expect((await nextCut(cluster)).values({ topic, index: 0 })).toHaveLength(1)
+    // A cut may be taken at any moment at which the leader reports its end offset.
+    expect([...reportedEnds]).toEqual([2])
   })
 )

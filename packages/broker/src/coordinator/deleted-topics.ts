@@ -1,6 +1,7 @@
 // Lists, undeletes and purges deleted topics, with the help of all brokers, and purges them when they expire.
 import type { Clock, Timer } from '@streambus/base'
 import { sleep, waitAtMost } from '@streambus/base/scheduling'
+import { ZERO_UUID } from '@streambus/protocol'
 import { isAvailable } from '../controller/cluster-commands.ts'
 import { type ApiError, apiError, NO_ERROR } from '../controller/command-queue.ts'
 import type { Commands } from '../controller/controller.ts'
@@ -121,7 +122,8 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
 
   /**
    * Reports this broker's retained replicas once it has applied the metadata up to `index`; null if it cannot. With
-   * `undeletedId`, reports only that topic, and the coordinator shards that are ready for its undeletion.
+   * `undeletedId`, reports only that topic, and the coordinator shards that are ready for its undeletion. With
+   * ZERO_UUID, reports the group shards that have no offsets left to move or delete.
    */
   async describeRetained(index: number, undeletedId: string | null): Promise<Report | null> {
     const { metadata, partitions, controller, coordinators } = this.#options
@@ -135,6 +137,11 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
       return [id, { partitions: replicas.map(each => each.index), sizeBytes }] as const
     })
     const topics = new Map(entries)
+    if (undeletedId === ZERO_UUID) {
+      const { runtime } = coordinators.groups
+      const groupShards = await runtime.partitionsWhere(shard => respond(shard.retainedOffsets.isSettled))
+      return { topics, groupShards, transactionShards: [] }
+    }
     const retained = image.retained.byId(undeletedId ?? '')
     if (retained === undefined) return { topics, groupShards: [], transactionShards: [] }
     partitions.retained.pin(retained.topic.id)
@@ -176,10 +183,8 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
 
   #coordinatorError(reports: ReadonlyMap<number, Report>): ApiError | null {
     const { groups, transactions } = this.#options.coordinators
-    const count = (kind: 'groupShards' | 'transactionShards'): number =>
-      new Set([...reports.values()].flatMap(report => report[kind])).size
-    const areGroupsReady = count('groupShards') >= groups.topic.partitionCount
-    if (areGroupsReady && count('transactionShards') >= transactions.topic.partitionCount) return null
+    const areGroupsReady = shardCount(reports, 'groupShards') >= groups.topic.partitionCount
+    if (areGroupsReady && shardCount(reports, 'transactionShards') >= transactions.topic.partitionCount) return null
     const cause = 'is unavailable, or waits for the end of a transaction of this topic'
     return apiError('COORDINATOR_NOT_AVAILABLE', `a ${areGroupsReady ? 'transaction' : 'group'} coordinator ${cause}`)
   }
@@ -199,7 +204,7 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
 
   #scheduleExpiry(): void {
     const { clock, controller } = this.#options
-    if (!this.#isRunning || this.#timer !== null || controller.image.retained.size === 0) return
+    if (!this.#isRunning || this.#timer !== null || controller.image.retained.offsetOwners.size === 0) return
     this.#timer = clock.after(EXPIRY_CHECK_MS, () => void this.#purgeExpired())
   }
 
@@ -211,9 +216,28 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
         .filter(({ expiresMs }) => expiresMs <= nowMs)
         .map(({ topic }) => ({ type: 'topic-purged', topicId: topic.id }))
     if (isActiveController() && purges().length > 0) await this.#commit('delete_topic', purges)
+    if (this.#isRunning && isActiveController()) await this.#removeOffsetOwners()
     this.#timer = null
     this.#scheduleExpiry()
   }
+
+  /** Removes the offset owners of names without a retained topic, once no group coordinator needs them. */
+  async #removeOffsetOwners(): Promise<void> {
+    const { controller, coordinators } = this.#options
+    const { retained } = controller.image
+    const { version } = retained
+    const removals = [...retained.offsetOwners.keys()]
+      .filter(name => retained.named(name).length === 0)
+      .map((name): MetadataRecord => ({ type: 'offset-owner', name, ownerId: null }))
+    if (removals.length === 0) return
+    const settledCount = shardCount(await this.#survey(ZERO_UUID), 'groupShards')
+    if (!this.#isRunning || settledCount < coordinators.groups.topic.partitionCount) return
+    await this.#commit('delete_topic', () => (retained.version === version ? removals : []))
+  }
+}
+
+function shardCount(reports: ReadonlyMap<number, Report>, kind: 'groupShards' | 'transactionShards'): number {
+  return new Set([...reports.values()].flatMap(report => report[kind])).size
 }
 
 function filesIn(reports: ReadonlyMap<number, Report>, { id }: TopicImage): HasFiles {

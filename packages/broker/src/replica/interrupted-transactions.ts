@@ -27,6 +27,8 @@ export function appendMissedMarkers(leadership: Leadership, markers: readonly En
     for (const marker of markers) {
       mark('a leader ends a transaction that a topic deletion has interrupted')
       leadership.commitLater(leadership.appendMarker(marker))
+      // The transaction is complete in its other topics, so a backup must not end before this marker.
+      if (marker.isCommit) leadership.extendTakeover()
     }
   } catch (error) {
     throw error instanceof AppendError && error.cause instanceof DiskError ? error.cause : error

@@ -120,7 +120,8 @@ export class GroupCoordinator {
     const mayBeUndeleted = ({ topic }: TopicPartition): boolean =>
       retained.named(topic).length > 0 || topics.topicByName(topic) === undefined
     const hasHiddenOffsets = this.#runtime.shardOf(groupId)?.retainedOffsets.hasAny(groupId) === true
-    if (hasHiddenOffsets && offsets.some(mayBeUndeleted) && (await isUpToDate?.()) === false)
+    const mayBeIncomplete = hasHiddenOffsets && (requestedPartitions?.some(mayBeUndeleted) ?? true)
+    if (mayBeIncomplete && (await isUpToDate?.()) === false)
       throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'this broker may have missed an undeletion')
     return retained.version === version ? offsets : this.#readOffsets(groupId, caller, requestedPartitions)
   }

@@ -2,7 +2,12 @@
 
 import { unreachable } from '@streambus/base'
 import { type ErrorName, ZERO_UUID } from '@streambus/protocol'
-import type { ClassicGroupRecord, GroupRecord, OffsetRecord } from '@streambus/protocol/group-records'
+import {
+  type ClassicGroupRecord,
+  type GroupRecord,
+  isHiddenName,
+  type OffsetRecord
+} from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type CoordinatorShard, nothing, type TransactionalWrite } from '../runtime/shard.ts'
@@ -29,7 +34,7 @@ import { OffsetMetadataManager, type PartitionCommit, type TopicPartition } from
 import { type CommittedOffset, type OffsetListener, OffsetStore } from './offsets/offset-store.ts'
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
-import { isHiddenName, RetainedOffsets } from './offsets/retained-offsets.ts'
+import { RetainedOffsets } from './offsets/retained-offsets.ts'
 import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
 import { ShareShard } from './share/share-shard.ts'
 

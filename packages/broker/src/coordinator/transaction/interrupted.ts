@@ -1,16 +1,14 @@
 // Stores in the metadata how a transaction has ended whose topic was deleted, and so could not get its marker.
 
 import type { Commands } from '../../controller/controller.ts'
+import { completeReplicas } from '../../controller/election.ts'
 import { isHidden } from '../../metadata/hidden-topics.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RetainedTopic } from '../../metadata/retained-topics.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { OtherBrokers } from '../../rpc/other-brokers.ts'
-import type { Transaction } from './transaction.ts'
-
-/** How long after a deletion a leader that has not learned of it is assumed to begin transactions. */
-const DELETION_DELAY_MS = 10_000
+import type { Transaction, WritingProducer } from './transaction.ts'
 
 /** A topic that is being restored from a backup accepts neither transactions nor their markers. */
 export function visibleTopic(image: MetadataImage, name: string): TopicImage | undefined {
@@ -26,33 +24,44 @@ export function topicKeysOf(image: MetadataImage, transaction: Transaction): str
   })
 }
 
-/** Whether the transaction may be open in the logs of the deleted topic. A transaction knows its topics by name. */
-export function isInterrupted(image: MetadataImage, transaction: Transaction, retained: RetainedTopic): boolean {
-  const { topic, deletedMs, outcomes } = retained
-  // A producer's transactions are sequential, so only the first one to end after the deletion can be open there.
-  if (!transaction.partitions.has(topic.name) || outcomes.has(transaction.producerId)) return false
-  return visibleTopic(image, topic.name) === undefined || transaction.startedMs <= deletedMs + DELETION_DELAY_MS
+/** A transaction knows its topics by name. It needs an id only to tell a topic from deleted ones of that name. */
+export function topicIdToStore(image: MetadataImage, name: string): string | undefined {
+  return image.retained.named(name).length > 0 ? visibleTopic(image, name)?.id : undefined
 }
 
-export function isDeletedName(image: MetadataImage, name: string): boolean {
-  return image.retained.named(name).length > 0 && visibleTopic(image, name) === undefined
+/** Keeps a transaction from beginning on a leader that has missed a deletion, because no marker would reach it. */
+export function checkLeader(image: MetadataImage, { leaderEpochs }: WritingProducer): void {
+  for (const [topicId, leaderEpoch] of leaderEpochs ?? []) {
+    const undeletionEpoch = image.topicById(topicId)?.undeletions?.at(-1)?.leaderEpoch ?? 0
+    if (image.retained.byId(topicId) !== undefined || leaderEpoch < undeletionEpoch)
+      throw new CoordinatorError('NOT_LEADER_OR_FOLLOWER', `the leader has missed the deletion of topic ${topicId}`)
+  }
+}
+
+/** The retained topics in whose logs the transaction may be open: those deleted after it added their name. */
+export function interruptedTopics(image: MetadataImage, { partitions, topicIds = [] }: Transaction): RetainedTopic[] {
+  return [...partitions.keys()].flatMap(name => {
+    if (topicIds.includes(image.topicByName(name)?.id ?? '')) return []
+    const namesakes = image.retained.named(name)
+    const position = namesakes.findIndex(({ topic }) => topicIds.includes(topic.id))
+    return namesakes.slice(Math.max(0, position))
+  })
 }
 
 /** Whether a marker of the transaction may have missed a retained topic, or one whose restore has just ended. */
 export function hasDeletedTopic(image: MetadataImage, transaction: Transaction): boolean {
-  for (const name of transaction.partitions.keys())
-    if (isDeletedName(image, name) || isHidden(image.topicByName(name))) return true
-  return image.retained.size > 0 && outcomeRecords(image, transaction).length > 0
+  for (const name of transaction.partitions.keys()) if (isHidden(image.topicByName(name))) return true
+  return image.retained.size > 0 && interruptedTopics(image, transaction).length > 0
 }
 
 function outcomeRecords(image: MetadataImage, transaction: Transaction): MetadataRecord[] {
-  const { producerId, version, state, partitions } = transaction
+  const { producerId, version, state } = transaction
   // With KIP-890, the end of a transaction has already bumped the epoch with which its records were written.
   const producerEpoch = transaction.producerEpoch - (version >= 2 ? 1 : 0)
   const outcome = { producerId, producerEpoch, isCommit: state === 'PrepareCommit' }
-  return [...partitions.keys()]
-    .flatMap(name => image.retained.named(name))
-    .filter(retained => isInterrupted(image, transaction, retained))
+  // A producer's transactions are sequential, so only the first one to end after the deletion can be open there.
+  return interruptedTopics(image, transaction)
+    .filter(({ outcomes }) => !outcomes.has(producerId))
     .map(({ topic }) => ({ type: 'transaction-outcome', topicId: topic.id, ...outcome }))
 }
 
@@ -70,31 +79,32 @@ export function storeOutcome(
 }
 
 /**
- * Whether the live leaders of the transaction's deleted partitions have closed them. Until then, they would append the
- * producer's next transaction to this one, which has no marker.
+ * Whether the producer must be fenced; null if a live broker did not respond. Without KIP-890, its next transaction has
+ * the same epoch. A leader that has missed the deletion would append it to this one without calling the coordinator.
  */
-export async function haveLeadersClosed(
+export async function mustFenceProducer(
   {
     controller,
     others,
     nodeId
   }: { readonly controller: Commands; readonly others?: OtherBrokers; readonly nodeId?: number },
   transaction: Transaction
-): Promise<boolean> {
+): Promise<boolean | null> {
+  if (transaction.version >= 2) return false
   const { image } = controller
-  const leaderIds = [...transaction.partitions].flatMap(([name, indexes]) =>
-    image.retained
-      .named(name)
-      .flatMap(({ topic }) => Array.from(indexes, index => topic.partitions[index]?.leader ?? -1))
+  // A former leader may have missed its replacement too. Its log matters only if an undeletion can elect it.
+  const replicaIds = interruptedTopics(image, transaction).flatMap(({ topic: { name, partitions } }) =>
+    partitions.filter(({ index }) => transaction.partitions.get(name)?.has(index)).flatMap(completeReplicas)
   )
   await controller.applied()
-  const liveIds = [...new Set(leaderIds)].filter(id => id !== nodeId && image.brokers.get(id)?.isFenced === false)
+  const otherIds = [...new Set(replicaIds)].filter(id => id !== nodeId && image.brokers.has(id))
+  if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return true
   try {
     // A broker responds once it has applied the index. The empty topic id keeps its response small.
-    await Promise.all(liveIds.map(async id => others?.call(id, 'describeRetained', [controller.appliedIndex, ''])))
-    return true
+    await Promise.all(otherIds.map(async id => others?.call(id, 'describeRetained', [controller.appliedIndex, ''])))
+    return false
   } catch (error) {
     if (!(error instanceof CoordinatorError)) throw error
-    return false
+    return null
   }
 }

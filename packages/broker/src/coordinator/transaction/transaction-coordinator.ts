@@ -8,7 +8,7 @@ import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { type CoordinatorResult, respond } from '../runtime/shard.ts'
 import type { CommitHold } from './commit-hold.ts'
 import type { ProducerIds } from './producer-ids.ts'
-import type { Partitions, ProducerIdAndEpoch, Transaction, TransactionChange } from './transaction.ts'
+import type { Partitions, ProducerIdAndEpoch, Transaction, TransactionChange, WritingProducer } from './transaction.ts'
 import type { TransactionProbe } from './transaction-probe.ts'
 import type { AddRequest, InitRequest, RetryReason, TransactionShard } from './transaction-shard.ts'
 
@@ -49,7 +49,7 @@ export class TransactionCoordinator {
   /** `version` is the client's transaction protocol version. */
   async addPartitions(
     transactionalId: string,
-    producer: ProducerIdAndEpoch,
+    producer: WritingProducer,
     { partitions, version }: Omit<AddRequest, 'nowMs'>
   ): Promise<void> {
     await this.#execute(transactionalId, (shard, nowMs) =>
@@ -68,7 +68,7 @@ export class TransactionCoordinator {
   }
 
   /** Rejects unless the partitions belong to the producer's ongoing transaction. */
-  async verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): Promise<void> {
+  async verify(transactionalId: string, producer: WritingProducer, partitions: Partitions): Promise<void> {
     await this.#runtime.execute(transactionalId, shard => shard.verify(transactionalId, producer, partitions))
   }
 

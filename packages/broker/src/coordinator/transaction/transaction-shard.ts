@@ -15,7 +15,8 @@ import {
   type ProducerIdAndEpoch,
   type Transaction,
   type TransactionChange,
-  union
+  union,
+  type WritingProducer
 } from './transaction.ts'
 import type { AbortReason, TransactionProbe } from './transaction-probe.ts'
 
@@ -36,8 +37,10 @@ export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionChange>
   readonly settings: () => TransactionSettings
   readonly probe: TransactionProbe
-  /** Whether the topic is deleted but can be undeleted. A fenced leader may not know that. */
-  readonly isDeleted?: (topic: string) => boolean
+  /** The id to store in `Transaction.topicIds`, if any. */
+  readonly topicIdToStore?: (topic: string) => string | undefined
+  /** Throws CoordinatorError if the request comes from a partition leader that has missed its topic's deletion. */
+  readonly checkLeader?: (producer: WritingProducer) => void
   /** Called when PrepareCommit or PrepareAbort is committed, so that the markers can be written. */
   readonly onDecided: (transaction: Transaction) => void
 }
@@ -163,27 +166,29 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   }
 
   /** Adds partitions to the transaction, and starts it if none is ongoing. */
-  add(transactionalId: string, producer: ProducerIdAndEpoch, request: AddRequest): ShardResult<'added' | RetryReason> {
+  add(transactionalId: string, producer: WritingProducer, request: AddRequest): ShardResult<'added' | RetryReason> {
     const { partitions, version, nowMs } = request
+    this.#options.checkLeader?.(producer)
     if (this.#isPreviousCompleting(producer, transactionalId)) return respond('ending')
     const txn = this.#requireTransaction(transactionalId, producer)
     const isOngoing = txn.state === 'Ongoing'
     if (isOngoing && hasAll(txn.partitions, partitions)) return respond('added')
-    for (const topic of partitions.keys()) {
-      if (this.#options.isDeleted?.(topic))
-        throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} was deleted`)
-    }
     const baseTxn = isOngoing ? txn : { ...txn, partitions: NO_PARTITIONS, startedMs: nowMs, resumedEpoch: -1 }
     const allPartitions = union(baseTxn.partitions, partitions)
+    const newIds = [...partitions.keys()]
+      .filter(topic => !baseTxn.partitions.has(topic))
+      .flatMap(topic => this.#options.topicIdToStore?.(topic) ?? [])
+    const topicIds = newIds.length === 0 ? txn.topicIds : [...(txn.topicIds ?? []), ...newIds]
     const result = write<'added'>(
-      { ...baseTxn, state: 'Ongoing', partitions: allPartitions, updatedMs: nowMs, version },
+      { ...baseTxn, state: 'Ongoing', partitions: allPartitions, topicIds, updatedMs: nowMs, version },
       'added'
     )
     return isOngoing ? result : { ...result, committed: () => this.#options.probe.started() }
   }
 
   /** Checks that the partitions are in the ongoing transaction. Other writes would create a hanging transaction. */
-  verify(transactionalId: string, producer: ProducerIdAndEpoch, partitions: Partitions): ShardResult<void> {
+  verify(transactionalId: string, producer: WritingProducer, partitions: Partitions): ShardResult<void> {
+    this.#options.checkLeader?.(producer)
     const txn = this.#requireTransaction(transactionalId, producer)
     if (txn.state === 'Ongoing' && hasAll(txn.partitions, partitions)) return nothing()
     this.#options.probe.verificationFailed()
@@ -258,8 +263,12 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     this.#options.onDecided(transaction)
   }
 
-  /** Writes CompleteCommit or CompleteAbort after all markers are written. */
-  complete({ transactionalId, producerId, producerEpoch }: Transaction, nowMs: number): ShardResult<void> {
+  /** Writes CompleteCommit or CompleteAbort after all markers are written. `mustFence` also bumps the epoch. */
+  complete(
+    { transactionalId, producerId, producerEpoch }: Transaction,
+    nowMs: number,
+    mustFence = false
+  ): ShardResult<void> {
     const txn = this.#transactions.get(transactionalId)
     if (txn === undefined || !isEnding(txn)) return nothing()
     if (txn.producerId !== producerId || txn.producerEpoch !== producerEpoch) return nothing()
@@ -274,10 +283,9 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const state = isCommit ? 'CompleteCommit' : 'CompleteAbort'
     const previousProducerId = txn.nextProducerId < 0 ? txn.previousProducerId : txn.producerId
     const nextProducer = { ...nextProducerOf(txn), previousProducerId, nextProducerId: -1 }
-    return {
-      ...write({ ...txn, ...nextProducer, state, partitions: NO_PARTITIONS, updatedMs: nowMs }, undefined),
-      committed
-    }
+    if (mustFence) nextProducer.producerEpoch = Math.min(producerEpoch + 1, LAST_EPOCH)
+    const noTopics = { partitions: NO_PARTITIONS, topicIds: undefined }
+    return { ...write({ ...txn, ...nextProducer, ...noTopics, state, updatedMs: nowMs }, undefined), committed }
   }
 
   /** Aborts the transaction as if it had timed out, unless it has changed or is not ongoing. */

@@ -12,9 +12,17 @@ const EXHAUSTED_EPOCH = 32_766
 /** The highest producer epoch, which is reserved for transaction markers. */
 export const LAST_EPOCH = 32_767
 
+/** Kafka's record has no field for topic ids, so each is stored as a topic with this prefix and no partitions. */
+const TOPIC_ID_PREFIX = 'id:'
+
 export interface ProducerIdAndEpoch {
   readonly producerId: number
   readonly producerEpoch: number
+}
+
+/** The producer of a request. A partition leader adds its own leader epochs, by topic id. */
+export interface WritingProducer extends ProducerIdAndEpoch {
+  readonly leaderEpochs?: ReadonlyMap<string, number>
 }
 
 /** Partition indexes by topic. */
@@ -28,6 +36,8 @@ export interface Transaction extends ProducerIdAndEpoch {
   readonly timeoutMs: number
   readonly state: TransactionState
   readonly partitions: Partitions
+  /** The ids of those topics in `partitions` that shared their name with a deleted topic when they were added. */
+  readonly topicIds?: readonly string[] | undefined
   /** The wall time at which the transaction started; −1 if none has. */
   readonly startedMs: number
   readonly updatedMs: number
@@ -64,7 +74,7 @@ export function fromRecord({ transactionalId, value }: TransactionRecord): Trans
     previousProducerId: value.previousProducerId,
     timeoutMs: value.transactionTimeoutMs,
     state: stateOf(value.transactionStatus),
-    partitions: partitionsOf(value),
+    ...topicsOf(value),
     startedMs: value.transactionStartTimestampMs,
     updatedMs: value.transactionLastUpdateTimestampMs,
     resumedEpoch: -1,
@@ -115,7 +125,9 @@ export function union(partitions: Partitions, newPartitions: Partitions): Partit
 }
 
 function valueOf(transaction: Transaction): TransactionValue {
-  const { producerId, producerEpoch, previousProducerId, state, partitions } = transaction
+  const { producerId, producerEpoch, previousProducerId, state, partitions, topicIds = [] } = transaction
+  const topics = Array.from(partitions, ([topic, ids]) => ({ topic, partitionIds: [...ids] }))
+  for (const id of topicIds) topics.push({ topic: TOPIC_ID_PREFIX + id, partitionIds: [] })
   return {
     producerId,
     previousProducerId,
@@ -123,17 +135,22 @@ function valueOf(transaction: Transaction): TransactionValue {
     producerEpoch,
     transactionTimeoutMs: transaction.timeoutMs,
     transactionStatus: TRANSACTION_STATES.indexOf(state),
-    transactionPartitions:
-      state === 'Empty' ? null : [...partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] })),
+    transactionPartitions: state === 'Empty' ? null : topics,
     transactionLastUpdateTimestampMs: transaction.updatedMs,
     transactionStartTimestampMs: transaction.startedMs,
     clientTransactionVersion: transaction.version
   }
 }
 
-function partitionsOf({ transactionPartitions }: TransactionValue): Partitions {
-  if (transactionPartitions === null || transactionPartitions.length === 0) return NO_PARTITIONS
-  return new Map(transactionPartitions.map(({ topic, partitionIds }) => [topic, new Set(partitionIds)]))
+function topicsOf({ transactionPartitions }: TransactionValue): Pick<Transaction, 'partitions' | 'topicIds'> {
+  if (transactionPartitions === null || transactionPartitions.length === 0) return { partitions: NO_PARTITIONS }
+  const partitions = new Map<string, ReadonlySet<number>>()
+  const topicIds: string[] = []
+  for (const { topic, partitionIds } of transactionPartitions) {
+    if (topic.startsWith(TOPIC_ID_PREFIX)) topicIds.push(topic.slice(TOPIC_ID_PREFIX.length))
+    else partitions.set(topic, new Set(partitionIds))
+  }
+  return { partitions, ...(topicIds.length > 0 && { topicIds }) }
 }
 
 function stateOf(status: number): TransactionState {

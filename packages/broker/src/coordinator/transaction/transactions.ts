@@ -23,11 +23,12 @@ import {
   producerPartitionKey
 } from './hanging.ts'
 import {
+  checkLeader,
   hasDeletedTopic,
-  haveLeadersClosed,
-  isDeletedName,
-  isInterrupted,
+  interruptedTopics,
+  mustFenceProducer,
   storeOutcome,
+  topicIdToStore,
   topicKeysOf,
   visibleTopic
 } from './interrupted.ts'
@@ -107,7 +108,8 @@ export class Transactions {
             idExpirationMs: settings()['transactional.id.expiration.ms'],
             expiryCheckMs: settings()['transaction.remove.expired.transaction.cleanup.interval.ms']
           }),
-          isDeleted: topic => isDeletedName(controller.image, topic),
+          topicIdToStore: topic => topicIdToStore(controller.image, topic),
+          checkLeader: producer => checkLeader(controller.image, producer),
           onDecided: transaction => void this.#finish(transaction, epoch).catch(hostProbe.bug)
         }),
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
@@ -223,11 +225,11 @@ export class Transactions {
    * undeleted. Returns the shards that have no such transaction left.
    */
   endInterrupted(retained: RetainedTopic): Promise<number[]> {
-    const isUnknown = (transaction: Transaction): boolean =>
-      isInterrupted(this.#options.controller.image, transaction, retained)
-    for (const transaction of [...this.all()].filter(isUnknown))
+    const isInterrupted = (transaction: Transaction): boolean =>
+      interruptedTopics(this.#options.controller.image, transaction).includes(retained)
+    for (const transaction of [...this.all()].filter(isInterrupted))
       this.runtime.scheduleAll((shard, nowMs) => shard.interrupt(transaction, nowMs))
-    return this.runtime.partitionsWhere(shard => respond(![...shard.transactions()].some(isUnknown)))
+    return this.runtime.partitionsWhere(shard => respond(![...shard.transactions()].some(isInterrupted)))
   }
 
   /** Fails pending requests with `error`, which should be retriable. */
@@ -243,18 +245,21 @@ export class Transactions {
     const isCurrent = (): boolean => this.#leadershipOf(transaction.transactionalId, coordinatorEpoch) !== null
     const { image } = this.#options.controller
     let topicKeys: ReadonlySet<string>
+    let mustFence = false
     const isNew = (key: string): boolean => !topicKeys.has(key)
     do {
       topicKeys = new Set(topicKeysOf(image, transaction))
       await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
       while (hasDeletedTopic(image, transaction) && isCurrent()) {
-        const isClosed = await haveLeadersClosed(this.#options, transaction)
-        if (isClosed && (await storeOutcome(this.#options.controller, transaction, isCurrent))) break
+        const isStored = await storeOutcome(this.#options.controller, transaction, isCurrent)
+        const result = isStored ? await mustFenceProducer(this.#options, transaction) : null
+        mustFence ||= result === true
+        if (result !== null) break
         await this.markers.pause()
       }
       // A topic that was skipped may have been undeleted or restored meanwhile, and then needs its markers.
     } while (topicKeysOf(image, transaction).some(isNew) && isCurrent())
-    while (isCurrent() && !(await this.#tryComplete(transaction))) await this.markers.pause()
+    while (isCurrent() && !(await this.#tryComplete(transaction, mustFence))) await this.markers.pause()
   }
 
   /** The leadership of the id's transaction log partition. Null if this broker is not its leader in that epoch. */
@@ -263,9 +268,11 @@ export class Transactions {
     return typeof leader !== 'string' && leader.epoch === coordinatorEpoch ? leader : null
   }
 
-  async #tryComplete(transaction: Transaction): Promise<boolean> {
+  async #tryComplete(transaction: Transaction, mustFence: boolean): Promise<boolean> {
     try {
-      await this.runtime.execute(transaction.transactionalId, (shard, nowMs) => shard.complete(transaction, nowMs))
+      await this.runtime.execute(transaction.transactionalId, (shard, nowMs) =>
+        shard.complete(transaction, nowMs, mustFence)
+      )
       return true
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error

@@ -59,9 +59,8 @@ export class OffsetMetadataManager {
       const errorName = validator?.(topicId, partition) ?? 'NONE'
       if (errorName !== 'NONE') return errorName
       if (metadata !== null && metadata.length > metadataBytesMax) return 'OFFSET_METADATA_TOO_LARGE'
-      const storedId = retained.idToStore(topic, topicId)
       // The topic was deleted after the request was validated.
-      if (retained.isKept(topic, storedId)) return 'UNKNOWN_TOPIC_OR_PARTITION'
+      if (retained.hasLostName(topic, topicId)) return 'UNKNOWN_TOPIC_OR_PARTITION'
       const expireTimestamp = retentionMs === -1 ? -1 : nowMs + retentionMs
       const value = {
         offset,
@@ -69,7 +68,7 @@ export class OffsetMetadataManager {
         metadata: metadata ?? '',
         commitTimestamp: nowMs,
         expireTimestamp,
-        topicId: storedId
+        topicId: retained.idToStore(topic, topicId)
       }
       records.push({ kind: 'offset', groupId, topic, partition, value })
       return 'NONE'

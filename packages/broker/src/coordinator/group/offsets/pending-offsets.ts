@@ -49,13 +49,6 @@ export class PendingOffsets {
     }
   }
 
-  /** Replaces each pending record with one for the same partition. */
-  update(change: (record: OffsetRecord) => OffsetRecord): void {
-    for (const pendingOffsets of this.#offsetsByProducer.values()) {
-      for (const [key, { record, order }] of pendingOffsets) pendingOffsets.set(key, { record: change(record), order })
-    }
-  }
-
   has(groupId: string, topic: string, partition: number): boolean {
     if (this.#offsetsByProducer.size === 0) return false
     const key = keyOf({ groupId, topic, partition })

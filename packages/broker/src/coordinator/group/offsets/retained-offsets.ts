@@ -1,6 +1,6 @@
 // Keeps the committed offsets of a deleted topic under a hidden name, and moves them back when it is undeleted.
 import { ZERO_UUID } from '@streambus/protocol'
-import type { GroupRecord } from '@streambus/protocol/group-records'
+import { type GroupRecord, hiddenNameOf, isHiddenName, ownerOfOffset } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import type { ShardTimers } from '../../runtime/shard.ts'
@@ -9,8 +9,6 @@ import type { CommittedOffset, OffsetStore } from './offset-store.ts'
 import type { PendingOffsets } from './pending-offsets.ts'
 import { tombstone } from './tombstones.ts'
 
-/** Followed by the topic id. No topic name contains a colon. */
-const HIDDEN_PREFIX = 'deleted:'
 const TIMER_KEY = 'retained-offsets'
 const RETRY_MS = 500
 /** Makes the moves fit in one batch. A move has at most MOVE_CHARACTERS besides its group id and metadata. */
@@ -25,14 +23,10 @@ interface Location {
   readonly partition: number
 }
 
-export function isHiddenName(topic: string): boolean {
-  return topic.startsWith(HIDDEN_PREFIX)
-}
-
 /**
- * Offsets are stored by topic name. While a retained topic has had that name, an offset without a topic id belongs to
- * the first such topic, and new offsets carry their topic's id. So any coordinator can derive from the log and the
- * metadata where each offset belongs, and finish the moves of its predecessor.
+ * Offsets are stored by topic name. After a deletion, the metadata has the owner of those without a topic id, and the
+ * offsets of other topics with that name carry their id. So any coordinator can derive from the log and the metadata
+ * where each offset belongs, and finish the moves of its predecessor.
  */
 export class RetainedOffsets {
   readonly #image: MetadataImage
@@ -49,13 +43,20 @@ export class RetainedOffsets {
     this.#timers = timers
   }
 
-  get #isSettled(): boolean {
+  /** Whether every offset is stored under its proper name. */
+  get isSettled(): boolean {
     return this.#settledVersion === this.#image.retained.version
   }
 
   /** The id to store with an offset. Usually none, because some lag monitors cannot parse a record that has one. */
   idToStore(topic: string, topicId: string): string {
-    return this.#image.retained.named(topic).length > 0 && topicId !== '' ? topicId : ZERO_UUID
+    const ownerId = this.#ownerId(topic) ?? topicId
+    return ownerId === topicId || topicId === '' ? ZERO_UUID : topicId
+  }
+
+  /** Whether the topic with this id no longer has the name. */
+  hasLostName(topic: string, topicId: string): boolean {
+    return this.#properName(topic, topicId === '' ? undefined : topicId) !== topic
   }
 
   /** Whether the offset belongs to a retained topic, or has yet to move to an undeleted one. */
@@ -72,7 +73,7 @@ export class RetainedOffsets {
   /** The group's offsets as clients see them, even before the moves are written. */
   visible(groupId: string): GroupOffsets {
     const stored = this.#store.of(groupId)
-    if (this.#isSettled)
+    if (this.isSettled)
       return this.hasAny(groupId) ? new Map([...stored].filter(([topic]) => !isHiddenName(topic))) : stored
     const offsets = new Map<string, Map<number, CommittedOffset>>()
     for (const [topic, partitions] of stored) {
@@ -87,7 +88,7 @@ export class RetainedOffsets {
 
   /** Throws a retriable CoordinatorError if offsets of the group have yet to move from or to one of the topics. */
   checkWrite(groupId: string, partitions: readonly { readonly topic: string }[]): void {
-    if (this.#isSettled) return
+    if (this.isSettled) return
     const topics = new Set<string | null>(partitions.map(({ topic }) => topic))
     for (const { topic, name } of this.#misplaced([groupId])) {
       if (topics.has(topic) || topics.has(name))
@@ -97,39 +98,16 @@ export class RetainedOffsets {
 
   /** Whether all offsets of this retained topic have their hidden name. */
   hasHidden(topicId: string): boolean {
-    if (this.#isSettled) return true
-    for (const { name } of this.#misplaced()) if (name === HIDDEN_PREFIX + topicId) return false
+    if (this.isSettled) return true
+    for (const { name } of this.#misplaced()) if (name === hiddenNameOf(topicId)) return false
     return true
   }
 
   /** Called when the shard is loaded, and when the metadata changes. */
   reconcile(): void {
-    if (this.#isSettled) return
-    this.#rememberOwners()
+    if (this.isSettled) return
     if (this.#misplaced().next().done === true) this.#settledVersion = this.#image.retained.version
     else this.#timers.set(TIMER_KEY, 0, () => this.#moveBatch())
-  }
-
-  /**
-   * Adds the topic id, in memory, to the offsets of retained topics. After a purge, the metadata no longer shows to
-   * which topic an offset without an id belongs, and a new topic of the same name would inherit it.
-   */
-  #rememberOwners(): void {
-    for (const groupId of this.#store.groupIds()) {
-      for (const [topic, partitions] of this.#store.of(groupId)) {
-        const topicId = isHiddenName(topic) ? undefined : this.#ownerId(topic)
-        if (topicId === undefined) continue
-        for (const [partition, offset] of partitions)
-          if (offset.topicId === undefined) this.#store.put(groupId, topic, partition, { ...offset, topicId })
-      }
-    }
-    this.#pending.update(record => {
-      const { topic, value } = record
-      const topicId = this.#ownerId(topic)
-      return value?.topicId === ZERO_UUID && topicId !== undefined
-        ? { ...record, value: { ...value, topicId } }
-        : record
-    })
   }
 
   #moveBatch(): GroupResult {
@@ -155,7 +133,7 @@ export class RetainedOffsets {
   #moveRecords({ groupId, topic, partition }: Location, committed: CommittedOffset, name: string): GroupRecord[] {
     const ownerId = this.#ownerId(topic, committed.topicId) as string
     // Every move passes through the hidden name, so that two topics can exchange their names.
-    const target = isHiddenName(topic) ? name : HIDDEN_PREFIX + ownerId
+    const target = isHiddenName(topic) ? name : hiddenNameOf(ownerId)
     const occupant = this.#store.get(groupId, target, partition)
     const isOccupied = occupant !== undefined && this.#properName(target, occupant.topicId) !== target
     if (isOccupied || this.#pending.has(groupId, target, partition)) return []
@@ -182,18 +160,16 @@ export class RetainedOffsets {
     }
   }
 
-  /** The id of the topic that an offset belongs to; undefined if it belongs to whichever topic has the name. */
-  #ownerId(topic: string, storedId: string = ZERO_UUID): string | undefined {
-    if (isHiddenName(topic)) return topic.slice(HIDDEN_PREFIX.length)
-    return storedId === ZERO_UUID ? this.#image.retained.named(topic)[0]?.topic.id : storedId
+  #ownerId(topic: string, storedId?: string): string | undefined {
+    return ownerOfOffset(topic, storedId, this.#image.retained.offsetOwners)
   }
 
   /** The name under which an offset should be stored; null if its topic was purged. */
   #properName(topic: string, storedId: string | undefined): string | null {
     const ownerId = this.#ownerId(topic, storedId)
     if (ownerId === undefined) return topic
-    if (this.#image.retained.byId(ownerId) !== undefined) return HIDDEN_PREFIX + ownerId
-    const isPurged = isHiddenName(topic) || this.#image.wasDeleted(ownerId)
+    if (this.#image.retained.byId(ownerId) !== undefined) return hiddenNameOf(ownerId)
+    const isPurged = ownerId === this.#ownerId(topic) || this.#image.wasDeleted(ownerId)
     return this.#image.topicById(ownerId)?.name ?? (isPurged ? null : topic)
   }
 }
