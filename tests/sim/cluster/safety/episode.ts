@@ -6,6 +6,7 @@ import type { Forfeit } from './forfeits.ts'
 import { glitch, networkSteps } from './network-steps.ts'
 import { processSteps } from './process-steps.ts'
 import { checkProgress } from './progress.ts'
+import { purgeStep } from './purge.ts'
 import { replicationSteps } from './replication-steps.ts'
 import type { Scene, Step } from './scene.ts'
 import { disturbStore, healStore } from './store-faults.ts'
@@ -27,6 +28,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...disks.steps(),
     ...topicRestoreSteps(scene),
     undeleteStep(scene),
+    purgeStep(scene),
     [2, 'restore', () => disturbStore(scene)]
   ]
   const enabled = steps.filter(([, feature]) => feature === null || has(feature))

@@ -169,6 +169,17 @@ export class Oracle {
     if (id === this.faultyId) this.suspect(id)
   }
 
+  /** A backup may end at this high watermark, so it must cover the transactions committed during a deletion. */
+  #checkMissedCommits({ topicId, log, highWatermark, lastStableOffset }: Replica, { label }: PartitionHistory): void {
+    const { commits = [], leaderEpoch = 0 } = this.#cluster.image.topicById(topicId)?.undeletions?.at(-1) ?? {}
+    if (commits.length === 0 || log.latestEpoch < leaderEpoch) return
+    // A new leader appends the missed markers first.
+    const { endOffset } = log.endOffsetForEpoch(leaderEpoch - 1)
+    const isMissed = commits.some(({ producerId }) => log.transactionOf(producerId).admission === endOffset)
+    if (isMissed && highWatermark <= endOffset && lastStableOffset < highWatermark)
+      throw new Violation('BROKEN_CUT', `${label} reports an end offset below the commit marker at ${endOffset}`)
+  }
+
   #observeReplica(replica: Replica, { id, running, history }: Watched): void {
     const state = history.stateOf(id)
     const machine = this.#cluster.machines.get(id)
@@ -189,6 +200,7 @@ export class Oracle {
       state.leaderEpoch < 0
     const leadership =
       replica.isLeader && !isClosed && !isRecovering && running.partitions.leaderById(replica.topicId, replica.index)
+    if (typeof leadership === 'object' && leadership.isHighWatermarkCurrent) this.#checkMissedCommits(replica, history)
     const formerEpoch = state.leaderEpoch
     if (state.refresh(replica, typeof leadership === 'object' ? leadership.epoch : -1)) {
       history.replicaChanged(state, formerEpoch)

@@ -77,6 +77,8 @@ export interface Plan {
   readonly fetchBytesMax: number | null
   /** `log.cleaner.replica.wait.max.ms` */
   readonly purgeWaitMsMax: number
+  /** Whether `__consumer_offsets` has one replica. Its coordinator then responds without asking the controller. */
+  readonly hasSingleOffsetsReplica: boolean
 }
 
 export interface FeatureChoice {
@@ -111,7 +113,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
     mayLoseUnflushed: !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : 0.04),
     fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
-    purgeWaitMsMax: random.pick([-1, 700])
+    purgeWaitMsMax: random.pick([-1, 700]),
+    hasSingleOffsetsReplica: has('undelete') && !has('damage', 'metadata-damage', 'rollback') && random.chance(0.3)
   }
 }
 
@@ -120,7 +123,8 @@ export function settingsOf({
   staticMinIsr,
   checkpointMs,
   lagMsMax,
-  purgeWaitMsMax
+  purgeWaitMsMax,
+  hasSingleOffsetsReplica
 }: Plan): Record<string, string> {
   return {
     'auto.create.topics.enable': 'false',
@@ -133,6 +137,7 @@ export function settingsOf({
     'offsets.topic.num.partitions': '1',
     'transaction.state.log.num.partitions': '1',
     'replica.lag.time.max.ms': String(lagMsMax),
+    ...(hasSingleOffsetsReplica && { 'offsets.topic.replication.factor': '1' }),
     ...(staticMinIsr !== null && { 'min.insync.replicas': String(staticMinIsr) }),
     ...(features.includes('damage') && { 'log.scrub.interval.ms': '3000' }),
     ...(features.includes('throttle') && { 'follower.replication.throttled.rate': String(THROTTLED_BYTES_PER_SECOND) }),

@@ -1,5 +1,6 @@
 // Runs one seed of the cluster simulator: episodes of faults, with the invariants checked after every event. Each
 // episode ends with healing, and a comparison of what every replica serves with what the clients have sent.
+import { offsetsOf } from '../../../safety/deleted-topics.ts'
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { initProducerId } from '../../../safety/producers.ts'
 import { labelOf, type Session } from '../../../safety/session.ts'
@@ -119,7 +120,8 @@ class SafetyRun {
     const { cluster, plan, model, random, has } = this.#context
     if (plan.brokers === 1) await unregisterOnlyBroker(this.#context)
     // Internal topics are created now, so that they have all the replicas that they should.
-    if (has('transactions')) await initProducerId(this.#verifier, 'setup')
+    if (has('transactions') || has('undelete')) await initProducerId(this.#verifier, 'setup')
+    if (has('undelete')) await offsetsOf(this.#verifier, 'setup')
     const committer = has('consumers') && random.chance(0.5) ? await this.#startCommitter() : null
     for (let number = 1; number <= plan.episodes; number++) {
       if (model.partitions.length === 0) this.#operator.createTopic()

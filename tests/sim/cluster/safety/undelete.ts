@@ -1,20 +1,28 @@
 // The feature `undelete`: deletes a topic and brings it back, while its clients, its ledgers and all faults continue.
 
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import { Admin } from '../../../safety/admin.ts'
-import { commitOffset, offsetsOf, purge, undelete } from '../../../safety/deleted-topics.ts'
+import { beginOffsetCommit, commitOffset, offsetsOf, purge, undelete } from '../../../safety/deleted-topics.ts'
+import { TransactionalProducer } from '../../../safety/producers.ts'
 import type { Session, TopicRef } from '../../../safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { LATEST_VERSION } from '../parts.ts'
+import { storedCuts } from '../remote/stored-cuts.ts'
+import { blockDirection } from './network-steps.ts'
 import { isProtected } from './protection.ts'
 import type { Scene, Step } from './scene.ts'
+import { storeUrlOf } from './store-faults.ts'
 
 const PAUSES_MS = [0, 0, 30, 300, 1_000, 2_500]
+const GROUP_OFFSET = 7
+/** Long enough for a leader to be fenced, and for a producer to begin its next transaction. */
+const ISOLATION_MS = 6_000
 
 export function undeleteStep(scene: Scene): Step {
   return [6, 'undelete', () => startRoundTrip(scene)]
 }
 
-function startRoundTrip(scene: Scene): void {
+async function startRoundTrip(scene: Scene): Promise<void> {
   const { cluster, operator, topic, has, count } = scene
   // A full disk evicts a replica, and with a corrupt disk that would be two faults.
   if (has('disk-pressure') && (has('damage') || has('rollback'))) return
@@ -25,43 +33,98 @@ function startRoundTrip(scene: Scene): void {
   count('delete and undelete')
   // Other admin requests name the topic, and so could change the topic that takes its name.
   topic.isDeleted = true
-  operator.tasks.start(`delete and undelete ${topic.ref.id}`, () => new RoundTrip(scene).run())
+  const roundTrip = new RoundTrip(scene)
+  const prepared = roundTrip.prepare()
+  // Only a step may start a network fault, because the progress checks between steps rely on a repaired network.
+  const isolated = Promise.race([prepared, cluster.sleep(1_000)]).then(() => isolateLeader(scene))
+  operator.tasks.start(`delete and undelete ${topic.ref.id}`, () =>
+    prepared.then(async () => roundTrip.run(await isolated))
+  )
+  if ((await isolated) !== null) await cluster.sleep(scene.random.pick([0, ISOLATION_MS]))
+}
+
+/** Sometimes makes the leader miss the deletion, and returns its id. It may still reach the coordinators. */
+function isolateLeader(scene: Scene): number | null {
+  const { cluster, random, ledger, count } = scene
+  const { leader = -1 } = cluster.partition(ledger) ?? {}
+  const { controllerId, ids } = cluster
+  const { leader: coordinatorId } = cluster.image.topicByName(TRANSACTIONS_TOPIC)?.partitions[0] ?? {}
+  const reachesCoordinator = new Set([leader, controllerId, coordinatorId]).size === 3
+  if (ids.length < 3 || leader < 0 || controllerId === null || random.chance(reachesCoordinator ? 0.1 : 0.6))
+    return null
+  count(reachesCoordinator ? 'leader misses a deletion, and reaches the coordinator' : 'leader misses a deletion')
+  for (const id of reachesCoordinator ? [controllerId] : ids) {
+    blockDirection(scene, leader, id, ISOLATION_MS)
+    blockDirection(scene, id, leader, ISOLATION_MS)
+  }
+  return leader
 }
 
 class RoundTrip {
   readonly #scene: Scene
   readonly #session: Session
   readonly #ref: TopicRef
+  readonly #group: string
+  readonly #producer: TransactionalProducer
 
   constructor(scene: Scene) {
     this.#scene = scene
     this.#session = scene.cluster.session()
     this.#ref = scene.topic.ref
+    this.#group = `undelete-${scene.cluster.nowMs}`
+    this.#producer = new TransactionalProducer(
+      this.#session,
+      `${this.#group}-writer`,
+      scene.random.pick([1, 2] as const)
+    )
   }
 
-  async run(): Promise<void> {
-    const { cluster, random, topic, workload, has } = this.#scene
-    const { name, id } = this.#ref
-    const group = has('consumers') ? `undelete-${cluster.nowMs}` : null
-    if (group !== null) await commitOffset(this.#session, group, name, 7)
+  /** Commits an offset, and opens transactions. */
+  async prepare(): Promise<void> {
+    const { cluster, random, workload, ledger, has } = this.#scene
+    await commitOffset(this.#session, this.#group, this.#ref.name, GROUP_OFFSET)
+    await this.#producer.write(ledger, 1)
     if (has('transactions') && random.chance(0.7)) {
-      workload.transact(this.#scene.ledger, { isAlone: true })
+      workload.transact(ledger, { isAlone: true })
       await cluster.sleep(200)
     }
+  }
+
+  async run(staleLeaderId: number | null): Promise<void> {
+    const { cluster, random, topic, workload, ledger } = this.#scene
+    const { name, id } = this.#ref
     await this.#delete()
     if (random.chance(0.7)) workload.endTransaction()
+    await this.#producer.end('commit')
+    if (staleLeaderId === null) await this.#pause()
+    const hasNamesake = !workload.writesByName && (staleLeaderId !== null || random.chance(0.5))
+    const namesake = hasNamesake ? await this.#createNamesake() : null
+    if (namesake !== null && staleLeaderId !== null) {
+      // The second transaction has a new producer epoch, so the leader calls the coordinator.
+      for (let left = 2; left > 0; left--) {
+        await this.#producer.writeToBroker(ledger, staleLeaderId)
+        await this.#producer.end('abort')
+      }
+      if (random.chance(0.7)) cluster.reconnect()
+    }
+    // An open offset commit in the namesake keeps the undeleted topic's offset under its hidden name.
+    const session = { ...this.#session, transactionTimeoutMs: 5_000 }
+    const endCommit = namesake === null ? null : await beginOffsetCommit(session, this.#group, name, 1)
     await this.#pause()
-    const namesake = !workload.writesByName && random.chance(0.5) ? await this.#createNamesake() : null
     if (random.chance(0.3)) {
       if (!(await this.#undelete(`renamed-${id}`))) return this.#abandon()
       await this.#pause()
       await this.#delete()
     }
+    if (this.#scene.plan.hasSingleOffsetsReplica) this.#delayUndeletionAtCoordinator()
     if (!(await this.#undelete(name))) return this.#abandon()
     // The episode may have ended, and would then not end the transaction.
     workload.endTransaction()
+    await this.#checkOffsets()
+    await this.#checkCut()
+    await endCommit?.(false)
     if (namesake !== null && random.chance(0.5)) await purge(this.#session, namesake)
-    if (group !== null) await this.#checkOffsets(group)
+    await this.#checkOffsets()
     if (random.chance(0.7)) await new Admin(this.#session).setConfig(this.#ref, 'streambus.cleanup.paused.until', null)
     await cluster.until(() => this.#staleBroker(), Number.POSITIVE_INFINITY)
     topic.isDeleted = false
@@ -91,7 +154,6 @@ class RoundTrip {
     const assignment = cluster.image.retained.byId(id)?.topic.partitions.map(({ replicas }) => replicas) ?? []
     const namesake = await new Admin(this.#session).createTopic({ name, assignment }, [id]).catch(() => null)
     if (namesake !== null) count('re-create a deleted name')
-    await this.#pause()
     return namesake
   }
 
@@ -116,9 +178,39 @@ class RoundTrip {
     return true
   }
 
-  async #checkOffsets(group: string): Promise<void> {
-    const offsets = (await offsetsOf(this.#session, group)).join()
-    holds(offsets === `${this.#ref.name}=7`, 'LOST', () => `after an undeletion, group ${group} has "${offsets}"`)
+  /** Delays the next metadata commit, usually the undeletion, on its way to the group coordinator. */
+  #delayUndeletionAtCoordinator(): void {
+    const { cluster } = this.#scene
+    let isDone = false
+    cluster.loop.afterEach(() => {
+      if (isDone) return
+      const { controllerId } = cluster
+      const { commitIndex = 0, lastIndex = 0 } = cluster.machines.get(controllerId ?? -1)?.running?.quorum.status ?? {}
+      if (controllerId === null || commitIndex === lastIndex) return
+      isDone = true
+      const { leader = controllerId } = cluster.image.topicByName(OFFSETS_TOPIC)?.partitions[0] ?? {}
+      blockDirection(this.#scene, controllerId, leader, 500)
+    })
+  }
+
+  async #checkOffsets(): Promise<void> {
+    const offsets = (await offsetsOf(this.#session, this.#group)).join()
+    const problem = `after an undeletion, group ${this.#group} has "${offsets}"`
+    holds(offsets === `${this.#ref.name}=${GROUP_OFFSET}`, 'LOST', () => problem)
+  }
+
+  /** The first cut after the undeletion must have the group's offset. */
+  async #checkCut(): Promise<void> {
+    const { cluster, count } = this.#scene
+    const sinceMs = this.#session.clock.wallMs()
+    const isTaken = (): boolean => (cluster.image.remote.store?.lastCutMs ?? 0) > sinceMs
+    for (let left = 100; left > 0 && cluster.image.remote.store != null && !isTaken(); left--) await cluster.sleep(25)
+    if (!isTaken()) return
+    count('cut after an undeletion')
+    const offsets = (
+      await storedCuts(cluster.store, storeUrlOf(cluster)).at(-1)?.groupOffsets(this.#ref, this.#group)
+    )?.join()
+    holds(offsets === String(GROUP_OFFSET), 'BROKEN_CUT', () => `a cut has "${offsets}" for group ${this.#group}`)
   }
 
   #staleBroker(): string | null {
