@@ -95,6 +95,62 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     replacement: 'true'
   },
   {
+    id: 'u5',
+    name: 'a stale leader appends the next transaction to the open one',
+    file: 'coordinator/transaction/interrupted.ts',
+    within: 'mustFenceProducer',
+    text: 'if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return true',
+    replacement: 'if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return false'
+  },
+  {
+    id: 'u6',
+    name: 'a stale leader begins a transaction in a deleted topic',
+    file: 'coordinator/transaction/interrupted.ts',
+    within: 'checkLeader',
+    text: 'image.retained.byId(topicId) !== undefined',
+    replacement: 'false'
+  },
+  {
+    id: 'u7',
+    name: 'a purge passes offsets to a re-created topic',
+    file: 'coordinator/group/offsets/retained-offsets.ts',
+    within: '#ownerId',
+    text: 'this.#image.retained.offsetOwners',
+    replacement: 'this.#image.retained.named(topic).length > 0 ? this.#image.retained.offsetOwners : undefined'
+  },
+  {
+    id: 'u8',
+    name: 'a commit races with the deletion of its topic',
+    file: 'coordinator/group/offsets/offset-metadata-manager.ts',
+    within: 'commit',
+    text: 'retained.hasLostName(topic, topicId)',
+    replacement: 'false'
+  },
+  {
+    id: 'u9',
+    name: 'a backup can end before a missed commit marker',
+    file: 'replica/interrupted-transactions.ts',
+    within: 'appendMissedMarkers',
+    text: 'marker.isCommit',
+    replacement: 'false'
+  },
+  {
+    id: 'u10',
+    name: 'a transaction hangs while a restore reserves the name of its topic',
+    file: 'coordinator/transaction/interrupted.ts',
+    within: 'visibleTopic',
+    text: 'isHidden(topic)',
+    replacement: 'false'
+  },
+  {
+    id: 'u11',
+    name: 'a group coordinator that missed an undeletion reports no offset',
+    file: 'coordinator/group/group-coordinator.ts',
+    within: 'fetchOffsets',
+    text: 'requestedPartitions?.some(mayBeUndeleted) ?? true',
+    replacement: 'false'
+  },
+  {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
     file: 'replica/replication/follower-fetch-state.ts',

@@ -2,12 +2,15 @@
 import { coordinatorOf } from '@streambus/client'
 import {
   type ErrorName,
+  endTxnApi,
   offsetCommitApi,
   offsetFetchApi,
   purgeTopicApi,
+  txnOffsetCommitApi,
   undeleteTopicApi,
   ZERO_UUID
 } from '@streambus/protocol'
+import { initProducerId } from './producers.ts'
 import { finalError, retrying, type Session, type TopicRef } from './session.ts'
 
 export interface UndeleteChoice {
@@ -47,6 +50,30 @@ export function commitOffset(session: Session, groupId: string, name: string, of
       (await connection.send(offsetCommitApi, request, { version: 8 })).topics[0]?.partitions[0]?.errorCode
     )
   })
+}
+
+/**
+ * Tries once to commit an offset for partition 0 in a transaction, whose id is the group id. Resolves with a function
+ * that ends the transaction and waits until it is complete.
+ */
+export async function beginOffsetCommit(
+  session: Session,
+  groupId: string,
+  name: string,
+  offset: number
+): Promise<(committed: boolean) => Promise<void>> {
+  const producer = { transactionalId: groupId, ...(await initProducerId(session, groupId)) }
+  const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: offset, committedMetadata: '' }] }]
+  await coordinatorOf(session.client, groupId)
+    .then(connection => connection.send(txnOffsetCommitApi, { ...producer, groupId, topics }, { version: 5 }))
+    .catch(() => null)
+  return async committed => {
+    await retrying(session, async () => {
+      const connection = await coordinatorOf(session.client, groupId, 'transaction')
+      finalError((await connection.send(endTxnApi, { ...producer, committed }, { version: 5 })).errorCode)
+    })
+    await initProducerId(session, groupId)
+  }
 }
 
 /** All offsets of the group, each as "topic=offset", sorted. */

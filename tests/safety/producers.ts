@@ -86,10 +86,25 @@ export class TransactionalProducer {
     const baseSequence = this.#sequences.get(ledger) ?? 0
     this.#sequences.set(ledger, baseSequence + count)
     const isVersion1 = this.#isVersion1
-    if (isVersion1) await this.#add(this.#id, ledger)
+    this.#hasFailed = isVersion1 && !(await this.#add(this.#id, ledger))
+    if (this.#hasFailed) return
     const batch = { ...this.#id, ledger, count, baseSequence, transactionalId, transaction, isVersion1 }
     const error = await send(this.#session, batch)
     if (error !== 'NONE') this.#hasFailed = true
+  }
+
+  /** Sends one batch to a former leader, as a producer with stale metadata does. The transaction must then abort. */
+  async writeToBroker(ledger: PartitionLedger, nodeId: number): Promise<void> {
+    const { clock, random } = this.#session
+    const [transactionalId, isVersion1] = [this.#transactionalId, this.#isVersion1]
+    this.#id ??= await initProducerId(this.#session, transactionalId)
+    const baseSequence = this.#sequences.get(ledger) ?? 0
+    this.#sequences.set(ledger, baseSequence + 1)
+    this.#hasFailed = true
+    if (isVersion1 && !(await this.#add(this.#id, ledger))) return
+    const builder = builderOf([ledger.newEntry(random, this.#transaction)], clock.wallMs())
+    const records = builder.build({ ...this.#id, baseSequence, isTransactional: true })
+    await produce(this.#session, ledger, { records, transactionalId, isVersion1 }, nodeId).catch(() => null)
   }
 
   /** `fence` aborts with InitProducerId, as a restarted producer does. A failed transaction always ends that way. */
@@ -107,7 +122,8 @@ export class TransactionalProducer {
     this.#hasFailed = false
   }
 
-  #add({ producerId, producerEpoch }: ProducerId, ledger: PartitionLedger): Promise<void> {
+  /** Resolves with false if the producer is fenced, or the partition abandoned. */
+  #add({ producerId, producerEpoch }: ProducerId, ledger: PartitionLedger): Promise<boolean> {
     const { topic, index } = ledger
     const request = {
       v3AndBelowTransactionalId: this.#transactionalId,
@@ -119,9 +135,9 @@ export class TransactionalProducer {
       const connection = await coordinatorOf(this.#session.client, this.#transactionalId, 'transaction')
       const response = await connection.send(addPartitionsToTxnApi, request, { version: 3 })
       const error = errorName(response.resultsByTopicV3AndBelow[0]?.resultsByPartition[0]?.partitionErrorCode)
-      // These cases need no retry, because the following Produce fails too.
       const isFinal = ledger.isAbandoned || error === 'PRODUCER_FENCED' || error === 'INVALID_PRODUCER_EPOCH'
       if (error !== 'NONE' && !isFinal) throw new Error(`the partition was not added: ${error}`)
+      return error === 'NONE'
     })
   }
 
@@ -174,10 +190,16 @@ const ABANDONED = { error: 'UNKNOWN_TOPIC_ID', baseOffset: -1 } as const
 export async function produce(
   { client, onError }: ProducerSession,
   to: PartitionRef,
-  { records, transactionalId, isVersion1 }: Pick<Batch, 'transactionalId' | 'isVersion1'> & { readonly records: Buffer }
+  {
+    records,
+    transactionalId,
+    isVersion1
+  }: Pick<Batch, 'transactionalId' | 'isVersion1'> & { readonly records: Buffer },
+  nodeId?: number
 ): Promise<{ readonly error: ErrorName; readonly baseOffset: number }> {
   const { topic, index } = to
-  const { connection } = await client.leader(topic.name, index)
+  const connection =
+    nodeId === undefined ? (await client.leader(topic.name, index)).connection : await client.node(nodeId)
   const topicData = [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }]
   const request = { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
   const { responses } = await connection.send(produceApi, request, { version: isVersion1 === true ? 11 : 13 })

@@ -9,6 +9,7 @@ export { savedCut } from '../../../packages/backup/src/bucket/saved-cut.ts'
 export { BackupUsageError } from '../../../packages/backup/src/errors.ts'
 export { planClusterRestore, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
 export { verifyLogs } from '../../../packages/backup/src/restore/verify-logs.ts'
+export { readGroupOffsets } from '../../../packages/backup/src/topic/group-offsets.ts'
 export {
   cutSource,
   latestCutWith,

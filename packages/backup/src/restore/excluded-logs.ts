@@ -1,7 +1,7 @@
 // Chooses the offsets at which the empty logs of excluded topics (`streambus.backup.enable=false`) start. A backup has
 // an outdated end offset, or 0, for a partition that had no leader. A group beyond that offset would skip new records.
 import { OFFSETS_TOPIC } from '@streambus/protocol'
-import { decodeGroupRecord } from '@streambus/protocol/group-records'
+import { decodeGroupRecord, hiddenNameOf } from '@streambus/protocol/group-records'
 import { computeCrc, isControl, readCrc, readRecords, walkBatches } from '@streambus/protocol/records'
 import type { OnBytes } from '../host.ts'
 import { nameOfLog, type SavedCluster, type SavedLog } from './saved-cluster.ts'
@@ -22,6 +22,7 @@ export async function excludedStartOffsets(options: ExcludedLogOptions): Promise
   if (logs.length === 0) return offsets
   const logsByName = new Map(logs.map(log => [nameOfLog(log), log]))
   const topicsById = new Map(logs.map(({ topicId, topic }) => [topicId, topic]))
+  const topicsByHiddenName = new Map(logs.map(({ topicId, topic }) => [hiddenNameOf(topicId), topic]))
   // A tombstone discards the earlier commits, which may belong to a deleted topic of the same name.
   const commits = new Map<string, { log: SavedLog; offset: number }>()
   await readGroupRecords(options, (key, value) => {
@@ -29,7 +30,7 @@ export async function excludedStartOffsets(options: ExcludedLogOptions): Promise
     if (record?.kind !== 'offset' && record?.kind !== 'share-progress') return
     const [topic = '', offset] =
       record.kind === 'offset'
-        ? [record.topic, record.value?.offset]
+        ? [topicsByHiddenName.get(record.topic) ?? record.topic, record.value?.offset]
         : [topicsById.get(record.topicId), record.value?.nextOffset]
     const log = logsByName.get(nameOfLog({ topic, index: record.partition }))
     if (log === undefined) return

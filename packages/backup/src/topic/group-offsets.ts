@@ -1,6 +1,6 @@
 // Finds the committed offsets of consumer groups and share groups in a backup's `__consumer_offsets`.
-import { OFFSETS_TOPIC, ZERO_UUID } from '@streambus/protocol'
-import { decodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
+import { OFFSETS_TOPIC } from '@streambus/protocol'
+import { decodeGroupRecord, type GroupRecord, isHiddenName, ownerOfOffset } from '@streambus/protocol/group-records'
 import { isControl, isTransactional, readProducerId, readRecords } from '@streambus/protocol/records'
 import { batchesOf, type SourceLog, type TopicSource } from './source.ts'
 
@@ -18,20 +18,26 @@ export interface SavedOffset {
   readonly metadata: string
 }
 
-interface Commit extends SavedOffset {
+interface StoredOffset extends SavedOffset {
+  /** The topic name in the record's key. It differs from `topic` until a coordinator has handled an undeletion. */
+  readonly storedName: string
+}
+
+interface Commit extends StoredOffset {
   /** The record's offset in `__consumer_offsets`. The later record wins, whichever transaction ends first. */
   readonly order: number
 }
 
-/** `namesById` selects the topics. */
+/** `namesById` selects the topics. For `offsetOwners`, see `ownerOfOffset`. */
 export async function readGroupOffsets(
   source: Pick<TopicSource, 'logsOf'>,
-  namesById: ReadonlyMap<string, string>
+  namesById: ReadonlyMap<string, string>,
+  offsetOwners: ReadonlyMap<string, string> = new Map()
 ): Promise<SavedOffset[]> {
   const latestCommits = new Map<string, Commit>()
   for (const log of await source.logsOf(OFFSETS_TOPIC)) {
-    for await (const commit of effectiveCommits(log, namesById)) {
-      const key = `${commit.isShareGroup}/${commit.topic}/${commit.partition}/${commit.groupId}`
+    for await (const commit of effectiveCommits(log, namesById, offsetOwners)) {
+      const key = `${commit.isShareGroup}/${commit.storedName}/${commit.partition}/${commit.groupId}`
       if (commit.order > (latestCommits.get(key)?.order ?? -1)) latestCommits.set(key, commit)
     }
   }
@@ -39,8 +45,13 @@ export async function readGroupOffsets(
 }
 
 /** Leaves out the commits of aborted and open transactions. */
-async function* effectiveCommits(log: SourceLog, namesById: ReadonlyMap<string, string>): AsyncGenerator<Commit, void> {
+async function* effectiveCommits(
+  log: SourceLog,
+  namesById: ReadonlyMap<string, string>,
+  offsetOwners: ReadonlyMap<string, string>
+): AsyncGenerator<Commit, void> {
   const names = new Set(namesById.values())
+  const isRelevant = (name: string): boolean => names.has(name) || offsetOwners.has(name) || isHiddenName(name)
   const pendingByProducer = new Map<number, readonly Commit[]>()
   for await (const batch of batchesOf(log)) {
     const producerId = readProducerId(batch, 0)
@@ -52,8 +63,8 @@ async function* effectiveCommits(log: SourceLog, namesById: ReadonlyMap<string, 
       continue
     }
     const commits = records.flatMap(({ key, value, offset: order }) => {
-      const saved = key === null ? null : offsetIn(decodeGroupRecord(key, value), namesById)
-      return saved !== null && names.has(saved.topic) ? [{ ...saved, order }] : []
+      const saved = key === null ? null : offsetIn(decodeGroupRecord(key, value), namesById, offsetOwners)
+      return saved !== null && isRelevant(saved.storedName) ? [{ ...saved, order }] : []
     })
     if (isTransactional(batch, 0)) pendingByProducer.set(producerId, [...pendingCommits, ...commits])
     else yield* commits
@@ -61,22 +72,35 @@ async function* effectiveCommits(log: SourceLog, namesById: ReadonlyMap<string, 
   for (const producerId of log.unmarkedProducerIds ?? []) yield* pendingByProducer.get(producerId) ?? []
 }
 
-function offsetIn(record: GroupRecord | null, namesById: ReadonlyMap<string, string>): SavedOffset | null {
+function offsetIn(
+  record: GroupRecord | null,
+  namesById: ReadonlyMap<string, string>,
+  offsetOwners: ReadonlyMap<string, string>
+): StoredOffset | null {
   if (record?.kind === 'offset') {
-    const { groupId, topic, partition, value } = record
-    // An offset with another topic id belongs to a deleted topic of the same name.
-    const isOfTopic = value !== null && (value.topicId === ZERO_UUID || namesById.get(value.topicId) === topic)
+    const { groupId, topic: storedName, partition, value } = record
+    const ownerId = ownerOfOffset(storedName, value?.topicId, offsetOwners)
+    const topic = ownerId === undefined ? storedName : namesById.get(ownerId)
     return {
       groupId,
       isShareGroup: false,
-      topic,
+      storedName,
+      topic: topic ?? '',
       partition,
-      offset: isOfTopic ? value.offset : -1,
+      offset: topic === undefined ? -1 : (value?.offset ?? -1),
       metadata: value?.metadata ?? ''
     }
   }
   if (record?.kind !== 'share-progress') return null
   const { groupId, topicId, partition, value } = record
   const topic = namesById.get(topicId) ?? ''
-  return { groupId, isShareGroup: true, topic, partition, offset: value?.startOffset ?? -1, metadata: '' }
+  return {
+    groupId,
+    isShareGroup: true,
+    storedName: topic,
+    topic,
+    partition,
+    offset: value?.startOffset ?? -1,
+    metadata: ''
+  }
 }

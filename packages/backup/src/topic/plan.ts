@@ -141,7 +141,8 @@ async function selectOffsets(source: TopicSource, { names, groups }: TopicRestor
   if (groups === undefined) return []
   const offsets = await readGroupOffsets(
     source,
-    new Map(names.map(name => [source.catalog.find(name)?.topicId ?? '', name]))
+    new Map(names.map(name => [source.catalog.find(name)?.topicId ?? '', name])),
+    source.catalog.offsetOwners
   )
   if (groups === 'all') return offsets
   const missingGroup = groups.find(id => !offsets.some(({ groupId }) => groupId === id))

@@ -9,6 +9,8 @@ import type { SavedCluster, SavedLog } from '../restore/saved-cluster.ts'
 export interface TopicCatalog {
   readonly clusterId: string
   readonly urlsOf: UrlsOfOrigin
+  /** See `ownerOfOffset`. */
+  readonly offsetOwners?: ReadonlyMap<string, string>
   find(name: string): CatalogTopic | undefined
 }
 

@@ -261,7 +261,7 @@ class ProduceCall {
     if (beginsTransaction(leader.replica, batch)) {
       const transactionalId = this.#transactionalId ?? ''
       this.#transactionStart ??= new TransactionStart(this.#services.transactions, { transactionalId, apiVersion })
-      admission = await this.#transactionStart.admit(leader.replica, batch)
+      admission = await this.#transactionStart.admit(leader, batch)
     }
     if (leader.endedBy !== null) return leader.endedBy
     try {
@@ -421,6 +421,7 @@ function appendErrorOf(error: unknown, apiVersion: number): PartitionError {
 function produceErrorOf(error: ErrorName, apiVersion: number): ErrorName {
   if (error === 'INVALID_TXN_STATE' && apiVersion >= ABORTABLE_SINCE) return 'TRANSACTION_ABORTABLE'
   if (error === 'CONCURRENT_TRANSACTIONS' && apiVersion >= CONCURRENT_TRANSACTIONS_SINCE) return error
+  if (error === 'NOT_LEADER_OR_FOLLOWER') return error
   if (error === 'PRODUCER_FENCED') return 'INVALID_PRODUCER_EPOCH'
   const isFinal = error === 'INVALID_TXN_STATE' || error === 'INVALID_PRODUCER_ID_MAPPING'
   return isFinal ? error : 'NOT_ENOUGH_REPLICAS'

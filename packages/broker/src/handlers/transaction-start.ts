@@ -3,6 +3,7 @@ import { isTransactional, readBaseSequence, readProducerEpoch, readProducerId } 
 import { AppendError } from '@streambus/storage-log'
 import type { ProducerIdAndEpoch } from '../coordinator/transaction/transaction.ts'
 import type { TransactionRouter } from '../coordinator/transaction/transaction-router.ts'
+import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 
 /** From this Produce version on, partitions are added to the transaction implicitly (KIP-890). */
@@ -13,6 +14,7 @@ export type TransactionVerifier = Pick<TransactionRouter, 'verify' | 'addPartiti
 /** Partitions that one producer adds in the same turn of the event loop. */
 interface PartitionBatch extends ProducerIdAndEpoch {
   readonly partitions: Map<string, Set<number>>
+  readonly leaderEpochs: Map<string, number>
   readonly whenAdded: Promise<void>
 }
 
@@ -61,24 +63,26 @@ export class TransactionStart {
    * Verifies or adds the partition at the coordinator, so that it will get the transaction's marker. Resolves with the
    * verification guard for `batch`. Rejects with CoordinatorError or AppendError.
    */
-  admit(replica: Replica, batch: Buffer): Promise<number> {
+  admit(leader: Leadership, batch: Buffer): Promise<number> {
     const producerId = readProducerId(batch, 0)
     return verifyWithCoordinator(
-      () => replica.log.transactionOf(producerId).admission,
-      () => this.#verifyOrAdd(replica, batch)
+      () => leader.replica.log.transactionOf(producerId).admission,
+      () => this.#verifyOrAdd(leader, batch)
     )
   }
 
-  async #verifyOrAdd({ topic, index, log }: Replica, batch: Buffer): Promise<void> {
+  async #verifyOrAdd(leader: Leadership, batch: Buffer): Promise<void> {
+    const { topic, topicId, index, log } = leader.replica
     const producer = { producerId: readProducerId(batch, 0), producerEpoch: readProducerEpoch(batch, 0) }
     const { producerEpoch: knownEpoch } = log.transactionOf(producer.producerId)
     const baseSequence = readBaseSequence(batch, 0)
     if (!this.#isImplicit) {
-      await this.#transactions.verify(this.#transactionalId, producer, new Map([[topic, new Set([index])]]))
+      const writer = { ...producer, leaderEpochs: new Map([[topicId, leader.epoch]]) }
+      await this.#transactions.verify(this.#transactionalId, writer, new Map([[topic, new Set([index])]]))
     } else if (baseSequence === 0 || knownEpoch === producer.producerEpoch) {
       // If the partition knows the producer epoch, the base sequence need not be 0: franz-go does not reset its
       // sequence numbers when it switches to the KIP-890 protocol.
-      await this.#addPartition(producer, topic, index)
+      await this.#addPartition(producer, leader)
     } else if (producer.producerEpoch < knownEpoch) {
       // The transaction has ended, unknown to its producer. Only this error lets clients abort and continue.
       const message = `epoch ${producer.producerEpoch} is older than ${knownEpoch}: the transaction has ended`
@@ -90,24 +94,29 @@ export class TransactionStart {
   }
 
   /** Batches the partitions of one request, so that the coordinator writes a single record for them. */
-  #addPartition(producer: ProducerIdAndEpoch, topic: string, index: number): Promise<void> {
+  #addPartition(
+    producer: ProducerIdAndEpoch,
+    { replica: { topic, topicId, index }, epoch }: Leadership
+  ): Promise<void> {
     const { producerId, producerEpoch } = producer
     const currentBatch = this.#pendingBatch
     const isSameProducer = currentBatch?.producerId === producerId && currentBatch.producerEpoch === producerEpoch
     const pendingBatch = isSameProducer ? currentBatch : this.#startBatch(producer)
     const indexes = pendingBatch.partitions.get(topic) ?? new Set()
     pendingBatch.partitions.set(topic, indexes.add(index))
+    pendingBatch.leaderEpochs.set(topicId, epoch)
     return pendingBatch.whenAdded
   }
 
   #startBatch(producer: ProducerIdAndEpoch): PartitionBatch {
     const partitions = new Map<string, Set<number>>()
+    const writer = { ...producer, leaderEpochs: new Map<string, number>() }
     // Deferred by a microtask, so that the request's other partitions are added in the same coordinator call.
     const whenAdded = Promise.resolve().then(() => {
       if (this.#pendingBatch === pendingBatch) this.#pendingBatch = null
-      return this.#transactions.addPartitions(this.#transactionalId, producer, { partitions, version: 2 })
+      return this.#transactions.addPartitions(this.#transactionalId, writer, { partitions, version: 2 })
     })
-    const pendingBatch: PartitionBatch = { ...producer, partitions, whenAdded }
+    const pendingBatch: PartitionBatch = { ...writer, partitions, whenAdded }
     this.#pendingBatch = pendingBatch
     return pendingBatch
   }

@@ -188,6 +188,7 @@ export class MetadataState implements MetadataImage {
       const state = { nodeId, isFenced, isStopping, ...(isFull && { isFull }) }
       if (isFenced || isStopping || isFull) records.push({ type: 'broker-state', ...state })
     }
+    for (const [name, ownerId] of this.retained.offsetOwners) records.push({ type: 'offset-owner', name, ownerId })
     // Retained topics come first, because another topic may have their name now.
     for (const { topic, outcomes, ...retention } of withRetained ? this.retained.all() : []) {
       for (const record of topicRecords(topic)) records.push(record)
@@ -268,6 +269,9 @@ export class MetadataState implements MetadataImage {
       case 'topic-purged':
         this.retained.remove(record.topicId)
         this.#erase(record.topicId)
+        return null
+      case 'offset-owner':
+        this.retained.setOffsetOwner(record.name, record.ownerId)
         return null
       case 'transaction-outcome': {
         const { type: _, topicId, ...outcome } = record

@@ -14,6 +14,11 @@ export class RetainedTopics {
   /** Increases when a topic is retained, undeleted or purged. 0 if the image has seen none of these. */
   version = 0
   partitionCount = 0
+  /**
+   * By name, the id of the topic that owns the group offsets which are stored without a topic id. The first deletion
+   * sets it. It outlasts a purge or an undeletion, until every group coordinator has deleted or moved those offsets.
+   */
+  readonly offsetOwners = new Map<string, string>()
   readonly #byId = new Map<string, RetainedTopic>()
   readonly #byName = new Map<string, RetainedTopic[]>()
 
@@ -42,6 +47,13 @@ export class RetainedTopics {
     namesakes.push(retained)
     this.#byName.set(topic.name, namesakes)
     this.partitionCount += topic.partitions.length
+    if (!this.offsetOwners.has(topic.name)) this.offsetOwners.set(topic.name, topic.id)
+    this.version++
+  }
+
+  setOffsetOwner(name: string, ownerId: string | null): void {
+    if (ownerId === null) return void this.offsetOwners.delete(name)
+    this.offsetOwners.set(name, ownerId)
     this.version++
   }
 
@@ -63,5 +75,6 @@ export class RetainedTopics {
     this.partitionCount = 0
     this.#byId.clear()
     this.#byName.clear()
+    this.offsetOwners.clear()
   }
 }

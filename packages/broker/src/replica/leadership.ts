@@ -156,6 +156,11 @@ export class Leadership {
     if (previous.epoch === this.epoch - 1) this.#takeoverOffset = previous.#takeoverOffset
   }
 
+  /** Counts the records so far as acknowledged, so that no lower end offset is reported to a client or a backup. */
+  extendTakeover(): void {
+    this.#takeoverOffset = this.replica.log.logEndOffset
+  }
+
   /** Called for each change of the partition's metadata, in order. */
   update(roles: ReplicaRoles, host: IsrHost): void {
     if (this.#isr !== null) this.#isr.update(roles)

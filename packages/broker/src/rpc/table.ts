@@ -125,6 +125,7 @@ export const RECORDS = {
   partition: { since: 0, shape: struct({ topicId: string, ...partition }) },
   'topic-removed': { since: 0, shape: struct({ topicId: string, retention: since(4, retention) }) },
   'topic-purged': { since: 4, shape: struct({ topicId: string }) },
+  'offset-owner': { since: 4, shape: struct({ name: string, ownerId: nullable(string) }) },
   'transaction-outcome': { since: 4, shape: struct({ topicId: string, ...transactionOutcome }) },
   config: {
     since: 0,
@@ -234,6 +235,7 @@ const quorum = struct({
   learners: members
 })
 const producer = { producerId: number, producerEpoch: number }
+const writingProducer = struct({ ...producer, leaderEpochs: optional(map(number)) })
 const transactionPartitions = map(set(number))
 const marker = struct({
   ...producer,
@@ -475,10 +477,10 @@ export const RPCS = {
     { since: 4 }
   ),
   replicaSizes: rpc('replicaSizes', [array(struct(partitionName))], array(nullable(number)), { since: 1 }),
-  verify: rpc('verify', [string, struct(producer), transactionPartitions], ignored),
+  verify: rpc('verify', [string, writingProducer, transactionPartitions], ignored),
   addPartitions: rpc(
     'addPartitions',
-    [string, struct(producer), struct({ partitions: transactionPartitions, version: number })],
+    [string, writingProducer, struct({ partitions: transactionPartitions, version: number })],
     ignored
   ),
   verifyOffsets: rpc('verifyOffsets', [string, struct(producer), string], ignored),

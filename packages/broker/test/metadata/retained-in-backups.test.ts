@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
+import { planRestore } from '../../src/controller/quorum/restored-metadata.ts'
 import { MetadataState } from '../../src/metadata/image.ts'
+import { RecordCodec } from '../../src/metadata/records.ts'
 
 test.for([
   { copy: 'backup', withRetained: false, isErased: true },
@@ -11,6 +13,9 @@ test.for([
     { type: 'topic', name: 't', id: 'id' },
     { type: 'topic-removed', topicId: 'id', retention: { deletedMs: 1, expiresMs: 2 } }
   ])
-  copy.applyAll(original.records({ withRetained }))
+  const records = original.records({ withRetained })
+  const request = { records: new RecordCodec().encodeAll(records), brokerIds: [1], seed: '' }
+  copy.applyAll(withRetained ? records : planRestore(request).records)
   expect(copy.wasDeleted('id')).toBe(isErased)
+  expect(copy.retained.offsetOwners).toEqual(new Map([['t', 'id']]))
 })

@@ -51,6 +51,7 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   'partition@1': { type: 'partition', topicId: 'T', ...partition, unverified: [2] },
   'topic-removed': { type: 'topic-removed', topicId: 'T' },
   'topic-purged': { type: 'topic-purged', topicId: 'T' },
+  'offset-owner': { type: 'offset-owner', name: 't', ownerId: 'T' },
   'transaction-outcome': { type: 'transaction-outcome', topicId: 'T', producerId: 7, producerEpoch: 1, isCommit: true },
   config: { type: 'config', resource: 'topic', name: 't', key: 'k', value: 'v', isAutomatic: true },
   acl: { type: 'acl', rule },

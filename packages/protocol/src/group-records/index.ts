@@ -18,6 +18,7 @@ export {
   type TargetAssignmentRecord,
   type TargetMemberRecord
 } from './group-record.ts'
+export { hiddenNameOf, isHiddenName, ownerOfOffset } from './offset-owner.ts'
 export type {
   ClassicGroupValue,
   ConsumerGroupValue,

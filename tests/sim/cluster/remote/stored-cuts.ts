@@ -1,5 +1,6 @@
 // Reads the backup's cuts (restore points) directly from a simulated store, and checks that their objects are intact.
 import { crc32 } from 'node:zlib'
+import { OFFSETS_TOPIC } from '@streambus/protocol'
 import {
   isControl,
   isTransactional,
@@ -18,10 +19,10 @@ import {
   verifySegmentObject
 } from '@streambus/tiered-storage'
 import type { ReadRecord, ReplicaView } from '../../../safety/read-replica.ts'
-import { labelOf, type PartitionRef } from '../../../safety/session.ts'
+import { labelOf, type PartitionRef, type TopicRef } from '../../../safety/session.ts'
 import type { SimStore } from '../../kit/sim-store.ts'
 import { holds } from '../../kit/violation.ts'
-import { RecordCodec, RemoteTable } from '../parts.ts'
+import { RecordCodec, RemoteTable, readGroupOffsets, topicCatalog } from '../parts.ts'
 
 /** Oldest first. */
 export function storedCuts(store: SimStore, url: string): StoredCut[] {
@@ -81,6 +82,22 @@ export class StoredCut {
 
   values(ref: PartitionRef): (string | null)[] {
     return this.read(ref).records.map(({ value }) => value)
+  }
+
+  /** The offsets that a topic restore would give the group. */
+  async groupOffsets({ id, name }: TopicRef, groupId: string): Promise<number[]> {
+    const logs = this.partitions
+      .filter(({ topic }) => topic.name === OFFSETS_TOPIC)
+      .map(ref => {
+        const batches = this.#localBatches(ref)
+        async function* read(): AsyncGenerator<Buffer> {
+          yield* batches
+        }
+        return { ...(this.partition(ref) as CutPartition), bytes: 0, read }
+      })
+    const { offsetOwners } = topicCatalog(this.cut.metadata)
+    const offsets = await readGroupOffsets({ logsOf: async () => logs }, new Map([[id, name]]), offsetOwners)
+    return offsets.filter(each => each.groupId === groupId).map(({ offset }) => offset)
   }
 
   #remoteBatches({ topic, index }: PartitionRef): Buffer[] {

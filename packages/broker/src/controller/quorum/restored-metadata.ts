@@ -117,7 +117,8 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   })
   const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
   const records: MetadataRecord[] = [
-    { type: 'cluster', clusterId },
+    // Keeps the ids of deleted topics, so that the group coordinators delete those topics' offsets and share state.
+    { ...allRecords.find(each => each.type === 'cluster'), type: 'cluster', clusterId },
     ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isSoleBroker: brokerIds.length === 1 })),
     ...retainedRecords,
     ...remoteRecordsOf(remoteLogs),

@@ -11,6 +11,7 @@ import { type SavedTopicSettings, savedTopicSettings } from '../../metadata/save
 interface TopicCatalog {
   readonly clusterId: string
   readonly urlsOf: typeof urlsOf
+  readonly offsetOwners: ReadonlyMap<string, string>
   find(name: string): CatalogTopic | undefined
 }
 
@@ -40,5 +41,5 @@ export function topicCatalog(records: Uint8Array): TopicCatalog {
       })
     }
   }
-  return { clusterId: state.clusterId, urlsOf, find }
+  return { clusterId: state.clusterId, urlsOf, offsetOwners: state.retained.offsetOwners, find }
 }

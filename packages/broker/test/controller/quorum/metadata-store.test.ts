@@ -43,6 +43,7 @@ const SAMPLES: Record<
     credential: { salt: 'cw==', storedKey: 'aw==', serverKey: 'aw==', iterations: 4096 }
   },
   quota: { type: 'quota', entity: { user: 'a' }, key: 'producer_byte_rate', limit: 5 },
+  'offset-owner': { type: 'offset-owner', name: 't', ownerId: 'OLD' },
   'topic-restore': { type: 'topic-restore', topicId: 'ID', restoreId: 'r' },
   'producer-ids': { type: 'producer-ids', next: 7 },
   'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
