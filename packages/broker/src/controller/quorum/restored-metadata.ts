@@ -15,7 +15,6 @@ import { enablesTiering, remoteLogsOf, remoteRecordsOf, withOrigin } from './res
 import { type RestoredSettings, restoreSettings } from './restored-settings.ts'
 
 export { urlsOf } from '../../metadata/remote-table.ts'
-export { type SavedTopicSettings, savedTopicSettings } from '../../metadata/saved-settings.ts'
 export { NO_PAUSE } from './restored-settings.ts'
 export type { PartitionRemoteLog, RestoredSettings }
 
