@@ -219,6 +219,9 @@ test.for([
     cluster.start(coordinatorId)
     await cluster.healed()
     expect(await offsetsOf(session, 'g')).toEqual(expected)
+    // A cut in progress may have read the offsets before they were moved.
+    await cluster.sleep(10_000)
+    expect(cluster.image.retained.offsetOwners.size).toBe(1)
     await cluster.until(() => (cluster.image.retained.offsetOwners.size > 0 ? 'the offset owner remains' : null))
     await restartAll(cluster)
     expect(await offsetsOf(session, 'g')).toEqual(expected)

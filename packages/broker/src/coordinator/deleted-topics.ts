@@ -16,10 +16,13 @@ import type { OtherBrokers } from '../rpc/other-brokers.ts'
 import type { RpcHandlers, RpcResponse } from '../rpc/table.ts'
 import type { Coordinators } from './coordinators.ts'
 import { respond } from './runtime/shard.ts'
+import { HOLD_MS_MAX } from './transaction/commit-hold.ts'
 
 const EXPIRY_CHECK_MS = 1_000
 /** Far below DELETED_TOPICS_MAX, because a broker erases files only while the metadata still has the purged id. */
 const PURGES_PER_CHECK = 1_000
+/** Longer than a cut takes. A cut reads the offsets before the metadata, and needs the owner of unmoved offsets. */
+const OFFSET_OWNER_DELAY_MS = 2 * HOLD_MS_MAX
 const BROKER_TIMEOUT_MS = 2_000
 /** How long an undeletion waits for the coordinators, and how often it polls them. */
 const SETTLE = { timeoutMs: 3_000, pollMs: 100 }
@@ -55,6 +58,8 @@ export const NOT_RETAINED = apiError('RESOURCE_NOT_FOUND', 'there is no such del
 export class DeletedTopics implements RpcHandlers<'describeRetained'> {
   readonly #options: DeletedTopicsOptions
   #timer: Timer | null = null
+  /** By topic name, the monotonic time since which no group coordinator has needed its offset owner. */
+  readonly #settledMs = new Map<string, number>()
   #isRunning = false
 
   constructor(options: DeletedTopicsOptions) {
@@ -220,22 +225,30 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
         .map(({ topic }) => ({ type: 'topic-purged', topicId: topic.id }))
     if (isActiveController() && purges().length > 0) await this.#commit('delete_topic', purges)
     if (this.#isRunning && isActiveController()) await this.#removeOffsetOwners()
+    else this.#settledMs.clear()
     this.#timer = null
     this.#scheduleExpiry()
   }
 
   /** Removes the offset owners of names without a retained topic, once no group coordinator needs them. */
   async #removeOffsetOwners(): Promise<void> {
-    const { controller, coordinators } = this.#options
+    const { controller, coordinators, clock } = this.#options
     const { retained } = controller.image
     const { version } = retained
-    const removals = [...retained.offsetOwners.keys()]
-      .filter(name => retained.named(name).length === 0)
-      .map((name): MetadataRecord => ({ type: 'offset-owner', name, ownerId: null }))
-    if (removals.length === 0) return
+    const names = new Set([...retained.offsetOwners.keys()].filter(name => retained.named(name).length === 0))
+    const removals: MetadataRecord[] = []
+    for (const [name, settledMs] of this.#settledMs) {
+      if (!names.delete(name)) this.#settledMs.delete(name)
+      else if (clock.monotonicMs() - settledMs >= OFFSET_OWNER_DELAY_MS) {
+        removals.push({ type: 'offset-owner', name, ownerId: null })
+      }
+    }
+    if (names.size + removals.length === 0) return
     const settledCount = shardCount(await this.#survey(ZERO_UUID), 'groupShards')
     if (!this.#isRunning || settledCount < coordinators.groups.topic.partitionCount) return
-    await this.#commit('delete_topic', () => (retained.version === version ? removals : []))
+    for (const name of names) this.#settledMs.set(name, clock.monotonicMs())
+    if (removals.length > 0) await this.#commit('delete_topic', () => (retained.version === version ? removals : []))
+    if (retained.offsetOwners.size === 0) this.#settledMs.clear()
   }
 }
 
