@@ -54,6 +54,7 @@ function write(directory: string, before: (log: Log) => void): void {
 
 /** A topic `t` with two partitions, and nothing else. */
 const image = {
+  retained: { version: 0 },
   topicByName: (name: string) => (name === 't' ? { name, partitions: [{ index: 0 }, { index: 1 }] } : undefined)
 } as unknown as MetadataImage
 
