@@ -7,7 +7,7 @@ import {
   TRANSACTIONS_TOPIC,
   txnOffsetCommitApi
 } from '@streambus/protocol'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { beginOffsetCommit, commitOffset, offsetsOf, purge, undelete } from '../../safety/deleted-topics.ts'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { initProducerId, TransactionalProducer } from '../../safety/producers.ts'
@@ -262,5 +262,77 @@ test('a cut right after an undeletion has a transaction that was committed meanw
     expect((await nextCut(cluster)).values({ topic, index: 0 })).toHaveLength(1)
     // A cut may be taken at any moment at which the leader reports its end offset.
     expect([...reportedEnds]).toEqual([2])
+  })
+)
+
+test.for([1, 2] as const)('a partition added after an undeletion accepts transactions of version %i', LIMIT, version =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const topic = await create(cluster, 't')
+    for (let left = 2; left > 0; left--) {
+      await cluster.admin.deleteTopic(topic)
+      await undelete(cluster.session(), topic)
+      await cluster.healed()
+    }
+    await cluster.admin.addPartition(topic, 2, [3, 2, 1])
+    const ledger = new PartitionLedger({ topic, index: 1 }, false)
+    const producer = new TransactionalProducer(cluster.session(), 'p', version)
+    const written = producer.write(ledger, 1).then(() => true)
+    expect(await Promise.race([written, cluster.sleep(10_000)])).toBe(true)
+    // The new leader must not abort the transaction as one from before the deletion.
+    await cluster.stop('graceful', 3)
+    await producer.end('commit')
+    await cluster.sleep(1_000)
+    expect((await cluster.read(ledger)).records).toHaveLength(1)
+  })
+)
+
+test.for([true, false])('a producer that a deletion has fenced can retry EndTxn (commit: %s)', LIMIT, isCommit =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const topic = await create(cluster, 't', [3])
+    const producer = await initProducerId(cluster.session(), 'p')
+    await cluster.admin.reassign({ topic: cluster.image.topicByName(TRANSACTIONS_TOPIC) as TopicRef, index: 0 }, [1])
+    await cluster.healed()
+    const { coordinator } = coordinatorsOf(cluster).transactions
+    const request = { partitions: new Map([['t', new Set([0])]]), version: 0 }
+    await coordinator.addPartitions('p', producer, request)
+    await cluster.admin.deleteTopic(topic)
+    await cluster.stop('kill', 3)
+    await coordinator.end('p', producer, isCommit)
+    await cluster.sleep(15_000)
+    const fenced = { errorName: 'PRODUCER_FENCED' }
+    await expect(coordinator.addPartitions('p', producer, request)).rejects.toMatchObject(fenced)
+    await expect(coordinator.end('p', producer, !isCommit)).rejects.toMatchObject(fenced)
+    await coordinator.end('p', producer, isCommit)
+    expect(await coordinator.init('p', { timeoutMs: 1_000, current: producer })).toMatchObject({ producerEpoch: 1 })
+    await initProducerId(cluster.session(), 'p')
+    await expect(coordinator.end('p', producer, isCommit)).rejects.toMatchObject(fenced)
+  })
+)
+
+test('the outcomes of many interrupted transactions take a linear number of controller commands', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const ledger = new PartitionLedger({ topic: await create(cluster, 't'), index: 0 }, false)
+    const producers = Array.from({ length: 40 }, (_, i) => new TransactionalProducer(cluster.session(), `p${i}`))
+    await Promise.all(producers.map(producer => producer.write(ledger, 1)))
+    const coordinatorId = ((cluster.controllerId ?? 0) % 3) + 1
+    const transactionLog = { topic: cluster.image.topicByName(TRANSACTIONS_TOPIC) as TopicRef, index: 0 }
+    await cluster.admin.reassign(transactionLog, [coordinatorId])
+    await cluster.healed({ mayHang: true })
+    await cluster.admin.deleteTopic(ledger.topic)
+    const controller = cluster.machine(coordinatorId).running?.controller ?? expect.fail('the broker is down')
+    const { execute } = controller
+    let attempts = 0
+    vi.spyOn(controller, 'execute').mockImplementation((event, decide, onRejected) => {
+      const countedDecide: typeof decide = () => {
+        attempts++
+        return decide()
+      }
+      return execute(event, countedDecide, onRejected)
+    })
+    await Promise.all(producers.map(producer => producer.end('commit')))
+    await cluster.sleep(5_000)
+    expect(cluster.image.retained.byId(ledger.topic.id)?.outcomes.size).toBe(producers.length)
+    expect(attempts).toBeGreaterThanOrEqual(producers.length)
+    expect(attempts).toBeLessThan(2 * producers.length)
   })
 )

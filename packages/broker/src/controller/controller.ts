@@ -29,6 +29,7 @@ import {
   retentionSettingError,
   staleDeletionError,
   type UndeletionRequest,
+  undeletionEpochOf,
   undeletionRecords
 } from './topic-deletion.ts'
 
@@ -489,7 +490,9 @@ export class Controller {
     const { index, nodes, placement } = plan
     const isr = nodes.filter(id => isAvailable(this.#state, id))
     const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? isr[0] ?? -1
-    const epochs = { leader, leaderEpoch: 0, partitionEpoch: 0 }
+    const topic = this.#state.topicById(topicId)
+    // In an undeleted topic, a lower leader epoch identifies a leader or a transaction from before the deletion.
+    const epochs = { leader, leaderEpoch: topic === undefined ? 0 : undeletionEpochOf(topic), partitionEpoch: 0 }
     return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(placement) }
   }
 

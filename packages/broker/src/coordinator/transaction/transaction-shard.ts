@@ -203,6 +203,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     isCommit: boolean,
     nowMs: number
   ): ShardResult<'ended' | RetryReason> {
+    if (this.#wasFencedOnCompletion(transactionalId, producer, isCommit)) return respond('ended')
     const txn = this.#requireTransaction(transactionalId, producer)
     const { state } = txn
     if (state === 'Ongoing') {
@@ -284,8 +285,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const previousProducerId = txn.nextProducerId < 0 ? txn.previousProducerId : txn.producerId
     const nextProducer = { ...nextProducerOf(txn), previousProducerId, nextProducerId: -1 }
     if (mustFence) nextProducer.producerEpoch = Math.min(producerEpoch + 1, LAST_EPOCH)
-    const noTopics = { partitions: NO_PARTITIONS, topicIds: undefined }
-    return { ...write({ ...txn, ...nextProducer, ...noTopics, state, updatedMs: nowMs }, undefined), committed }
+    // No other producer instance has taken over, so this one may get the new epoch with InitProducerId (KIP-360).
+    const resumedEpoch = mustFence && txn.resumedEpoch < 0 ? producerEpoch : txn.resumedEpoch
+    const fields = { partitions: NO_PARTITIONS, topicIds: undefined, resumedEpoch }
+    return { ...write({ ...txn, ...nextProducer, ...fields, state, updatedMs: nowMs }, undefined), committed }
   }
 
   /** Aborts the transaction as if it had timed out, unless it has changed or is not ongoing. */
@@ -373,6 +376,13 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (txn === undefined || !isEnding(txn)) return false
     const nextProducer = nextProducerOf(txn)
     return nextProducer.producerId === producerId && nextProducer.producerEpoch === producerEpoch
+  }
+
+  /** Whether an EndTxn request is the retry of one whose completion has bumped the epoch. */
+  #wasFencedOnCompletion(transactionalId: string, producer: ProducerIdAndEpoch, isCommit: boolean): boolean {
+    const txn = this.#transactions.get(transactionalId)
+    if (txn?.state !== (isCommit ? 'CompleteCommit' : 'CompleteAbort') || txn.resumedEpoch < 0) return false
+    return txn.producerId === producer.producerId && txn.resumedEpoch === producer.producerEpoch
   }
 
   #requireTransaction(transactionalId: string, producer: ProducerIdAndEpoch): Transaction {

@@ -42,8 +42,9 @@ export interface Transaction extends ProducerIdAndEpoch {
   readonly startedMs: number
   readonly updatedMs: number
   /**
-   * The epoch that the producer had when it last requested an epoch bump, used to recognize an InitProducerId retry. It
-   * is −1 if a new producer instance caused the bump. It is not stored, so it is also −1 after the shard is loaded.
+   * The epoch that the producer had when it last requested an epoch bump, or when a topic deletion caused one. It
+   * identifies that producer's retries, and is −1 if a new producer instance caused the bump. It is not stored, so it
+   * is also −1 after the shard is loaded.
    */
   readonly resumedEpoch: number
   /** The client's transaction protocol version; from 2 on, each transaction has its own epoch (KIP-890). */

@@ -62,6 +62,7 @@ export class Transactions {
   readonly #options: TransactionsOptions
   readonly #partitions: ReplicaManager
   readonly #hangingSearch: HangingSearch
+  #lastOutcomeWrite = Promise.resolve(true)
 
   constructor(options: TransactionsOptions) {
     const { controller, partitions, groups, clock, settings, probe, hostProbe, others = NO_OTHER_BROKERS } = options
@@ -251,7 +252,7 @@ export class Transactions {
       topicKeys = new Set(topicKeysOf(image, transaction))
       await (transaction.state === 'PrepareCommit' ? this.hold.run(transaction.transactionalId, write) : write())
       while (hasDeletedTopic(image, transaction) && isCurrent()) {
-        const isStored = await storeOutcome(this.#options.controller, transaction, isCurrent)
+        const isStored = await this.#storeOutcome(transaction, isCurrent)
         const result = isStored ? await mustFenceProducer(this.#options, transaction) : null
         mustFence ||= result === true
         if (result !== null) break
@@ -260,6 +261,13 @@ export class Transactions {
       // A topic that was skipped may have been undeleted or restored meanwhile, and then needs its markers.
     } while (topicKeysOf(image, transaction).some(isNew) && isCurrent())
     while (isCurrent() && !(await this.#tryComplete(transaction, mustFence))) await this.markers.pause()
+  }
+
+  /** One write at a time: each is a compare-and-set on the metadata, and would make all concurrent ones retry. */
+  #storeOutcome(transaction: Transaction, isCurrent: () => boolean): Promise<boolean> {
+    const write = (): Promise<boolean> => storeOutcome(this.#options.controller, transaction, isCurrent)
+    this.#lastOutcomeWrite = this.#lastOutcomeWrite.then(write, write)
+    return this.#lastOutcomeWrite
   }
 
   /** The leadership of the id's transaction log partition. Null if this broker is not its leader in that epoch. */

@@ -43,6 +43,13 @@ export function checkChange(change: Change): void {
   checkLeader(change)
   checkEligible(change)
   checkRestart(change)
+  checkUndeletionEpoch(change)
+}
+
+/** A transaction cannot begin in a partition with a lower leader epoch. */
+function checkUndeletionEpoch({ topic, after, rule }: Change): void {
+  const { leaderEpoch = 0 } = topic.undeletions?.at(-1) ?? {}
+  rule(after.leaderEpoch >= leaderEpoch, 'ELECTION', 'the leader epoch is below that of the undeletion')
 }
 
 function checkIsr({ before, after, proposals, isLive, rule }: Change): void {
