@@ -1,8 +1,9 @@
 // Reads and formats the state of tiered storage and the continuous backup, which only the admin API reports.
 import { type ClusterFinding, type ClusterState, ConfigResourceType } from '@streambus/admin'
+import { isAuthorized } from '@streambus/admin/acl'
 import { counted, formatBytes, formatCount, formatDuration, printable } from '@streambus/admin/format'
 import { getInCamelCase, type HealthCheck } from '@streambus/admin/monitoring'
-import { describeConfigsApi } from '@streambus/protocol'
+import { describeConfigsApi, metadataApi } from '@streambus/protocol'
 import type { ClusterClient, Connection } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from './admin-port.ts'
 import type { Call } from './io.ts'
@@ -97,15 +98,14 @@ export function remoteStatusReader(call: Call<AdminOption>): RemoteStatusReader 
   // Cache each broker's response, so that --watch does not repeat a request that the ACLs deny.
   const urls = new Map<number, string>()
   let isTiered: boolean | undefined
-  return async (cluster, { brokers, unreachable, partitions }) => {
+  return async (cluster, { brokers, unreachable }) => {
     const uncachedBrokers = brokers.filter(({ id, isThere }) => isThere && !unreachable?.includes(id) && !urls.has(id))
     await Promise.allSettled(uncachedBrokers.map(async ({ id }) => urls.set(id, await storeUrlOf(cluster, id))))
     const url = [...urls.values()].find(each => each !== '')
     if (url !== undefined) return readStatus(call, cluster, url)
     // A restored cluster that was started without the setting cannot read its tiered records.
     const [id] = urls.keys()
-    const topics = partitions.map(({ topic }) => topic)
-    if (id !== undefined) isTiered ??= await hasTieredTopic(cluster.node(id), topics).catch(() => undefined)
+    if (id !== undefined) isTiered ??= await hasTieredTopic(cluster.node(id)).catch(() => undefined)
     return isTiered === true ? readStatus(call, cluster, 'unknown') : null
   }
 }
@@ -132,10 +132,14 @@ async function storeUrlOf(cluster: ClusterClient, id: number): Promise<string> {
   return results.flatMap(({ configs }) => configs).find(({ name }) => name === STORE_URL_SETTING)?.value ?? ''
 }
 
-async function hasTieredTopic(connection: Promise<Connection>, topics: readonly string[]): Promise<boolean> {
-  const resources = Array.from(new Set(topics), resourceName => ({
+/** Skips the topics whose settings the user may not read, because the broker would count a denial for each. */
+async function hasTieredTopic(connection: Promise<Connection>): Promise<boolean> {
+  const request = { topics: null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }
+  const { topics } = await (await connection).send(metadataApi, request)
+  const readableTopics = topics.filter(each => isAuthorized(each.topicAuthorizedOperations, 'DESCRIBE_CONFIGS'))
+  const resources = readableTopics.map(({ name }) => ({
     resourceType: ConfigResourceType.topic,
-    resourceName,
+    resourceName: name ?? '',
     configurationKeys: ['remote.storage.enable']
   }))
   const { results } = await (await connection).send(describeConfigsApi, { resources })
@@ -169,12 +173,8 @@ export function hasUnreadableRecords(status: RemoteStatus | null): boolean {
 }
 
 /** Checks all brokers if a topic is tiered. A broker's `/health` lacks the unreadable segments that others found. */
-export async function checkTieredRecords(
-  call: Call<AdminOption>,
-  cluster: ClusterClient,
-  topics: readonly string[]
-): Promise<HealthCheck[]> {
-  const isTiered = await hasTieredTopic(cluster.any(), topics).catch(() => false)
+export async function checkTieredRecords(call: Call<AdminOption>, cluster: ClusterClient): Promise<HealthCheck[]> {
+  const isTiered = await hasTieredTopic(cluster.any()).catch(() => false)
   const status = isTiered ? await readStatus(call, cluster, 'unknown') : null
   if (status === null) return []
   const check = 'tiered records'

@@ -15,8 +15,7 @@ export async function clusterHealth(call: Call<AdminOption>): Promise<number> {
     const fenced = await readFencedBrokers(viaAnyBroker(cluster))
     const noQuorum = await quorumError(cluster).catch(() => null)
     const activeId = await readActiveController(cluster, metadata.controllerId).catch(() => null)
-    const topics = metadata.topics.flatMap(({ name }) => name ?? [])
-    const tieredChecks = await checkTieredRecords(call, cluster, topics)
+    const tieredChecks = await checkTieredRecords(call, cluster)
     return [checkBrokers(metadata, fenced), ...checkMetadata(metadata, noQuorum, activeId), ...tieredChecks]
   })
   const checks = [...clusterChecks, ...(await checkAdmin(call))]

@@ -40,3 +40,22 @@ test('the brokers are listed without a metadata quorum', async () => {
   const describe = () => output(cluster.brokers[2]?.bootstrap ?? '', 'cluster describe')
   await expect.poll(describe, { timeout: 20_000 }).toMatch(/controller: +none.*BROKER/s)
 })
+
+test.for(['health', 'status'])('cluster %s causes no ACL denial for a topic', async command => {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': true
+  }
+  const broker = await startBroker({ memory: true, config })
+  onTestFinished(() => broker.stop())
+  const denials = async (): Promise<string[]> => {
+    const metrics = await (await fetch(`${broker.adminUrl}/metrics`)).text()
+    return metrics.match(/^streambus_authorization_denials_total\S* [1-9].*/gm) ?? []
+  }
+  await output(broker.bootstrap, 'topic create orders')
+  await output(broker.bootstrap, 'acl add ANONYMOUS describe --topic orders')
+  await output(broker.bootstrap, `cluster ${command}`)
+  expect(await denials()).toEqual([])
+  await output(broker.bootstrap, 'topic alter orders --partitions 2')
+  expect(await denials()).toHaveLength(1)
+})
