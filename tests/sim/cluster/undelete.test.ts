@@ -290,3 +290,24 @@ test('a deletion that is delayed on its way to the controller does not delete th
     }
   })
 )
+
+test('a broker erases the files of the first of more than 10,000 topics that expire together', LIMIT, () =>
+  withSimCluster({ brokers: 1, settings: { 'delete.topic.retention.ms': '5000' } }, async cluster => {
+    const topic = await filled(cluster, 't', [1])
+    await cluster.admin.deleteTopic(topic)
+    const { deletedMs, expiresMs } = cluster.image.retained.byId(topic.id) ?? expect.fail('the topic is not retained')
+    const records = Array.from({ length: 10_001 }, (_, i) => String(i).padStart(22, 'A')).flatMap(id => [
+      { type: 'topic', name: id, id } as const,
+      { type: 'topic-removed', topicId: id, retention: { deletedMs, expiresMs } } as const
+    ])
+    await cluster.machine(1).running?.controller.execute(
+      'create_topics',
+      () => ({ records, respond: () => null }),
+      () => null
+    )
+    expect(cluster.image.retained.size).toBe(10_002)
+    await cluster.sleep(45_000)
+    expect([cluster.image.retained.size, cluster.image.retained.offsetOwners.size]).toEqual([0, 0])
+    expect(directoriesOf(cluster, 1)).toEqual([])
+  })
+)
