@@ -131,6 +131,7 @@ export function deadFiles(sources: readonly SourceFile[], started: string): stri
   for (const source of sources) {
     for (const { specifier } of source.imports) {
       if (specifier.startsWith('.')) imported.add(path.posix.join(path.posix.dirname(source.path), specifier))
+      else imported.add(specifier.replace(/^@streambus\/([\w-]+)\/(.+)/, 'packages/$1/src/$2.ts'))
     }
     // Workers and child processes are started by path.
     for (const [, target] of source.text.matchAll(/new URL\('(\.[^']+)', import\.meta\.url\)/g)) {
