@@ -63,7 +63,10 @@ function openSet(disk = new MemoryDisk()) {
     const topic = { name: 't', id: TOPIC_ID, partitions: [image], configs: new Map() }
     const topicByName = (name: string) => (name === 't' ? topic : undefined)
     const wasDeleted = (_id: string): boolean => false
-    partitions.apply({ topicByName, wasDeleted, remote: new RemoteTable(), retained } as MetadataImage, ['t'])
+    const topicById = (id: string) => (id === TOPIC_ID ? topic : undefined)
+    partitions.apply({ topicByName, topicById, wasDeleted, remote: new RemoteTable(), retained } as MetadataImage, [
+      't'
+    ])
     return [...reported]
   }
   const leader = () => {
