@@ -49,7 +49,7 @@ function Row({ topic, isPartial }: { readonly topic: DeletedTopic; readonly isPa
     <td>${formatTime(deletedMs, Date.now())}</td>
     <td class="wide">${formatTime(expiresMs, Date.now())}</td>
     <td class="number wide">${isPartial ? '≥ ' : ''}${bytes(sizeBytes)}</td>
-    <td class="number">
+    <td class="number wraps">
       <${TaskButton} label="Undelete" name=${`Undelete ${name}`} task=${() => undeleteTopic(topic)} />${' '}
       <${TaskButton} label="Purge" name=${`Purge ${name}`} task=${() => purgeTopic(topic)} />
     </td>
