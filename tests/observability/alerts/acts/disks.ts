@@ -23,8 +23,8 @@ async function topicOn({ bootstrap }: SpawnedBroker, name: string, ...more: read
   return RawClient.open(bootstrap)
 }
 
-/** Delays each fsync by `delayMs`, while `atOnce` requests are pipelined on one connection. */
-function slowDisk(name: string, alerts: readonly string[], options: { delayMs: number; atOnce: number }): Act {
+/** Delays only the journal's fsyncs. A scrape waits for the health check's fsync, and here times out after 1 s. */
+function slowDisk(name: string, alerts: readonly string[], delayMs: number): Act {
   return {
     name,
     alerts,
@@ -32,11 +32,10 @@ function slowDisk(name: string, alerts: readonly string[], options: { delayMs: n
     async perform(stage) {
       const broker = await stage.startBroker()
       const producer = await topicOn(broker, 'synced', '--config', 'flush.policy=synced')
-      const { kill, ended } = injectInto(drillOn(broker, stage), 'fdatasync', `delay_exit=${options.delayMs * 1000}`)
+      const file = path.join(broker.dataDir, '.journal-1')
+      const { kill, ended } = injectInto(drillOn(broker, stage), 'fdatasync', `delay_exit=${delayMs * 1000}`, file)
       try {
-        const sending = repeatAtRate(stage.signal, 1000, async () => {
-          await Promise.all(Array.from({ length: options.atOnce }, () => producer.send({ topic: 'synced' })))
-        })
+        const sending = repeatAtRate(stage.signal, 1000, () => producer.send({ topic: 'synced' }))
         await Promise.race([sending, ended])
       } finally {
         kill()
@@ -96,8 +95,8 @@ function fillingDiskAct(name: string, alert: string, options: { mib: number; pag
 }
 
 export const diskActs: readonly Act[] = [
-  slowDisk('a slow disk', ['HighProduceLatency', 'FlushSlow'], { delayMs: 350, atOnce: 1 }),
-  slowDisk('a very slow disk', ['ProduceLatencyCritical', 'RequestLatencyHigh'], { delayMs: 800, atOnce: 8 }),
+  slowDisk('a slow disk', ['HighProduceLatency', 'FlushSlow'], 350),
+  slowDisk('a very slow disk', ['ProduceLatencyCritical', 'RequestLatencyHigh'], 1100),
   slowMetadata('a disk that is slow with metadata', ['RaftFsyncSlow/warning', 'RaftCommitSlow'], 350),
   slowMetadata('a disk that is very slow with metadata', ['RaftFsyncSlow/critical'], 1100),
   {
