@@ -75,7 +75,8 @@ scenario('a lost controller is one incident, which survives the next failover', 
 })
 
 const FAULTS: readonly [name: string, inject: (cluster: SimCluster) => unknown, incident: string][] = [
-  ['two lost brokers', cluster => cluster.stop('kill', 3, 4), 'broker-down broker 3'],
+  // A round between the two fencings would name the broker that was fenced first.
+  ['two lost brokers', cluster => cluster.stop('kill', 3, 4).then(() => cluster.sleep(100)), 'broker-down broker 3'],
   ['a paused broker', cluster => cluster.pause(1), 'broker-down broker 1'],
   ['a power loss on all other brokers', cluster => cluster.stop('power', 1, 2, 3, 4), 'quorum-lost cluster'],
   ['a stopped broker with a sole replica', cluster => cluster.stop('graceful', 2), 'broker-down broker 2'],

@@ -176,11 +176,7 @@ function fitsInTime(entry: Entry, cause: Entry): boolean {
 function linkSimultaneous(entries: readonly Entry[], formerRoots: ReadonlySet<Entry>): void {
   const brokerEntries = entries.filter(({ finding, parent }) => parent === null && finding.subject.kind === 'broker')
   const roots: Entry[] = []
-  const byPrecedence = (a: Entry, b: Entry): number =>
-    Number(formerRoots.has(b)) - Number(formerRoots.has(a)) ||
-    a.firstSeenMs - b.firstSeenMs ||
-    Number(a.finding.subject.name) - Number(b.finding.subject.name)
-  for (const entry of brokerEntries.sort(byPrecedence)) {
+  for (const entry of brokerEntries.sort((a, b) => Number(formerRoots.has(b)) - Number(formerRoots.has(a)))) {
     const isSimultaneous = ({ finding, firstSeenMs }: Entry): boolean =>
       finding.cause === entry.finding.cause && Math.abs(firstSeenMs - entry.firstSeenMs) <= TOGETHER_MS
     entry.parent = roots.find(isSimultaneous) ?? null
