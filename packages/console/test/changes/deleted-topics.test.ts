@@ -42,7 +42,7 @@ test('the CLI selects among topics of one name, replaces a namesake, and purges 
   await expect(streambus('topic undelete orders')).rejects.toThrow('--replace')
   const consumer = streambus('consume orders --group billing -n 2')
   await expect
-    .poll(() => streambus('topic undelete orders --replace').catch(String), { timeout: 5_000 })
+    .poll(() => streambus('topic undelete orders --replace').catch(String))
     .toMatch(/Stop the producers.*consumer group billing still has 1 member.*--yes/s)
   await streambus('produce orders', 'a\nb\n')
   await consumer
