@@ -35,4 +35,4 @@ export {
   WireWriter
 } from './primitives/wire-writer.ts'
 export type { ApiSchema, FieldSpec, Input, Message, MessageCodec, VersionRange } from './schema/index.ts'
-export { AcknowledgeType, DELAY_HEADER, DELAY_MS_MAX } from './share.ts'
+export { AcknowledgeType, ADDED_HEADER, DELAY_HEADER, DELAY_MS_MAX, JOB_ID_HEADER } from './share.ts'

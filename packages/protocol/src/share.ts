@@ -20,3 +20,11 @@ export const DELAY_MS_MAX = 604_800_000
  * `topic-partition@offset`. If it occurs more than once, the last is the newest.
  */
 export const ORIGIN_HEADER = 'streambus.redriven.from'
+
+/** A record header with the id that the producer or a schedule gave to a job, in UTF-8. */
+export const JOB_ID_HEADER = 'streambus.job.id'
+/**
+ * A record header with the time at which a job was added, in decimal milliseconds since the Unix epoch. The timestamp
+ * of such a record is the job's due time, so that retention counts from then.
+ */
+export const ADDED_HEADER = 'streambus.added.ms'

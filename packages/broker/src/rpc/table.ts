@@ -38,6 +38,8 @@ export const PURGED_OFFSET_VERSION = 2
 export const REMOTE_STORAGE_VERSION = 3
 /** Version 4: deletion protection, topics that can be undeleted, and topics that are being restored. */
 export const TOPIC_RECOVERY_VERSION = 4
+/** Version 4: job ids, due times, cancellation and schedules, whose state an older broker would not load or honor. */
+export const JOB_CONTROL_VERSION = 4
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
 export const LATEST_VERSION = 4
 
