@@ -35,4 +35,13 @@ export {
   WireWriter
 } from './primitives/wire-writer.ts'
 export type { ApiSchema, FieldSpec, Input, Message, MessageCodec, VersionRange } from './schema/index.ts'
-export { AcknowledgeType, ADDED_HEADER, DELAY_HEADER, DELAY_MS_MAX, JOB_ID_HEADER } from './share.ts'
+export {
+  AcknowledgeType,
+  ADDED_HEADER,
+  DELAY_HEADER,
+  DELAY_MS_MAX,
+  DUE_AHEAD_MS_MAX,
+  ERROR_MESSAGE_BYTES_MAX,
+  ERROR_STACK_BYTES_MAX,
+  JOB_ID_HEADER
+} from './share.ts'

@@ -3,8 +3,18 @@
 /**
  * The values of `acknowledgeTypes` in ShareFetch and ShareAcknowledge. `gap` marks an offset without a record.
  * `unstarted` is a StreamBus extension: a release that does not count as a delivery attempt and causes no backoff.
+ * `isolated` is another: the member is about to run the record alone (see `isSuspect` in ShareFetch). It renews the
+ * lock, with or without IsRenewAck and share.renew.acknowledge.enable, and may be repeated.
  */
-export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4, unstarted: 100 } as const
+export const AcknowledgeType = {
+  gap: 0,
+  accept: 1,
+  release: 2,
+  reject: 3,
+  renew: 4,
+  unstarted: 100,
+  isolated: 101
+} as const
 export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeType]
 
 /**
@@ -14,6 +24,12 @@ export type AcknowledgeType = (typeof AcknowledgeType)[keyof typeof AcknowledgeT
 export const DELAY_HEADER = 'streambus.delay.ms'
 /** The maximum delay of a record: seven days. */
 export const DELAY_MS_MAX = 604_800_000
+/** How far ahead a due time (see ADDED_HEADER) or a retry time may be: 400 days. */
+export const DUE_AHEAD_MS_MAX = 34_560_000_000
+
+/** The broker keeps this much of an acknowledgement's error message and stack, in UTF-8. */
+export const ERROR_MESSAGE_BYTES_MAX = 1024
+export const ERROR_STACK_BYTES_MAX = 4096
 
 /**
  * The header that a redrive (resending records, such as dead letters) adds to each copy. It identifies the original as

@@ -1,4 +1,5 @@
-// Message schemas of ShareFetch (78) and ShareAcknowledge (79).
+// Message schemas of ShareFetch (78) and ShareAcknowledge (79). Tags from 10,000 on are StreamBus extensions, which
+// other brokers ignore.
 import {
   api,
   array,
@@ -23,7 +24,16 @@ const ACKNOWLEDGED_TOPICS = array('topics', [
     array('acknowledgementBatches', [
       int64('firstOffset', { clamped: true }),
       int64('lastOffset', { clamped: true }),
-      array('acknowledgeTypes', 'int8')
+      array('acknowledgeTypes', 'int8'),
+      // With `release` or `reject`: why the processing failed. If this acknowledgement ends a record, its dead letter
+      // gets both texts, truncated to ERROR_MESSAGE_BYTES_MAX and ERROR_STACK_BYTES_MAX. Requires `hasJobControl`.
+      string('errorMessage', { tag: 10_000 }),
+      string('errorStack', { tag: 10_001 }),
+      // With `release` only: deliver the records again after this time, 0 to DUE_AHEAD_MS_MAX, and do not count this
+      // attempt. It is a duration, so that the two clocks need not agree. Requires `hasJobControl`. If retention could
+      // delete a record first, the partition fails with POLICY_VIOLATION and a message for the user: as with any error,
+      // none of its acknowledgements is applied, and the member keeps its locks.
+      int64('retryDelayMs', { tag: 10_002, fallback: -1, clamped: true })
     ])
   ])
 ])
@@ -55,7 +65,11 @@ const shareFetchRequest = message({
     int8('shareAcquireMode', { since: 2, fallback: 0, ignorable: true }),
     boolean('isRenewAck', { since: 2, fallback: false }),
     ACKNOWLEDGED_TOPICS,
-    array('forgottenTopicsData', [uuid('topicId'), array('partitions', 'int32')])
+    array('forgottenTopicsData', [uuid('topicId'), array('partitions', 'int32')]),
+    // Asks for the tagged top-level fields in the response to this request.
+    boolean('includeGroupInfo', { tag: 10_000 }),
+    // The member follows the rule at `isSuspect` for the records that this request acquires.
+    boolean('isolatesSuspects', { tag: 10_001 })
   ]
 })
 export type ShareFetchRequest = Message<typeof shareFetchRequest>
@@ -76,10 +90,31 @@ const shareFetchResponse = responseTo(shareFetchRequest, [
       string('acknowledgeErrorMessage', { nullable: '0+', fallback: null }),
       struct('currentLeader', [int32('leaderId'), int32('leaderEpoch')]),
       records('records'),
-      array('acquiredRecords', [int64('firstOffset'), int64('lastOffset'), int16('deliveryCount')])
+      array('acquiredRecords', [
+        int64('firstOffset'),
+        int64('lastOffset'),
+        int16('deliveryCount'),
+        // Set only with `isolatesSuspects` and `hasJobControl`. A delivery is *lost* if its session closes or its lock
+        // expires without an acknowledgement. A record is a *suspect* after two lost deliveries in a row, so a single
+        // crash makes none. A suspect is the only record in its response, and the member runs it alone:
+        // 1. It stops fetching, starts nothing else, and waits for its running records. It may keep or give back others.
+        // 2. It acknowledges the suspect as `isolated`, and runs it once the broker has confirmed that.
+        // 3. It starts nothing else until the suspect's final acknowledgement has a result.
+        // In return, a lost delivery that was not `isolated` does not count as an attempt if the record is a suspect or
+        // on its last attempt. So a record that crashes every worker runs at most twice more than the delivery limit.
+        // A member may also send `isolated` for any other record that it runs alone, to avoid those extra runs.
+        boolean('isSuspect', { tag: 10_000 })
+      ])
     ])
   ]),
-  NODE_ENDPOINTS
+  NODE_ENDPOINTS,
+  // The group's share.delivery.count.limit. It is 0 after a top-level error, without `includeGroupInfo`, and from a
+  // broker without these extensions; the next two fields are then false.
+  int16('deliveryCountLimit', { tag: 10_000 }),
+  // Whether locks survive a disconnect and a failover, until they expire.
+  boolean('keepsLocks', { tag: 10_001 }),
+  // Whether the cluster's metadata.version allows error texts, `retryDelayMs` and suspects.
+  boolean('hasJobControl', { tag: 10_002 })
 ])
 export type ShareFetchResponse = Message<typeof shareFetchResponse>
 
