@@ -1,0 +1,151 @@
+// Looks up, cancels and counts a queue's jobs, with requests to the leaders of its partitions.
+import { type ApiSchema, controlJobApi, countJobsApi, Errors, type Input } from '@streambus/protocol'
+import { type BatchRecord, readRecords } from '@streambus/protocol/records'
+import { BrokerError, type ClusterClient, type Connection, formatAddress } from '@streambus/wire-client'
+import { check } from '../check.ts'
+import { QueueError } from './errors.ts'
+import { messageOf } from './explain.ts'
+import type { JobCounts, JobReference, JobState, JobStatus } from './job-states.ts'
+import { invalidOption } from './options.ts'
+
+/** These requests have their own connections, so that they do not delay `add`. */
+const PURPOSE = 'job-control'
+const POSITION_ID = /^(\d{1,9}):(\d{1,15})$/
+
+export interface JobControlOptions {
+  readonly cluster: ClusterClient
+  readonly topic: string
+  readonly groupId: string
+  /** Default: the cluster client's retry policy. */
+  readonly retry?: <T>(run: () => Promise<T>) => Promise<T>
+}
+
+export interface FoundJob extends JobStatus {
+  readonly partition: number
+  readonly record: BatchRecord
+}
+
+/** Methods reject if a partition that they need is still unavailable when the retries end. */
+export class JobControl {
+  readonly #options: Required<JobControlOptions>
+
+  constructor(options: JobControlOptions) {
+    this.#options = { retry: run => options.cluster.retry(run), ...options }
+  }
+
+  /** The unfinished jobs that match, in partition order. An id has several if it was added to several partitions. */
+  async find(job: JobReference): Promise<FoundJob[]> {
+    const { topic, groupId } = this.#options
+    const { partition, jobId, offset } = selectorOf(job)
+    const responses = await this.#fromLeaders(partition, (connection, partitions) =>
+      this.#send(connection, controlJobApi, { groupId, topic, partitions, jobId, offset, cancel: false })
+    )
+    return responses
+      .flatMap(({ jobs }) => jobs)
+      .sort((a, b) => a.partition - b.partition)
+      .map(found => ({
+        partition: found.partition,
+        record: readRecords(found.batch)[0] as BatchRecord,
+        state: found.state as JobState,
+        attempts: found.deliveryCount,
+        runAt: found.dueMs < 0 ? null : found.dueMs
+      }))
+  }
+
+  /**
+   * True if no job that matches will start again. Rejects with CANCEL_UNCONFIRMED if a request may have cancelled the
+   * job. The lookup comes first, so that a retry cannot cancel a newer job with the same id.
+   */
+  async cancel(job: JobReference): Promise<boolean> {
+    const jobs = await this.find(job)
+    const results = await Promise.all(jobs.map(({ partition, record }) => this.#cancelAt(partition, record.offset)))
+    return jobs.length > 0 && !results.includes(false)
+  }
+
+  async counts(): Promise<JobCounts> {
+    const { topic, groupId } = this.#options
+    const responses = await this.#fromLeaders(null, (connection, partitions) =>
+      this.#send(connection, countJobsApi, { groupId, topic, partitions })
+    )
+    const sum = { ready: 0, inFlight: 0, delayed: 0, backingOff: 0, blocked: 0, deadLetterPending: 0 }
+    for (const counts of responses.flatMap(({ partitions }) => partitions))
+      for (const state of Object.keys(sum) as JobState[]) sum[state] += counts[state]
+    return sum
+  }
+
+  async #cancelAt(partition: number, offset: number): Promise<boolean> {
+    const { cluster, topic, groupId, retry } = this.#options
+    const request = { groupId, topic, partitions: [partition], jobId: null, offset, cancel: true }
+    /** The failures after which the cancellation may still have been committed. */
+    const uncertainFailures: unknown[] = []
+    try {
+      const { cancelledCount } = await retry(async () => {
+        const { connection } = await cluster.leader(topic, partition, PURPOSE)
+        return this.#send(connection, controlJobApi, request).catch((error: unknown) => {
+          const isRejection = error instanceof QueueError || (error instanceof BrokerError && !error.retriable)
+          if (!isRejection) uncertainFailures.push(error)
+          throw error
+        })
+      })
+      // The broker keeps no state for a finished job, so a retry cannot distinguish a cancelled job from one that ran.
+      if (cancelledCount > 0 || uncertainFailures.length === 0) return cancelledCount > 0
+    } catch (error) {
+      if (uncertainFailures.length === 0) throw error
+    }
+    const cause = uncertainFailures.at(-1)
+    const problem = `job ${partition}:${offset} of queue ${topic} may or may not be cancelled: ${messageOf(cause)}`
+    throw new QueueError('CANCEL_UNCONFIRMED', `${problem}; if getJob returns null, it will not start again`, { cause })
+  }
+
+  /** Calls `request` for each leader of the topic, or only for that of `partition` if that partition exists. */
+  #fromLeaders<T>(
+    partition: number | null,
+    request: (connection: Connection, partitions: number[]) => Promise<T>
+  ): Promise<T[]> {
+    const { cluster, topic, retry } = this.#options
+    return retry(async () => {
+      // Cached metadata would lack the partitions that were added since.
+      const [metadata] = (await cluster.metadata([topic])).topics
+      check(`topic ${topic}`, metadata)
+      const selected = metadata.partitions.filter(each => partition === null || each.partitionIndex === partition)
+      const byLeader = Map.groupBy(selected, ({ leaderId }) => leaderId)
+      const responses = Array.from(byLeader, async ([leaderId, partitions]) => {
+        const indexes = partitions.map(({ partitionIndex }) => partitionIndex)
+        if (leaderId >= 0) return request(await cluster.node(leaderId, PURPOSE), indexes)
+        throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, `partition ${indexes[0]} of topic ${topic}`)
+      })
+      return Promise.all(responses)
+    })
+  }
+
+  async #send<Request, Response extends { readonly errorCode: number; readonly errorMessage: string | null }>(
+    connection: Connection,
+    api: ApiSchema<Request, Response>,
+    request: Input<Request>
+  ): Promise<Response> {
+    requireJobControl(connection)
+    const response = await connection.send(api, request)
+    if (response.errorCode === Errors.UNSUPPORTED_VERSION.code)
+      throw new QueueError('UNSUPPORTED', response.errorMessage ?? Errors.UNSUPPORTED_VERSION.message)
+    check(`queue ${this.#options.topic}`, response)
+    return response
+  }
+}
+
+export function requireJobControl(connection: Connection): void {
+  if (connection.versionOf(controlJobApi) !== null) return
+  const reason = `the broker at ${formatAddress(connection.address)} cannot look up, cancel or count jobs`
+  throw new QueueError('UNSUPPORTED', `${reason}; use a current StreamBus release on all brokers`)
+}
+
+/** Throws TypeError. A null partition means all partitions. */
+function selectorOf(job: JobReference): { partition: number | null; jobId: string | null; offset: number } {
+  if (typeof job === 'string') {
+    const [, partition, offset] = POSITION_ID.exec(job) ?? []
+    if (partition === undefined) return { partition: null, jobId: job, offset: -1 }
+    return { partition: Number(partition), jobId: null, offset: Number(offset) }
+  }
+  const isPosition = [job?.partition, job?.offset].every(value => Number.isSafeInteger(value) && value >= 0)
+  if (!isPosition) throw invalidOption('the job', job, 'a job id, or the result of add')
+  return { partition: job.partition, jobId: null, offset: job.offset }
+}

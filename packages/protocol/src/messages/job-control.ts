@@ -1,0 +1,64 @@
+// Message schemas of ControlJob (1021) and CountJobs (1022). They are not Kafka APIs.
+import {
+  api,
+  array,
+  boolean,
+  bytes,
+  fields,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  responseTo,
+  string
+} from '../schema/index.ts'
+
+const VERSIONS = { versions: '0', flexible: '0+' } as const
+/** The broker must lead all of the partitions. */
+const QUEUE = fields(string('groupId'), string('topic'), array('partitions', 'int32'))
+/** An error in one partition fails the request, because a partial result would look like a complete one. */
+const RESULT = fields(
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' })
+)
+
+/** Looks up or cancels the job with `jobId` in each partition, or the job at `offset` if `jobId` is null. */
+const controlJobRequest = message({
+  name: 'ControlJobRequest',
+  ...VERSIONS,
+  fields: [...QUEUE, string('jobId', { nullable: '0+' }), int64('offset'), boolean('cancel')]
+})
+export type ControlJobRequest = Message<typeof controlJobRequest>
+
+/**
+ * A lookup returns the unfinished `jobs`, and a cancellation returns `cancelledCount`. `state` is the name of a count
+ * in CountJobs. `dueMs` is −1 unless the job waits for a time. `batch` is a record batch with only the job's record.
+ */
+const controlJobResponse = responseTo(controlJobRequest, [
+  ...RESULT,
+  array('jobs', [int32('partition'), string('state'), int16('deliveryCount'), int64('dueMs'), bytes('batch')]),
+  int32('cancelledCount')
+])
+
+export const controlJobApi = api(1021, controlJobRequest, controlJobResponse)
+
+const countJobsRequest = message({ name: 'CountJobsRequest', ...VERSIONS, fields: [...QUEUE] })
+export type CountJobsRequest = Message<typeof countJobsRequest>
+
+/** The unfinished jobs of each partition, by state. */
+const countJobsResponse = responseTo(countJobsRequest, [
+  ...RESULT,
+  array('partitions', [
+    int32('partition'),
+    int64('ready'),
+    int64('inFlight'),
+    int64('delayed'),
+    int64('backingOff'),
+    int64('blocked'),
+    int64('deadLetterPending')
+  ])
+])
+
+export const countJobsApi = api(1022, countJobsRequest, countJobsResponse)
