@@ -206,6 +206,12 @@ export class Log {
     return this.#layout.producers.values()
   }
 
+  /** Whether `batch` is one of its producer's latest batches, so that `append` would only return its offsets. */
+  hasBatch(batch: BatchSummary): boolean {
+    const { producers } = this.#layout
+    return producers.get(batch.producerId)?.epoch === batch.producerEpoch && producers.isCached(batch)
+  }
+
   transactionOf(producerId: number): ProducerTransaction {
     const entry = this.#layout.producers.get(producerId)
     return {

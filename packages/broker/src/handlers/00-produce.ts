@@ -50,7 +50,7 @@ const TOPIC_ID_SINCE = 13
 const ACKS_ALL = -1
 const NO_RECORDS = Buffer.alloc(0)
 
-interface ProduceServices extends Services<'schemas' | 'partitions' | 'probe' | 'clock' | 'addCurrentLeaders'> {
+export interface ProduceServices extends Services<'schemas' | 'partitions' | 'probe' | 'clock' | 'addCurrentLeaders'> {
   readonly transactions: TransactionVerifier
 }
 
@@ -64,6 +64,8 @@ type PartitionResponse = { -readonly [Field in keyof PartitionFields]: Partition
 type PartitionError = ErrorFields & Pick<PartitionFields, 'recordErrors'>
 /** An append that cannot complete synchronously. It gets a copy of the batch, because the read buffer is reused. */
 type AsyncAppend = (copy: Buffer) => Promise<AppendedBatch | NotLeaderError>
+/** Replaces the validation and the append of a batch, of which it gets a copy. */
+type CustomAppend = (leader: Leadership, copy: Buffer) => ReturnType<AsyncAppend>
 
 export function produceHandler(services: ProduceServices): HandlerOf<typeof produceApi> {
   return {
@@ -89,6 +91,21 @@ export async function produceBatch(
   return { errorCode, errorMessage, baseOffset, isAppended: logStartOffset >= 0 }
 }
 
+/** Handles a request of another API with the ACLs, write checks, commit wait and metrics of Produce with acks=all. */
+export async function produceWith(
+  services: ProduceServices,
+  request: { readonly topic: string; readonly partition: number; readonly timeoutMs: number; readonly records: Buffer },
+  { access, session }: RequestContext,
+  append: CustomAppend
+): Promise<PartitionFields> {
+  const { topic: name, partition: index, timeoutMs, records } = request
+  // The response has no leader hint. Later requests need not wait: a client sends one batch per partition at a time.
+  const context = { apiVersion: LEADER_HINT_SINCE - 1, access, session, waitResult: null, holdBack() {} }
+  const call = new ProduceCall(services, { acks: ACKS_ALL, timeoutMs, transactionalId: null }, context, append)
+  const response = await call.run([{ name, topicId: '', partitionData: [{ index, records }] }])
+  return (response as Input<ProduceResponse>).responses[0]?.partitionResponses[0] as PartitionFields
+}
+
 /**
  * One Produce request. Each partition's batch is validated, appended and acknowledged, and each of these steps writes
  * its result into the partition's response. The request is complete when no append or commit is pending.
@@ -100,6 +117,7 @@ class ProduceCall {
   readonly #timeoutMs: number
   readonly #transactionalId: string | null
   readonly #context: ProduceContext
+  readonly #customAppend: CustomAppend | undefined
   readonly #seenPartitions = new Set<string>()
   readonly #postponedAppends: (() => void)[] = []
   #postponedBytes = 0
@@ -112,12 +130,13 @@ class ProduceCall {
   #onComplete: (() => void) | null = null
   #onBug: ((error: unknown) => void) | null = null
 
-  constructor(services: ProduceServices, request: ProduceHeader, context: ProduceContext) {
+  constructor(services: ProduceServices, request: ProduceHeader, context: ProduceContext, append?: CustomAppend) {
     this.#services = services
     this.#acks = request.acks
     this.#timeoutMs = Math.min(Math.max(request.timeoutMs, 0), TIMEOUT_MS_MAX)
     this.#transactionalId = request.transactionalId
     this.#context = context
+    this.#customAppend = append
   }
 
   run(topics: ProduceRequest['topicData']): Response | Promise<Response> {
@@ -161,7 +180,7 @@ class ProduceCall {
     if (writeError !== null) return this.#reject(response, writeError, leader.replica)
 
     try {
-      const result = this.#append(leader, batch)
+      const result = this.#customAppend?.bind(null, leader) ?? this.#append(leader, batch)
       if (typeof result === 'function') this.#appendAsync(leader, batch, result, response)
       else this.#acknowledge(leader, batch, result, response)
     } catch (error) {

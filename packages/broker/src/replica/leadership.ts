@@ -1,6 +1,7 @@
 // One partition while this broker leads it: appends and reads batches, and wakes the requests that wait for it.
 
 import { timeSlicer } from '@streambus/base/scheduling'
+import { produceApi } from '@streambus/protocol'
 import {
   type BatchRules,
   type BatchSummary,
@@ -238,6 +239,16 @@ export class Leadership {
     return this.#validateAndAppend(batch, this.#batchRules(apiVersion), admission)
   }
 
+  /** Validates an uncompressed batch of jobs, except for its timestamps. Throws InvalidRecordError. */
+  validateJobs(batch: Buffer): BatchSummary {
+    return validateBatch(batch, 0, batch.length, { ...this.#jobRules(batch), timestampType: 'CreateTime' })
+  }
+
+  /** Like `appendFromClient`, for an uncompressed batch of jobs whose timestamps the caller has checked. */
+  appendJobs(batch: Buffer): AppendedBatch {
+    return this.#validateAndAppend(batch, this.#jobRules(batch), NOT_VERIFIED)
+  }
+
   /**
    * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is time-sliced,
    * and `batch` must not change meanwhile. Resolves with an error name if the leadership has ended by then.
@@ -465,6 +476,15 @@ export class Leadership {
   #onWritten(isDuplicate: boolean): void {
     this.#advanceHighWatermark()
     if (!isDuplicate) this.replica.probe.committed(0)
+  }
+
+  #jobRules(batch: Buffer): BatchRules {
+    return {
+      ...this.#batchRules(produceApi.accepted.max),
+      timestampBeforeMaxMs: Number.POSITIVE_INFINITY,
+      timestampAfterMaxMs: Number.POSITIVE_INFINITY,
+      decompressedBytesMax: batch.length
+    }
   }
 
   #batchRules(apiVersion: number): BatchRules {

@@ -1,67 +1,73 @@
 // Adds jobs to a queue: waits for its setup, checks delays, and picks partitions, all in the order of the calls.
-import { nodePrng } from '@streambus/base/node'
-import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
+import type { Clock, Prng } from '@streambus/base'
+import { inNextTurn, nodePrng } from '@streambus/base/node'
 import { partitionForKey } from '@streambus/protocol/records'
 import type { PartitionMetadata } from '@streambus/wire-client'
 import { QueueError } from './errors.ts'
-import { toQueueError } from './explain.ts'
-import { checkNames, headersOf, millisecondsOf, textOf } from './options.ts'
-import { PartitionWriter, type PendingJob } from './partition-writer.ts'
-import { CLOCK, type QueueClient } from './queue-client.ts'
+import { messageOf, toQueueError } from './explain.ts'
+import { checkNames, invalidOption, millisecondsOf } from './options.ts'
+import { PartitionWriter, type Router, type WriterClient } from './partition-writer.ts'
+import { PendingJob } from './pending-job.ts'
 import type { QueueSetup } from './queue-setup.ts'
-import type { AddedJob, AddOptions } from './types.ts'
+import type { AddOptions, AddResult } from './types.ts'
 
-const ADD_OPTION_NAMES: readonly (keyof AddOptions)[] = ['key', 'headers', 'delay']
+type WriterSetup = Pick<QueueSetup, 'run' | 'checkDelays'>
+
+const ADD_OPTION_NAMES: readonly (keyof AddOptions)[] = ['id', 'key', 'headers', 'delay', 'runAt', 'timeout', 'signal']
 /** This many consecutive keyless jobs go to the same partition, so that concurrent jobs share a batch. */
 const RUN_LENGTH = 100
 /** The maximum age of cached metadata. A refresh discovers added partitions. */
 const METADATA_AGE_MS = 30_000
+const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
+/** Uses the clock of its client's ClusterClient. */
 export class JobWriter {
-  readonly #client: QueueClient
-  readonly #setup: QueueSetup
+  readonly #client: WriterClient
+  readonly #clock: Clock
+  readonly #setup: WriterSetup
   readonly #topic: string
   readonly #partitionWriters = new Map<number, PartitionWriter>()
+  /** Each signal gets one listener for all its jobs, because adding a listener takes linear time. */
+  readonly #jobsBySignal = new Map<AbortSignal, Set<PendingJob>>()
   #incomingJobs: PendingJob[] = []
   /** The jobs that wait for the setup or for metadata. */
   #routingJobs: PendingJob[] = []
   #isRouting = false
   #isAborted = false
-  #roundRobinIndex = nodePrng.u32()
-  #metadataMs = CLOCK.monotonicMs()
+  #roundRobinIndex: number
+  /** The number of partitions over which the ids of keyless jobs are hashed. A leader corrects a wrong value. */
+  #idPartitionCount: number | null = null
+  #metadataMs: number
   #unsettledCount = 0
   #onSettled: (() => void) | null = null
 
-  constructor(client: QueueClient, setup: QueueSetup, topic: string) {
+  constructor(client: WriterClient, setup: WriterSetup, topic: string, prng: Pick<Prng, 'u32'> = nodePrng) {
     this.#client = client
+    this.#clock = client.cluster.clock
     this.#setup = setup
     this.#topic = topic
+    this.#roundRobinIndex = prng.u32()
+    this.#metadataMs = this.#clock.monotonicMs()
   }
 
   /** Takes ownership of `value`. Throws TypeError and RangeError for invalid options. */
-  add(value: Buffer, options: AddOptions): Promise<AddedJob> {
+  add(value: Buffer, options: AddOptions): Promise<AddResult> {
     checkNames('add', options, ADD_OPTION_NAMES)
-    const key = options.key === undefined || options.key === null ? null : Buffer.from(textOf('key', options.key))
-    const delayMs = options.delay === undefined ? 0 : millisecondsOf('delay', options.delay, DELAY_MS_MAX)
-    const headers = headersOf(options.headers)
-    if (delayMs > 0) headers.push({ key: DELAY_HEADER, value: Buffer.from(String(delayMs)) })
-    const { promise, resolve, reject } = Promise.withResolvers<AddedJob>()
-    this.#incomingJobs.push({
-      key,
-      value,
-      headers,
-      delayMs,
-      timestamp: CLOCK.wallMs(),
-      partition: null,
-      resolve,
-      reject
-    })
+    const { timeout, signal } = options
+    if (signal !== undefined && typeof signal?.addEventListener !== 'function') {
+      throw invalidOption('signal', signal, 'an AbortSignal')
+    }
+    const job = new PendingJob(value, options, this.#clock.wallMs())
+    if (timeout !== undefined) this.#abortAfter(job, millisecondsOf('timeout', timeout, TIMEOUT_MS_MAX))
+    if (signal !== undefined) this.#abortOn(job, signal)
+    if (job.isSettled) return job.result
+    this.#incomingJobs.push(job)
     this.#unsettledCount++
     if (!this.#isRouting) {
       this.#isRouting = true
-      CLOCK.nextTurn(() => void this.#routeAll())
+      this.#inNextTurn(() => void this.#routeAll())
     }
-    return promise.finally(this.#onJobSettled)
+    return job.result.finally(this.#onJobSettled)
   }
 
   /** Resolves when every job so far has been added or has failed. Only one call may be pending. */
@@ -83,6 +89,38 @@ export class JobWriter {
     if (--this.#unsettledCount === 0) this.#onSettled?.()
   }
 
+  #inNextTurn(run: () => void): void {
+    if (this.#clock.nextTurn === undefined) inNextTurn(run)
+    else this.#clock.nextTurn(run)
+  }
+
+  #abortAfter(job: PendingJob, timeoutMs: number): void {
+    const abort = (): void => job.reject(new QueueError('ADD_ABORTED', `add timed out after ${timeoutMs} ms`))
+    // Timers run before sockets are read. The next turn has seen a response that arrived while the loop was blocked.
+    const timer = this.#clock.after(timeoutMs, () => this.#inNextTurn(abort))
+    const cancel = (): void => timer.cancel()
+    job.result.then(cancel, cancel)
+  }
+
+  #abortOn(job: PendingJob, signal: AbortSignal): void {
+    if (signal.aborted) return job.reject(abortError(signal))
+    const jobs = this.#jobsBySignal.get(signal) ?? new Set()
+    if (jobs.size === 0) signal.addEventListener('abort', this.#onSignal)
+    this.#jobsBySignal.set(signal, jobs.add(job))
+    const forget = (): void => {
+      jobs.delete(job)
+      if (jobs.size > 0) return
+      this.#jobsBySignal.delete(signal)
+      signal.removeEventListener('abort', this.#onSignal)
+    }
+    job.result.then(forget, forget)
+  }
+
+  readonly #onSignal = ({ target }: Event): void => {
+    const error = abortError(target as AbortSignal)
+    for (const job of this.#jobsBySignal.get(target as AbortSignal) ?? []) job.reject(error)
+  }
+
   async #routeAll(): Promise<void> {
     while (this.#incomingJobs.length > 0) {
       const jobs = this.#incomingJobs
@@ -90,7 +128,8 @@ export class JobWriter {
       this.#routingJobs = jobs
       try {
         await this.#setup.run()
-        this.#route(await this.#withValidDelays(jobs), await this.#metadata())
+        await this.#checkDelays(jobs.filter(({ delayMs }) => delayMs > 0))
+        this.#route(jobs, await this.#metadata())
       } catch (error) {
         const failure = toQueueError(error)
         for (const job of jobs) job.reject(failure)
@@ -101,24 +140,22 @@ export class JobWriter {
   }
 
   /** Rejects the delayed jobs that would run early, or that retention would delete before they are due. */
-  async #withValidDelays(jobs: PendingJob[]): Promise<PendingJob[]> {
-    if (jobs.every(({ delayMs }) => delayMs === 0)) return jobs
+  async #checkDelays(delayedJobs: readonly PendingJob[]): Promise<void> {
+    if (delayedJobs.length === 0) return
     const retentionOrError = await this.#setup.checkDelays().catch(toQueueError)
-    return jobs.filter(({ delayMs, reject }) => {
-      if (delayMs === 0 || (typeof retentionOrError === 'number' && delayMs < retentionOrError)) return true
-      if (typeof retentionOrError !== 'number') reject(retentionOrError)
-      else {
-        const reason = `topic ${this.#topic} would delete a job with a delay of ${delayMs} ms before it is due`
-        reject(new QueueError('RETENTION_TOO_SHORT', `${reason}; raise its retention.ms from ${retentionOrError}`))
+    for (const job of delayedJobs) {
+      if (typeof retentionOrError !== 'number') job.reject(retentionOrError)
+      else if (!job.needsAddJobs && job.delayMs >= retentionOrError) {
+        const reason = `topic ${this.#topic} would delete a job with a delay of ${job.delayMs} ms before it is due`
+        job.reject(new QueueError('RETENTION_TOO_SHORT', `${reason}; raise its retention.ms from ${retentionOrError}`))
       }
-      return false
-    })
+    }
   }
 
   async #metadata(): Promise<readonly PartitionMetadata[]> {
     const { cluster } = this.#client
-    if (CLOCK.monotonicMs() - this.#metadataMs > METADATA_AGE_MS) {
-      this.#metadataMs = CLOCK.monotonicMs()
+    if (this.#clock.monotonicMs() - this.#metadataMs > METADATA_AGE_MS) {
+      this.#metadataMs = this.#clock.monotonicMs()
       cluster.forget()
     }
     return (await this.#client.retry(() => cluster.topic(this.#topic))).partitions
@@ -128,18 +165,38 @@ export class JobWriter {
     if (this.#isAborted) return
     const onlinePartitions = partitions.filter(({ leaderId }) => leaderId >= 0)
     const candidates = onlinePartitions.length > 0 ? onlinePartitions : partitions
+    // A recreated topic may have fewer partitions.
+    const idPartitionCount = Math.min(this.#idPartitionCount ?? partitions.length, partitions.length)
     for (const [index, job] of jobs.entries()) {
       if (index % RUN_LENGTH === 0) this.#roundRobinIndex++
+      if (job.isSettled) continue
       const { partitionIndex } = candidates[this.#roundRobinIndex % candidates.length] as PartitionMetadata
-      this.#writerOf(job.key === null ? partitionIndex : partitionForKey(job.key, partitions.length)).push(job)
+      if (job.key === null && job.id !== null) this.#routeById(job, idPartitionCount)
+      else this.#writerOf(job.key === null ? partitionIndex : partitionForKey(job.key, partitions.length)).push(job)
+    }
+  }
+
+  #routeById(job: PendingJob, idPartitionCount: number): void {
+    this.#writerOf(partitionForKey(Buffer.from(job.id as string), idPartitionCount)).push(job)
+  }
+
+  readonly #router: Router = {
+    avoidOffline: (jobs, partitions) => this.#route(jobs, partitions),
+    rehash: (jobs, idPartitionCount) => {
+      this.#idPartitionCount = idPartitionCount
+      this.#client.cluster.forget()
+      for (const job of jobs) this.#routeById(job, idPartitionCount)
     }
   }
 
   #writerOf(partition: number): PartitionWriter {
     const writer =
-      this.#partitionWriters.get(partition) ??
-      new PartitionWriter(this.#client, this.#topic, partition, (jobs, partitions) => this.#route(jobs, partitions))
+      this.#partitionWriters.get(partition) ?? new PartitionWriter(this.#client, this.#topic, partition, this.#router)
     this.#partitionWriters.set(partition, writer)
     return writer
   }
+}
+
+function abortError({ reason }: { readonly reason: unknown }): QueueError {
+  return new QueueError('ADD_ABORTED', `add was aborted: ${messageOf(reason)}`, { cause: reason })
 }

@@ -32,6 +32,11 @@ export class IndexedBatch {
     }
   }
 
+  /** The whole batch without compression. */
+  get uncompressed(): Buffer {
+    return this.#uncompressed
+  }
+
   /** The memory that this object uses in addition to the original batch. */
   get extraBytes(): number {
     return (this.#uncompressed === this.#originalBatch ? 0 : this.#uncompressed.length) + 16 * this.offsets.length

@@ -1,0 +1,109 @@
+// Handles AddJobs v0: appends a batch of jobs as Produce does with acks=all, unless it has a job id that is known.
+import { type AddJobsResponse, addJobsApi, Errors, JOB_ID_PARTITIONS_SETTING } from '@streambus/protocol'
+import { InvalidRecordError } from '@streambus/protocol/records'
+import type { IdIndex } from '../job-ids/id-index.ts'
+import { JobBatch } from '../job-ids/job-batch.ts'
+import type { JobIds } from '../job-ids/job-ids.ts'
+import type { NotLeaderError } from '../replica/commit-queue.ts'
+import type { AppendedBatch, Leadership } from '../replica/leadership.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import { JOB_CONTROL_VERSION, metadataLevelOf } from '../rpc/table.ts'
+import { type ProduceServices, produceWith } from './00-produce.ts'
+import { type HandlerOf, pipelinedHandler } from './handler.ts'
+import type { Services } from './services.ts'
+
+const RAISE_COMMAND = `streambus feature set metadata.version=${metadataLevelOf(JOB_CONTROL_VERSION)}`
+
+interface AddJobsServices extends ProduceServices, Services<'image' | 'controller' | 'isUpToDate'> {
+  readonly jobIds: JobIds
+}
+
+/** Why a valid batch was not appended. */
+type Conflict = Partial<Pick<AddJobsResponse, 'duplicates' | 'idPartitionCount'>>
+
+export function addJobsHandler(services: AddJobsServices): HandlerOf<typeof addJobsApi> {
+  return pipelinedHandler(addJobsApi, async (request, context) => {
+    const call = new AddJobsCall(services, request.timeoutMs)
+    const result = await produceWith(services, request, context, (leader, batch) => call.append(leader, batch))
+    const { errorCode, errorMessage = null, recordErrors = [], baseOffset } = result
+    const response = { errorCode, errorMessage, recordErrors, baseOffset, duplicates: [], idPartitionCount: 0 }
+    return errorCode !== 0 || call.conflict === null ? response : { ...response, ...call.conflict, baseOffset: -1 }
+  })
+}
+
+class AddJobsCall {
+  conflict: Conflict | null = null
+  readonly #services: AddJobsServices
+  readonly #deadlineMs: number
+
+  constructor(services: AddJobsServices, timeoutMs: number) {
+    this.#services = services
+    this.#deadlineMs = services.clock.monotonicMs() + timeoutMs
+  }
+
+  /** Resolves to the offsets that must be committed before the response. */
+  async append(leader: Leadership, bytes: Buffer): Promise<AppendedBatch | NotLeaderError> {
+    const { image, schemas, jobIds } = this.#services
+    const { topic, settings } = leader.replica
+    if (image.protocolVersion < JOB_CONTROL_VERSION) {
+      const message = `job ids and delays above 7 days are not enabled; upgrade all brokers, then run ${RAISE_COMMAND}`
+      throw new InvalidRecordError(Errors.UNSUPPORTED_VERSION, message)
+    }
+    const batch = new JobBatch(leader, bytes)
+    if (settings.schemaRules !== null && !schemas.checkNow(topic, settings.schemaRules, bytes)) {
+      await schemas.checkLater(topic, settings.schemaRules, bytes)
+    }
+    try {
+      const idPartitionCount = batch.hasKeylessIds ? await this.#idPartitionCount(leader) : 0
+      const index = batch.ids.some(id => id !== null) ? jobIds.indexOf(leader) : null
+      const append = (): AppendedBatch => this.#appendIfNew(leader, batch, index, idPartitionCount)
+      return leader.endedBy ?? (await (index?.whenCurrent(append) ?? append()))
+    } catch (error) {
+      if (!(error instanceof CoordinatorError)) throw error
+      // Produce would take a CoordinatorError for the transaction coordinator's, and replace its code.
+      return leader.endedBy ?? Promise.reject(new InvalidRecordError(Errors[error.errorName], error.message))
+    }
+  }
+
+  #appendIfNew(leader: Leadership, batch: JobBatch, index: IdIndex | null, idPartitionCount: number): AppendedBatch {
+    const { log, settings, index: partition } = leader.replica
+    // The ids of a retried batch are known, but they are its own. The log returns the batch's original offsets.
+    if (log.hasBatch(batch.summary)) return leader.appendJobs(batch.bytes)
+    if (this.#services.clock.monotonicMs() > this.#deadlineMs) {
+      throw new CoordinatorError('REQUEST_TIMED_OUT', 'the leader was still loading the job ids')
+    }
+    const nowMs = this.#services.jobIds.clock.wallMs()
+    batch.check(settings, nowMs)
+    if (!batch.belongsTo(partition, idPartitionCount)) return this.#decline({ idPartitionCount })
+    if (index !== null) {
+      const offsets = index.offsetsOf(batch.ids)
+      const duplicates = offsets.flatMap((offset, batchIndex) => (offset === null ? [] : { batchIndex, offset }))
+      if (duplicates.length > 0) return this.#decline({ duplicates })
+      batch.checkIdLimit(index.size, settings.jobIds.countMax)
+    }
+    return leader.appendJobs(batch.stamped(nowMs))
+  }
+
+  /** The response waits until the originals are committed, because a failover could still lose them. */
+  #decline(conflict: Conflict): AppendedBatch {
+    this.conflict = conflict
+    const lastOffset = (conflict.duplicates ?? []).reduce((max, { offset }) => Math.max(max, offset), -1)
+    return { isDuplicate: true, baseOffset: 0, lastOffset, logAppendTimeMs: -1 }
+  }
+
+  /** Stores the topic's partition count on first use, so that adding partitions does not move ids. */
+  async #idPartitionCount({ replica }: Leadership): Promise<number> {
+    const { image, controller, isUpToDate } = this.#services
+    const topicPartitionCount = (): number => image.topicById(replica.topicId)?.partitions.length ?? 0
+    const storedCount = (): number =>
+      Math.min(Number(image.topicById(replica.topicId)?.configs.get(JOB_ID_PARTITIONS_SETTING) ?? 0), topicPartitionCount())
+    // With stale metadata, this broker could overwrite the count that another leader has stored.
+    if (storedCount() === 0 && (await isUpToDate?.()) !== false && storedCount() === 0) {
+      const operations = [{ name: JOB_ID_PARTITIONS_SETTING, do: 'set' as const, value: String(topicPartitionCount()) }]
+      const change = { name: replica.topic, operations, validateOnly: false, isReplacement: false }
+      await controller.alterAllConfigs([{ resource: 'topic', ...change }])
+    }
+    if (storedCount() > 0) return storedCount()
+    throw new CoordinatorError('REQUEST_TIMED_OUT', `the controller has not stored ${JOB_ID_PARTITIONS_SETTING} yet`)
+  }
+}
