@@ -50,7 +50,7 @@ export const GROUP_CONFIGS = {
   'share.delay.enable': {
     setting: boolean({
       default: false,
-      doc: 'Whether a record with the header streambus.delay.ms is held back for that many milliseconds after its timestamp.'
+      doc: 'Whether a record with the header streambus.delay.ms is held back for that many milliseconds after its timestamp, and one with streambus.added.ms until its timestamp.'
     })
   },
   'share.delivery.count.limit': {
@@ -70,6 +70,12 @@ export const GROUP_CONFIGS = {
     setting: boolean({
       default: false,
       doc: 'Whether a record is delivered only after all earlier records with its key in its partition are finished.'
+    })
+  },
+  'share.lock.retention.enable': {
+    setting: boolean({
+      default: false,
+      doc: "Whether a member keeps its locks through a disconnect or a failover, as it always does with key ordering. A crashed member's records then wait until their locks expire."
     })
   },
   'share.partition.max.record.locks': boundedSetting('group.share.partition.max.record.locks'),

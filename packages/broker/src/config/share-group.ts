@@ -19,6 +19,7 @@ export interface ShareGroupSettings {
   readonly backoffMs: number
   readonly backoffMaxMs: number
   readonly isKeyOrdered: boolean
+  readonly isLockRetentionEnabled: boolean
   readonly isDelayEnabled: boolean
   /** The maximum number of records per partition that wait for a delay or a retry. */
   readonly waitingMax: number
@@ -43,10 +44,16 @@ export function shareGroupSettings(overrides: ReadonlyMap<string, string>, broke
     backoffMs: groupValue('share.retry.backoff.ms', overrides, broker),
     backoffMaxMs: groupValue('share.retry.backoff.max.ms', overrides, broker),
     isKeyOrdered: groupValue('share.key.ordering.enable', overrides, broker),
+    isLockRetentionEnabled: groupValue('share.lock.retention.enable', overrides, broker),
     isDelayEnabled: groupValue('share.delay.enable', overrides, broker),
     waitingMax: broker['group.share.partition.max.waiting.records'],
     blockedMax: broker['group.share.partition.max.blocked.records']
   }
+}
+
+/** Whether locks survive a disconnect and a failover. Key ordering needs that: the member may still be processing. */
+export function keepsLocks({ isKeyOrdered, isLockRetentionEnabled }: ShareGroupSettings): boolean {
+  return isKeyOrdered || isLockRetentionEnabled
 }
 
 /** Returns a caching `shareGroupSettings`. It compares the entries of `overrides`, because that map is mutable. */

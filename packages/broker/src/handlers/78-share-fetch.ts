@@ -1,6 +1,7 @@
 // Handles ShareFetch v1–2 (KIP-932): acknowledges records and acquires more. v2: acquire modes (KIP-1206), which do not
 // differ here because a response never exceeds its record limit, and renewals (KIP-1222).
 import { type ShareFetchRequest, type ShareFetchResponse, shareFetchApi } from '@streambus/protocol'
+import { keepsLocks } from '../config/share-group.ts'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { invalidRequest, type ShareError } from '../share/acknowledge.ts'
 import { type HandlerOf, pipelinedHandler, type ResponseOf } from './handler.ts'
@@ -74,7 +75,16 @@ async function respond(services: ShareServices, call: ShareRequest<ShareFetchReq
       'errorName' in result ? shareErrorFields(result) : { records: result.records, acquiredRecords: result.ranges }
     Object.assign(responseOf(id), fields)
   }
-  return shareResponse(services, call, partitions.values())
+  const response = await shareResponse(services, call, partitions.values())
+  if (!request.includeGroupInfo) return response
+  const settings = services.shares.settingsOf(session.groupId)
+  const { deliveryCountLimit } = settings
+  return {
+    ...response,
+    deliveryCountLimit,
+    keepsLocks: keepsLocks(settings),
+    hasJobControl: services.shares.hasJobControl()
+  }
 }
 
 function emptyResponse(partitionIndex: number): MutablePartitionResponse {

@@ -1,5 +1,6 @@
 // Checks a member's acknowledgements for one partition, and applies all of them or none.
-import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
+import { AcknowledgeType, DUE_AHEAD_MS_MAX, type ErrorName } from '@streambus/protocol'
+import { JOB_CONTROL_VERSION, metadataLevelOf } from '../rpc/table.ts'
 import type { DeliveryState } from './delivery-state.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
 
@@ -10,6 +11,10 @@ export interface AcknowledgementBatch {
   readonly lastOffset: number
   /** One type for all offsets, or one for each. */
   readonly acknowledgeTypes: readonly number[]
+  readonly errorMessage?: string
+  readonly errorStack?: string
+  /** −1 means none. */
+  readonly retryDelayMs?: number
 }
 
 export interface ShareError {
@@ -21,13 +26,20 @@ export function invalidRequest(message: string): ShareError {
   return { errorName: 'INVALID_REQUEST', message }
 }
 
+/** The error for a feature that is used below JOB_CONTROL_VERSION. */
+export function jobControlError(feature: string): ShareError & { readonly message: string } {
+  const level = metadataLevelOf(JOB_CONTROL_VERSION)
+  const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${level}\``
+  return { errorName: 'UNSUPPORTED_VERSION', message: `${feature} requires metadata.version ${level}: ${remedy}` }
+}
+
 /** Validates the batches without regard to the share partition's state. Returns null if they are valid. */
 export function validateAcknowledgements(
   batches: readonly AcknowledgementBatch[],
   mayRenew: boolean
 ): ShareError | null {
   let previousOffset = Number.NEGATIVE_INFINITY
-  for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
+  for (const { firstOffset, lastOffset, acknowledgeTypes: types, retryDelayMs = -1 } of batches) {
     const range = `offsets ${firstOffset} to ${lastOffset}`
     if (firstOffset <= previousOffset || lastOffset < firstOffset) {
       return invalidRequest(`${range} are out of order: acknowledged ranges must ascend and not overlap`)
@@ -40,23 +52,30 @@ export function validateAcknowledgements(
     if (!mayRenew && types.includes(AcknowledgeType.renew)) {
       return invalidRequest(`${range} are renewed in a request without IsRenewAck`)
     }
+    if (retryDelayMs < -1 || retryDelayMs > DUE_AHEAD_MS_MAX)
+      return invalidRequest(`${range} have the retry delay ${retryDelayMs}: it must be 0 to ${DUE_AHEAD_MS_MAX} ms`)
+    if (retryDelayMs >= 0 && types.some(type => type !== AcknowledgeType.release))
+      return invalidRequest(`${range} have a retry delay, but are not all released`)
     previousOffset = lastOffset
   }
   return null
 }
 
-/** The batches must have passed `validateAcknowledgements`. */
+/** The batches must have passed `validateAcknowledgements`. `retryError` checks each retry delay. */
 export function acknowledge(
   delivery: DeliveryState,
   memberHash: number,
-  batches: readonly AcknowledgementBatch[]
+  batches: readonly AcknowledgementBatch[],
+  retryError: (offset: number, delayMs: number) => ShareError | null
 ): ShareError | null {
   const { startOffset, nextOffset } = delivery
-  const acknowledgements: (readonly [InFlightRecord, number])[] = []
-  for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
+  const acknowledgements: (readonly [InFlightRecord, number, AcknowledgementBatch])[] = []
+  for (const batch of batches) {
+    const { firstOffset, lastOffset, acknowledgeTypes: types, retryDelayMs = -1 } = batch
     if (lastOffset >= nextOffset) return invalidRequest(`offset ${lastOffset} has not been acquired`)
     // As in Kafka, offsets below the start offset are ignored, except in a renewal, which must report the lost lock.
-    const fromOffset = types.includes(AcknowledgeType.renew) ? firstOffset : Math.max(firstOffset, startOffset)
+    const isRenewal = types.includes(AcknowledgeType.renew) || types.includes(AcknowledgeType.isolated)
+    const fromOffset = isRenewal ? firstOffset : Math.max(firstOffset, startOffset)
     for (let offset = fromOffset; offset <= lastOffset; offset++) {
       const type = types[types.length === 1 ? 0 : offset - firstOffset] as number
       const record = delivery.table.get(offset)
@@ -65,15 +84,22 @@ export function acknowledge(
         return { errorName: 'INVALID_RECORD_STATE', message }
       }
       if (type === AcknowledgeType.gap) return invalidRequest(`offset ${offset} is a record, not a gap`)
-      acknowledgements.push([record, type])
+      const error = retryDelayMs < 0 ? null : retryError(offset, retryDelayMs)
+      if (error !== null) return error
+      acknowledgements.push([record, type, batch])
     }
   }
-  for (const [record, type] of acknowledgements) {
-    if (type === AcknowledgeType.accept) delivery.finish(record, 'completed')
-    else if (type === AcknowledgeType.release) delivery.release(record, 'released')
-    else if (type === AcknowledgeType.reject) delivery.archive(record, 'rejected')
-    else if (type === AcknowledgeType.unstarted) delivery.undoDelivery(record)
-    else delivery.renew(record)
-  }
+  for (const [record, type, batch] of acknowledgements) apply(delivery, record, type, batch)
   return null
+}
+
+function apply(delivery: DeliveryState, record: InFlightRecord, type: number, batch: AcknowledgementBatch): void {
+  const { errorMessage: message = '', errorStack: stack = '', retryDelayMs = -1 } = batch
+  if (type === AcknowledgeType.accept) delivery.finish(record, 'completed')
+  else if (retryDelayMs >= 0) delivery.retryAfter(record, retryDelayMs)
+  else if (type === AcknowledgeType.release) delivery.release(record, { message, stack })
+  else if (type === AcknowledgeType.reject) delivery.archive(record, 'rejected', { message, stack })
+  else if (type === AcknowledgeType.unstarted) delivery.undoDelivery(record)
+  else if (type === AcknowledgeType.isolated) delivery.isolate(record)
+  else delivery.renew(record)
 }

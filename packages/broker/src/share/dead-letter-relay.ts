@@ -102,7 +102,8 @@ export class DeadLetterRelay {
         if (location === null) delivery.finish(inFlight, 'deleted')
         else {
           const [record] = readRecords(location.batch.select([location.position])) as [BatchRecord]
-          letters.push({ record, deliveryCount: inFlight.deliveryCount, cause: inFlight.archiveCause as ArchiveCause })
+          const { deliveryCount, archiveCause, error } = inFlight
+          letters.push({ record, deliveryCount, cause: archiveCause as ArchiveCause, error })
           bytes += location.batch.sizeOf(location.position)
         }
       } catch (error) {

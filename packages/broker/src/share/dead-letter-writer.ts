@@ -1,9 +1,10 @@
 // Writes the dead letters of share partitions to the dead-letter topics of their groups (KIP-1191).
 import type { Clock } from '@streambus/base'
-import type { ErrorName } from '@streambus/protocol'
+import { ADDED_HEADER, DELAY_HEADER, type ErrorName } from '@streambus/protocol'
 import {
   deadLetterHeaders,
   RecordBatchBuilder,
+  type RecordHeader,
   type RecordInput,
   readDeadLetterOrigin,
   withoutDeadLetterHeaders
@@ -15,6 +16,7 @@ import { asOutcome, DataAccessError } from '../partition-access/partition-access
 import { PEER_BATCH_BYTES_MAX } from '../partition-access/peer-access.ts'
 import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
+import type { ErrorText } from './error-text.ts'
 import type { SharePartitionName } from './share-probe.ts'
 
 /** The maximum size of a batch of several dead letters, unless max.message.bytes is lower. */
@@ -47,6 +49,8 @@ interface TargetPartition extends PartitionName {
 interface Entry {
   readonly letter: DeadLetter
   readonly record: RecordInput
+  /** The error's headers, which follow those of `record`. They are omitted, last first, if the letter is too large. */
+  readonly errorHeaders: readonly RecordHeader[]
   readonly hops: number
 }
 
@@ -104,18 +108,23 @@ export class DeadLetterWriter implements DeadLetterSink {
       ...origin,
       group: groupId,
       deliveryCount,
-      message: CAUSE_MESSAGES[cause],
+      message: causeMessage(letter),
       hops
     })
     // With the original timestamp, retention could delete the dead letter at once, or the topic could reject it.
     const timestamp = Math.floor(this.#options.clock.wallMs())
-    if (!isCopied) return { letter, hops, record: { headers, timestamp } }
+    const errorHeaders = errorHeadersOf(letter.error)
+    if (!isCopied) return { letter, hops, errorHeaders, record: { headers, timestamp } }
+    // A valid delay has passed, and must not hold the letter back from a share group that reads it.
+    const ownHeaders = withoutDeadLetterHeaders(original.headers).filter(
+      ({ key }) => cause === 'invalid_delay' || (key !== DELAY_HEADER && key !== ADDED_HEADER)
+    )
     const copy = {
       key: original.key,
       value: original.value,
-      headers: [...withoutDeadLetterHeaders(original.headers), ...headers]
+      headers: [...ownHeaders, ...headers]
     }
-    return { letter, hops, record: { ...copy, timestamp } }
+    return { letter, hops, errorHeaders, record: { ...copy, timestamp } }
   }
 
   /**
@@ -125,7 +134,7 @@ export class DeadLetterWriter implements DeadLetterSink {
   async #append(target: TargetPartition, entries: readonly Entry[], outcomes: Outcomes): Promise<void> {
     const { topic, partition, maxMessageBytes } = target
     const builder = new RecordBatchBuilder()
-    for (const { record } of entries) builder.append(record)
+    for (const entry of entries) builder.append(recordOf(entry))
     const batch = builder.buildWithin(Math.min(maxMessageBytes, PEER_BATCH_BYTES_MAX))
     const result =
       batch.length > maxMessageBytes
@@ -140,7 +149,10 @@ export class DeadLetterWriter implements DeadLetterSink {
     if (remedy === undefined)
       throw new Error(`partition ${partition} is unavailable (${reason}): check it with streambus cluster health`)
     if (entries.length === 1) {
-      const { letter } = entries[0] as Entry
+      const [entry] = entries as [Entry]
+      const { letter, errorHeaders } = entry
+      if (errorHeaders.length > 0 && result.errorName !== 'INVALID_RECORD')
+        return this.#append(target, [{ ...entry, errorHeaders: errorHeaders.slice(0, -1) }], outcomes)
       outcomes.set(letter, `it rejects the letter for offset ${letter.record.offset} (${reason}): ${remedy}`)
       return
     }
@@ -148,6 +160,22 @@ export class DeadLetterWriter implements DeadLetterSink {
     await this.#append(target, entries.slice(0, half), outcomes)
     await this.#append(target, entries.slice(half), outcomes)
   }
+}
+
+function causeMessage({ cause, record }: DeadLetter): string {
+  const hasDueTime = cause === 'invalid_delay' && record.headers.some(({ key }) => key === ADDED_HEADER)
+  return hasDueTime ? `The ${ADDED_HEADER} header is invalid.` : CAUSE_MESSAGES[cause]
+}
+
+function errorHeadersOf(error: ErrorText | null): RecordHeader[] {
+  return [
+    { key: '__dlq.errors.exception.message', value: Buffer.from(error?.message ?? '') },
+    { key: '__dlq.errors.exception.stacktrace', value: Buffer.from(error?.stack ?? '') }
+  ].filter(({ value }) => value.length > 0)
+}
+
+function recordOf({ record, errorHeaders }: Entry): RecordInput {
+  return { ...record, headers: [...(record.headers ?? []), ...errorHeaders] }
 }
 
 function cycleProblem({ record }: DeadLetter): string {
@@ -161,11 +189,12 @@ function batchesOf(entries: readonly Entry[], { maxMessageBytes }: TargetPartiti
   const batches: Entry[][] = []
   const builder = new RecordBatchBuilder()
   for (const entry of entries) {
-    if (batches.length === 0 || builder.sizeInBytes + builder.sizeOf(entry.record) > bytesMax) {
+    const record = recordOf(entry)
+    if (batches.length === 0 || builder.sizeInBytes + builder.sizeOf(record) > bytesMax) {
       builder.reset()
       batches.push([])
     }
-    builder.append(entry.record)
+    builder.append(record)
     batches.at(-1)?.push(entry)
   }
   return batches

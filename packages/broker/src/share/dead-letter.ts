@@ -1,5 +1,6 @@
 // The interface through which a share partition writes dead letters.
 import type { BatchRecord } from '@streambus/protocol/records'
+import type { ErrorText } from './error-text.ts'
 import type { SharePartitionName } from './share-probe.ts'
 
 export type ArchiveCause = 'rejected' | 'exhausted' | 'invalid_delay'
@@ -8,6 +9,7 @@ export interface DeadLetter {
   readonly record: BatchRecord
   readonly deliveryCount: number
   readonly cause: ArchiveCause
+  readonly error: ErrorText | null
 }
 
 /** The whole dead-letter topic is unwritable, so the dead letters are retried in their original order. */

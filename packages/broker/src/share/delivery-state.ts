@@ -1,10 +1,12 @@
 // The state machine of a share partition (KIP-932), without a clock or I/O. Each in-flight record is available,
 // acquired, waiting (for a delay, a backoff or an earlier record with its key), or archiving (to be dead-lettered).
 import type { Prng } from '@streambus/base'
-import type { ShareGroupSettings } from '../config/share-group.ts'
+import { keepsLocks, type ShareGroupSettings } from '../config/share-group.ts'
 import type { SharePage } from '../rpc/share-state.ts'
+import { firstWhere } from './binary-search.ts'
 import type { ArchiveCause } from './dead-letter.ts'
-import type { InFlightRecord } from './in-flight-record.ts'
+import { type ErrorText, truncateError } from './error-text.ts'
+import { type InFlightRecord, isSuspect } from './in-flight-record.ts'
 import { InFlightTable } from './in-flight-table.ts'
 import { OffsetHeap } from './offset-heap.ts'
 import type { RecordOutcome, RetryCause, SharePartitionProbe, SharePartitionStats } from './share-probe.ts'
@@ -14,6 +16,19 @@ const STEP_RECORDS_MAX = 10_000
 
 /** How many available records `stats` samples to find the oldest, since delays make them available out of order. */
 const AGE_SAMPLE_MAX = 2_000
+
+/** After this many lost deliveries in a row, each one counts, so that a record ends even if no member isolates it. */
+const LOST_COUNT_MAX = 100
+
+/**
+ * Bounds the memory for error texts while dead letters cannot be written. Once ERRORS_MAX records are archiving, further
+ * ones keep only SHORT_ERROR_BYTES of their text, and from SHORT_ERRORS_MAX on none.
+ */
+const ERRORS_MAX = 10_000
+const SHORT_ERRORS_MAX = 100_000
+const SHORT_ERROR_BYTES = 128
+
+export type RecordState = 'ready' | 'in_flight' | 'delayed' | 'backing_off' | 'blocked' | 'dead_letter_pending'
 
 export interface DeliveryTime {
   /** The wall-clock time, plus any time that a test has skipped. Used for delays and backoff. */
@@ -25,6 +40,10 @@ export interface DeliveryTime {
 export interface DeliveryStateOptions {
   /** Returns the group's current settings. `isKeyOrdered` must not change while this state exists. */
   readonly settings: () => ShareGroupSettings
+  /** Whether the cluster has reached JOB_CONTROL_VERSION. */
+  readonly hasJobControl: () => boolean
+  /** A state write ends with the page that reaches this size. */
+  readonly writeBytesMax: () => number
   readonly prng: Prng
   readonly probe: SharePartitionProbe
 }
@@ -34,7 +53,7 @@ export interface DeliveryStateOptions {
  * derived from the records' fields, so a record that only becomes due or unblocked needs no state write.
  */
 export class DeliveryState {
-  readonly table = new InFlightTable()
+  readonly table: InFlightTable
   /** Every record below this offset is either finished (acknowledged or archived) or in the table. */
   nextOffset = 0
   readonly #options: DeliveryStateOptions
@@ -52,9 +71,15 @@ export class DeliveryState {
   /** True if `deleteBelow` stopped at its limit and must be called again. */
   #isDeleting = false
   #now: DeliveryTime = { wallMs: 0, monotonicMs: 0 }
+  /** The highest wall-clock time so far. */
+  #latestWallMs = 0
 
   constructor(options: DeliveryStateOptions) {
     this.#options = options
+    this.table = new InFlightTable(() => ({
+      format: options.hasJobControl() ? 2 : 1,
+      bytesMax: options.writeBytesMax()
+    }))
   }
 
   get now(): DeliveryTime {
@@ -113,6 +138,7 @@ export class DeliveryState {
   /** Sets the time, expires acquisition locks, and makes due records available. */
   advance(now: DeliveryTime): void {
     this.#now = now
+    this.#latestWallMs = Math.max(this.#latestWallMs, now.wallMs)
     if (this.#expiryMs <= now.monotonicMs) this.#expireLocks()
     for (const heap of [this.#backoffOffsets, this.#delayedOffsets]) {
       for (let dueCount = 0; dueCount < STEP_RECORDS_MAX && heap.firstPriority <= now.wallMs; dueCount++)
@@ -133,9 +159,10 @@ export class DeliveryState {
   }
 
   /** Acquires the record that `peek` returns. */
-  acquireNext(memberHash: number): void {
+  acquireNext(memberHash: number, isProtected: boolean): void {
     const record = this.#recordAt(this.#availableOffsets.pop())
     record.memberHash = memberHash
+    record.isProtected = isProtected
     record.deliveryCount++
     this.table.update(record)
     this.renew(record)
@@ -152,7 +179,31 @@ export class DeliveryState {
     this.#expiryMs = Math.min(this.#expiryMs, expiryMs)
   }
 
-  /** Removes an acquired or archiving record from the in-flight state. */
+  /** Notes that the member runs an acquired record alone, so that the loss of this delivery counts as an attempt. */
+  isolate(record: InFlightRecord): void {
+    record.isProtected = false
+    this.table.update(record)
+    this.renew(record)
+  }
+
+  stateOf(record: InFlightRecord): RecordState {
+    if (record.memberHash !== 0) return 'in_flight'
+    if (this.#blockedIndexOf(record) >= 0) return 'blocked'
+    if (record.archiveCause !== null) return 'dead_letter_pending'
+    if (record.dueMs <= this.#now.wallMs) return 'ready'
+    return isBackoff(record) ? 'backing_off' : 'delayed'
+  }
+
+  /** Finishes a waiting or available record. Returns false if there is none, or if a member could still start it. */
+  cancel(offset: number): boolean {
+    const record = this.table.get(offset)
+    if (record === undefined || record.mayBeHeld || record.memberHash !== 0 || this.#archiving.has(offset)) return false
+    if (this.#blockedIndexOf(record) < 0) this.#heapOf(record).remove(offset)
+    this.finish(record, 'cancelled')
+    return true
+  }
+
+  /** Removes a record from the in-flight state. If it is in a heap, the caller removes it there. */
   finish(record: InFlightRecord, outcome: RecordOutcome): void {
     this.#locks.delete(record.offset)
     this.#archiving.delete(record.offset)
@@ -162,14 +213,17 @@ export class DeliveryState {
   }
 
   /** Releases an acquired record for redelivery, or archives it at the delivery count limit. */
-  release(record: InFlightRecord, cause: RetryCause): void {
-    const { deliveryCountLimit, backoffMs, backoffMaxMs } = this.#options.settings()
-    if (record.deliveryCount >= deliveryCountLimit) return this.archive(record, 'exhausted')
-    const waitMsMax = Math.min(backoffMaxMs, backoffMs * 2 ** (record.deliveryCount - 1))
-    const waitMs = backoffMs === 0 ? 0 : Math.ceil(waitMsMax * (1 - this.#options.prng.u32() / 2 ** 33))
-    record.dueMs = waitMs === 0 ? 0 : this.#now.wallMs + waitMs
-    this.#unlock(record)
-    this.#options.probe.retried(cause)
+  release(record: InFlightRecord, error: ErrorText | null): void {
+    record.lostCount = 0
+    if (record.deliveryCount >= this.#options.settings().deliveryCountLimit) this.archive(record, 'exhausted', error)
+    else this.#backOff(record, 'released')
+  }
+
+  /** Delays an acquired record, without counting the delivery. Its age then counts from the end of that delay. */
+  retryAfter(record: InFlightRecord, delayMs: number): void {
+    const dueMs = this.#now.wallMs + delayMs
+    this.undoDelivery(Object.assign(record, { dueMs, sinceMs: dueMs, lostCount: 0 }))
+    this.#options.probe.retried('released')
   }
 
   /** Releases an acquired record that the member never began to process, without counting the delivery. */
@@ -181,14 +235,17 @@ export class DeliveryState {
   releaseAll(memberHash: number): void {
     for (const offset of this.#locks.keys()) {
       const record = this.#recordAt(offset)
-      if (record.memberHash === memberHash) this.release(record, 'session_closed')
+      if (record.memberHash === memberHash) this.#loseDelivery(record, 'session_closed')
     }
   }
 
   /** Archives an acquired record. If the group has a dead-letter topic, the record is written there first. */
-  archive(record: InFlightRecord, cause: ArchiveCause): void {
+  archive(record: InFlightRecord, cause: ArchiveCause, error: ErrorText | null): void {
     if (this.#options.settings().deadLetterTopic === null) return this.finish(record, 'discarded')
     record.archiveCause = cause
+    const { size } = this.#archiving
+    if (size < SHORT_ERRORS_MAX)
+      record.error = truncateError(error, size < ERRORS_MAX ? Number.POSITIVE_INFINITY : SHORT_ERROR_BYTES)
     this.#unlock(record)
   }
 
@@ -255,21 +312,16 @@ export class DeliveryState {
     }
   }
 
-  /**
-   * With key ordering an acquisition lock survives a failover, because the member may still be processing the record.
-   */
   #restoreRecord(record: InFlightRecord): void {
     const latestMs = this.#now.wallMs + this.#options.settings().backoffMaxMs
     // Cap the backoff, because the wall clock may have been ahead when the record was released.
-    if (record.deliveryCount > 0 && record.dueMs > latestMs)
-      this.table.update(Object.assign(record, { dueMs: latestMs }))
+    if (isBackoff(record) && record.dueMs > latestMs) this.table.update(Object.assign(record, { dueMs: latestMs }))
     const isFirstOfKey = this.#claimKey(record)
     if (record.memberHash !== 0) {
-      if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(record)
+      if (isFirstOfKey && keepsLocks(this.#options.settings())) return this.renew(record)
       // Do not count the delivery: the ShareFetch response may never have been sent.
       record.deliveryCount--
-      record.memberHash = 0
-      this.table.update(record)
+      this.table.update(Object.assign(record, { memberHash: 0, isProtected: false, mayBeHeld: true, dueMs: 0 }))
     }
     if (isFirstOfKey) this.#enqueue(record)
   }
@@ -277,22 +329,52 @@ export class DeliveryState {
   #expireLocks(): void {
     this.#expiryMs = Number.POSITIVE_INFINITY
     for (const [offset, expiryMs] of this.#locks) {
-      if (expiryMs <= this.#now.monotonicMs) this.release(this.#recordAt(offset), 'lock_expired')
+      if (expiryMs <= this.#now.monotonicMs) this.#loseDelivery(this.#recordAt(offset), 'lock_expired')
       else this.#expiryMs = Math.min(this.#expiryMs, expiryMs)
     }
   }
 
+  /** Ends a delivery that has no acknowledgement. Unless the record ran alone, another may have crashed the member. */
+  #loseDelivery(record: InFlightRecord, cause: RetryCause): void {
+    const isLastAttempt = record.deliveryCount >= this.#options.settings().deliveryCountLimit
+    if (record.isProtected && (isLastAttempt || isSuspect(record)) && record.lostCount < LOST_COUNT_MAX)
+      record.deliveryCount--
+    else if (isLastAttempt) return this.archive(record, 'exhausted', null)
+    record.lostCount++
+    record.mayBeHeld = true
+    this.#backOff(record, cause)
+  }
+
+  #backOff(record: InFlightRecord, cause: RetryCause): void {
+    const { backoffMs, backoffMaxMs } = this.#options.settings()
+    const waitMsMax = Math.min(backoffMaxMs, backoffMs * 2 ** (record.deliveryCount - 1))
+    const waitMs = backoffMs === 0 ? 0 : Math.ceil(waitMsMax * (1 - this.#options.prng.u32() / 2 ** 33))
+    record.dueMs = waitMs === 0 ? 0 : this.#now.wallMs + waitMs
+    this.#unlock(record)
+    this.#options.probe.retried(cause)
+  }
+
   #unlock(record: InFlightRecord): void {
+    record.isProtected = false
     record.memberHash = 0
     this.#locks.delete(record.offset)
     this.table.update(record)
     this.#enqueue(record)
   }
 
-  #enqueue({ offset, archiveCause, dueMs, deliveryCount }: InFlightRecord): void {
+  #enqueue(record: InFlightRecord): void {
+    const { offset, archiveCause, dueMs } = record
     if (archiveCause !== null) this.#archiving.add(offset)
     else if (dueMs <= this.#now.wallMs) this.#makeAvailable(offset)
-    else (deliveryCount === 0 ? this.#delayedOffsets : this.#backoffOffsets).push(dueMs, offset)
+    else (isBackoff(record) ? this.#backoffOffsets : this.#delayedOffsets).push(dueMs, offset)
+  }
+
+  /** The heap with a record that is neither acquired, archiving nor blocked. */
+  #heapOf(record: InFlightRecord): OffsetHeap {
+    const heap = isBackoff(record) ? this.#backoffOffsets : this.#delayedOffsets
+    if (record.dueMs < heap.firstPriority) return this.#availableOffsets
+    // The search is needed only while `advance` works through a burst of due records, or after the clock stepped back.
+    return record.dueMs > this.#latestWallMs || heap.has(record.offset) ? heap : this.#availableOffsets
   }
 
   #makeAvailable(offset: number): void {
@@ -313,15 +395,28 @@ export class DeliveryState {
     return false
   }
 
-  #releaseKey({ key, offset }: InFlightRecord): void {
-    const blockedOffset = this.#blockedByKey.get(key)?.shift()
-    if (blockedOffset === undefined) return void this.#blockedByKey.delete(key)
+  #releaseKey(record: InFlightRecord): void {
+    const blockedOffsets = this.#blockedByKey.get(record.key)
+    if (blockedOffsets == null || blockedOffsets.length === 0) return void this.#blockedByKey.delete(record.key)
     this.#blockedCount--
-    // The offsets are equal if `deleteBelow` has removed a record that was still blocked.
-    if (blockedOffset !== offset) this.#enqueue(this.#recordAt(blockedOffset))
+    const index = this.#blockedIndexOf(record)
+    if (index >= 0) blockedOffsets.splice(index, 1)
+    else this.#enqueue(this.#recordAt(blockedOffsets.shift() as number))
+  }
+
+  /** The record's position among the blocked records of its key; −1 if it is not blocked. */
+  #blockedIndexOf({ key, offset }: InFlightRecord): number {
+    const blockedOffsets = this.#blockedByKey.get(key) ?? []
+    const index = firstWhere(blockedOffsets.length, at => (blockedOffsets[at] as number) >= offset)
+    return blockedOffsets[index] === offset ? index : -1
   }
 
   #recordAt(offset: number): InFlightRecord {
     return this.table.get(offset) as InFlightRecord
   }
+}
+
+/** Whether `dueMs` is the end of a backoff, rather than of a delay or a member's retry time. */
+function isBackoff({ deliveryCount, dueMs, sinceMs }: InFlightRecord): boolean {
+  return deliveryCount > 0 && dueMs !== sinceMs
 }

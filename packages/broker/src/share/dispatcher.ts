@@ -1,18 +1,11 @@
 // Reads records from the log into the delivery state, and chooses those that a member acquires.
 
-import { skippedMs } from '@streambus/base'
-import { DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
-import {
-  forEachRecord,
-  HEADER_BYTES,
-  type IndexedBatch,
-  type RecordHeader,
-  type RecordView
-} from '@streambus/protocol/records'
+import { forEachRecord, HEADER_BYTES, type IndexedBatch, type RecordView } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import type { Replica } from '../replica/replica.ts'
 import type { DeliveryState, DeliveryStateOptions } from './delivery-state.ts'
-import { fingerprint, type InFlightRecord } from './in-flight-record.ts'
+import { fingerprint, type InFlightRecord, isSuspect } from './in-flight-record.ts'
+import { recordTimes } from './record-times.ts'
 import type { RecordLocation, ShareLogReader } from './share-log-reader.ts'
 
 /** Limits the bytes that one scan or acquisition reads. In a scan, each batch and record also costs STEP_BYTES. */
@@ -32,6 +25,7 @@ const DROPS_MAX = 1_000
 /** The acquiring member, and the remaining capacity of its ShareFetch response. */
 export interface AcquireRequest {
   readonly memberHash: number
+  readonly isolatesSuspects: boolean
   readonly recordsMax: number
   readonly bytesMax: number
   /** The response has no records yet, so one record may exceed `bytesMax` (KIP-74). */
@@ -39,8 +33,8 @@ export interface AcquireRequest {
 }
 
 export interface Acquisition extends AcquiredRecords {
-  /** This is the record's last delivery attempt, so the response must have no other records. */
-  readonly isLastAttempt: boolean
+  /** The record is a suspect or on its last attempt, so the response must have no other records. */
+  readonly isAlone: boolean
 }
 
 export interface DispatcherOptions extends DeliveryStateOptions {
@@ -122,43 +116,44 @@ export class Dispatcher {
 
   #toInFlight(record: RecordView): InFlightRecord {
     const { delivery, replica, settings, probe } = this.#options
-    const { offset, key, timestamp } = record
+    const { offset, key } = record
     const { isDelayEnabled, deadLetterTopic } = settings()
     const nowMs = delivery.now.wallMs
-    const { skips } = replica.clock
-    // Tests can advance the clock, and `nowMs` includes all such advances. Shift the timestamp by the advances made
-    // before the record was written, so that only later ones age the record.
-    const writtenMs = timestamp <= 0 ? nowMs : timestamp + Math.floor(skippedMs(skips, 0) - skippedMs(skips, timestamp))
-    const delay = isDelayEnabled ? delayOf(record.headers) : 0
-    const isInvalid = typeof delay !== 'number'
-    if (isInvalid) probe.invalidDelay(offset, delay.problem)
-    const dueMs = isInvalid || delay === 0 ? 0 : Math.min(writtenMs + delay, nowMs + DELAY_MS_MAX)
+    const times = recordTimes(record, nowMs, replica.clock.skips)
+    const isInvalid = isDelayEnabled && times.problem !== null
+    if (isInvalid) probe.invalidDelay(offset, times.problem)
+    const dueMs = isDelayEnabled ? times.dueMs : 0
     return {
       offset,
       key: key === null ? 0 : fingerprint(key),
-      sinceMs: dueMs === 0 ? Math.min(writtenMs, nowMs) : dueMs,
+      sinceMs: dueMs === 0 ? Math.min(times.addedMs, nowMs) : dueMs,
       dueMs,
       deliveryCount: 0,
       memberHash: 0,
-      archiveCause: isInvalid && deadLetterTopic !== null ? 'invalid_delay' : null
+      archiveCause: isInvalid && deadLetterTopic !== null ? 'invalid_delay' : null,
+      error: null,
+      lostCount: 0,
+      isProtected: false,
+      mayBeHeld: false
     }
   }
 
-  #acquireAvailable({ memberHash, bytesMax, isFirst }: AcquireRequest, fairShare: number): Acquisition | null {
-    const { delivery, log, settings } = this.#options
+  #acquireAvailable(request: AcquireRequest, fairShare: number): Acquisition | null {
+    const { delivery, log, settings, hasJobControl } = this.#options
+    const { memberHash, bytesMax, isFirst } = request
+    const isProtected = request.isolatesSuspects && hasJobControl()
     const bytesLimit = log.bytesRead + WORK_BYTES_MAX
     const { deliveryCountLimit } = settings()
     const acquirableCount = Math.min(fairShare, delivery.availableCount)
     const acquired = new AcquiredRecordsBuilder()
     let countMax = acquirableCount
-    let hasLastAttempt = false
+    let endsResponse = false
     for (let record = delivery.peek(), drops = 0; record !== undefined && drops < DROPS_MAX; record = delivery.peek()) {
-      const isLastAttempt = record.deliveryCount > 0 && record.deliveryCount + 1 >= deliveryCountLimit
-      const countLimit = Math.min(
-        countMax,
-        isLastAttempt ? 1 : batchSizeFor(record, acquirableCount, deliveryCountLimit)
-      )
-      if (acquired.count >= countLimit || (isLastAttempt && !isFirst) || log.bytesRead >= bytesLimit) break
+      // Smaller batches are the only protection against a poison record for a member that does not isolate suspects.
+      const isAlone = isProtected ? isSuspect(record) : isLastAttempt(record, deliveryCountLimit)
+      const batchSize = isProtected ? countMax : batchSizeFor(record, acquirableCount, deliveryCountLimit)
+      const countLimit = Math.min(countMax, isAlone ? 1 : batchSize)
+      if (acquired.count >= countLimit || (isAlone && !isFirst) || log.bytesRead >= bytesLimit) break
       const location = this.#find(record, acquired)
       if (location === 'later') break
       if (location === null) {
@@ -167,12 +162,12 @@ export class Dispatcher {
         continue
       }
       if (acquired.bytesWith(location) > bytesMax && (acquired.count > 0 || !isFirst)) break
-      delivery.acquireNext(memberHash)
+      delivery.acquireNext(memberHash, isProtected)
       acquired.add(record, location)
       countMax = countLimit
-      hasLastAttempt = isLastAttempt
+      endsResponse = isAlone
     }
-    return acquired.count === 0 ? null : { ...acquired.finish(), isLastAttempt: hasLastAttempt }
+    return acquired.count === 0 ? null : { ...acquired.finish(), isAlone: endsResponse }
   }
 
   /** If records are already acquired, a read error is deferred to the next request. */
@@ -186,6 +181,10 @@ export class Dispatcher {
   }
 }
 
+function isLastAttempt({ deliveryCount }: InFlightRecord, deliveryCountLimit: number): boolean {
+  return deliveryCount > 0 && deliveryCount + 1 >= deliveryCountLimit
+}
+
 /** Halves the batch on late delivery attempts, so that a poison record does not use up its neighbors' attempts. */
 function batchSizeFor({ deliveryCount }: InFlightRecord, acquirableCount: number, deliveryCountLimit: number): number {
   const halvings = deliveryCount - Math.ceil(deliveryCountLimit / 2) + 1
@@ -196,6 +195,7 @@ interface AcquiredRange {
   readonly firstOffset: number
   lastOffset: number
   readonly deliveryCount: number
+  readonly isSuspect: boolean
 }
 
 export interface AcquiredRecords {
@@ -218,7 +218,8 @@ class AcquiredRecordsBuilder {
     return this.#bytes + batch.sizeOf(position) + (batch === this.#batch ? 0 : HEADER_BYTES)
   }
 
-  add({ offset, deliveryCount }: InFlightRecord, location: RecordLocation): void {
+  add(record: InFlightRecord, location: RecordLocation): void {
+    const { offset, deliveryCount, isProtected } = record
     this.#bytes = this.bytesWith(location)
     this.count++
     if (location.batch !== this.#batch) this.#closeBatch()
@@ -226,7 +227,13 @@ class AcquiredRecordsBuilder {
     this.#positions.push(location.position)
     const lastRange = this.#ranges.at(-1)
     if (lastRange?.lastOffset === offset - 1 && lastRange.deliveryCount === deliveryCount) lastRange.lastOffset = offset
-    else this.#ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })
+    else
+      this.#ranges.push({
+        firstOffset: offset,
+        lastOffset: offset,
+        deliveryCount,
+        isSuspect: isProtected && isSuspect(record)
+      })
   }
 
   finish(): AcquiredRecords {
@@ -238,16 +245,4 @@ class AcquiredRecordsBuilder {
     if (this.#batch !== null) this.#parts.push(this.#batch.select(this.#positions))
     this.#positions = []
   }
-}
-
-const SHOWN_BYTES_MAX = 40
-
-/** The delay in milliseconds, or what is wrong with the header. The last of several headers counts, as in Kafka. */
-function delayOf(headers: readonly RecordHeader[]): number | { readonly problem: string } {
-  const value = headers.findLast(({ key }) => key === DELAY_HEADER)?.value
-  if (value === undefined || value === null) return 0
-  const text = value.toString('utf8', 0, SHOWN_BYTES_MAX)
-  const delayMs = value.length <= SHOWN_BYTES_MAX && /^\s*\d+(\.\d+)?\s*$/.test(text) ? Math.ceil(Number(text)) : null
-  if (delayMs !== null && delayMs <= DELAY_MS_MAX) return delayMs
-  return { problem: `${DELAY_HEADER} is ${JSON.stringify(text)}: must be decimal text from 0 to ${DELAY_MS_MAX}` }
 }

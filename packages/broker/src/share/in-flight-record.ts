@@ -1,13 +1,15 @@
 // The state of an in-flight record (read from the log, but not yet acknowledged or archived), and its stored format.
+import { ERROR_MESSAGE_BYTES_MAX, ERROR_STACK_BYTES_MAX } from '@streambus/protocol'
 import type { ArchiveCause } from './dead-letter.ts'
+import { type ErrorText, truncateError } from './error-text.ts'
 
 /** Times are wall-clock times plus any time that a test has skipped. Except in `offset`, 0 means "none". */
 export interface InFlightRecord {
   readonly offset: number
   /** The hash of the record's key (see `fingerprint`). */
   readonly key: number
-  /** When the record first became due for delivery. */
-  readonly sinceMs: number
+  /** When the record first became due for delivery, or the last retry time that a member has set. */
+  sinceMs: number
   /** When the record's delay or retry backoff ends. */
   dueMs: number
   /** The number of delivery attempts, including the current one. */
@@ -16,6 +18,22 @@ export interface InFlightRecord {
   memberHash: number
   /** Set while the record is archiving, that is, waiting for its dead letter to be written. */
   archiveCause: ArchiveCause | null
+  /** The error for the dead letter of an archiving record. */
+  error: ErrorText | null
+  /** How many deliveries in a row were lost: their session closed or their lock expired without an acknowledgement. */
+  lostCount: number
+  /** The acquiring member isolates suspects, and has not acknowledged this delivery as `isolated`. */
+  isProtected: boolean
+  /** A member has lost its lock and may not know it, so it could still start the record. This is never reset. */
+  mayBeHeld: boolean
+}
+
+/** A single crash makes no suspects, because running all of a member's records one at a time would be slow. */
+const SUSPECT_LOST_COUNT = 2
+
+/** A suspect may be what crashes its members. `isSuspect` in the ShareFetch response describes the rule. */
+export function isSuspect({ lostCount }: InFlightRecord): boolean {
+  return lostCount >= SUSPECT_LOST_COUNT
 }
 
 /** A 48-bit hash, never 0. It is stored, so it must not change. A key collision only delays a delivery. */
@@ -32,8 +50,15 @@ export function fingerprint(bytes: Uint8Array): number {
 /**
  * A page is a format byte and its records by ascending offset. A record is a byte of flags, then unsigned varints: the
  * distance from the previous offset, the zigzag difference from the previous `sinceMs`, and the fields that are not 0.
+ * Format 2 requires JOB_CONTROL_VERSION. Its flags are a varint, which adds those from MAY_BE_HELD on, and an error is
+ * two UTF-8 texts, each after its length.
  */
-const PAGE_FORMAT = 1
+export interface PageEncoding {
+  readonly format: 1 | 2
+  /** Error texts are truncated so that they do not make the page larger than this. */
+  readonly bytesMax: number
+}
+
 const HAS_KEY = 1
 const HAS_BACKOFF = 2
 const HAS_COUNT = 4
@@ -42,23 +67,32 @@ const HAS_MEMBER = 8
 const IS_DELAYED = 16
 const ARCHIVE_CAUSE_SHIFT = 5
 const ARCHIVE_CAUSES = [null, 'rejected', 'exhausted', 'invalid_delay'] as const
-const RECORD_BYTES_MAX = 1 + 6 * 8
+const MAY_BE_HELD = 128
+const IS_PROTECTED = 256
+const HAS_LOST_COUNT = 512
+const HAS_ERROR = 1024
+/** Without the error texts. */
+const RECORD_BYTES_MAX = 2 + 7 * 8 + 2 * 2
 
 export const PAGE_RECORDS_MAX = 64
 
-const scratch = new Uint8Array(1 + PAGE_RECORDS_MAX * RECORD_BYTES_MAX)
+const FIELD_BYTES_MAX = 1 + PAGE_RECORDS_MAX * RECORD_BYTES_MAX
+const scratch = Buffer.alloc(FIELD_BYTES_MAX + PAGE_RECORDS_MAX * (ERROR_MESSAGE_BYTES_MAX + ERROR_STACK_BYTES_MAX))
 
-export function encodePage(records: readonly InFlightRecord[]): Uint8Array {
+export function encodePage(records: readonly InFlightRecord[], { format, bytesMax }: PageEncoding): Uint8Array {
+  const errorCount = records.reduce((count, { error }) => count + (error === null ? 0 : 1), 0)
+  const errorBytesMax = Math.floor(Math.max(0, bytesMax - FIELD_BYTES_MAX) / Math.max(1, errorCount))
   let length = 0
   const write = (value: number): void => {
     let rest = value
     for (; rest >= 128; rest = Math.floor(rest / 128)) scratch[length++] = (rest % 128) | 128
     scratch[length++] = rest
   }
-  write(PAGE_FORMAT)
+  write(format)
   let previous = { offset: 0, sinceMs: 0 }
   for (const record of records) {
-    const flags = flagsOf(record)
+    const error = format === 1 ? null : truncateError(record.error, errorBytesMax)
+    const flags = flagsOf(record) | (format === 1 ? 0 : format2FlagsOf(record, error))
     const deltaMs = record.sinceMs - previous.sinceMs
     write(flags)
     write(record.offset - previous.offset)
@@ -67,9 +101,15 @@ export function encodePage(records: readonly InFlightRecord[]): Uint8Array {
     if (flags & HAS_BACKOFF) write(record.dueMs)
     if (flags & HAS_COUNT) write(record.deliveryCount)
     if (flags & HAS_MEMBER) write(record.memberHash)
+    if (flags & HAS_LOST_COUNT) write(record.lostCount)
     previous = record
+    if (error === null) continue
+    for (const text of [error.message, error.stack]) {
+      write(Buffer.byteLength(text))
+      length += scratch.write(text, length)
+    }
   }
-  return scratch.slice(0, length)
+  return new Uint8Array(scratch.subarray(0, length))
 }
 
 function flagsOf({ key, sinceMs, dueMs, deliveryCount, memberHash, archiveCause }: InFlightRecord): number {
@@ -80,6 +120,15 @@ function flagsOf({ key, sinceMs, dueMs, deliveryCount, memberHash, archiveCause 
     (deliveryCount === 0 ? 0 : HAS_COUNT) |
     (memberHash === 0 ? 0 : HAS_MEMBER) |
     (ARCHIVE_CAUSES.indexOf(archiveCause) << ARCHIVE_CAUSE_SHIFT)
+  )
+}
+
+function format2FlagsOf({ mayBeHeld, isProtected, lostCount }: InFlightRecord, error: ErrorText | null): number {
+  return (
+    (mayBeHeld ? MAY_BE_HELD : 0) |
+    (isProtected ? IS_PROTECTED : 0) |
+    (lostCount === 0 ? 0 : HAS_LOST_COUNT) |
+    (error === null ? 0 : HAS_ERROR)
   )
 }
 
@@ -94,7 +143,14 @@ export function decodePage(bytes: Uint8Array): InFlightRecord[] {
     }
     throw new RangeError('a page of the share state is truncated')
   }
-  if (read() !== PAGE_FORMAT || position === bytes.length)
+  const readText = (): string => {
+    const length = read()
+    position += length
+    if (position > bytes.length) throw new RangeError('a page of the share state is truncated')
+    return Buffer.from(bytes.subarray(position - length, position)).toString()
+  }
+  const format = read()
+  if ((format !== 1 && format !== 2) || position === bytes.length)
     throw new RangeError('a page of the share state has an unknown format')
   const records: InFlightRecord[] = []
   let offset = 0
@@ -109,6 +165,7 @@ export function decodePage(bytes: Uint8Array): InFlightRecord[] {
     const dueMs = flags & HAS_BACKOFF ? read() : delayedUntilMs
     const deliveryCount = flags & HAS_COUNT ? read() : 0
     const memberHash = flags & HAS_MEMBER ? read() : 0
+    const lostCount = flags & HAS_LOST_COUNT ? read() : 0
     records.push({
       offset,
       key,
@@ -116,7 +173,12 @@ export function decodePage(bytes: Uint8Array): InFlightRecord[] {
       dueMs,
       deliveryCount,
       memberHash,
-      archiveCause: ARCHIVE_CAUSES[flags >> ARCHIVE_CAUSE_SHIFT] ?? null
+      archiveCause: ARCHIVE_CAUSES[(flags >> ARCHIVE_CAUSE_SHIFT) & 3] ?? null,
+      error: flags & HAS_ERROR ? { message: readText(), stack: readText() } : null,
+      lostCount,
+      isProtected: (flags & IS_PROTECTED) !== 0,
+      // Format 1 does not store this, but the loss of a lock clears IS_DELAYED.
+      mayBeHeld: format === 1 ? (flags & IS_DELAYED) === 0 : (flags & MAY_BE_HELD) !== 0
     })
   }
   return records

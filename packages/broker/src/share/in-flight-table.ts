@@ -2,7 +2,7 @@
 import { assert } from '@streambus/base'
 import type { SharePage } from '../rpc/share-state.ts'
 import { firstWhere } from './binary-search.ts'
-import { decodePage, encodePage, type InFlightRecord, PAGE_RECORDS_MAX } from './in-flight-record.ts'
+import { decodePage, encodePage, type InFlightRecord, PAGE_RECORDS_MAX, type PageEncoding } from './in-flight-record.ts'
 
 /** Pages beyond this number stay encoded, where a record takes a tenth of the memory. */
 const DECODED_PAGES_MAX = 128
@@ -28,8 +28,13 @@ export class InFlightTable {
   /** The decoded pages, oldest first. */
   readonly #decodedPages = new Set<Page>()
   readonly #freeSlots: number[] = []
+  readonly #encoding: () => PageEncoding
   #nextSlot = 0
   #size = 0
+
+  constructor(encoding: () => PageEncoding) {
+    this.#encoding = encoding
+  }
 
   get size(): number {
     return this.#size
@@ -121,7 +126,7 @@ export class InFlightTable {
     const addChange = (slot: number, page: Page | null): void => {
       this.#dirtyPages.delete(slot)
       if (page === null) this.#freeSlots.push(slot)
-      else page.bytes ??= encodePage(this.#recordsOf(page))
+      else page.bytes ??= encodePage(this.#recordsOf(page), this.#encoding())
       changes.push({ slot, bytes: page?.bytes ?? null })
       bytes += PAGE_OVERHEAD_BYTES + keyBytes + (page?.bytes?.length ?? 0)
     }
@@ -141,7 +146,7 @@ export class InFlightTable {
   trim(): void {
     for (const page of this.#decodedPages) {
       if (this.#decodedPages.size <= DECODED_PAGES_MAX) return
-      page.bytes ??= encodePage(this.#recordsOf(page))
+      page.bytes ??= encodePage(this.#recordsOf(page), this.#encoding())
       page.records = null
       this.#decodedPages.delete(page)
     }

@@ -1,5 +1,6 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
 import {
+  type BatchRecord,
   computeCrc,
   IndexedBatch,
   InvalidRecordError,
@@ -10,6 +11,7 @@ import {
   readCrc,
   readLastOffset,
   readProducerId,
+  readRecords,
   walkBatches
 } from '@streambus/protocol/records'
 import { LogCorrupt } from '@streambus/storage-log'
@@ -52,10 +54,16 @@ export class ShareLogReader {
   }
 
   /** Locates the record at `offset`. Returns null if retention or compaction has removed it. */
-  find(offset: number): RecordLocation | null {
+  find(offset: number, skipsAborted = false): RecordLocation | null {
     if (offset < this.#replica.clientLogStart) return null
-    const { first } = this.from(offset, false)
+    const { first } = this.from(offset, skipsAborted)
     return first !== null && first.batch.offsets[first.position] === offset ? first : null
+  }
+
+  /** Reads the record that `find` locates. */
+  recordAt(offset: number, skipsAborted: boolean): BatchRecord | null {
+    const location = this.find(offset, skipsAborted)
+    return location && (readRecords(location.batch.select([location.position]))[0] as BatchRecord)
   }
 
   /** Finds the first record at or after `offset`, which must be in the log. Skips control batches. */

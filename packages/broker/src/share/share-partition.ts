@@ -3,7 +3,7 @@ import { ageMs, type Clock, type Prng, type Timer } from '@streambus/base'
 import { afterTurn, runSliced } from '@streambus/base/scheduling'
 import { AcknowledgeType } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
-import type { ShareGroupSettings } from '../config/share-group.ts'
+import { keepsLocks, type ShareGroupSettings } from '../config/share-group.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { DataAccessError } from '../partition-access/partition-access.ts'
 import { epochEnd, isLoading, offsetForTimestamp, whenLoaded } from '../replica/across-tiers.ts'
@@ -16,6 +16,7 @@ import type { DeadLetterSink } from './dead-letter.ts'
 import { DeadLetterRelay } from './dead-letter-relay.ts'
 import { DeliveryState, type DeliveryTime } from './delivery-state.ts'
 import { type AcquireRequest, type Acquisition, Dispatcher } from './dispatcher.ts'
+import { READING_AHEAD, RecordControl, type RecordStatus } from './record-control.ts'
 import { ShareLogReader, type WindowCache } from './share-log-reader.ts'
 import type { SharePartitionProbe, SharePartitionStats, ShareProbe } from './share-probe.ts'
 import type { StateStore } from './state-client.ts'
@@ -32,7 +33,7 @@ const OWNERSHIP_CHECK_MS = 5_000
 const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
-/** How long loading waits for the remote data that decides its start offset. */
+/** How long loading, `inspect` and `cancel` wait for remote data. */
 const REMOTE_WAIT_MS = 10_000
 /** For statistics, the log is read ahead until this many records are available. Unread records count as available. */
 const READ_AHEAD_RECORDS_MAX = 1_000
@@ -47,6 +48,8 @@ export interface SharePartitionOptions {
   readonly deadLetters: DeadLetterSink
   readonly probe: ShareProbe
   readonly settingsOf: (groupId: string) => ShareGroupSettings
+  /** Whether the cluster has reached JOB_CONTROL_VERSION. */
+  readonly hasJobControl: () => boolean
   readonly writeBytesMax: () => number
   readonly onClosed: () => void
 }
@@ -72,6 +75,7 @@ export class SharePartition {
   readonly #delivery: DeliveryState
   readonly #log: ShareLogReader
   readonly #dispatcher: Dispatcher
+  readonly #control: RecordControl
   readonly #relay: DeadLetterRelay
   /** The delayed ShareFetch requests, oldest first. */
   readonly #waiters = new Set<ShareFetchWaiter>()
@@ -88,12 +92,13 @@ export class SharePartition {
   #lastUsedMs: number
 
   constructor(options: SharePartitionOptions) {
-    const { id, leadership, clock, prng } = options
+    const { id, leadership, clock, prng, hasJobControl, writeBytesMax } = options
     const { replica } = leadership
     const name = { groupId: id.groupId, topic: replica.topic, partition: id.partition }
     const probe = options.probe.opened(name)
     const settings = (): ShareGroupSettings => this.#settings
-    const delivery = new DeliveryState({ settings, prng, probe })
+    const stateOptions = { settings, hasJobControl, writeBytesMax, prng, probe }
+    const delivery = new DeliveryState(stateOptions)
     const log = new ShareLogReader(replica, options.cache)
     this.#options = options
     this.#ownerId = randomUuid(prng)
@@ -102,8 +107,9 @@ export class SharePartition {
     this.#log = log
     this.#settings = options.settingsOf(id.groupId)
     this.#lastUsedMs = clock.monotonicMs()
-    const context = { name, delivery, log, replica, clock, prng, settings, probe }
+    const context = { ...stateOptions, name, delivery, log, replica, clock }
     this.#dispatcher = new Dispatcher(context)
+    this.#control = new RecordControl(context, this.#dispatcher)
     this.#relay = new DeadLetterRelay({
       ...context,
       sink: options.deadLetters,
@@ -168,14 +174,32 @@ export class SharePartition {
     if (hasRenewal && !this.#settings.isRenewEnabled) {
       return { errorName: 'INVALID_RECORD_STATE', message: 'share.renew.acknowledge.enable is false for this group' }
     }
-    const error = acknowledge(this.#delivery, memberHash, batches)
+    const error = acknowledge(this.#delivery, memberHash, batches, (offset, delayMs) =>
+      this.#retryError(offset, delayMs)
+    )
     this.#onStateChanged()
     return error
   }
 
-  /** With key ordering a disconnect releases nothing, because the member may still be processing its records. */
+  /**
+   * The committed state of the record at `offset`; null if the log has no record there that the group would receive.
+   * Waits for loading. Rejects with DataAccessError.
+   */
+  inspect(offset: number): Promise<RecordStatus | null> {
+    return this.#runCommitted(() => this.#control.inspect(offset))
+  }
+
+  /**
+   * Resolves with true once it is committed that no member will start the record, and with false if a member holds or
+   * may hold it, or it is finished or unknown. Waits for loading. Rejects with DataAccessError: UNSUPPORTED_VERSION,
+   * POLICY_VIOLATION if the leader cannot read that far ahead, or a retriable error, after which the outcome is unknown.
+   */
+  cancel(offset: number): Promise<boolean> {
+    return this.#runCommitted(() => this.#control.cancel(offset))
+  }
+
   releaseAll(memberHash: number, isDisconnect: boolean): void {
-    if (!this.#advance() || (isDisconnect && this.#settings.isKeyOrdered)) return
+    if (!this.#advance() || (isDisconnect && keepsLocks(this.#settings))) return
     this.#delivery.releaseAll(memberHash)
     this.#onStateChanged()
   }
@@ -254,6 +278,36 @@ export class SharePartition {
       this.catchUp()
     } catch (error) {
       this.#fail(error as Error)
+    }
+  }
+
+  /** Repeats `step` until it has a result. The commit after each step also proves that the state is not stale. */
+  async #runCommitted<T>(step: () => T | typeof READING_AHEAD): Promise<T> {
+    await this.settled
+    const attempt = (): T | typeof READING_AHEAD => {
+      if (!this.#advance()) throw accessErrorOf(this.#closedBy as ShareError)
+      this.#lastUsedMs = this.#delivery.now.monotonicMs
+      const result = step()
+      this.#onStateChanged()
+      return result
+    }
+    for (;;) {
+      const result = await whenLoaded(this.#options.clock, REMOTE_WAIT_MS, attempt).catch((error: unknown) => {
+        throw isUnreadable(error) ? accessErrorOf(shareErrorOf(error)) : error
+      })
+      const commitError = await this.commit()
+      if (commitError !== null) throw accessErrorOf(commitError)
+      if (result !== READING_AHEAD) return result as T
+    }
+  }
+
+  /** While the record is being loaded from remote storage, returns an error that members retry. */
+  #retryError(offset: number, delayMs: number): ShareError | null {
+    try {
+      return this.#control.retryError(offset, delayMs)
+    } catch (error) {
+      if (!isUnreadable(error)) throw error
+      return shareErrorOf(error)
     }
   }
 
@@ -372,6 +426,10 @@ const EXPECTED_ERRORS: ReadonlySet<string> = new Set([
 function shareErrorOf(error: Error): ShareError {
   if (isUnreadable(error)) return { errorName: 'KAFKA_STORAGE_ERROR', message: 'the log cannot be read' }
   return { errorName: 'NOT_LEADER_OR_FOLLOWER', message: `the state of the queue is unavailable: ${error.message}` }
+}
+
+export function accessErrorOf({ errorName, message }: ShareError): DataAccessError {
+  return new DataAccessError(errorName, message ?? 'the partition has another leader')
 }
 
 /** The offset at which reading resumes after the state is loaded. Throws log read errors (see `isUnreadable`). */

@@ -1,13 +1,12 @@
 // The share partitions that are loaded on this broker.
 
 import { leaderError } from '../partition-access/local-access.ts'
-import { DataAccessError } from '../partition-access/partition-access.ts'
 import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { WindowCache } from './share-log-reader.ts'
-import { SharePartition, type SharePartitionOptions } from './share-partition.ts'
+import { accessErrorOf, SharePartition, type SharePartitionOptions } from './share-partition.ts'
 import type { SharePartitionStats } from './share-probe.ts'
 
 export interface SharePartitionsOptions
@@ -17,6 +16,7 @@ export interface SharePartitionsOptions
 
 export class SharePartitions {
   readonly settingsOf: SharePartitionOptions['settingsOf']
+  readonly hasJobControl: () => boolean
   readonly #options: SharePartitionsOptions
   readonly #cache = new WindowCache()
   readonly #byLeadership = new Map<Leadership, Map<string, SharePartition>>()
@@ -25,6 +25,7 @@ export class SharePartitions {
   constructor(options: SharePartitionsOptions) {
     this.#options = options
     this.settingsOf = options.settingsOf
+    this.hasJobControl = options.hasJobControl
   }
 
   /** Returns the share partition, and starts loading it if necessary. */
@@ -56,8 +57,7 @@ export class SharePartitions {
       await partition.settled
       const stats = await partition.stats(ownerId)
       if (stats !== null) return stats
-      const { errorName, message } = partition.closedBy ?? SHUTDOWN_ERROR
-      if (attempt === 2) throw new DataAccessError(errorName, message ?? 'the partition has another leader')
+      if (attempt === 2) throw accessErrorOf(partition.closedBy ?? SHUTDOWN_ERROR)
     }
   }
 

@@ -10,7 +10,7 @@ export interface SharePartitionName {
  * How a record was finished. `discarded`: it was rejected or reached the delivery count limit, and the group has no
  * dead-letter topic. `deleted`: retention, DeleteRecords or compaction removed it first.
  */
-export type RecordOutcome = 'completed' | 'dead_lettered' | 'discarded' | 'deleted'
+export type RecordOutcome = 'completed' | 'dead_lettered' | 'discarded' | 'deleted' | 'cancelled'
 
 /** Why a record will be redelivered. */
 export type RetryCause = 'released' | 'lock_expired' | 'session_closed'
@@ -43,7 +43,7 @@ export interface SharePartitionStats {
   readonly nextOffset: number
   readonly ready: number
   readonly inFlight: number
-  /** Records that wait for the time in their delay header. */
+  /** Records that wait for the time in their delay header, or for a member's retry time. */
   readonly delayed: number
   readonly backingOff: number
   /** Records that wait for an earlier record with the same key. */

@@ -22,6 +22,7 @@ test("a group without settings has Kafka's defaults, and no backoff, delay or ke
     backoffMs: 0,
     backoffMaxMs: 300_000,
     isKeyOrdered: false,
+    isLockRetentionEnabled: false,
     isDelayEnabled: false,
     waitingMax: 2_000_000,
     blockedMax: 100_000

@@ -56,7 +56,7 @@ function fixture(topics: Record<string, Configs> = { 'dlq.jobs': OPT_IN }) {
 
 function letter(offset: number, record: Partial<BatchRecord> = {}): DeadLetter {
   const original = { offset, timestamp: 5, key: Buffer.from('k'), value: Buffer.from('v'), headers: [], ...record }
-  return { record: original, deliveryCount: 3, cause: 'rejected' }
+  return { record: original, deliveryCount: 3, cause: 'rejected', error: null }
 }
 
 const texts = ({ headers }: BatchRecord): string[] => headers.map(({ key, value }) => `${key}=${String(value)}`)
@@ -156,4 +156,24 @@ test('headers do not pile up in a cycle of dead-letter topics, and the cycle end
   for (let hop = 1; hop <= 8; hop++) expect(await again()).toEqual([null])
   expect(written().at(-1)?.headers).toHaveLength(8)
   expect(await again()).toEqual([expect.stringContaining('more than 8 dead-letter topics')])
+})
+
+test('a letter has the error, but omits the stack and then the message to stay within max.message.bytes', async () => {
+  const { write, written } = fixture({ 'dlq.jobs': { ...OPT_IN, 'max.message.bytes': '10000' } })
+  const error = { message: randomBytes(750).toString('base64'), stack: randomBytes(3000).toString('base64') }
+  const letters = [10, 8000, 9500].map((size, offset) => ({ ...letter(offset, { value: randomBytes(size) }), error }))
+  expect(await write(letters)).toEqual([null, null, null])
+  const message = `__dlq.errors.exception.message=${error.message}`
+  const stack = `__dlq.errors.exception.stacktrace=${error.stack}`
+  expect(written().map(record => texts(record).slice(7))).toEqual([[message, stack], [message], []])
+})
+
+test.each(['streambus.delay.ms', 'streambus.added.ms'])('a letter keeps %s only if it is invalid', async key => {
+  const { write, written } = fixture()
+  const delayed = letter(0, { headers: [{ key, value: Buffer.from('x') }] })
+  await write([delayed, { ...delayed, cause: 'invalid_delay' }])
+  expect(written().map(record => texts(record).filter(text => text.includes(key)))).toEqual([
+    [],
+    [`${key}=x`, `__dlq.errors.message=The ${key} header is invalid.`]
+  ])
 })

@@ -1,7 +1,7 @@
 // Runs random member actions, clock advances and mid-write failovers, and checks them against the confirmed results.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { type Member, openShareFixture, range, type ShareFixture } from './share-fixture.ts'
+import { acksOf, type Member, openShareFixture, range, type ShareFixture } from './share-fixture.ts'
 
 type AckType = 'accept' | 'release' | 'reject'
 type Step = (ledger: Ledger) => Promise<void> | void
@@ -16,12 +16,19 @@ class Ledger {
   /** The offsets whose accept or reject was confirmed. */
   readonly #confirmed = new Set<number>()
 
+  /** A cancellation of these offsets was confirmed, or its result is unknown. */
+  readonly #cancelled = new Set<number>()
+
   constructor(fixture: ShareFixture) {
     this.fixture = fixture
   }
 
   isFinished(offset: number): boolean {
-    return this.#accepted.has(offset) || this.fixture.letters.some(letter => letter.startsWith(`${offset} `))
+    return (
+      this.#accepted.has(offset) ||
+      this.#cancelled.has(offset) ||
+      this.fixture.letters.some(letter => letter.startsWith(`${offset} `))
+    )
   }
 
   async failOver(): Promise<void> {
@@ -38,7 +45,7 @@ class Ledger {
   }
 
   async fetch(member: number, maxRecords: number): Promise<void> {
-    const offsets = await (this.#workers[member] as Member).fetch({ maxRecords })
+    const offsets = await (this.#workers[member] as Member).fetch({ maxRecords, isolatesSuspects: member === 1 })
     for (const offset of offsets) {
       const key = this.records[offset]?.key
       expect(this.#confirmed.has(offset), `${offset} was finished`).toBe(false)
@@ -48,6 +55,36 @@ class Ledger {
         expect(this.isFinished(earlier)).toBe(true)
     }
     this.held[member] = [...new Set([...(this.held[member] ?? []), ...offsets])].sort((a, b) => a - b)
+  }
+
+  async cancel(from: number, every: number): Promise<void> {
+    for (const offset of range(from, this.records.length)
+      .filter(at => (at - from) % every === 0)
+      .slice(0, 8)) {
+      const isCancelled = await this.fixture.partition.cancel(offset).catch(() => null)
+      if (isCancelled !== false) this.#cancelled.add(offset)
+      if (isCancelled === null) return
+      if (!isCancelled) continue
+      expect(this.held.flat()).not.toContain(offset)
+      this.#confirmed.add(offset)
+    }
+  }
+
+  /** The member still believes that it holds its records. */
+  async reconnect(member: number): Promise<void> {
+    this.#workers[member]?.disconnect()
+    await this.fixture.settle()
+    await this.failOver()
+  }
+
+  /** Returns the member's records with a retry delay, or for −1 as unstarted. */
+  async giveBack(member: number, retryDelayMs: number): Promise<void> {
+    const { startOffset } = this.fixture.coordinator.stateOf(0).progress
+    const offsets = (this.held[member]?.splice(0) ?? []).filter(offset => offset >= startOffset)
+    const acks = acksOf(retryDelayMs < 0 ? 'unstarted' : 'release', offsets, { retryDelayMs })
+    const dueMs = this.fixture.clock.wallMs() + retryDelayMs
+    if ((await this.#workers[member]?.acknowledge(acks)) !== 'NONE') return
+    for (const offset of offsets) Object.assign(this.records[offset] ?? {}, { dueMs })
   }
 
   async acknowledge(member: number, ackType: AckType, every: number): Promise<void> {
@@ -91,9 +128,25 @@ const advance = stepOf('advance', fc.tuple(fc.constantFrom(100, 4000, 31_000)), 
 const failAfter = stepOf('fail after writes', fc.tuple(fc.nat(3)), ({ fixture }, count) => {
   fixture.coordinator.writesLeft = count
 })
-const step = fc.oneof(add, { weight: 3, arbitrary: fetch }, { weight: 3, arbitrary: acknowledge }, advance, failAfter)
+const cancel = stepOf('cancel', fc.tuple(fc.nat(6), fc.constantFrom(1, 3, 30)), (ledger, ...args) =>
+  ledger.cancel(...args)
+)
+const reconnect = stepOf('reconnect', fc.tuple(fc.nat(2)), (ledger, member) => ledger.reconnect(member))
+const giveBack = stepOf('give back', fc.tuple(fc.nat(2), fc.constantFrom(-1, 0, 500_000)), (ledger, ...args) =>
+  ledger.giveBack(...args)
+)
+const step = fc.oneof(
+  add,
+  { weight: 3, arbitrary: fetch },
+  { weight: 3, arbitrary: acknowledge },
+  advance,
+  failAfter,
+  cancel,
+  reconnect,
+  giveBack
+)
 
-test('no record is lost, early, out of order, or redelivered after its confirmed acknowledgement', async () => {
+test('no record is lost, early, out of order, or delivered after a confirmed acknowledgement or cancellation', async () => {
   const property = fc.asyncProperty(fc.boolean(), fc.array(step, { size: 'medium' }), async (isKeyOrdered, steps) => {
     const settings = { isKeyOrdered, isDelayEnabled: true, backoffMs: 500, deadLetterTopic: 'dlq.t' }
     const fixture = await openShareFixture(settings, { writeBytesMax: 1 })
@@ -112,6 +165,7 @@ test('no record is lost, early, out of order, or redelivered after its confirmed
       else await ledger.acknowledge(0, 'accept', 1)
     }
     expect(range(0, ledger.records.length).filter(offset => !ledger.isFinished(offset))).toEqual([])
+    expect(await fixture.stats()).toMatchObject({ ready: 0, delayed: 0, backingOff: 0, blockedByKey: 0 })
     expect(fixture.events).not.toHaveProperty('failed')
   })
   await fc.assert(property, { numRuns: 40 })

@@ -12,6 +12,8 @@ import { InFlightTable } from '../../src/share/in-flight-table.ts'
 import { OffsetHeap } from '../../src/share/offset-heap.ts'
 import { range } from './share-fixture.ts'
 
+const ENCODING = { format: 2, bytesMax: 128 * 1024 } as const
+
 const orZero = (arbitrary: fc.Arbitrary<number>) => fc.oneof(fc.constant(0), arbitrary)
 const upTo48Bits = fc.integer({ min: 1, max: 2 ** 48 - 1 })
 const record = fc.record({
@@ -21,7 +23,11 @@ const record = fc.record({
   dueMs: fc.oneof(fc.constantFrom(0, 5), upTo48Bits),
   deliveryCount: fc.nat(200),
   memberHash: orZero(upTo48Bits),
-  archiveCause: fc.constantFrom(null, 'rejected', 'exhausted', 'invalid_delay')
+  archiveCause: fc.constantFrom(null, 'rejected', 'exhausted', 'invalid_delay'),
+  error: fc.option(fc.record({ message: fc.string({ unit: 'binary', minLength: 1 }), stack: fc.string() })),
+  lostCount: fc.nat(200),
+  isProtected: fc.boolean(),
+  mayBeHeld: fc.boolean()
 })
 
 const recordAt = (offset: number): InFlightRecord => ({
@@ -31,7 +37,11 @@ const recordAt = (offset: number): InFlightRecord => ({
   dueMs: 0,
   deliveryCount: 0,
   memberHash: 0,
-  archiveCause: null
+  archiveCause: null,
+  error: null,
+  lostCount: 0,
+  isProtected: false,
+  mayBeHeld: false
 })
 
 test('a page keeps every field', () => {
@@ -39,7 +49,7 @@ test('a page keeps every field', () => {
   fc.assert(
     fc.property(page, records => {
       records.sort((a, b) => a.offset - b.offset)
-      expect(decodePage(encodePage(records))).toEqual(records)
+      expect(decodePage(encodePage(records, ENCODING))).toEqual(records)
     })
   )
 })
@@ -50,16 +60,32 @@ test('the stored format does not change', () => {
     { ...recordAt(300), key, memberHash, deliveryCount: 2, sinceMs: 1_700_000_000_000, dueMs: 1_700_000_009_000 },
     { ...recordAt(302), sinceMs: 1_600_000_000_000, dueMs: 1_600_000_000_000, archiveCause: 'rejected' }
   ]
-  expect(Buffer.from(encodePage(records)).toString('hex')).toBe(
+  expect(Buffer.from(encodePage(records, { ...ENCODING, format: 1 })).toString('hex')).toBe(
     '010fac0280a0abfef962ec90d7c0a68d06a89696ffbc3102c3c397d79297113002ff9fb787e905'
   )
+  const extended = [
+    { ...recordAt(3), error: { message: 'a', stack: 'bc' }, lostCount: 2, isProtected: true, mayBeHeld: true }
+  ]
+  expect(Buffer.from(encodePage(extended, ENCODING)).toString('hex')).toBe('02800f0302020161026263')
+  expect(Buffer.from(encodePage(extended, { ...ENCODING, format: 1 })).toString('hex')).toBe('01000302')
+})
+
+test.each([6000, 131_072, 1_000_000])('error texts keep a page within %i bytes, in whole characters', bytesMax => {
+  const error = { message: '€'.repeat(5000), stack: '€'.repeat(5000) }
+  const bytes = encodePage(
+    range(0, PAGE_RECORDS_MAX).map(offset => ({ ...recordAt(offset), error })),
+    { format: 2, bytesMax }
+  )
+  expect(bytes.length).toBeLessThanOrEqual(bytesMax)
+  for (const each of decodePage(bytes))
+    expect(`${each.error?.message} ${each.error?.stack}`).toMatch(/^€{1,341} €{0,1365}$/)
 })
 
 test('arbitrary bytes are a page or a RangeError', () => {
   fc.assert(
-    fc.property(fc.uint8Array(), bytes => {
+    fc.property(fc.constantFrom(1, 2), fc.uint8Array(), (format, bytes) => {
       try {
-        expect(decodePage(Uint8Array.of(1, ...bytes)).length).toBeGreaterThan(0)
+        expect(decodePage(Uint8Array.of(format, ...bytes)).length).toBeGreaterThan(0)
       } catch (error) {
         expect(error).toBeInstanceOf(RangeError)
       }
@@ -85,7 +111,7 @@ test('after any write, the stored pages list each record once, and after the las
   )
   fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), steps => {
-      const table = new InFlightTable()
+      const table = new InFlightTable(() => ENCODING)
       const model = new Map<number, InFlightRecord>()
       const stored = new Map<number, Uint8Array | null>()
       let nextOffset = 0
@@ -93,7 +119,7 @@ test('after any write, the stored pages list each record once, and after the las
       const write = (bytesMax: number) => {
         for (const { slot, bytes } of table.takeChanges(bytesMax, 0)) stored.set(slot, bytes)
         if (table.changedPages === 0) storedOffset = nextOffset
-        const restored = new InFlightTable()
+        const restored = new InFlightTable(() => ENCODING)
         Array.from(restored.restore([...stored].sort(([a], [b]) => a - b).map(([slot, bytes]) => ({ slot, bytes }))))
         const records = recordsOf(restored)
         const offsets = new Set(records.map(({ offset }) => offset))
@@ -122,7 +148,7 @@ test('after any write, the stored pages list each record once, and after the las
 })
 
 test('a few waiting records among many finished ones take few pages and slots', () => {
-  const table = new InFlightTable()
+  const table = new InFlightTable(() => ENCODING)
   const slots = new Set()
   for (let from = 0; from < 64_000; from += 640) {
     for (const offset of range(from, from + 640)) table.append(recordAt(offset))
@@ -143,4 +169,28 @@ test('the heap returns offsets by priority', () => {
       expect(popped).toEqual(priorities.slice(below).sort((a, b) => a - b))
     })
   )
+})
+
+test('the heap skips removed offsets', () => {
+  const steps = fc.array(fc.tuple(fc.constantFrom('push', 'push', 'push', 'remove', 'pop'), fc.nat(50)), {
+    size: 'medium'
+  })
+  const property = fc.property(steps, list => {
+    const heap = new OffsetHeap()
+    const model = new Map<number, number>()
+    for (const [offset, [action, value]] of list.entries()) {
+      const chosen = [...model.keys()][value % model.size]
+      if (action === 'push' || chosen === undefined) {
+        heap.push(value, offset)
+        model.set(offset, value)
+      } else if (action === 'pop') expect(model.delete(heap.pop())).toBe(true)
+      else if (model.delete(chosen)) heap.remove(chosen)
+      expect([heap.size, heap.firstPriority, heap.lowestOffset]).toEqual([
+        model.size,
+        Math.min(...model.values()),
+        Math.min(...model.keys())
+      ])
+    }
+  })
+  fc.assert(property)
 })

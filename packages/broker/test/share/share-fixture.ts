@@ -1,6 +1,7 @@
 // The share handlers on a real log of topic `t`, with a state store and a dead-letter sink that tests control.
 import {
   AcknowledgeType,
+  ADDED_HEADER,
   DELAY_HEADER,
   errorByCode,
   type ShareAcknowledgeRequest,
@@ -28,6 +29,7 @@ import { OPEN_ACCESS } from '../../src/security/access.ts'
 import type { Session } from '../../src/security/session.ts'
 import type { AcknowledgementBatch } from '../../src/share/acknowledge.ts'
 import type { DeadLetter } from '../../src/share/dead-letter.ts'
+import type { SharePartition } from '../../src/share/share-partition.ts'
 import { SharePartitions } from '../../src/share/share-partitions.ts'
 import type { SharePartitionProbe } from '../../src/share/share-probe.ts'
 import { StateClient } from '../../src/share/state-client.ts'
@@ -85,7 +87,9 @@ class Coordinator {
 
 export type Settings = Partial<ShareGroupSettings>
 /** A record to append. A string is shorthand for its value. */
-export type NewRecord = string | { readonly key?: string | null; readonly delay?: number | string }
+export type NewRecord =
+  | string
+  | { readonly key?: string | null; readonly delay?: number | string; readonly dueInMs?: number }
 
 const DEFAULTS = { partitionCount: 1, writeBytesMax: 100_000, sessionsMax: 100 }
 
@@ -109,6 +113,7 @@ export class ShareFixture {
   readonly letters: string[] = []
   letterError: (letter: DeadLetter) => Error | null = () => null
   settings: ShareGroupSettings
+  hasJobControl = true
   broker: ReturnType<typeof openBroker>
   readonly #prng = new SeededPrng(3)
 
@@ -137,9 +142,10 @@ export class ShareFixture {
   ): Promise<void> {
     const builder = new RecordBatchBuilder()
     for (const record of records) {
-      const { value, key, delay } = typeof record === 'string' ? { value: record } : { value: 'v', ...record }
+      const { value, key, delay, dueInMs } = typeof record === 'string' ? { value: record } : { value: 'v', ...record }
       const headers = delay === undefined ? [] : [{ key: DELAY_HEADER, value: Buffer.from(String(delay)) }]
-      const timestamp = this.clock.wallMs()
+      if (dueInMs !== undefined) headers.push({ key: ADDED_HEADER, value: Buffer.from(String(this.clock.wallMs())) })
+      const timestamp = this.clock.wallMs() + (dueInMs ?? 0)
       builder.append({ key: key ? Buffer.from(key) : null, value: Buffer.from(value), headers, timestamp })
     }
     const leader = this.plane.leader('t', partition)
@@ -158,6 +164,10 @@ export class ShareFixture {
     await member.send({ maxRecords: 0 })
     await Promise.all(range(0, this.options.partitionCount).map(partition => this.stats(partition)))
     return member
+  }
+
+  get partition(): SharePartition {
+    return this.broker.shares.open({ groupId: 'g', topicId: this.topicId, partition: 0 }) as SharePartition
   }
 
   stats(partition = 0) {
@@ -203,6 +213,7 @@ function openBroker(fixture: ShareFixture, prng: SeededPrng) {
     deadLetters: { write: async (_queue, letters) => letters.map(bury) },
     probe: { opened: () => probeOf(fixture) },
     settingsOf: () => fixture.settings,
+    hasJobControl: () => fixture.hasJobControl,
     writeBytesMax: () => fixture.options.writeBytesMax
   })
   const shareSessions = new ShareSessions(shares, () => fixture.options.sessionsMax)
@@ -239,7 +250,10 @@ export class Member {
     const named = range(0, this.#epoch === 0 ? this.#fixture.options.partitionCount : Math.min(acks.length, 1))
     const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1 << 20, maxRecords: 500, batchSize: 500 }
     const request = { ...this.#request(named, acks), ...limits, shareAcquireMode: 0, forgottenTopicsData: [] }
-    return (await this.#broker.fetch.handle({ ...request, ...overrides }, this.#context())) as ShareFetchResponse
+    return (await this.#broker.fetch.handle(
+      { ...request, includeGroupInfo: false, isolatesSuspects: false, ...overrides },
+      this.#context()
+    )) as ShareFetchResponse
   }
 
   /** Fetches, and returns the acquired offsets. */
@@ -274,7 +288,8 @@ export class Member {
     this.#connection.onEnded?.()
   }
 
-  #request(indexes: readonly number[], acknowledgementBatches: Acks) {
+  #request(indexes: readonly number[], acks: Acks) {
+    const acknowledgementBatches = acks.map(ack => ({ errorMessage: '', errorStack: '', retryDelayMs: -1, ...ack }))
     const partitions = indexes.map(partitionIndex => ({ partitionIndex, acknowledgementBatches }))
     const topics = [{ topicId: this.#fixture.topicId, partitions }]
     return { groupId: 'g', memberId: this.#memberId, shareSessionEpoch: this.#epoch++, isRenewAck: false, topics }
@@ -286,8 +301,17 @@ export class Member {
   }
 }
 
-export function acksOf(type: keyof typeof AcknowledgeType, offsets: readonly number[]): AcknowledgementBatch[] {
-  return offsets.map(offset => ({ firstOffset: offset, lastOffset: offset, acknowledgeTypes: [AcknowledgeType[type]] }))
+export function acksOf(
+  type: keyof typeof AcknowledgeType,
+  offsets: readonly number[],
+  fields: Partial<AcknowledgementBatch> = {}
+): AcknowledgementBatch[] {
+  return offsets.map(offset => ({
+    firstOffset: offset,
+    lastOffset: offset,
+    acknowledgeTypes: [AcknowledgeType[type]],
+    ...fields
+  }))
 }
 
 export function firstOf({ responses }: ShareFetchResponse): ShareFetchResponse['responses'][0]['partitions'][0] {

@@ -109,16 +109,20 @@ export class ShareFetchCall implements ShareFetchWaiter {
   }
 
   #acquire(queue: SharePartition, partition: SessionPartition): void {
-    const { session } = this.#call
+    const { request, session } = this.#call
     const { id } = partition
     if (this.#recordsLeft <= 0 || (this.#hasRecords && this.#bytesLeft <= 0)) return
     const limits = { recordsMax: this.#recordsLeft, bytesMax: this.#bytesLeft, isFirst: !this.#hasRecords }
-    const result = queue.acquire({ memberHash: session.memberHash, ...limits })
+    const result = queue.acquire({
+      memberHash: session.memberHash,
+      isolatesSuspects: request.isolatesSuspects,
+      ...limits
+    })
     if (result === null) return
     this.#stopWaitingOn(queue)
     if ('errorName' in result) return this.#fail(partition, result)
     this.#hasRecords = true
-    this.#recordsLeft = result.isLastAttempt ? 0 : this.#recordsLeft - result.count
+    this.#recordsLeft = result.isAlone ? 0 : this.#recordsLeft - result.count
     this.#bytesLeft -= result.records.length
     session.moveToEnd(partition)
     this.#results.push(queue.commit().then(error => ({ id, result: error ?? result })))

@@ -140,8 +140,8 @@ const TOTAL_KEY_BY_OUTCOME = {
   dead_lettered: 'deadLettered',
   discarded: 'discarded',
   deleted: 'deleted'
-} as const satisfies Record<RecordOutcome, keyof JobTotals>
-const OUTCOMES = Object.keys(TOTAL_KEY_BY_OUTCOME) as RecordOutcome[]
+} as const satisfies Record<Exclude<RecordOutcome, 'cancelled'>, keyof JobTotals>
+const OUTCOMES = [...Object.keys(TOTAL_KEY_BY_OUTCOME), 'cancelled'] as RecordOutcome[]
 const RETRY_CAUSES: readonly RetryCause[] = ['released', 'lock_expired', 'session_closed']
 
 export interface QueueEventsOptions extends Telemetry {
@@ -184,7 +184,7 @@ export class QueueEvents implements ShareProbe {
         counters.deliveries.add(count)
       },
       finished: (outcome, count) => {
-        totals[TOTAL_KEY_BY_OUTCOME[outcome]] += count
+        if (outcome !== 'cancelled') totals[TOTAL_KEY_BY_OUTCOME[outcome]] += count
         counters.finished[outcome].add(count)
         if (outcome === 'discarded' || outcome === 'deleted')
           this.#logRateLimited(name, 'warn', { ...JOBS_LOST_EVENTS[outcome], count })

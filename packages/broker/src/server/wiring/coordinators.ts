@@ -25,7 +25,7 @@ import { partitionRpcHandlers } from '../../partition-access/peer-access.ts'
 import { Router } from '../../partition-access/router.ts'
 import { SILENT_PARTITION_PROBE } from '../../replica/partition-probe.ts'
 import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
-import type { RpcHandlers } from '../../rpc/table.ts'
+import { JOB_CONTROL_VERSION, type RpcHandlers } from '../../rpc/table.ts'
 import { DeadLetterWriter } from '../../share/dead-letter-writer.ts'
 import { SharePartitions } from '../../share/share-partitions.ts'
 import type { ShareProbe } from '../../share/share-probe.ts'
@@ -148,6 +148,7 @@ function createShares(context: QueuesContext, probe: ShareProbe): SharePartition
     deadLetters: new DeadLetterWriter({ controller, settings, clock, writer: data.writer }),
     probe,
     settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
+    hasJobControl: () => controller.image.protocolVersion >= JOB_CONTROL_VERSION,
     writeBytesMax() {
       const topicLimit = controller.image.configsOf('topic', coordinators.groups.topic.name).get('max.message.bytes')
       return Math.min(WRITE_BYTES_MAX, Number(topicLimit ?? settings()['message.max.bytes']) / 2)

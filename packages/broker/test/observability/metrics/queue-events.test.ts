@@ -24,6 +24,7 @@ test('the partitions of a topic share its counters, and each has its own totals'
   second.delivered(2)
   first.finished('completed', 3)
   second.finished('dead_lettered', 1)
+  second.finished('cancelled', 2)
   first.retried('lock_expired')
   first.invalidDelay(4, 'not a number')
   first.deadLetterFailed(new Error('no topic'))
@@ -34,6 +35,7 @@ test('the partitions of a topic share its counters, and each has its own totals'
     'streambus_queue_finished_jobs_total{,outcome="dead_lettered"} 1',
     'streambus_queue_finished_jobs_total{,outcome="discarded"} 0',
     'streambus_queue_finished_jobs_total{,outcome="deleted"} 0',
+    'streambus_queue_finished_jobs_total{,outcome="cancelled"} 2',
     'streambus_queue_retries_total{,cause="released"} 0',
     'streambus_queue_retries_total{,cause="lock_expired"} 1',
     'streambus_queue_retries_total{,cause="session_closed"} 0',

@@ -1,0 +1,117 @@
+// Inspects and cancels single records of a share partition, and checks their retry times against retention.
+import { skippedMs } from '@streambus/base'
+import type { BatchRecord } from '@streambus/protocol/records'
+import { DataAccessError } from '../partition-access/partition-access.ts'
+import { jobControlError, type ShareError } from './acknowledge.ts'
+import type { RecordState } from './delivery-state.ts'
+import type { Dispatcher, DispatcherOptions } from './dispatcher.ts'
+import { recordTimes } from './record-times.ts'
+
+/** Limits the records that one step of reading ahead makes available. */
+const STEP_RECORDS_MAX = 4_096
+/** A retry must be due this long before retention may delete its record, or a tenth of retention.ms if that is less. */
+const RETRY_MARGIN_MS = 3_600_000
+
+/** The result of a step that has read ahead in the log. The caller commits the state, and repeats the call. */
+export const READING_AHEAD = Symbol('reading ahead')
+
+export interface RecordStatus {
+  readonly record: BatchRecord
+  /** The outcome and the delivery count of a `finished` record are not stored. */
+  readonly state: RecordState | 'finished'
+  /** The attempts so far, including a running one; 0 if the record is finished. */
+  readonly deliveryCount: number
+  /** When a pending delay or backoff ends, on the broker's wall clock; otherwise null. */
+  readonly dueMs: number | null
+}
+
+/** Methods throw DataAccessError and log read errors (see `isUnreadable`). */
+export class RecordControl {
+  readonly #options: DispatcherOptions
+  readonly #dispatcher: Dispatcher
+
+  constructor(options: DispatcherOptions, dispatcher: Dispatcher) {
+    this.#options = options
+    this.#dispatcher = dispatcher
+  }
+
+  inspect(offset: number): RecordStatus | null | typeof READING_AHEAD {
+    const { delivery, log, replica, settings } = this.#options
+    const { isReadCommitted, isKeyOrdered, isDelayEnabled } = settings()
+    const record = this.#isInLog(offset) ? log.recordAt(offset, isReadCommitted) : null
+    if (record === null) return null
+    const inFlight = delivery.table.get(offset)
+    if (inFlight !== undefined) {
+      const { deliveryCount, dueMs } = inFlight
+      return { record, state: delivery.stateOf(inFlight), deliveryCount, dueMs: this.#pendingMs(dueMs) }
+    }
+    if (offset < delivery.nextOffset) return { record, state: 'finished', deliveryCount: 0, dueMs: null }
+    // Only the earlier records show whether this one is blocked by its key.
+    const mayBeBlocked = isKeyOrdered && record.key !== null
+    if (mayBeBlocked && this.#readAheadProblem(offset) === null) return this.#readAhead(offset)
+    const times = recordTimes(record, delivery.now.wallMs, replica.clock.skips)
+    const dueMs = isDelayEnabled ? this.#pendingMs(times.dueMs) : null
+    const isBlocked = mayBeBlocked || delivery.isFull || offset >= this.#dispatcher.endOffset
+    return { record, state: isBlocked ? 'blocked' : dueMs === null ? 'ready' : 'delayed', deliveryCount: 0, dueMs }
+  }
+
+  cancel(offset: number): boolean | typeof READING_AHEAD {
+    const { delivery, hasJobControl } = this.#options
+    if (!hasJobControl()) {
+      const { errorName, message } = jobControlError('cancelling a job')
+      throw new DataAccessError(errorName, message)
+    }
+    if (!this.#isInLog(offset)) return false
+    if (offset < delivery.nextOffset) return delivery.cancel(offset)
+    const problem = this.#readAheadProblem(offset)
+    if (problem === null) return this.#readAhead(offset)
+    throw new DataAccessError('POLICY_VIOLATION', `the job at offset ${offset} cannot be cancelled yet: ${problem}`)
+  }
+
+  /** Returns an error if retention.ms could delete the record before a retry after `delayMs` has run. */
+  retryError(offset: number, delayMs: number): ShareError | null {
+    const { delivery, log, replica, hasJobControl } = this.#options
+    if (!hasJobControl()) return jobControlError('a retry time')
+    const { retentionMs } = replica.settings.log
+    if (retentionMs < 0) return null
+    const nowMs = delivery.now.wallMs
+    const record = log.recordAt(offset, false)
+    const expiryMs = record === null ? 0 : recordTimes(record, nowMs, replica.clock.skips).timestampMs + retentionMs
+    const delayMsMax = expiryMs - Math.min(RETRY_MARGIN_MS, Math.ceil(retentionMs / 10)) - nowMs
+    if (delayMs <= delayMsMax) return null
+    const problem = `retention could delete the job at offset ${offset} before its retry in ${delayMs} ms`
+    const remedy = `${delayMsMax > 0 ? `retry within ${delayMsMax} ms` : 'add a new job'}, or raise retention.ms`
+    return { errorName: 'POLICY_VIOLATION', message: `${problem}: ${remedy} of topic ${replica.topic}` }
+  }
+
+  #isInLog(offset: number): boolean {
+    const { delivery, replica } = this.#options
+    if (offset < replica.clientLogStart || offset >= replica.log.logEndOffset) return false
+    if (offset < Math.max(delivery.nextOffset, replica.highWatermark)) return true
+    // A new leader's high watermark can be below records that the previous leader has acknowledged.
+    throw new DataAccessError('OFFSET_NOT_AVAILABLE', `the high watermark has not reached offset ${offset} yet`)
+  }
+
+  /** Why the records up to the unread `offset` cannot be added to the delivery state now, or null. */
+  #readAheadProblem(offset: number): string | null {
+    const { delivery, settings } = this.#options
+    const { waitingMax, blockedMax } = settings()
+    if (offset >= this.#dispatcher.endOffset) return 'it waits for an open transaction to end'
+    if (delivery.table.size + offset - delivery.nextOffset >= waitingMax)
+      return `${waitingMax} or more unfinished jobs precede it (group.share.partition.max.waiting.records)`
+    return delivery.isFull
+      ? `${blockedMax} earlier jobs wait for their keys (group.share.partition.max.blocked.records)`
+      : null
+  }
+
+  #readAhead(offset: number): typeof READING_AHEAD {
+    const { availableCount, nextOffset } = this.#options.delivery
+    this.#dispatcher.scan(availableCount + Math.min(offset + 1 - nextOffset, STEP_RECORDS_MAX))
+    return READING_AHEAD
+  }
+
+  #pendingMs(dueMs: number): number | null {
+    const { delivery, replica } = this.#options
+    return dueMs > delivery.now.wallMs ? dueMs - Math.floor(skippedMs(replica.clock.skips, 0)) : null
+  }
+}
