@@ -1,0 +1,27 @@
+// The public types of a queue's schedules.
+import type { AddOptions } from './types.ts'
+
+export interface ScheduleOptions<Data = unknown> extends Pick<AddOptions, 'key' | 'headers'> {
+  /** A cron expression with five fields, or with six if the first is the second. */
+  readonly cron: string
+  /** An IANA time zone, such as `Europe/Berlin`. Default: `UTC`. */
+  readonly timeZone?: string | undefined
+  /** The data of every job. Default: `null`. */
+  readonly data?: Data
+}
+
+export interface DeclaredSchedule {
+  readonly name: string
+  /** The first occurrence that has not been added yet. It is in the past while the schedule is late. */
+  readonly nextRunAt: Date
+}
+
+export interface Schedule<Data = unknown> extends DeclaredSchedule {
+  readonly cron: string
+  readonly timeZone: string
+  readonly data: Data
+  readonly key: string | null
+  readonly headers: Readonly<Record<string, string>>
+  /** Why the broker cannot add the occurrences that are due, or null. The broker keeps retrying. */
+  readonly error: string | null
+}

@@ -1,0 +1,82 @@
+// A queue's repeating jobs: converts the options, results and errors of the schedule requests.
+import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+import { alterSchedule, listSchedules, type ScheduleQueue } from '../admin/schedules.ts'
+import { QueueError } from './errors.ts'
+import { isDenied, messageOf, toQueueError } from './explain.ts'
+import { checkNames, headersOf, textOf } from './options.ts'
+import type { QueueClient } from './queue-client.ts'
+import type { QueueSetup } from './queue-setup.ts'
+import type { DeclaredSchedule, Schedule, ScheduleOptions } from './schedule-types.ts'
+import type { Codec } from './types.ts'
+
+const OPTION_NAMES: readonly (keyof ScheduleOptions)[] = ['cron', 'timeZone', 'data', 'key', 'headers']
+
+interface ScheduleContext<Data> extends ScheduleQueue {
+  readonly client: QueueClient
+  readonly setup: QueueSetup
+  readonly codec: Codec<Data>
+}
+
+export async function declareSchedule<Data>(
+  context: ScheduleContext<Data>,
+  name: string,
+  options: ScheduleOptions<Data>
+): Promise<DeclaredSchedule> {
+  textOf("the schedule's name", name)
+  checkNames('schedule', options, OPTION_NAMES)
+  const { cron, timeZone = 'UTC', data = null, key = null, headers } = options
+  const definition = {
+    cron: textOf('cron', cron),
+    timeZone: textOf('timeZone', timeZone),
+    key: key === null ? null : Buffer.from(textOf('key', key)),
+    value: Buffer.from(context.codec.encode(data as Data)),
+    headers: headersOf(headers)
+  }
+  const { nextMs } = await request(context, cluster => alterSchedule(cluster, context, name, definition))
+  return { name, nextRunAt: new Date(nextMs) }
+}
+
+export async function removeSchedule<Data>(context: ScheduleContext<Data>, name: string): Promise<boolean> {
+  textOf("the schedule's name", name)
+  return (await request(context, cluster => alterSchedule(cluster, context, name, null))).isChanged
+}
+
+export async function readSchedules<Data>(context: ScheduleContext<Data>): Promise<Schedule<Data>[]> {
+  const schedules = await request(context, cluster => listSchedules(cluster, context))
+  return schedules.map(({ name, cron, timeZone, key, value, headers, nextMs, error }) => ({
+    name,
+    cron,
+    timeZone,
+    data: decode(context.codec, name, value),
+    key: key?.toString() ?? null,
+    headers: Object.fromEntries(headers.map(header => [header.key, header.value.toString()])),
+    nextRunAt: new Date(nextMs),
+    error
+  }))
+}
+
+function decode<Data>(codec: Codec<Data>, name: string, value: Buffer): Data {
+  try {
+    return codec.decode(value)
+  } catch (cause) {
+    throw new QueueError('UNDECODABLE', `the data of schedule ${name} cannot be decoded: ${messageOf(cause)}`, { cause })
+  }
+}
+
+async function request<Data, T>(
+  { client, setup }: ScheduleContext<Data>,
+  send: (cluster: ClusterClient) => Promise<T>
+): Promise<T> {
+  try {
+    await setup.run()
+    return await client.retry(() => send(client.cluster))
+  } catch (cause) {
+    if (cause instanceof BrokerError && cause.errorName === 'UNSUPPORTED_VERSION')
+      throw new QueueError('UNSUPPORTED', cause.message, { cause })
+    if (!isDenied(cause)) throw toQueueError(cause)
+    const hint =
+      'changing a schedule requires Write on the topic and Read on the group, ' +
+      'and listing schedules requires Read on the topic and Describe on the group'
+    throw new QueueError(cause.errorName, `${cause.message}; ${hint}`, { cause })
+  }
+}
