@@ -1,6 +1,6 @@
 // Looks up, cancels and counts a queue's jobs, with requests to the leaders of its partitions.
 import { type ApiSchema, controlJobApi, countJobsApi, Errors, type Input } from '@streambus/protocol'
-import { type BatchRecord, readRecords } from '@streambus/protocol/records'
+import type { BatchRecord } from '@streambus/protocol/records'
 import { BrokerError, type ClusterClient, type Connection, formatAddress } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { QueueError } from './errors.ts'
@@ -36,20 +36,16 @@ export class JobControl {
   /** The unfinished jobs that match, in partition order. An id has several if it was added to several partitions. */
   async find(job: JobReference): Promise<FoundJob[]> {
     const { topic, groupId } = this.#options
-    const { partition, jobId, offset } = selectorOf(job)
-    const responses = await this.#fromLeaders(partition, (connection, partitions) =>
+    const { partition: selectedPartition, jobId, offset } = selectorOf(job)
+    const responses = await this.#fromLeaders(selectedPartition, (connection, partitions) =>
       this.#send(connection, controlJobApi, { groupId, topic, partitions, jobId, offset, cancel: false })
     )
     return responses
       .flatMap(({ jobs }) => jobs)
       .sort((a, b) => a.partition - b.partition)
-      .map(found => ({
-        partition: found.partition,
-        record: readRecords(found.batch)[0] as BatchRecord,
-        state: found.state as JobState,
-        attempts: found.deliveryCount,
-        runAt: found.dueMs < 0 ? null : found.dueMs
-      }))
+      .map(({ partition, state, deliveryCount: attempts, dueMs, ...record }) => {
+        return { partition, record, state: state as JobState, attempts, runAt: dueMs < 0 ? null : dueMs }
+      })
   }
 
   /**

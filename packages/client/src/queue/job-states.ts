@@ -1,4 +1,5 @@
 // The public types of `getJob`, `cancel` and `counts`.
+import type { Job } from './types.ts'
 
 /** The unfinished jobs of a queue, by state. */
 export interface JobCounts {
@@ -28,3 +29,5 @@ export interface JobStatus {
   /** The time that the job waits for, in milliseconds since the Unix epoch. Null if it does not wait for a time. */
   readonly runAt: number | null
 }
+
+export interface UnfinishedJob<Data = unknown> extends Omit<Job<Data>, 'attempt' | 'signal'>, JobStatus {}

@@ -34,11 +34,21 @@ export type ControlJobRequest = Message<typeof controlJobRequest>
 
 /**
  * A lookup returns the unfinished `jobs`, and a cancellation returns `cancelledCount`. `state` is the name of a count
- * in CountJobs. `dueMs` is −1 unless the job waits for a time. `batch` is a record batch with only the job's record.
+ * in CountJobs. `dueMs` is −1 unless the job waits for a time.
  */
 const controlJobResponse = responseTo(controlJobRequest, [
   ...RESULT,
-  array('jobs', [int32('partition'), string('state'), int16('deliveryCount'), int64('dueMs'), bytes('batch')]),
+  array('jobs', [
+    int32('partition'),
+    string('state'),
+    int16('deliveryCount'),
+    int64('dueMs'),
+    int64('offset'),
+    int64('timestamp'),
+    bytes('key', { nullable: '0+' }),
+    bytes('value', { nullable: '0+' }),
+    array('headers', [string('key'), bytes('value', { nullable: '0+' })])
+  ]),
   int32('cancelledCount')
 ])
 

@@ -1,19 +1,22 @@
 // Measures the share partitions that this broker leads: the records whose delivery they track (jobs), plus the records
 // that they have not read from the log yet.
 import type { Clock } from '@streambus/base'
-import { timeSlicer } from '@streambus/base/scheduling'
+import { sleep, timeSlicer } from '@streambus/base/scheduling'
 import type { ShareGroupSettings } from '../../config/share-group.ts'
 import type { Backlog, BacklogQuery, PartitionId } from '../../partition-access/backlog/backlog.ts'
 import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
 import { DataAccessError } from '../../partition-access/partition-access.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import type { SharePartitionName, SharePartitionStats } from '../../share/share-probe.ts'
-import type { JobTotals, QueueMeasurement } from './queue-view.ts'
+import type { JobCounts, JobTotals, QueueMeasurement } from './queue-view.ts'
 
 /** A share partition that takes longer to load is reported as unknown. The load continues. */
 const LOAD_TIMEOUT_MS = 1_500
 /** The time that one request may spend reading logs. */
 const BUDGET_MS = 500
+/** A count that has to wait longer for reading ahead is unknown. The reading continues. */
+const READ_AHEAD_TIMEOUT_MS = 5_000
+const READ_AHEAD_POLL_MS = 50
 const SLICE_MS = 5
 
 export interface QueueQuery extends PartitionId {
@@ -61,6 +64,20 @@ export class LeaderQueues {
       await pause()
     }
     return queries.map(query => results.get(query) ?? null)
+  }
+
+  /**
+   * The job counts of `measure`, once each share partition has finished reading ahead. Until then, delayed and blocked
+   * jobs that were just added would count as ready.
+   */
+  async count(queries: readonly QueueQuery[]): Promise<(JobCounts | null)[]> {
+    const { clock } = this.#options
+    const deadlineMs = clock.monotonicMs() + READ_AHEAD_TIMEOUT_MS
+    while ((await this.#load(queries)).some(({ stats }) => stats.isReadingAhead)) {
+      if (clock.monotonicMs() > deadlineMs) return queries.map(() => null)
+      await sleep(clock, READ_AHEAD_POLL_MS)
+    }
+    return (await this.measure(queries)).map(measurement => measurement?.jobs ?? null)
   }
 
   /** Loads the share partitions, and omits those that fail or time out. */

@@ -43,7 +43,7 @@ export class ShareStateManager {
    */
   load(request: ShareLoad): GroupResult<ShareLoadResponse | null> {
     const { ownerId, fromSlot } = request
-    const state = this.#options.store.get(request)
+    const state = this.#options.store.get(request) ?? this.#addedPartitionState(request)
     if (state === undefined) {
       const message = `share group ${request.groupId} has no state for this partition`
       throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', message)
@@ -129,6 +129,15 @@ export class ShareStateManager {
     if (this.#obsoleteTombstones().next().done !== true) this.sweepSoon()
   }
 
+  /**
+   * The initial state of a partition that was added to one of the group's topics. A member's heartbeat would store it
+   * (see `initialize`), but jobs can also be counted and cancelled while the group has no members.
+   */
+  #addedPartitionState({ groupId, topicId, partition }: SharePartitionId): SharePartitionState | undefined {
+    const hasTopic = this.#options.store.topicsOf(groupId).has(topicId)
+    return hasTopic ? startState({ groupId, topicId, partition }, 0) : undefined
+  }
+
   *#obsoleteTombstones(): Generator<ShareProgressRecord | SharePageRecord> {
     const { store, topics } = this.#options
     for (const groupId of store.groupIds()) {
@@ -173,8 +182,12 @@ function progressRecord(state: SharePartitionState): ShareProgressRecord {
 
 /** Initializes or resets a share partition: it has no owner and no in-flight records. */
 export function startRecord(id: SharePartitionId, offset: number): ShareProgressRecord {
+  return progressRecord(startState(id, offset))
+}
+
+function startState(id: SharePartitionId, offset: number): SharePartitionState {
   const progress = { startOffset: offset, nextOffset: offset, unfinishedCount: 0, leaderEpoch: -1 }
-  return progressRecord({ ...id, progress, ownerId: null, sequence: 0 })
+  return { ...id, progress, ownerId: null, sequence: 0 }
 }
 
 export function progressTombstone({ groupId, topicId, partition }: SharePartitionId): ShareProgressRecord {
