@@ -47,10 +47,11 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     expect(complaints).toEqual([])
   })
 
-  test('a dead letter shows its origin, and its job is redriven once', async () => {
+  test('a dead letter shows its origin and error, and its job is redriven once', async () => {
     await createTopics(broker.bootstrap, { jobs: {}, 'dlq.jobs': {} })
     const origin = { topic: 'jobs', partition: '0', offset: '0', group: MARKUP, 'delivery.count': '5' }
-    const headers = Object.fromEntries(Object.entries(origin).map(([name, value]) => [`__dlq.errors.${name}`, value]))
+    const error = { 'exception.message': `no ${MARKUP}`, 'exception.stacktrace': `at ${MARKUP}`.padEnd(4096, '.') }
+    const headers = Object.fromEntries(Object.entries({ ...origin, ...error }).map(([name, value]) => [`__dlq.errors.${name}`, value]))
     const producer = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING }).producer()
     await producer.connect()
     await producer.send({ topic: 'jobs', messages: [{ value: 'the job' }] })
@@ -59,6 +60,8 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     const click = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click()
     await open('#/topics/dlq.jobs?open=0@0')
     await sees(`From group ${MARKUP} after 5 attempts.`)
+    await sees(`error no ${MARKUP}`)
+    expect(await page.locator('pre:visible').allInnerTexts()).toEqual(Object.values(error))
     await page.getByRole('link', { name: 'Redrive this job' }).click()
     await click('Preview')
     await click('Send 1 job')

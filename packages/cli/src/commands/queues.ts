@@ -21,6 +21,7 @@ import { isWatching, printedLines, type WatchOptions, watchCluster } from '../ou
 import type { Sink } from '../sink.ts'
 import { deleteConfirmed, type GroupDeleteOptions } from './group-delete.ts'
 import { type GroupResetOptions, resetOffsets } from './group-reset-offsets.ts'
+import { printSchedules, type QueueSchedules, readSchedules } from './queue-schedules.ts'
 
 export function queuesList(call: QueuesCall): Promise<number> {
   return showQueues(call, reader => reader.list(), printQueues)
@@ -29,7 +30,11 @@ export function queuesList(call: QueuesCall): Promise<number> {
 export function queuesDescribe(call: QueuesCall): Promise<number> {
   return showQueues(
     call,
-    reader => reader.describe([...new Set(call.args)]),
+    async (reader, cluster) => {
+      const { queues, missingBrokers } = await reader.describe([...new Set(call.args)])
+      const descriptions = queues.map(async queue => ({ ...queue, ...(await readSchedules(cluster, queue)) }))
+      return { queues: await Promise.all(descriptions), missingBrokers }
+    },
     (sink, queues) => {
       for (const [index, queue] of queues.entries()) {
         if (index > 0) sink.line('')
@@ -61,14 +66,14 @@ interface QueueSource {
 
 async function showQueues<Each extends Queue>(
   call: QueuesCall,
-  read: (reader: QueueReader) => Promise<Queues<Each>>,
+  read: (reader: QueueReader, cluster: ClusterClient) => Promise<Queues<Each>>,
   print: (sink: Sink, queues: readonly Each[]) => void
 ): Promise<number> {
   const { io, options } = call
   let source: QueueSource | null = null
   const readQueues = async (cluster: ClusterClient) => {
     source ??= await sourceOf(call, cluster)
-    const { queues, missingBrokers } = await read(source.reader)
+    const { queues, missingBrokers } = await read(source.reader, cluster)
     const emptyNotice = queues.length === 0 && missingBrokers.length === 0 && options.json !== true ? [NO_QUEUES] : []
     return { queues, missingBrokers, notices: [...source.notices, ...partialNotice(missingBrokers), ...emptyNotice] }
   }
@@ -130,7 +135,7 @@ function printQueues(sink: Sink, queues: readonly Queue[]): void {
   printTable(sink, queues, columns)
 }
 
-function printQueue(sink: Sink, queue: QueueDetails): void {
+function printQueue(sink: Sink, queue: QueueDetails & QueueSchedules): void {
   const { group, partitions, members } = queue
   sink.line(bold(sink, `Queue ${printable(group)}`))
   printFields(sink, summaryFields(queue))
@@ -144,6 +149,7 @@ function printQueue(sink: Sink, queue: QueueDetails): void {
     sink.line('')
     printTable(sink, partitions, columns)
   }
+  printSchedules(sink, queue.schedules ?? [])
   if (members.length === 0) return
   sink.line('')
   printTable(sink, members, [
@@ -154,7 +160,7 @@ function printQueue(sink: Sink, queue: QueueDetails): void {
   ])
 }
 
-function summaryFields(queue: QueueDetails): (readonly [string, string | number])[] {
+function summaryFields(queue: QueueDetails & QueueSchedules): (readonly [string, string | number])[] {
   const { workers, backlog, knownBacklog, jobs, totals, settings, retentionHeadroomSeconds: headroom } = queue
   const deadLetterTopic = settings?.find(({ name }) => name === DEAD_LETTER_TOPIC)?.value
   const overrides = settings?.filter(({ name, isDefault }) => !isDefault && name !== DEAD_LETTER_TOPIC) ?? []
@@ -169,6 +175,7 @@ function summaryFields(queue: QueueDetails): (readonly [string, string | number]
     ['dead letters', totals && `${totals.deadLettered} written, ${jobs?.deadLetterPending ?? UNKNOWN} pending`],
     ['lost', totals && `${totals.discarded} discarded, ${totals.deleted} deleted unfinished`],
     ['dead-letter topic', deadLetterTopic === '' ? 'none: failed jobs are discarded' : (deadLetterTopic ?? null)],
+    ['schedules', queue.schedulesError && `unknown: ${queue.schedulesError}`],
     ...overrides.map(({ name, value }) => ['setting', `${name}=${value}`] as const)
   ]
   return rows.flatMap(([name, value]) => (value === null ? [] : [[name, value] as const]))

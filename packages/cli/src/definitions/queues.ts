@@ -19,6 +19,7 @@ export function defineQueues(definition: Definition): void {
   )
   defineList(definition, queues)
   defineDescribe(definition, queues)
+  defineDeadLetters(definition, queues)
   defineReset(definition, queues)
   queues
     .command('delete <group...>')
@@ -42,9 +43,27 @@ function defineList(definition: Definition, queues: Command): void {
 }
 
 function defineDescribe(definition: Definition, queues: Command): void {
-  withWatch(queues.command('describe <group...>').description('show jobs by state, partitions, workers and settings'))
+  withWatch(queues.command('describe <group...>').description('show jobs by state, partitions, schedules, workers and settings'))
     .action(lazy(definition, async () => (await import('../commands/queues.ts')).queuesDescribe))
     .addHelpText('after', `${examples([['streambus queues describe mailers', '']])}\n\n${LEGEND}`)
+}
+
+function defineDeadLetters(definition: Definition, queues: Command): void {
+  queues
+    .command('dead-letters <dead-letter-topic>')
+    .description('show the newest dead letters, with their errors and stacks')
+    .option('-n, --limit <n>', 'how many letters to show', integerOption('--limit', 1), 10)
+    .action(lazy(definition, async () => (await import('../commands/dead-letters.ts')).queuesDeadLetters))
+    .addHelpText(
+      'after',
+      `${examples([
+        ['streambus queues dead-letters dlq.emails', ''],
+        ["streambus queues dead-letters dlq.emails -n 1000 --json | jq '.[].error'", '']
+      ])}
+
+A letter has an error if a streambus/queue handler threw in the job's last attempt. Keys and values are shown as UTF-8
+text, and long values in full only with --json. streambus redrive runs the jobs again; their letters stay in the topic.`
+    )
 }
 
 function defineReset(definition: Definition, queues: Command): void {

@@ -66,7 +66,9 @@ function DeadLetter({ topic, record: { partition, offset, deadLetter: job } }: R
       Original: ${job.topic}, partition ${job.partition}, offset ${job.offset}
     </a>${' · '}
     <a href=${`${pageUrl('topics', topic, 'redrive')}?${new URLSearchParams(selection)}`}>Redrive this job</a>
-  </p>`
+  </p>
+  ${job.error ? html`<h4>Error</h4><pre tabindex="0">${job.error}</pre>` : null}
+  ${job.stack ? html`<h4>Stack</h4><pre tabindex="0">${job.stack}</pre>` : null}`
 }
 
 function FieldDetails({ name, field }: { readonly name: string; readonly field: Field | null }): VNode {

@@ -142,7 +142,7 @@ function TxnTag({ fate }: { readonly fate: TransactionStatus }): VNode {
 }
 
 function Row({ topic, record, isOpen, toggle }: RowProps): VNode {
-  const { partition, offset, timeMs, fate, key, value } = record
+  const { partition, offset, timeMs, fate, key, value, deadLetter } = record
   // A colspan above the column count would shrink the other columns.
   const columns = isNarrow.value ? 3 : 5
   return html`
@@ -155,7 +155,10 @@ function Row({ topic, record, isOpen, toggle }: RowProps): VNode {
       <td class="number wide">${partition}</td>
       <td class="number wide">${formatInteger(offset)}</td>
       <td class="key"><${FieldText} field=${key} /></td>
-      <td class="line">${fate === null ? null : html`<${TxnTag} fate=${fate} />`}<${FieldText} field=${value} /></td>
+      <td class="line">
+        ${fate === null ? null : html`<${TxnTag} fate=${fate} />`}<${FieldText} field=${value} />
+        ${deadLetter?.error ? html`<div class="line"><span class="tag warn">error</span> ${deadLetter.error}</div>` : null}
+      </td>
     </tr>
     ${isOpen ? html`<tr><td colspan=${columns} class="details"><${RecordDetails} topic=${topic} record=${record} /></td></tr>` : null}
   `

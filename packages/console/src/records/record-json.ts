@@ -56,6 +56,9 @@ export interface RecordJson {
     readonly group: string
     readonly deliveryCount: number | null
     readonly message: string | null
+    /** The message and stack of the handler's error, if the worker has reported them. */
+    readonly error: string | null
+    readonly stack: string | null
   }
 }
 

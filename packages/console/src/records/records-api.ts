@@ -1,5 +1,5 @@
 // The record routes: browse, search and live tail as a stream, produce, and redrive.
-import { partitionForKey, type RecordView, readDeadLetterOrigin } from '@streambus/protocol/records'
+import { partitionForKey, type RecordView, readDeadLetterError, readDeadLetterOrigin } from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
 import type { BrokerFacts } from '../broker-facts.ts'
 import {
@@ -221,9 +221,9 @@ function toRecordJson(
   const isShort = headers.every(
     ({ key, value }) => !key.startsWith('__dlq.') || (value?.length ?? 0) <= LIST_FIELD_BYTES
   )
-  const deadLetter = isShort ? readDeadLetterOrigin(headers) : null
+  const origin = isShort ? readDeadLetterOrigin(headers) : null
   return {
-    ...(deadLetter !== null && { deadLetter }),
+    ...(origin !== null && { deadLetter: { ...origin, ...readDeadLetterError(headers) } }),
     partition,
     offset: record.offset,
     timeMs: record.timestamp,

@@ -35,8 +35,7 @@ export function deadLetterHeaders(origin: DeadLetterOrigin): RecordHeader[] {
 
 /** Returns null if the headers are missing. Any producer can forge them, so the result must not be trusted. */
 export function readDeadLetterOrigin(headers: readonly RecordHeader[]): DeadLetterOrigin | null {
-  const textHeader = (name: string): string | null =>
-    headers.findLast(({ key }) => key === PREFIX + name)?.value?.toString() ?? null
+  const textHeader = (name: string): string | null => headerText(headers, name)
   const numberHeader = (name: string): number | null =>
     DECIMAL.test(textHeader(name) ?? '') ? Number(textHeader(name)) : null
   const [topic, partition, offset, group] = [
@@ -52,6 +51,20 @@ export function readDeadLetterOrigin(headers: readonly RecordHeader[]): DeadLett
     topicId: textHeader('topic.id')
   }
   return { topic, partition, offset, group, ...details, hops: numberHeader('hops') ?? 0 }
+}
+
+/** The message and stack of the handler's error. Each is null unless the worker has reported it. */
+export interface DeadLetterError {
+  readonly error: string | null
+  readonly stack: string | null
+}
+
+export function readDeadLetterError(headers: readonly RecordHeader[]): DeadLetterError {
+  return { error: headerText(headers, 'exception.message'), stack: headerText(headers, 'exception.stacktrace') }
+}
+
+function headerText(headers: readonly RecordHeader[], name: string): string | null {
+  return headers.findLast(({ key }) => key === PREFIX + name)?.value?.toString() ?? null
 }
 
 export function withoutDeadLetterHeaders(headers: readonly RecordHeader[]): RecordHeader[] {
