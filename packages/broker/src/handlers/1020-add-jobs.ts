@@ -96,7 +96,10 @@ class AddJobsCall {
     const { image, controller, isUpToDate } = this.#services
     const topicPartitionCount = (): number => image.topicById(replica.topicId)?.partitions.length ?? 0
     const storedCount = (): number =>
-      Math.min(Number(image.topicById(replica.topicId)?.configs.get(JOB_ID_PARTITIONS_SETTING) ?? 0), topicPartitionCount())
+      Math.min(
+        Number(image.topicById(replica.topicId)?.configs.get(JOB_ID_PARTITIONS_SETTING) ?? 0),
+        topicPartitionCount()
+      )
     // With stale metadata, this broker could overwrite the count that another leader has stored.
     if (storedCount() === 0 && (await isUpToDate?.()) !== false && storedCount() === 0) {
       const operations = [{ name: JOB_ID_PARTITIONS_SETTING, do: 'set' as const, value: String(topicPartitionCount()) }]

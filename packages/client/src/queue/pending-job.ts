@@ -79,6 +79,7 @@ function delayOf({ delay, runAt }: AddOptions, nowMs: number): number {
   if (delay !== undefined) throw new TypeError('add takes either delay or runAt, not both')
   const dueMs = types.isDate(runAt) ? runAt.getTime() : runAt
   if (!Number.isFinite(dueMs)) throw invalidOption('runAt', runAt, 'a Date, or milliseconds since the Unix epoch')
-  if (dueMs - nowMs > DUE_AHEAD_MS_MAX) throw new RangeError(`runAt is ${inspect(runAt)}; the maximum is 400 days ahead`)
+  if (dueMs - nowMs > DUE_AHEAD_MS_MAX)
+    throw new RangeError(`runAt is ${inspect(runAt)}; the maximum is 400 days ahead`)
   return Math.max(0, Math.ceil(dueMs - nowMs))
 }
