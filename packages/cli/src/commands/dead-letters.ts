@@ -30,10 +30,10 @@ interface Letter extends DeadLetterError {
   readonly value: string | null
 }
 
-export async function queuesDeadLetters(call: Call<{ readonly limit: number }>): Promise<number> {
+export async function queuesDeadLetters(call: Call<{ readonly count: number }>): Promise<number> {
   const { io, options } = call
   const [topic = ''] = call.args
-  const { records, hasOlder } = await withCluster(call, cluster => newestRecords(cluster, topic, options.limit))
+  const { records, hasOlder } = await withCluster(call, cluster => newestRecords(cluster, topic, options.count))
   const letters = records.flatMap(record => letterOf(record) ?? [])
   if (options.json) printJson(io.stdout, letters)
   else for (const letter of letters) printLetter(io.stdout, letter)
@@ -42,7 +42,7 @@ export async function queuesDeadLetters(call: Call<{ readonly limit: number }>):
     const hint = "`streambus queues describe GROUP` names a queue's dead-letter topic"
     io.stderr.line(`streambus: skipped ${counted(skippedCount, 'record')} without dead-letter headers; ${hint}`)
   }
-  if (hasOlder) io.stderr.line('streambus: the topic has older records; raise --limit to see them')
+  if (hasOlder) io.stderr.line('streambus: the topic has older records; raise --count to see them')
   else if (records.length === 0) io.stderr.line(`streambus: ${topic} has no dead letters`)
   return ExitCode.ok
 }

@@ -52,7 +52,7 @@ function defineDeadLetters(definition: Definition, queues: Command): void {
   queues
     .command('dead-letters <dead-letter-topic>')
     .description('show the newest dead letters, with their errors and stacks')
-    .option('-n, --limit <n>', 'how many letters to show', integerOption('--limit', 1), 10)
+    .option('-n, --count <n>', 'how many letters to show', integerOption('--count', 1), 10)
     .action(lazy(definition, async () => (await import('../commands/dead-letters.ts')).queuesDeadLetters))
     .addHelpText(
       'after',
