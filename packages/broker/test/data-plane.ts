@@ -177,6 +177,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       load: (_brokerId, request) => stateRpcs.loadShareState(request),
       write: (_brokerId, writes) => stateRpcs.writeShareStates(writes)
     }),
+    hasJobControl: () => true,
     deadLetters: {
       write: async (_queue, letters) => letters.map(() => new Error('the data plane has no dead letters'))
     },

@@ -1,7 +1,7 @@
 // Writes a share partition's failed records to the dead-letter topic, and removes each from the in-flight state once
 // its write is durable.
 
-import type { Clock, Timer } from '@streambus/base'
+import type { Timer } from '@streambus/base'
 import { type BatchRecord, readRecords } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
@@ -23,7 +23,6 @@ interface DeadLetterRead {
 export interface DeadLetterRelayOptions extends DispatcherOptions {
   readonly name: SharePartitionName
   readonly sink: DeadLetterSink
-  readonly clock: Clock
   /** Resolves with false if the share state could not be written. */
   readonly commit: () => Promise<boolean>
   /** Called after each round of dead-letter writes, which may have removed in-flight records. */

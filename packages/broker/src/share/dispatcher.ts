@@ -1,5 +1,6 @@
 // Reads records from the log into the delivery state, and chooses those that a member acquires.
 
+import type { Clock } from '@streambus/base'
 import { forEachRecord, HEADER_BYTES, type IndexedBatch, type RecordView } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import type { Replica } from '../replica/replica.ts'
@@ -41,6 +42,7 @@ export interface DispatcherOptions extends DeliveryStateOptions {
   readonly delivery: DeliveryState
   readonly log: ShareLogReader
   readonly replica: Replica
+  readonly clock: Clock
 }
 
 /** Methods throw log read errors (see `isUnreadable`), in which case no record was acquired. */
@@ -115,11 +117,11 @@ export class Dispatcher {
   }
 
   #toInFlight(record: RecordView): InFlightRecord {
-    const { delivery, replica, settings, probe } = this.#options
+    const { delivery, clock, settings, probe } = this.#options
     const { offset, key } = record
     const { isDelayEnabled, deadLetterTopic } = settings()
     const nowMs = delivery.now.wallMs
-    const times = recordTimes(record, nowMs, replica.clock.skips)
+    const times = recordTimes(record, nowMs, clock.skips)
     const isInvalid = isDelayEnabled && times.problem !== null
     if (isInvalid) probe.invalidDelay(offset, times.problem)
     const dueMs = isDelayEnabled ? times.dueMs : 0

@@ -36,7 +36,7 @@ export class RecordControl {
   }
 
   inspect(offset: number): RecordStatus | null | typeof READING_AHEAD {
-    const { delivery, log, replica, settings } = this.#options
+    const { delivery, log, clock, settings } = this.#options
     const { isReadCommitted, isKeyOrdered, isDelayEnabled } = settings()
     const record = this.#isInLog(offset) ? log.recordAt(offset, isReadCommitted) : null
     if (record === null) return null
@@ -49,7 +49,7 @@ export class RecordControl {
     // Only the earlier records show whether this one is blocked by its key.
     const mayBeBlocked = isKeyOrdered && record.key !== null
     if (mayBeBlocked && this.#readAheadProblem(offset) === null) return this.#readAhead(offset)
-    const times = recordTimes(record, delivery.now.wallMs, replica.clock.skips)
+    const times = recordTimes(record, delivery.now.wallMs, clock.skips)
     const dueMs = isDelayEnabled ? this.#pendingMs(times.dueMs) : null
     const isBlocked = mayBeBlocked || delivery.isFull || offset >= this.#dispatcher.endOffset
     return { record, state: isBlocked ? 'blocked' : dueMs === null ? 'ready' : 'delayed', deliveryCount: 0, dueMs }
@@ -70,13 +70,13 @@ export class RecordControl {
 
   /** Returns an error if retention.ms could delete the record before a retry after `delayMs` has run. */
   retryError(offset: number, delayMs: number): ShareError | null {
-    const { delivery, log, replica, hasJobControl } = this.#options
+    const { delivery, log, replica, clock, hasJobControl } = this.#options
     if (!hasJobControl()) return jobControlError('a retry time')
     const { retentionMs } = replica.settings.log
     if (retentionMs < 0) return null
     const nowMs = delivery.now.wallMs
     const record = log.recordAt(offset, false)
-    const expiryMs = record === null ? 0 : recordTimes(record, nowMs, replica.clock.skips).timestampMs + retentionMs
+    const expiryMs = record === null ? 0 : recordTimes(record, nowMs, clock.skips).timestampMs + retentionMs
     const delayMsMax = expiryMs - Math.min(RETRY_MARGIN_MS, Math.ceil(retentionMs / 10)) - nowMs
     if (delayMs <= delayMsMax) return null
     const problem = `retention could delete the job at offset ${offset} before its retry in ${delayMs} ms`
@@ -111,7 +111,7 @@ export class RecordControl {
   }
 
   #pendingMs(dueMs: number): number | null {
-    const { delivery, replica } = this.#options
-    return dueMs > delivery.now.wallMs ? dueMs - Math.floor(skippedMs(replica.clock.skips, 0)) : null
+    const { delivery, clock } = this.#options
+    return dueMs > delivery.now.wallMs ? dueMs - Math.floor(skippedMs(clock.skips, 0)) : null
   }
 }

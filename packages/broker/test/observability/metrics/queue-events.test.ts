@@ -53,7 +53,7 @@ test('series disappear five minutes after their last partition closes', async ()
   first.finished('deleted', 9)
   first.closed()
   clock.advance(600_000)
-  expect(await scrape()).toHaveLength(11)
+  expect(await scrape()).toHaveLength(12)
   second.closed()
   clock.advance(299_999)
   expect(await scrape()).toContain('streambus_queue_finished_jobs_total{group="g",topic="t",outcome="deleted"} 9')
@@ -66,7 +66,7 @@ test('groups beyond the limit count as __other__, and keep their outcome', async
   const { events, scrape } = setup({ pairsMax: 2 })
   for (let group = 0; group < 50; group++) events.opened({ ...FIRST, groupId: `g${group}` }).finished('discarded', 1)
   const lines = await scrape()
-  expect(lines).toHaveLength(33)
+  expect(lines).toHaveLength(36)
   expect(lines).toContain(
     'streambus_queue_finished_jobs_total{group="__other__",topic="__other__",outcome="discarded"} 48'
   )
