@@ -21,8 +21,8 @@ const AGE_SAMPLE_MAX = 2_000
 const LOST_COUNT_MAX = 100
 
 /**
- * Bounds the memory for error texts while dead letters cannot be written. Once ERRORS_MAX records are archiving, further
- * ones keep only SHORT_ERROR_BYTES of their text, and from SHORT_ERRORS_MAX on none.
+ * Bounds the memory for error texts while dead letters cannot be written. Once ERRORS_MAX records are archiving,
+ * further ones keep only SHORT_ERROR_BYTES of their text, and from SHORT_ERRORS_MAX on none.
  */
 const ERRORS_MAX = 10_000
 const SHORT_ERRORS_MAX = 100_000

@@ -192,7 +192,7 @@ export class SharePartition {
   /**
    * Resolves with true once it is committed that no member will start the record, and with false if a member holds or
    * may hold it, or it is finished or unknown. Waits for loading. Rejects with DataAccessError: UNSUPPORTED_VERSION,
-   * POLICY_VIOLATION if the leader cannot read that far ahead, or a retriable error, after which the outcome is unknown.
+   * POLICY_VIOLATION if the leader cannot read that far ahead, or a retriable error, which leaves the outcome open.
    */
   cancel(offset: number): Promise<boolean> {
     return this.#runCommitted(() => this.#control.cancel(offset))

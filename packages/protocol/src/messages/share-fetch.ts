@@ -97,7 +97,7 @@ const shareFetchResponse = responseTo(shareFetchRequest, [
         // Set only with `isolatesSuspects` and `hasJobControl`. A delivery is *lost* if its session closes or its lock
         // expires without an acknowledgement. A record is a *suspect* after two lost deliveries in a row, so a single
         // crash makes none. A suspect is the only record in its response, and the member runs it alone:
-        // 1. It stops fetching, starts nothing else, and waits for its running records. It may keep or give back others.
+        // 1. It stops fetching, starts nothing else, and waits for its running records. It may keep other locks.
         // 2. It acknowledges the suspect as `isolated`, and runs it once the broker has confirmed that.
         // 3. It starts nothing else until the suspect's final acknowledgement has a result.
         // In return, a lost delivery that was not `isolated` does not count as an attempt if the record is a suspect or
