@@ -297,7 +297,7 @@ export class SharePartition {
       })
       const commitError = await this.commit()
       if (commitError !== null) throw accessErrorOf(commitError)
-      if (result !== READING_AHEAD) return result as T
+      if (result !== READING_AHEAD) return result
     }
   }
 
