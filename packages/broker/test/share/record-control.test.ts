@@ -83,14 +83,13 @@ describe('inspect and cancel', () => {
   })
 
   test('records are cancelled while a burst becomes due', async () => {
-    const { fixture } = await openWith(
-      range(0, 21_000).map(() => ({ delay: 9000 })),
-      { isDelayEnabled: true }
-    )
-    await cancel(fixture, 20_999)
-    skip(fixture, 9000)
-    expect(await cancel(fixture, 0, 1, 2, 20_998)).not.toContain(false)
-    expect(await fixture.stats()).toMatchObject({ ready: 20_995, delayed: 0 })
+    const records = range(0, 10_100).map(at => ({ delay: 20_000 - at }))
+    const { fixture, a } = await openWith(records, { isDelayEnabled: true })
+    await cancel(fixture, 10_099)
+    skip(fixture, 20_000)
+    expect(await cancel(fixture, 0, 2)).toEqual([true, true])
+    expect(await fixture.stats()).toMatchObject({ ready: 10_097, delayed: 0 })
+    expect(await a.fetch({ maxRecords: 2 })).toEqual([1, 3])
   })
 
   test.each(['failover', 'disconnect', 'expiry', 'upgrade'])(
