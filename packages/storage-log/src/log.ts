@@ -208,18 +208,11 @@ export class Log {
 
   /** Whether `batch` is one of its producer's latest batches, so that `append` would only return its offsets. */
   hasBatch(batch: BatchSummary): boolean {
-    const { producers } = this.#layout
-    return producers.get(batch.producerId)?.epoch === batch.producerEpoch && producers.isCached(batch)
+    return this.#layout.producers.isCached(batch)
   }
 
   transactionOf(producerId: number): ProducerTransaction {
-    const entry = this.#layout.producers.get(producerId)
-    return {
-      firstOffset: entry?.txnFirstOffset ?? -1,
-      admission: entry?.markerOffset ?? -1,
-      producerEpoch: entry?.epoch ?? -1,
-      coordinatorEpoch: entry?.coordinatorEpoch ?? -1
-    }
+    return this.#layout.producers.transactionOf(producerId)
   }
 
   /** Producers with an open transaction, the oldest first. */

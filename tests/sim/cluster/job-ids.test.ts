@@ -1,10 +1,11 @@
 // Job ids in a cluster: failovers, added partitions, transactions, tiering, clock skew and earlier metadata versions.
+
+import { TransactionalProducer } from '@streambus/client'
+import type { AddOptions } from '@streambus/client/queue'
 import { addJobsApi, errorByCode, JOB_ID_HEADER, JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
 import { type BatchOptions, RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { TransactionalProducer } from '../../../packages/client/src/producer/transactional-producer.ts'
-import { JobWriter } from '../../../packages/client/src/queue/job-writer.ts'
-import type { AddOptions } from '../../../packages/client/src/queue/types.ts'
+import { JobWriter } from '../broker-parts.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'
 import { TieredPartition, withTiering } from './tiered-topic.ts'

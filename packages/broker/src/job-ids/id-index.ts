@@ -2,7 +2,7 @@
 import { ageMs, type Clock, skippedMs } from '@streambus/base'
 import { timeSlicer } from '@streambus/base/scheduling'
 import { ADDED_HEADER, JOB_ID_HEADER, JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
-import { forEachRecord, isTransactional, type RecordHeader, readMaxTimestamp } from '@streambus/protocol/records'
+import { forEachRecord, isTransactional, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, type KeyHash } from '@streambus/storage-log'
 import { offsetForTimestamp, whenLoaded } from '../replica/across-tiers.ts'
 import type { Leadership } from '../replica/leadership.ts'
@@ -17,11 +17,6 @@ const SLICE_MS = 5
 const DOWNLOAD_WAIT_MS = 10_000
 /** Expired ids are freed this many times per deduplication window. Until then they count toward the limit. */
 const EXPIRIES_PER_WINDOW = 16
-
-/** The value of the last header with this name. */
-export function headerOf(headers: readonly RecordHeader[], name: string): Buffer | null {
-  return headers.findLast(({ key }) => key === name)?.value ?? null
-}
 
 /** A leader never truncates its log, so an index is valid for one leadership. It includes uncommitted records. */
 export class IdIndex {
@@ -137,13 +132,16 @@ export class IdIndex {
   #addIds(batch: Buffer): void {
     const { skips } = this.#clock
     const oldestMs = this.#nowMs() - this.windowMs
-    forEachRecord(batch, {}, ({ offset, timestamp, headers }) => {
-      const id = headerOf(headers, JOB_ID_HEADER)
+    forEachRecord(batch, {}, record => {
+      const id = record.header(JOB_ID_HEADER)
       if (id === null) return
-      // Only the time that a test has skipped after the job was added counts toward its age.
-      const addedMs = Number(headerOf(headers, ADDED_HEADER)?.toString() ?? timestamp)
-      const timeMs = timestamp + skippedMs(skips, 0) - skippedMs(skips, addedMs)
-      if (timeMs >= oldestMs) this.#table.put(id, offset, timeMs)
+      let timeMs = record.timestamp
+      if (skips !== undefined && skips.length > 0) {
+        // Only the time that a test has skipped after the job was added counts toward its age.
+        const addedMs = Number(record.header(ADDED_HEADER)?.toString() ?? timeMs)
+        timeMs += skippedMs(skips, 0) - skippedMs(skips, addedMs)
+      }
+      if (timeMs >= oldestMs) this.#table.put(id, record.offset, timeMs)
     })
   }
 

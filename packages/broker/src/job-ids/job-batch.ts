@@ -8,24 +8,30 @@ import {
   JOB_ID_WINDOW_SETTING
 } from '@streambus/protocol'
 import {
-  type BatchRecord,
   type BatchSummary,
+  forEachRecord,
   InvalidRecordError,
   isTransactional,
   partitionForKey,
   RecordBatchBuilder,
   type RecordError,
-  readCodec,
-  readRecords
+  type RecordInput,
+  readCodec
 } from '@streambus/protocol/records'
 import type { TopicSettings } from '../config/topic.ts'
 import type { Leadership } from '../replica/leadership.ts'
-import { headerOf, ID_LIMIT_REMEDY } from './id-index.ts'
+import { ID_LIMIT_REMEDY } from './id-index.ts'
 
 /** Bounds the work and the response of one request. A client's batches of 256 KiB have fewer jobs. */
 const JOBS_MAX = 40_000
 /** Only this many record errors have a message, so that a response is not much larger than its request. */
 const MESSAGES_MAX = 100
+
+interface JobRecord extends RecordInput {
+  readonly id: Buffer | null
+  readonly hasDueTime: boolean
+  timestamp: number
+}
 
 /** The constructor and the checks throw InvalidRecordError, which lists the jobs at fault. */
 export class JobBatch {
@@ -33,7 +39,7 @@ export class JobBatch {
   readonly summary: BatchSummary
   /** The id of each job, or null if it has none. */
   readonly ids: readonly (Buffer | null)[]
-  readonly #records: readonly BatchRecord[]
+  readonly #records: JobRecord[] = []
 
   constructor(leader: Leadership, bytes: Buffer) {
     if (readCodec(bytes, 0) !== 'none' || isTransactional(bytes, 0)) {
@@ -44,35 +50,38 @@ export class JobBatch {
     if (this.summary.recordCount > JOBS_MAX) {
       throw new InvalidRecordError(Errors.MESSAGE_TOO_LARGE, `a batch has at most ${JOBS_MAX} jobs`)
     }
-    this.#records = readRecords(bytes)
-    this.ids = this.#records.map(({ headers }) => headerOf(headers, JOB_ID_HEADER))
+    forEachRecord(bytes, {}, record => {
+      const { key, value, headers, timestamp } = record
+      const hasDueTime = record.header(ADDED_HEADER) !== null
+      this.#records.push({ key, value, headers, timestamp, hasDueTime, id: record.header(JOB_ID_HEADER) })
+    })
+    this.ids = this.#records.map(({ id }) => id)
   }
 
   get hasKeylessIds(): boolean {
-    return this.ids.some((id, index) => id !== null && this.#records[index]?.key === null)
+    return this.#records.some(({ id, key }) => id !== null && key === null)
   }
 
   /** Whether the ids of all keyless jobs hash to `partition`. */
   belongsTo(partition: number, idPartitionCount: number): boolean {
-    return this.ids.every(
-      (id, index) =>
-        id === null || this.#records[index]?.key !== null || partitionForKey(id, idPartitionCount) === partition
+    return this.#records.every(
+      ({ id, key }) => id === null || key !== null || partitionForKey(id, idPartitionCount) === partition
     )
   }
 
   check(settings: TopicSettings, nowMs: number): void {
     const seenIds = new Set<string>()
-    this.#rejectAny('INVALID_RECORD', id => {
+    this.#rejectAny('INVALID_RECORD', ({ id }) => {
       if (id === null) return null
       if (id.length === 0 || id.length > JOB_ID_BYTES_MAX) return `a job id must have 1 to ${JOB_ID_BYTES_MAX} bytes`
       const seenCount = seenIds.size
       return seenIds.add(id.toString('latin1')).size > seenCount ? null : 'the job id appears twice in the batch'
     })
     const problem = windowProblem(settings)
-    this.#rejectAny('POLICY_VIOLATION', id => (id === null ? null : problem))
-    this.#rejectAny('INVALID_TIMESTAMP', (id, record) => {
-      if (hasDueTime(record)) return dueTimeProblem(record.timestamp - nowMs, settings)
-      return id === null ? timestampProblem(record.timestamp - nowMs, settings) : null
+    this.#rejectAny('POLICY_VIOLATION', ({ id }) => (id === null ? null : problem))
+    this.#rejectAny('INVALID_TIMESTAMP', ({ id, hasDueTime, timestamp }) => {
+      if (hasDueTime) return dueTimeProblem(timestamp - nowMs, settings)
+      return id === null ? timestampProblem(timestamp - nowMs, settings) : null
     })
   }
 
@@ -80,7 +89,7 @@ export class JobBatch {
   checkIdLimit(knownCount: number, countMax: number): void {
     const problem = `the partition has reached its limit of ${countMax} job ids; ${ID_LIMIT_REMEDY}`
     let count = knownCount
-    this.#rejectAny('POLICY_VIOLATION', id => (id !== null && ++count > countMax ? problem : null))
+    this.#rejectAny('POLICY_VIOLATION', ({ id }) => (id !== null && ++count > countMax ? problem : null))
   }
 
   /**
@@ -89,25 +98,21 @@ export class JobBatch {
    */
   stamped(nowMs: number): Buffer {
     const builder = new RecordBatchBuilder()
-    for (const [index, record] of this.#records.entries()) {
-      if (hasDueTime(record)) builder.append({ ...record, timestamp: Math.max(record.timestamp, nowMs) })
-      else builder.append(this.ids[index] === null ? record : { ...record, timestamp: nowMs })
+    for (const record of this.#records) {
+      if (record.hasDueTime ? record.timestamp < nowMs : record.id !== null) record.timestamp = nowMs
+      builder.append(record)
     }
     return builder.build(this.summary)
   }
 
-  #rejectAny(errorName: ErrorName, problemOf: (id: Buffer | null, record: BatchRecord) => string | null): void {
+  #rejectAny(errorName: ErrorName, problemOf: (record: JobRecord) => string | null): void {
     const errors: RecordError[] = []
     for (const [index, record] of this.#records.entries()) {
-      const problem = problemOf(this.ids[index] ?? null, record)
+      const problem = problemOf(record)
       if (problem !== null) errors.push({ index, message: errors.length < MESSAGES_MAX ? problem : '' })
     }
     if (errors[0] !== undefined) throw new InvalidRecordError(Errors[errorName], errors[0].message, errors)
   }
-}
-
-function hasDueTime({ headers }: BatchRecord): boolean {
-  return headerOf(headers, ADDED_HEADER) !== null
 }
 
 /** The log is the only store of ids, so it must keep its records for the whole window. */

@@ -1,7 +1,6 @@
 // One partition while this broker leads it: appends and reads batches, and wakes the requests that wait for it.
 
 import { timeSlicer } from '@streambus/base/scheduling'
-import { produceApi } from '@streambus/protocol'
 import {
   type BatchRules,
   type BatchSummary,
@@ -32,6 +31,8 @@ const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024
 const VALIDATION_SLICE_MS = 5
 /** A batch that is recompressed for `compression.type` must fit in memory. */
 const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
+/** The first Produce version that allows every codec. */
+const ZSTD_PRODUCE_VERSION = 7
 
 /**
  * The verification guard (`admission`) of a producer that its coordinator has not verified. A valid guard is the offset
@@ -480,7 +481,7 @@ export class Leadership {
 
   #jobRules(batch: Buffer): BatchRules {
     return {
-      ...this.#batchRules(produceApi.accepted.max),
+      ...this.#batchRules(ZSTD_PRODUCE_VERSION),
       timestampBeforeMaxMs: Number.POSITIVE_INFINITY,
       timestampAfterMaxMs: Number.POSITIVE_INFINITY,
       decompressedBytesMax: batch.length

@@ -31,7 +31,7 @@ interface BatchEntry {
   readonly isRepeat: boolean
 }
 
-type BatchResult = Omit<AddJobsResponse, 'throttleTimeMs'>
+type BatchResult = Omit<AddJobsResponse, 'throttleTimeMs' | symbol>
 
 const BATCH_BYTES = 256 * 1024
 const PRODUCER_EPOCH_MAX = 2 ** 15 - 2

@@ -19,8 +19,8 @@ const addJobsRequest = message({
 /**
  * A batch is appended whole or not at all. Without an error, `baseOffset` is −1 in two cases, in which the client sends
  * the remaining jobs in a new batch. Either `duplicates` lists the jobs whose ids are known, with the offsets of the
- * committed originals. Or a keyless job's id belongs to another partition, when hashed over `idPartitionCount`, which is
- * otherwise 0.
+ * committed originals. Or a keyless job's id belongs to another partition, when hashed over `idPartitionCount`, which
+ * is otherwise 0.
  */
 const addJobsResponse = responseTo(addJobsRequest, [
   int32('throttleTimeMs', { fallback: 0 }),

@@ -69,6 +69,23 @@ export class RecordView {
     return headers
   }
 
+  /** The value of the last header with this ASCII name, or null. Unlike `headers`, it decodes no names. */
+  header(name: string): Buffer | null {
+    const bytes = this.#bytes
+    const cursor = new RecordCursor(bytes, this.headersAt, this.end)
+    let value: Buffer | null = null
+    for (let index = 0; index < this.headerCount; index++) {
+      const keyBytes = cursor.varint()
+      let isMatch = keyBytes === name.length
+      for (let i = 0; isMatch && i < keyBytes; i++) isMatch = bytes[cursor.at + i] === name.charCodeAt(i)
+      cursor.at += keyBytes
+      const valueBytes = cursor.varint()
+      if (isMatch) value = valueBytes < 0 ? null : bytes.subarray(cursor.at, cursor.at + valueBytes)
+      cursor.at += Math.max(valueBytes, 0)
+    }
+    return value
+  }
+
   /** Returns a record that stays valid after the visit. Its buffers are still views into the batch. */
   toRecord(): BatchRecord {
     const { offset, timestamp, key, value, headers } = this

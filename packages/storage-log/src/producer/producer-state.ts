@@ -1,6 +1,7 @@
 // Tracks the sequences, epochs and transactions of producers, and rejects batches that are out of order.
 import { ageMs, type TimeSkips } from '@streambus/base'
 import { AppendError } from '../errors.ts'
+import type { ProducerTransaction } from '../log-options.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 
 /** The number of recent batches cached per producer. As in Kafka, it equals the limit of in-flight requests. */
@@ -168,6 +169,16 @@ export class ProducerState {
     return this.#producers.get(producerId)
   }
 
+  transactionOf(producerId: number): ProducerTransaction {
+    const entry = this.#producers.get(producerId)
+    return {
+      firstOffset: entry?.txnFirstOffset ?? -1,
+      admission: entry?.markerOffset ?? -1,
+      producerEpoch: entry?.epoch ?? -1,
+      coordinatorEpoch: entry?.coordinatorEpoch ?? -1
+    }
+  }
+
   /** First offset of the oldest open transaction, or −1. Consumers with read_committed stop there. */
   get firstUndecidedOffset(): number {
     if (this.#open.size === 0) return -1
@@ -205,7 +216,7 @@ export class ProducerState {
   /** Whether a duplicate is among the producer's cached batches, so that its original offsets are known. */
   isCached(batch: SequencedBatch): boolean {
     const entry = this.#producers.get(batch.producerId)
-    return entry !== undefined && entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch)) >= 0
+    return entry?.epoch === batch.producerEpoch && entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch)) >= 0
   }
 
   apply(batch: SequencedBatch, lastOffset: number, nowMs: number): void {
