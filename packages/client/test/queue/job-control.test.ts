@@ -1,0 +1,126 @@
+import { createPartitionsApi } from '@streambus/protocol'
+import { createTopics, startBroker, type TestBroker } from '@streambus/testkit'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { withClient } from '../../src/connect.ts'
+import type { JobReference, QueueOptions } from '../../src/queue/index.ts'
+import { JobControl } from '../../src/queue/job-control.ts'
+import { configure, openQueue, range, uniqueName, untilAborted } from './fixtures.ts'
+
+const NO_JOBS = { ready: 0, inFlight: 0, delayed: 0, backingOff: 0, blocked: 0, deadLetterPending: 0 }
+
+let broker: TestBroker
+beforeAll(async () => {
+  broker = await startBroker({ memory: true })
+})
+afterEach(() => broker.faults.clear())
+afterAll(() => broker.stop())
+
+const open = (options: QueueOptions = {}, name?: string) =>
+  openQueue({ ...broker.clients.queue, ...options }, name).queue
+
+test('a waiting job is found by its id or position, and does not run once it is cancelled', async () => {
+  const queue = open({ partitions: 4 })
+  const runAt = Date.now() + 3_600_000
+  const named = await queue.add({ to: 'ada' }, { id: 'reminder', key: 'k', headers: { a: 'b' }, runAt })
+  const plain = await queue.add('plain', { key: 'k' })
+  expect(await queue.counts()).toEqual({ ...NO_JOBS, ready: 1, delayed: 1 })
+  const job = await queue.getJob('reminder')
+  expect(job).toMatchObject({ id: 'reminder', data: { to: 'ada' }, key: 'k', headers: { a: 'b' } })
+  expect(job).toMatchObject({ partition: named.partition, offset: 0, state: 'delayed', attempts: 0, runAt })
+  expect(await queue.getJob(named)).toEqual(job)
+  expect(await queue.getJob(plain.id)).toMatchObject({ ...plain, state: 'ready', runAt: null })
+
+  expect([await queue.cancel('reminder'), await queue.cancel(plain)]).toEqual([true, true])
+  expect([await queue.cancel('reminder'), await queue.getJob(plain)]).toEqual([false, null])
+  expect(await queue.counts()).toEqual(NO_JOBS)
+  await queue.add('kept', { key: 'k' })
+  expect(await new Promise(resolve => queue.work(({ data }) => resolve(data)))).toBe('kept')
+})
+
+test('a running job cannot be cancelled, but a blocked one and one that backs off can', async () => {
+  const queue = open({ ordered: true, backoff: '1h' })
+  const jobs = [await queue.add('runs', { key: 'k' }), await queue.add('waits', { key: 'k' }), await queue.add('fails')]
+  queue.work(({ data, signal }) => (data === 'fails' ? Promise.reject(new Error('no')) : untilAborted(signal)), {
+    concurrency: 3
+  })
+  await expect.poll(() => queue.counts()).toEqual({ ...NO_JOBS, inFlight: 1, blocked: 1, backingOff: 1 })
+  expect(await Promise.all(jobs.map(job => queue.getJob(job)))).toMatchObject([
+    { state: 'inFlight', attempts: 1 },
+    { state: 'blocked', attempts: 0 },
+    { state: 'backingOff', attempts: 1, runAt: expect.any(Number) }
+  ])
+  expect(await Promise.all(jobs.map(job => queue.cancel(job)))).toEqual([false, true, true])
+  expect(await queue.counts()).toEqual({ ...NO_JOBS, inFlight: 1 })
+})
+
+test('an id that was added to several partitions is cancelled in all', async () => {
+  const queue = open({ partitions: 4 })
+  await Promise.all(range(8).map(n => queue.add(n, { id: 'same', key: `key-${n}` })))
+  expect((await queue.counts()).ready).toBeGreaterThan(1)
+  expect(await queue.cancel('same')).toBe(true)
+  expect(await queue.counts()).toEqual(NO_JOBS)
+})
+
+test('an unknown job is null, and an invalid reference or undecodable data is an error', async () => {
+  const queue = open()
+  for (const id of ['nothing', '0:7', '99:0'])
+    expect([await queue.getJob(id), await queue.cancel(id)]).toEqual([null, false])
+  for (const job of [17, undefined, { id: 'a' }]) await expect(queue.cancel(job as never)).rejects.toThrow(TypeError)
+  const added = await open({ codec: 'bytes' }, queue.name).add(Buffer.from('{'))
+  await expect(queue.getJob(added)).rejects.toMatchObject({ code: 'UNDECODABLE' })
+  expect(await queue.cancel(added)).toBe(true)
+})
+
+test('a burst of delayed jobs is counted at once, and many can be cancelled concurrently', async () => {
+  const queue = open({ partitions: 1 })
+  const jobs = await Promise.all(range(30_000).map(n => queue.add(n, { delay: '1h' })))
+  expect(await queue.counts()).toEqual({ ...NO_JOBS, delayed: 30_000 })
+  expect(await Promise.all(jobs.slice(0, 500).map(job => queue.cancel(job)))).not.toContain(false)
+  expect((await queue.counts()).delayed).toBe(29_500)
+})
+
+test('without a worker, the jobs of an existing topic and of its new partitions are counted', async () => {
+  const name = uniqueName()
+  await createTopics(broker.bootstrap, { [name]: { partitions: 1 } })
+  const queue = open({}, name)
+  await queue.add('first')
+  expect((await queue.counts()).ready).toBe(1)
+  const request = { topics: [{ name, count: 4, assignments: null }], timeoutMs: 30_000, validateOnly: false }
+  await withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, c => c.sendToAny(createPartitionsApi, request))
+  const producer = open({}, name)
+  const jobs = await Promise.all(range(8).map(n => producer.add(n, { key: `key-${n}` })))
+  expect(await queue.cancel(jobs.find(({ partition }) => partition > 0) ?? '')).toBe(true)
+  expect((await queue.counts()).ready).toBe(8)
+})
+
+test('a group whose start is not decided yet has no counts', async () => {
+  const name = uniqueName()
+  await configure(broker.bootstrap, { type: 'group', name }, { 'share.auto.offset.reset': 'latest' })
+  await expect(open({}, name).counts()).rejects.toThrow('start a worker')
+})
+
+test('close waits for a pending cancellation', async () => {
+  const queue = open()
+  const cancellation = queue.cancel(await queue.add('job'))
+  await queue.close()
+  expect(await cancellation).toBe(true)
+  await expect(queue.counts()).rejects.toMatchObject({ code: 'CLOSED' })
+})
+
+test('a cancellation whose response is lost is unconfirmed, and one whose request is lost is retried', async () => {
+  const queue = open({ partitions: 1 })
+  const [first, second] = [await queue.add(1), await queue.add(2)]
+  const cancel = (job: JobReference, fault: 'dropResponse' | 'disconnect'): Promise<boolean> =>
+    withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, cluster => {
+      let requestCount = 0
+      const retry = async <T>(run: () => Promise<T>): Promise<T> => {
+        // The first request is the lookup.
+        if (++requestCount === 2) await broker.faults[fault]({ api: 'ControlJob', count: 1 })
+        return cluster.retry(run)
+      }
+      return new JobControl({ cluster, topic: queue.name, groupId: queue.name, retry }).cancel(job)
+    })
+  await expect(cancel(first, 'dropResponse')).rejects.toMatchObject({ code: 'CANCEL_UNCONFIRMED' })
+  expect(await queue.getJob(first)).toBeNull()
+  expect(await cancel(second, 'disconnect')).toBe(true)
+})

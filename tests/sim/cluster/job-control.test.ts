@@ -1,0 +1,59 @@
+// Looking up, cancelling and counting jobs on five brokers.
+import { alterShareOffsets, JobControl } from '@streambus/client'
+import { expect, test } from 'vitest'
+import { clientOf } from './queues/workers.ts'
+import { withSimCluster } from './scripted.ts'
+import { SimCluster } from './sim-cluster.ts'
+
+const FIVE = { brokers: 5, settings: { 'offsets.topic.num.partitions': '1' } }
+const FAILOVER_MS = 10_000
+
+async function startQueue(cluster: SimCluster, assignment: number[][]) {
+  const topic = await cluster.admin.createTopic({ name: 'jobs', assignment })
+  const client = clientOf(cluster.session(), cluster.ids)
+  const offsets = [0, 1].map(partition => ({ topic: 'jobs', partition, offset: 0 }))
+  const reset = (): Promise<unknown> => alterShareOffsets(client, 'workers', offsets)
+  await reset()
+  await cluster.healed()
+  for (const index of [0, 1]) await cluster.produce({ topic, index }, ['a', 'b', 'c'])
+  return { control: new JobControl({ cluster: client, topic: 'jobs', groupId: 'workers' }), reset }
+}
+
+test('a cancellation survives a failover and a power loss of all brokers, but not an offset reset', () =>
+  withSimCluster(FIVE, async cluster => {
+    const { control, reset } = await startQueue(cluster, [[4, 2, 3], [5, 1, 2]])
+    expect(await control.cancel('0:1')).toBe(true)
+    await cluster.stop('power', 4)
+    await cluster.sleep(FAILOVER_MS)
+    expect(await control.counts()).toMatchObject({ ready: 5 })
+    expect(await control.cancel('0:2')).toBe(true)
+    await cluster.stop('power', 1, 2, 3, 5)
+    cluster.start(...cluster.ids)
+    await cluster.healed()
+    const jobs = await Promise.all(['0:0', '0:1', '0:2'].map(id => control.find(id)))
+    expect(jobs).toMatchObject([[{ state: 'ready' }], [], []])
+    await reset()
+    expect(await control.counts()).toMatchObject({ ready: 6 })
+  }))
+
+test('an offline partition fails every call that needs it', () =>
+  withSimCluster(FIVE, async cluster => {
+    const { control } = await startQueue(cluster, [[4], [5]])
+    expect(await control.find('an-id')).toEqual([])
+    await cluster.stop('power', 5)
+    await cluster.sleep(FAILOVER_MS)
+    const results = await Promise.allSettled([control.counts(), control.find('an-id'), control.cancel('1:0')])
+    for (const result of results) expect(result).toMatchObject({ reason: { errorName: 'LEADER_NOT_AVAILABLE' } })
+    expect(await control.cancel('0:0')).toBe(true)
+  }))
+
+test('below metadata.version 29, jobs can only be counted', () => {
+  const cluster = new SimCluster(FIVE)
+  for (const machine of cluster.machines.values()) machine.maxVersion = 3
+  return cluster.run(async () => {
+    const { control } = await startQueue(cluster, [[4], [5]])
+    const reason = { code: 'UNSUPPORTED', message: expect.stringContaining('metadata.version=29') }
+    const results = await Promise.allSettled([control.counts(), control.find('0:0'), control.cancel('0:0')])
+    expect(results).toMatchObject([{ value: { ready: 6 } }, { reason }, { reason }])
+  })
+})
