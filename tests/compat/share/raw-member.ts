@@ -110,7 +110,7 @@ export function topicsOf(
   topicId: string,
   partitionIndex: number,
   acknowledgements: readonly Acknowledgement[] = []
-): ShareAcknowledgeRequest['topics'] {
+): Input<ShareAcknowledgeRequest>['topics'] {
   const acknowledgementBatches = acknowledgements.map(([firstOffset, lastOffset, ...acknowledgeTypes]) => ({
     firstOffset,
     lastOffset,

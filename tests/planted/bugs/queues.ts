@@ -31,11 +31,11 @@ export const QUEUE_BUGS: readonly Bug[] = [
     '(void sink.write(name, letters), letters.map(() => null))'
   ]),
   bug('q5', 'a failover releases the locks of a key-ordered group', 'share/delivery-state.ts', [
-    'if (isFirstOfKey && this.#options.settings().isKeyOrdered) return this.renew(record)',
+    'if (isFirstOfKey && keepsLocks(this.#options.settings())) return this.renew(record)',
     ''
   ]),
   bug('q6', 'a disconnect releases the locks of a key-ordered group', 'share/share-partition.ts', [
-    ' || (isDisconnect && this.#settings.isKeyOrdered)',
+    ' || (isDisconnect && keepsLocks(this.#settings))',
     ''
   ]),
   bug('q7', 'a failover ends the delay of a job', 'share/in-flight-record.ts', [

@@ -17,6 +17,8 @@ import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
+import { JOB_CONTROL_VERSION } from '../rpc/table.ts'
+import { jobControlError } from '../share/acknowledge.ts'
 
 /** Kafka's `ConfigType` code of strings. */
 export const STRING_TYPE = 2
@@ -86,7 +88,11 @@ export function currentConfigs(options: { readonly config: Config; readonly imag
     problem(resource, overrides, changes = overrides) {
       if (resource !== 'group') return overridesProblem(resource, overrides)
       const broker = effectiveValues(config, layers())
-      return groupConfigsProblem(overrides, broker) ?? deadLetterSettingProblem(changes, broker, image)
+      return (
+        groupConfigsProblem(overrides, broker) ??
+        deadLetterSettingProblem(changes, broker, image) ??
+        lockRetentionProblem(changes, image)
+      )
     }
   }
 }
@@ -132,4 +138,13 @@ function deadLetterTopicProblem(
   const topic = image.topicByName(name)
   if (topic === undefined || acceptsDeadLetters(topic.configs)) return null
   return 'that topic does not accept dead letters; set errors.deadletterqueue.group.enable=true on it first'
+}
+
+/** A broker of an earlier release would ignore the setting, and reject every later change of the group's settings. */
+function lockRetentionProblem(
+  changes: ReadonlyMap<string, string>,
+  { protocolVersion }: Pick<MetadataImage, 'protocolVersion'>
+): string | null {
+  const name = 'share.lock.retention.enable'
+  return changes.has(name) && protocolVersion < JOB_CONTROL_VERSION ? jobControlError(name).message : null
 }

@@ -4,6 +4,7 @@ import { describeConfigsHandler } from '../../src/handlers/32-describe-configs.t
 import { alterConfigsHandler } from '../../src/handlers/33-alter-configs.ts'
 import { incrementalAlterConfigsHandler } from '../../src/handlers/44-incremental-alter-configs.ts'
 import { listConfigResourcesHandler } from '../../src/handlers/74-list-config-resources.ts'
+import { JOB_CONTROL_VERSION } from '../../src/rpc/table.ts'
 import { call, openAdmin } from './admin-harness.ts'
 import { ConsumerClient } from './consumer-client.ts'
 import { GROUP } from './group-client.ts'
@@ -53,6 +54,7 @@ test('a group without settings has those of the broker, whether it exists or not
     'share.heartbeat.interval.ms': '5000 5',
     'share.isolation.level': 'read_uncommitted 5',
     'share.key.ordering.enable': 'false 5',
+    'share.lock.retention.enable': 'false 5',
     'share.partition.max.record.locks': '2000 5',
     'share.record.lock.duration.ms': '30000 5',
     'share.renew.acknowledge.enable': 'true 5',
@@ -71,6 +73,15 @@ test('an override is set, described with its source, listed and deleted', async 
   expect((await alter(SESSION, null))?.errorCode).toBe(0)
   expect(await shown()).toMatchObject({ [SESSION]: '45000 5' })
   expect((await list()).configResources).toEqual([])
+})
+
+test('share.lock.retention.enable requires JOB_CONTROL_VERSION', async () => {
+  const enableAt = (protocolVersion: number) => {
+    Object.assign(admin.image, { protocolVersion })
+    return alter('share.lock.retention.enable', 'true')
+  }
+  expect((await enableAt(JOB_CONTROL_VERSION - 1))?.errorMessage).toContain('feature set metadata.version=29')
+  expect((await enableAt(JOB_CONTROL_VERSION))?.errorCode).toBe(0)
 })
 
 test('AlterConfigs replaces all overrides', async () => {

@@ -104,7 +104,13 @@ describe.each([
   ['the console', viaConsole, viaCli]
 ])('%s', (_, redrive, other) => {
   test('sends copied and rebuilt jobs to their partition in order, once', async () => {
-    const extras = [header('trace', 't'), header('streambus.delay.ms', '9'), header('streambus.redriven.from', 'x-0@0')]
+    const extras = [
+      header('trace', 't'),
+      header('streambus.delay.ms', '9'),
+      header('streambus.added.ms', '9'),
+      header('__dlq.errors.exception.message', 'no'),
+      header('streambus.redriven.from', 'x-0@0')
+    ]
     await produce(jobs, 1, [job('a', extras), job('b', extras), job('c')])
     const letters = [letter(1), letter(0, job('a', extras)), letter(1, {}, { group: 'b' }), letter(2), letter(2)]
     await produce(dlq, 0, letters)

@@ -2,6 +2,7 @@
 
 import type { PartitionOffsets } from '@streambus/admin/changes'
 import {
+  ADDED_HEADER,
   DELAY_HEADER,
   type DeadLetterOrigin,
   ORIGIN_HEADER,
@@ -37,12 +38,12 @@ export function readLetter(record: RecordView, topic: string, partition: number)
 }
 
 /**
- * Builds the record to send back. Drops the delay header, since the job has already waited, and sets the
+ * Builds the record to send back. Drops the delay headers, since the job has already waited, and sets the
  * streambus.redriven.from header to `original`.
  */
 function redrivenJob({ key, value, headers }: NewRecord, original: string): NewRecord {
   const jobHeaders = withoutDeadLetterHeaders(headers).filter(
-    each => each.key !== DELAY_HEADER && each.key !== ORIGIN_HEADER
+    each => each.key !== DELAY_HEADER && each.key !== ADDED_HEADER && each.key !== ORIGIN_HEADER
   )
   return { key, value, headers: [...jobHeaders, { key: ORIGIN_HEADER, value: Buffer.from(original) }] }
 }

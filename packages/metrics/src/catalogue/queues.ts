@@ -44,7 +44,7 @@ export const queueMetrics = {
     ),
     queueFinishedJobs: counter(
       'streambus_queue_finished_jobs_total',
-      'Jobs that left the queue, by outcome: completed, dead_lettered, discarded (failed without a dead-letter topic) or deleted (by retention, DeleteRecords or compaction).',
+      'Jobs that left the queue, by outcome: completed, cancelled, dead_lettered, discarded (failed without a dead-letter topic) or deleted (by retention, DeleteRecords or compaction).',
       { ...baseOptions, labels: ['group', 'topic', 'outcome'] }
     ),
     queueRetries: counter(

@@ -17,8 +17,8 @@ const BELOW_KAFKAS_FLOOR = new Set([
   'DeleteTopicsResponse'
 ])
 
-// Tagged fields that only StreamBus brokers send to each other.
-const OWN_FIELDS = /^FetchResponse\.responses\.partitions\.compaction\b/
+// Tags from here on are StreamBus extensions.
+const OWN_TAG_MIN = 10_000
 
 test.skipIf(definitionsMissing !== null).for(tables.map(table => [table.name, table] as const))(
   '%s is what Kafka defines, field by field',
@@ -29,7 +29,9 @@ test.skipIf(definitionsMissing !== null).for(tables.map(table => [table.name, ta
     if (!BELOW_KAFKAS_FLOOR.has(name)) expect(table.versions.min).toBe(valid.min)
     const flexible = parseVersions(definition.flexibleVersions)
     expect(table.flexibleFrom).toBe(flexible.max < flexible.min ? Number.POSITIVE_INFINITY : flexible.min)
-    const rows = rowsOfTable(table.fields, table.versions).filter(({ path }) => !OWN_FIELDS.test(`${name}.${path}`))
+    const allRows = rowsOfTable(table.fields, table.versions)
+    const ownRows = allRows.filter(({ tag }) => tag !== null && tag >= OWN_TAG_MIN)
+    const rows = allRows.filter(({ path }) => !ownRows.some(own => `${path}.`.startsWith(`${own.path}.`)))
     expect(rows).toEqual(rowsOfDefinition(definition, table.versions))
   }
 )
