@@ -85,7 +85,7 @@ export type CreatedTopic = ApiError | { readonly errorCode: 0; readonly topic: T
 
 /** One change of one setting. `append` and `subtract` apply to lists. */
 export type ConfigOperation =
-  | { readonly name: string; readonly do: 'set' | 'append' | 'subtract'; readonly value: string }
+  | { readonly name: string; readonly do: 'set' | 'set-if-unset' | 'append' | 'subtract'; readonly value: string }
   | { readonly name: string; readonly do: 'delete' }
 
 export interface ConfigAlteration {

@@ -1,5 +1,9 @@
 // Handles IncrementalAlterConfigs v0–1 (KIP-339): changes single settings of a resource and leaves the others alone.
-import { type IncrementalAlterConfigsRequest, incrementalAlterConfigsApi } from '@streambus/protocol'
+import {
+  type IncrementalAlterConfigsRequest,
+  incrementalAlterConfigsApi,
+  SET_IF_UNSET_OPERATION
+} from '@streambus/protocol'
 import type { ApiError, ConfigAlteration, ConfigOperation } from '../controller/controller.ts'
 import { type AlterConfigsServices, alterResources } from './alter-resources.ts'
 import { invalidRequestError } from './errors.ts'
@@ -31,7 +35,7 @@ function changeOf({ configs }: ResourceRequest): Pick<ConfigAlteration, 'operati
 }
 
 function operationOf({ name, configOperation, value }: ResourceRequest['configs'][number]): ConfigOperation | ApiError {
-  const operation = OPERATIONS[configOperation]
+  const operation = configOperation === SET_IF_UNSET_OPERATION ? 'set-if-unset' : OPERATIONS[configOperation]
   if (operation === undefined) {
     return invalidRequestError(
       `${name}: operation ${configOperation} is not one of 0 (set), 1 (delete), 2 (append), 3 (subtract)`

@@ -39,6 +39,7 @@ function resultOf(
   // Deleting an unknown setting succeeds: tools delete settings of other Kafka versions along with real changes.
   if (operation.do === 'delete') return null
   if (operation.do === 'set') return operation.value
+  if (operation.do === 'set-if-unset') return override ?? operation.value
   if (row === undefined) return invalidConfig(`${name} is not a setting of this resource`)
   if (row.type !== LIST_TYPE) return invalidConfig(`${name} is not a list; only set (0) and delete (1) can change it`)
   const currentItems = splitList(canonicalValue(name, override ?? row.value ?? ''))

@@ -69,6 +69,7 @@ import { beginTopicRestoreHandler, endTopicRestoreHandler, listTopicRestoresHand
 import { appendBatchesHandler } from './1013-append-batches.ts'
 import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
+import { acquireJobPermitsHandler } from './1025-acquire-job-permits.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -152,6 +153,7 @@ function shareHandlers(services: HandlerServices): AnyHandler[] {
   const { shares, settings } = services
   const coordinatorHandlers = [
     shareGroupHeartbeatHandler(services),
+    acquireJobPermitsHandler(services),
     shareGroupDescribeHandler(services),
     describeShareGroupOffsetsHandler(services),
     alterShareGroupOffsetsHandler(services),

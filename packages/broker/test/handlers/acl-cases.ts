@@ -209,6 +209,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     }
   },
   ConsumerGroupDescribe: { version: 0, body: { groupIds: ['g'], includeAuthorizedOperations: false } },
+  AcquireJobPermits: { version: 0, body: { groupId: 'g', count: 1, limit: 1, windowMs: 1 } },
   ShareGroupHeartbeat: {
     version: 1,
     body: { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }

@@ -63,6 +63,7 @@ export const REQUIRED_ACLS = {
   ConsumerGroupDescribe: ['DESCRIBE GROUP'],
   ListConfigResources: ['DESCRIBE_CONFIGS CLUSTER'],
   DescribeTopicPartitions: ['DESCRIBE TOPIC'],
+  AcquireJobPermits: ['READ GROUP'],
   ShareGroupHeartbeat: ['READ GROUP', 'DESCRIBE TOPIC'],
   ShareGroupDescribe: ['DESCRIBE GROUP'],
   ShareFetch: ['READ GROUP', 'READ TOPIC'],

@@ -1,5 +1,5 @@
 // Reads and sets the configuration of one topic or group.
-import { describeConfigsApi, incrementalAlterConfigsApi } from '@streambus/protocol'
+import { describeConfigsApi, incrementalAlterConfigsApi, SET_IF_UNSET_OPERATION } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
 import { check } from '../check.ts'
 
@@ -34,14 +34,18 @@ export async function describeConfigs(connection: Connection, { type, name }: Co
   )
 }
 
-/** Sets the given values with IncrementalAlterConfigs, which keeps the other settings. Throws BrokerError. */
+/**
+ * Sets the given values with IncrementalAlterConfigs, which keeps the other settings. With `ifUnset`, which only
+ * StreamBus supports, it also keeps the resource's own values of these settings. Throws BrokerError.
+ */
 export async function setConfigs(
   connection: Connection,
   { type, name }: ConfigResource,
   values: ReadonlyMap<string, string>,
-  { validateOnly = false } = {}
+  { validateOnly = false, ifUnset = false } = {}
 ): Promise<void> {
-  const configs = [...values].map(([setting, value]) => ({ name: setting, configOperation: SET_OPERATION, value }))
+  const configOperation = ifUnset ? SET_IF_UNSET_OPERATION : SET_OPERATION
+  const configs = [...values].map(([setting, value]) => ({ name: setting, configOperation, value }))
   const resources = [{ resourceType: RESOURCE_TYPES[type], resourceName: name, configs }]
   const { responses } = await connection.send(incrementalAlterConfigsApi, { resources, validateOnly })
   check(`${type} ${name}`, responses[0])

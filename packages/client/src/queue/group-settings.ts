@@ -7,10 +7,13 @@ import type { QueueOptions } from './types.ts'
 export const RESET_SETTING = 'share.auto.offset.reset'
 export const DELAY_SETTING = 'share.delay.enable'
 export const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
+export const DEAD_LETTER_PREFIX = 'dlq.'
+const COPY_SETTING = 'errors.deadletterqueue.copy.record.enable'
 const BACKOFF_SETTING = 'share.retry.backoff.ms'
 const BACKOFF_MAX_SETTING = 'share.retry.backoff.max.ms'
 /** The broker's default for share.retry.backoff.max.ms. */
 const BACKOFF_MAX_MS = 300_000
+const DEFAULT_BACKOFF_MS = 1000
 
 export interface GroupSetting {
   readonly name: string
@@ -39,10 +42,39 @@ export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'
   if (delays !== undefined) add('delays', DELAY_SETTING, booleanOf('delays', delays))
   if (deadLetter === false) add('deadLetter', DEAD_LETTER_SETTING, '')
   else if (deadLetter !== undefined) {
-    add('deadLetter', DEAD_LETTER_SETTING, deadLetter === true ? `dlq.${queue}` : textOf('deadLetter', deadLetter))
-    add(null, 'errors.deadletterqueue.copy.record.enable', true)
+    add(
+      'deadLetter',
+      DEAD_LETTER_SETTING,
+      deadLetter === true ? DEAD_LETTER_PREFIX + queue : textOf('deadLetter', deadLetter)
+    )
+    add(null, COPY_SETTING, true)
   }
   return settings
+}
+
+/** The settings that a new queue gets if it lacks an option. Each is applied with the others of its option. */
+export interface DefaultSettings {
+  readonly option: 'backoff' | 'deadLetter'
+  readonly values: ReadonlyMap<string, string>
+}
+
+/** The defaults that neither the queue's options nor the group's own settings override. */
+export function defaultSettings(
+  queue: string,
+  settings: readonly GroupSetting[],
+  groupConfigs: Configs | null
+): DefaultSettings[] {
+  const isUnset = (name: string): boolean =>
+    !groupConfigs?.get(name)?.isOwn && settings.every(each => each.name !== name)
+  const defaults: DefaultSettings[] = []
+  if (isUnset(BACKOFF_SETTING))
+    defaults.push({ option: 'backoff', values: new Map([[BACKOFF_SETTING, String(DEFAULT_BACKOFF_MS)]]) })
+  // A dead letter that its reader cannot process is already kept.
+  if (isUnset(DEAD_LETTER_SETTING) && !queue.startsWith(DEAD_LETTER_PREFIX)) {
+    const values = new Map([[DEAD_LETTER_SETTING, DEAD_LETTER_PREFIX + queue]]).set(COPY_SETTING, 'true')
+    defaults.push({ option: 'deadLetter', values })
+  }
+  return defaults
 }
 
 /** Whether the broker has the setting, and the queue may replace its current value. */

@@ -13,9 +13,10 @@ import {
   retry,
   WireError
 } from '@streambus/wire-client'
+import { type ConfigResource, type Configs, describeConfigs, setConfigs } from '../admin/configs.ts'
 import { isFatal } from '../share/share-member.ts'
 import { QueueError } from './errors.ts'
-import { messageOf } from './explain.ts'
+import { isDenied, messageOf } from './explain.ts'
 import { checkNames, invalidOption, textOf } from './options.ts'
 import type { ConnectionOptions, SaslOptions } from './types.ts'
 
@@ -51,6 +52,24 @@ export class QueueClient {
         this.cluster.forget()
       }
     })
+  }
+
+  /** The settings of a topic or group. Null if the principal lacks DescribeConfigs. */
+  async describe(resource: ConfigResource): Promise<Configs | null> {
+    try {
+      return await this.retry(async () => describeConfigs(await this.cluster.any(), resource))
+    } catch (error) {
+      if (isDenied(error)) return null
+      throw error
+    }
+  }
+
+  configure(
+    resource: ConfigResource,
+    values: ReadonlyMap<string, string>,
+    options?: Parameters<typeof setConfigs>[3]
+  ): Promise<void> {
+    return this.retry(async () => setConfigs(await this.cluster.any(), resource, values, options))
   }
 
   close(): Promise<void> {

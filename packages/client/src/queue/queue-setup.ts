@@ -1,24 +1,27 @@
 // Creates a queue's topics and configures its group, or checks what an administrator has set up.
-import { DELAY_MS_MAX, Errors, shareFetchApi } from '@streambus/protocol'
+import { Errors, shareFetchApi } from '@streambus/protocol'
 import { BrokerError, DEFAULT_RETRY, formatAddress } from '@streambus/wire-client'
-import { type ConfigResource, type Configs, describeConfigs, setConfigs } from '../admin/configs.ts'
+import { type ConfigResource, type Configs, describeConfigs } from '../admin/configs.ts'
 import { EARLIEST, logOffsets } from '../admin/list-offsets.ts'
 import { MissingBrokers } from '../admin/missing-brokers.ts'
 import { alterShareOffsets, fetchShareOffsets } from '../admin/share-groups.ts'
-import { createTopics, type NewTopic } from '../admin/topics.ts'
-import { check } from '../check.ts'
+import type { NewTopic } from '../admin/topics.ts'
 import { findCoordinator } from '../coordinators.ts'
 import { QueueError } from './errors.ts'
-import { isDenied } from './explain.ts'
+import { isDenied, messageOf } from './explain.ts'
 import {
+  DEAD_LETTER_PREFIX,
   DEAD_LETTER_SETTING,
   DELAY_SETTING,
+  type DefaultSettings,
+  defaultSettings,
   type GroupSetting,
   isOff,
   RESET_SETTING,
   shouldApply
 } from './group-settings.ts'
-import { CLOCK, type QueueClient } from './queue-client.ts'
+import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
+import { ACCEPT_DEAD_LETTERS, ensureDeadLetterTopic, ensureTopic, lacksOptIn, TOPIC_CONFIGS } from './queue-topics.ts'
 
 export interface QueueSetupOptions {
   readonly client: QueueClient
@@ -28,20 +31,11 @@ export interface QueueSetupOptions {
   readonly onWarning: (error: Error) => void
 }
 
-/** Twice the maximum delay, so that a job with that delay is retained for a week after it is due. */
-const RETENTION_MS = 2 * DELAY_MS_MAX
-const TOPIC_CONFIGS = [
-  { name: 'retention.ms', value: String(RETENTION_MS) },
-  // The broker's default may be compaction, which would delete all but the last job of each key.
-  { name: 'cleanup.policy', value: 'delete' }
-]
-const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
-/** Added to the dead-letter topic's max.message.bytes, because a dead letter has more headers than its job. */
-const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
 /** A wrong address or wrong security settings should fail soon. */
 const FIRST_CONNECT_RETRY = { ...DEFAULT_RETRY, totalMs: 3000 }
 /** How long a successful check of the delay settings is trusted. */
 const DELAY_CHECK_MS = 10_000
+const WITHOUT_DEFAULT = { backoff: 'may retry jobs without a backoff', deadLetter: 'may discard failed jobs' }
 
 export class QueueSetup {
   readonly #options: QueueSetupOptions
@@ -50,6 +44,9 @@ export class QueueSetup {
   /** The share.auto.offset.reset that this queue has stored, which a lagging broker may not show yet. */
   #storedResetPolicy: string | null = null
   #hasWarnedOfSkips = false
+  #hasWarnedOfDefaults = false
+  /** Whether the group had no reset policy, which every queue with AlterConfigs stores. */
+  #wasUnconfigured = false
   #delayCheck: { readonly atMs: number; readonly retentionMs: number } | null = null
 
   constructor(options: QueueSetupOptions) {
@@ -73,7 +70,7 @@ export class QueueSetup {
   async runForWorker(): Promise<void> {
     const { client, groupId, settings } = this.#options
     await this.run()
-    const groupConfigs = await this.#describe(this.#group)
+    const groupConfigs = await client.describe(this.#group)
     // A producer enables delays only in its own group, so a worker in another group must enable them itself.
     if (groupConfigs !== null && !settings.some(({ name }) => name === DELAY_SETTING)) {
       await this.#configure([{ option: null, name: DELAY_SETTING, value: 'true' }], groupConfigs)
@@ -89,8 +86,8 @@ export class QueueSetup {
   async checkDelays(): Promise<number> {
     const atMs = CLOCK.monotonicMs()
     if (this.#delayCheck !== null && atMs - this.#delayCheck.atMs < DELAY_CHECK_MS) return this.#delayCheck.retentionMs
-    const { groupId, topic } = this.#options
-    const groupConfigs = await this.#describe(this.#group)
+    const { client, groupId, topic } = this.#options
+    const groupConfigs = await client.describe(this.#group)
     if (groupConfigs === null) {
       const reason = `cannot check that group ${groupId} has ${DELAY_SETTING}=true, so the job might run early`
       throw new QueueError(
@@ -105,17 +102,21 @@ export class QueueSetup {
       throw new QueueError('DELAYS_DISABLED', `${reason}; create the queue with delays: true`)
     }
     await this.#configure([{ option: 'delay', name: DELAY_SETTING, value: 'true' }], groupConfigs)
-    const retentionMs = Number((await this.#describe({ type: 'topic', name: topic.name }))?.get('retention.ms')?.value)
+    const retentionMs = Number((await client.describe({ type: 'topic', name: topic.name }))?.get('retention.ms')?.value)
     this.#delayCheck = { atMs, retentionMs: retentionMs >= 0 ? retentionMs : Number.POSITIVE_INFINITY }
     return this.#delayCheck.retentionMs
   }
 
   async #setUp(): Promise<void> {
-    const { topic, groupId, settings } = this.#options
+    const { client, topic, groupId, settings } = this.#options
     await this.#checkBroker()
-    const groupConfigs = await this.#describe(this.#group)
+    const groupConfigs = await client.describe(this.#group)
     if (groupConfigs !== null) this.#checkSupport(settings, groupConfigs)
-    const isNew = await this.#ensureTopic({ ...topic, configs: TOPIC_CONFIGS })
+    this.#wasUnconfigured ||= groupConfigs?.get(RESET_SETTING)?.isOwn === false
+    // The reader of a dead-letter topic may start before the queue that it belongs to.
+    const isDeadLetterTopic = topic.name.startsWith(DEAD_LETTER_PREFIX) && groupConfigs?.has(DEAD_LETTER_SETTING)
+    const configs = isDeadLetterTopic ? [...TOPIC_CONFIGS, ACCEPT_DEAD_LETTERS] : TOPIC_CONFIGS
+    const isNew = await ensureTopic(client, { ...topic, configs })
     if (groupConfigs === null) this.#warnUnchecked()
     const appliedSettings = groupConfigs === null ? [] : await this.#configure(settings, groupConfigs)
     this.#storedResetPolicy = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
@@ -133,6 +134,7 @@ export class QueueSetup {
   /** Initializes the group's offsets, so that its backlog and metrics include jobs added before a worker joins. */
   async #initializeGroup(groupConfigs: Configs | null): Promise<void> {
     const { client, groupId, topic, onWarning } = this.#options
+    await this.#applyDefaults(groupConfigs)
     const policy = this.#resetPolicy(groupConfigs)
     const isApacheKafka = groupConfigs?.has(DELAY_SETTING) === false
     if (policy !== null && (isApacheKafka || policy.trim().toLowerCase() !== 'earliest')) return
@@ -140,6 +142,45 @@ export class QueueSetup {
     this.#hasWarnedOfSkips = true
     const reason = `group ${groupId} has members on other topics, so earlier jobs in ${topic.name} may be skipped`
     onWarning(new QueueError('NON_EMPTY_GROUP', `${reason}; an administrator must set ${RESET_SETTING}=earliest`))
+  }
+
+  /** Gives a new queue a backoff and a dead-letter topic, or warns once. An existing queue keeps its behavior. */
+  async #applyDefaults(groupConfigs: Configs | null): Promise<void> {
+    const { client, groupId, topic, settings, onWarning } = this.#options
+    const defaults = defaultSettings(topic.name, settings, groupConfigs)
+    if (defaults.length === 0 || !(this.#wasUnconfigured || (await isUnusedGroup(client, groupId)))) return
+    const problems: string[] = []
+    for (const each of defaults) {
+      await this.#applyDefault(each, groupConfigs).catch(error => {
+        if (isTransient(error) || (error instanceof QueueError && error.code === 'CLOSED')) throw error
+        problems.push(`${WITHOUT_DEFAULT[each.option]} (${messageOf(error)})`)
+      })
+    }
+    if (problems.length === 0 || this.#hasWarnedOfDefaults) return
+    this.#hasWarnedOfDefaults = true
+    const remedy =
+      'an administrator can set it up with the options backoff and deadLetter, or with 0 and false to accept this'
+    onWarning(new QueueError('DEFAULTS_NOT_APPLIED', `queue ${topic.name} ${problems.join(', and ')}; ${remedy}`))
+  }
+
+  /** Never replaces a value, because another process may be storing its options at the same time. */
+  async #applyDefault({ values }: DefaultSettings, groupConfigs: Configs | null): Promise<void> {
+    const { client, topic } = this.#options
+    const names = [...values.keys()]
+    if (groupConfigs === null) throw new Error('the principal lacks DescribeConfigs on the group')
+    if (!names.every(name => groupConfigs.has(name))) throw new Error(`the broker has no ${names[0]}`)
+    const deadLetterTopic = values.get(DEAD_LETTER_SETTING)
+    if (deadLetterTopic !== undefined) {
+      await client.configure(this.#group, values, { ifUnset: true, validateOnly: true }).catch(error => {
+        if (!lacksOptIn(error)) throw error
+      })
+      await ensureDeadLetterTopic(client, deadLetterTopic, topic)
+    }
+    await client.configure(this.#group, values, { ifUnset: true })
+    await this.#awaitSettings(
+      names.map(name => ({ name, value: null })),
+      () => this.#leaderIds()
+    )
   }
 
   async #checkBroker(): Promise<void> {
@@ -201,31 +242,21 @@ export class QueueSetup {
     const { client } = this.#options
     const values = new Map(changes.map(({ name, value }) => [name, value]))
     try {
-      await client.retry(async () => setConfigs(await client.cluster.any(), this.#group, values, { validateOnly }))
+      await client.configure(this.#group, values, { validateOnly })
       return true
     } catch (error) {
+      if (validateOnly && lacksOptIn(error)) return true
       if (validateOnly && isDenied(error)) return false
-      throw error
-    }
-  }
-
-  /** Null if the principal lacks DescribeConfigs. */
-  async #describe(resource: ConfigResource): Promise<Configs | null> {
-    const { client } = this.#options
-    try {
-      return await client.retry(async () => describeConfigs(await client.cluster.any(), resource))
-    } catch (error) {
-      if (isDenied(error)) return null
       throw error
     }
   }
 
   /**
    * Waits until these brokers report the group settings. A broker that becomes leader or coordinator later has already
-   * read them from the metadata log.
+   * read them from the metadata log. A null value stands for any value of the group's own.
    */
   async #awaitSettings(
-    expected: readonly Omit<GroupSetting, 'option'>[],
+    expected: readonly { readonly name: string; readonly value: string | null }[],
     brokers: () => Promise<readonly number[]>
   ): Promise<void> {
     const { client, groupId } = this.#options
@@ -234,7 +265,7 @@ export class QueueSetup {
       const configs = await describeConfigs(await client.cluster.node(nodeId), this.#group)
       const { name, value } = expected.find(each => !hasValue(configs, each.name, each.value)) ?? {}
       if (name === undefined) return
-      const detail = `broker ${nodeId} does not have ${name}=${value}; another client may have changed it`
+      const detail = `broker ${nodeId} does not have ${name}${value === null ? '' : `=${value}`}; another client may have changed it`
       throw new BrokerError(Errors.REQUEST_TIMED_OUT, `group ${groupId}`, detail)
     }
     await client.retry(async () => Promise.all((await brokers()).map(checkBroker)))
@@ -245,33 +276,10 @@ export class QueueSetup {
     return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
   }
 
-  /** Creates the topic if it is missing. Resolves to whether it was missing. */
-  async #ensureTopic(topic: NewTopic): Promise<boolean> {
-    const { client } = this.#options
-    const subject = `topic ${topic.name}`
-    let wasMissing = false
-    await client.retry(async () => {
-      const [topicMetadata] = (await client.cluster.metadata([topic.name])).topics
-      if (topicMetadata?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return check(subject, topicMetadata)
-      wasMissing = true
-      const [createResult] = await createTopics(client.cluster, [topic])
-      if (createResult?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) {
-        const remedy = 'an administrator must create it, or grant Create on it'
-        throw new QueueError('TOPIC_AUTHORIZATION_FAILED', `${subject} does not exist; ${remedy}`)
-      }
-      if (createResult?.errorCode !== Errors.TOPIC_ALREADY_EXISTS.code) check(subject, createResult)
-    })
-    return wasMissing
-  }
-
   async #ensureDeadLetterTopic(name: string, groupConfigs: Configs): Promise<void> {
-    const { topic, onWarning } = this.#options
-    const sourceConfigs = await this.#describe({ type: 'topic', name: topic.name })
-    const bytesMax = Number(sourceConfigs?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
-    const sizeConfigs = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
-    const configs = [...TOPIC_CONFIGS, ...sizeConfigs, { name: DEAD_LETTER_OPT_IN, value: 'true' }]
+    const { client, topic, onWarning } = this.#options
     try {
-      await this.#ensureTopic({ name, replicationFactor: topic.replicationFactor, configs })
+      await ensureDeadLetterTopic(client, name, topic)
     } catch (error) {
       if (!isDenied(error)) throw error
       const reason = `cannot check that the dead-letter topic ${name} exists, and without it dead jobs stay in the backlog`
@@ -284,8 +292,9 @@ export class QueueSetup {
   }
 }
 
-function hasValue(configs: Configs, name: string, value: string): boolean {
-  return isSameValue(configs.get(name)?.value ?? '', value)
+function hasValue(configs: Configs, name: string, value: string | null): boolean {
+  const entry = configs.get(name)
+  return value === null ? entry?.isOwn === true : isSameValue(entry?.value ?? '', value)
 }
 
 /** Compares config values. Booleans are case-insensitive, as on the broker. */
@@ -293,6 +302,22 @@ function isSameValue(actual: string | null, desiredValue: string): boolean {
   return (
     actual === desiredValue || (/^(true|false)$/.test(desiredValue) && actual?.trim().toLowerCase() === desiredValue)
   )
+}
+
+/** Whether the group has no state for any topic. False if the principal may not read that. */
+async function isUnusedGroup(client: QueueClient, groupId: string): Promise<boolean> {
+  try {
+    return (await client.retry(() => fetchShareOffsets(client.cluster, [groupId]))).length === 0
+  } catch (error) {
+    if (isUnusableGroup(error)) return false
+    throw error
+  }
+}
+
+/** A producer needs no group, and a worker reports a missing ACL or an unusable group when it joins. */
+function isUnusableGroup(error: unknown): boolean {
+  const name = error instanceof BrokerError ? error.errorName : null
+  return isDenied(error) || name === 'GROUP_ID_NOT_FOUND' || name === 'UNSUPPORTED_VERSION'
 }
 
 /**
@@ -320,10 +345,8 @@ async function initializeGroup(client: QueueClient, groupId: string, topic: stri
   try {
     return await client.retry(initialize)
   } catch (error) {
-    const name = error instanceof BrokerError ? error.errorName : null
-    if (name === 'NON_EMPTY_GROUP') return client.retry(hasState)
-    // A producer needs no group, and a worker reports a missing ACL or an unusable group when it joins.
-    if (isDenied(error) || name === 'GROUP_ID_NOT_FOUND' || name === 'UNSUPPORTED_VERSION') return true
+    if (error instanceof BrokerError && error.errorName === 'NON_EMPTY_GROUP') return client.retry(hasState)
+    if (isUnusableGroup(error)) return true
     throw error
   }
 }

@@ -46,7 +46,7 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly codec?: 'json' | 'bytes' | Codec<Data> | undefined
   /** The maximum number of delivery attempts per job. */
   readonly attempts?: number | undefined
-  /** The backoff before the second attempt. It doubles with each further attempt, and has jitter. */
+  /** The backoff before the second attempt. It doubles with each further attempt, and has jitter. A new queue has 1 s. */
   readonly backoff?: Duration | undefined
   readonly backoffMax?: Duration | undefined
   /** Whether jobs with the same key run one at a time, in the order in which they were added. */
@@ -56,7 +56,10 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
    * own setting disables them.
    */
   readonly delays?: boolean | undefined
-  /** The topic for jobs that are rejected or have no attempts left. `true` means `dlq.` and the queue's name. */
+  /**
+   * The topic for jobs that are rejected or have no attempts left. `true`, which a new queue has, means `dlq.` and the
+   * queue's name. With `false`, such jobs are discarded.
+   */
   readonly deadLetter?: boolean | string | undefined
   /** How long the job of an unresponsive worker stays locked. A running job's lock is renewed. */
   readonly lockDuration?: Duration | undefined

@@ -2,7 +2,7 @@
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { alterShareOffsets, createTopic, fetchShareOffsets, withClient } from '../../src/index.ts'
-import type { AddOptions, Job, QueueOptions } from '../../src/queue/index.ts'
+import { type AddOptions, type Job, type Queue, type QueueOptions, RejectError } from '../../src/queue/index.ts'
 import { configure, openQueue, ownConfigs, uniqueName } from './fixtures.ts'
 
 let broker: TestBroker
@@ -82,4 +82,65 @@ test('add accepts a null key and a Map of headers, and drops the reserved header
 
 test.for(['ab', ['a'], new Set(['a']), new Map([[1, 'a']]), 7])('add rejects the headers %o', async headers => {
   await expect(open().queue.add(1, { headers } as unknown as AddOptions)).rejects.toThrow(TypeError)
+})
+
+const BACKOFF = 'share.retry.backoff.ms'
+const DEAD_LETTER = 'errors.deadletterqueue.topic.name'
+
+async function rejectOne(queue: Queue): Promise<void> {
+  queue.work(() => Promise.reject(new RejectError('no')), { onFailed() {} })
+  await queue.add('job')
+}
+
+test('a new queue backs off and keeps its failed jobs, also if a producer came first', async () => {
+  for (const name of [uniqueName(), await existingTopic()]) {
+    await open({}, name).queue.ready()
+    const { queue, errors } = open({}, name)
+    await rejectOne(queue)
+    await expect.poll(async () => (await broker.records(`dlq.${name}`, { as: 'string' })).at(-1)?.value).toBe('"job"')
+    expect([(await settingsOf(name))[BACKOFF], errors]).toEqual(['1000', []])
+  }
+})
+
+test('a queue of an earlier release keeps its behavior', async () => {
+  const name = await existingTopic()
+  await configure(broker.bootstrap, { type: 'group', name }, { 'share.auto.offset.reset': 'earliest' })
+  await withClient(connection(), cluster =>
+    alterShareOffsets(cluster, name, [{ topic: name, partition: 0, offset: 0 }])
+  )
+  await open({}, name)
+    .queue.work(() => {})
+    .ready()
+  expect(Object.keys(await settingsOf(name))).toEqual(['share.auto.offset.reset', 'share.delay.enable'])
+})
+
+test('defaults never replace the options of a process that starts at the same time', async () => {
+  const name = uniqueName()
+  await Promise.all([{}, { backoff: 7, deadLetter: false }].map(options => open(options, name).queue.ready()))
+  expect(await settingsOf(name)).toMatchObject({ [BACKOFF]: '7', [DEAD_LETTER]: '' })
+})
+
+test.for([{}, { deadLetter: true }])('any dead-letter reader may start before a queue with %o', async options => {
+  const readers = [
+    (name: string) => open({}, name).queue.ready(),
+    (name: string) => withClient(connection(), cluster => createTopic(cluster, { name }))
+  ]
+  for (const startReader of readers) {
+    const { queue, name } = open(options)
+    await startReader(`dlq.${name}`)
+    await rejectOne(queue)
+    await expect.poll(() => broker.records(`dlq.${name}`)).toHaveLength(1)
+    expect(await ownConfigs(broker.bootstrap, { type: 'topic', name: `dlq.${name}` })).toHaveProperty([
+      'max.message.bytes'
+    ])
+  }
+})
+
+test('a topic with other records does not become the dead-letter topic, and the queue warns once', async () => {
+  const { queue, name, errors } = open()
+  await broker.produce(`dlq.${name}`, 'other')
+  await Promise.all([queue.work(() => {}).ready(), queue.work(() => {}).ready()])
+  expect(errors).toMatchObject([{ code: 'DEFAULTS_NOT_APPLIED', message: expect.stringContaining('discard') }])
+  expect(await settingsOf(name)).not.toHaveProperty([DEAD_LETTER])
+  expect(await settingsOf(name)).toHaveProperty([BACKOFF])
 })

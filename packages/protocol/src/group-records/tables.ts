@@ -152,7 +152,12 @@ export const shareGroupValue = message({
   name: 'ShareGroupMetadataValue',
   versions: '0',
   flexible: '0+',
-  fields: [int32('epoch'), int64('metadataHash', { clamped: true })]
+  fields: [
+    int32('epoch'),
+    int64('metadataHash', { clamped: true }),
+    // The state of the rate limit, which Kafka and older releases skip.
+    array('permitGrants', [int64('atMs'), int32('count')], { tag: 10_001 })
+  ]
 })
 export type ShareGroupValue = Message<typeof shareGroupValue>
 

@@ -121,3 +121,6 @@ export const listConfigResourcesResponse = responseTo(listConfigResourcesRequest
 export type ListConfigResourcesResponse = Message<typeof listConfigResourcesResponse>
 
 export const listConfigResourcesApi = api(74, listConfigResourcesRequest, listConfigResourcesResponse)
+
+/** A `configOperation` that only StreamBus has: it sets a value unless the resource already has its own. */
+export const SET_IF_UNSET_OPERATION = 100

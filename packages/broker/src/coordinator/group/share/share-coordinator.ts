@@ -1,5 +1,6 @@
 // The coordinator of share groups as request handlers use it, with one method for each kind of request.
 
+import type { AcquireJobPermitsRequest } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
@@ -11,6 +12,7 @@ import type { GroupResult } from '../group.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { StartOffsets } from '../share-state/share-state-manager.ts'
 import type { ShareHeartbeat } from './membership.ts'
+import type { Permits } from './permits.ts'
 import type { ShareGroupSnapshot, ShareShard } from './share-shard.ts'
 
 const REQUIRED_LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
@@ -34,6 +36,10 @@ export class ShareCoordinator {
   /** Handles ShareGroupHeartbeat, with which a member joins, stays in or leaves the group. */
   heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatResponse> {
     return this.#execute(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
+  }
+
+  acquirePermits(request: AcquireJobPermitsRequest): Promise<Permits> {
+    return this.#execute(request.groupId, (shard, nowMs) => shard.acquirePermits(request, nowMs))
   }
 
   describe(groupId: string): Promise<ShareGroupSnapshot> {

@@ -9,6 +9,7 @@ import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { fromList, NO_PARTITIONS, type TopicPartitions } from '../consumer/topic-partitions.ts'
 import type { Group } from '../group.ts'
 import type { ShareStateStore } from '../share-state/share-state-store.ts'
+import type { PermitGrant } from './permits.ts'
 
 export type MembershipRecord = ShareGroupRecord | ShareMemberRecord | ShareAssignmentRecord
 
@@ -52,6 +53,7 @@ export class ShareGroup implements Group {
   readonly #states: Pick<ShareStateStore, 'topicsOf'>
   readonly #members = new Map<string, ShareMember>()
   #epoch = 0
+  #permitGrants: readonly PermitGrant[] = []
 
   constructor(groupId: string, states: Pick<ShareStateStore, 'topicsOf'>) {
     this.groupId = groupId
@@ -61,6 +63,10 @@ export class ShareGroup implements Group {
   /** The group epoch, which is bumped when a member joins or leaves, or its subscription or assignment changes. */
   get epoch(): number {
     return this.#epoch
+  }
+
+  get permitGrants(): readonly PermitGrant[] {
+    return this.#permitGrants
   }
 
   get members(): ReadonlyMap<string, ShareMember> {
@@ -126,6 +132,7 @@ export class ShareGroup implements Group {
   replay(record: MembershipRecord, writtenMs: number): boolean {
     if (record.kind === 'share-group') {
       this.#epoch = record.value?.epoch ?? 0
+      this.#permitGrants = record.value?.permitGrants ?? []
       return record.value === null
     }
     const { memberId } = record
@@ -144,8 +151,12 @@ export class ShareGroup implements Group {
 }
 
 /** Bumps the group epoch. No metadata hash is needed: every heartbeat compares the assignment with the topics. */
-export function nextEpochRecord({ groupId, epoch }: ShareGroup): ShareGroupRecord {
-  return { kind: 'share-group', groupId, value: { epoch: epoch + 1, metadataHash: 0 } }
+export function nextEpochRecord({ groupId, epoch, permitGrants }: ShareGroup): ShareGroupRecord {
+  return groupRecord(groupId, epoch + 1, permitGrants)
+}
+
+export function groupRecord(groupId: string, epoch: number, permitGrants: readonly PermitGrant[]): ShareGroupRecord {
+  return { kind: 'share-group', groupId, value: { epoch, metadataHash: 0, permitGrants } }
 }
 
 export function memberTombstones(groupId: string, memberId: string): MembershipRecord[] {

@@ -1,5 +1,6 @@
 // The share groups of one shard. Routes their records and requests to the classes that manage members and share state.
 
+import type { AcquireJobPermitsRequest } from '@streambus/protocol'
 import type { ShareRecord } from '@streambus/protocol/group-records'
 import { isHidden } from '../../../metadata/hidden-topics.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
@@ -10,7 +11,8 @@ import type { GroupContext } from '../group-context.ts'
 import { ShareStateManager, type StartOffsets } from '../share-state/share-state-manager.ts'
 import { type SharePartitionState, ShareStateStore } from '../share-state/share-state-store.ts'
 import { checkShareHeartbeat, type ShareHeartbeat, ShareMembership } from './membership.ts'
-import { nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
+import { grantPermits, type Permits } from './permits.ts'
+import { groupRecord, nextEpochRecord, ShareGroup, type ShareMember } from './share-group.ts'
 
 export interface ShareShardOptions extends GroupContext {
   /** The shard's groups of all types, by id. Group ids are unique across types. */
@@ -89,6 +91,14 @@ export class ShareShard {
     checkShareHeartbeat(request)
     const group = request.memberEpoch === JOIN_EPOCH ? this.#findOrCreate(groupId) : this.existing(groupId)
     return this.#membership.heartbeat(group, request, nowMs)
+  }
+
+  /** Permits are committed before the response, so that a failover does not reset the rate limit. */
+  acquirePermits(request: AcquireJobPermitsRequest, nowMs: number): GroupResult<Permits> {
+    const { groupId, epoch, permitGrants } = this.existing(request.groupId)
+    const ageOf = (atMs: number): number => this.#options.timers.ageMs(atMs, nowMs)
+    const { grants, ...response } = grantPermits(permitGrants, request, { nowMs, ageOf })
+    return { records: grants === null ? [] : [groupRecord(groupId, epoch, grants)], response }
   }
 
   /** Sets the start offsets of share partitions, and creates the group if needed. */

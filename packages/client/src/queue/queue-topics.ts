@@ -1,0 +1,73 @@
+// Creates the topic of a queue and its dead-letter topic.
+import { DELAY_MS_MAX, Errors } from '@streambus/protocol'
+import { BrokerError } from '@streambus/wire-client'
+import { LATEST, listOffsets } from '../admin/list-offsets.ts'
+import { createTopics, type NewTopic } from '../admin/topics.ts'
+import { check } from '../check.ts'
+import { QueueError } from './errors.ts'
+import { isDenied } from './explain.ts'
+import type { QueueClient } from './queue-client.ts'
+
+/** Twice the maximum delay, so that a job with that delay is retained for a week after it is due. */
+const RETENTION_MS = 2 * DELAY_MS_MAX
+export const TOPIC_CONFIGS = [
+  { name: 'retention.ms', value: String(RETENTION_MS) },
+  // The broker's default may be compaction, which would delete all but the last job of each key.
+  { name: 'cleanup.policy', value: 'delete' }
+]
+const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
+/** Added to the dead-letter topic's max.message.bytes, because a dead letter has more headers than its job. */
+const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
+export const ACCEPT_DEAD_LETTERS = { name: DEAD_LETTER_OPT_IN, value: 'true' }
+
+/** Creates the topic if it is missing. Resolves to whether it was missing. */
+export async function ensureTopic(client: QueueClient, topic: NewTopic): Promise<boolean> {
+  const subject = `topic ${topic.name}`
+  let wasMissing = false
+  await client.retry(async () => {
+    const [topicMetadata] = (await client.cluster.metadata([topic.name])).topics
+    if (topicMetadata?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return check(subject, topicMetadata)
+    wasMissing = true
+    const [createResult] = await createTopics(client.cluster, [topic])
+    if (createResult?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) {
+      const remedy = 'an administrator must create it, or grant Create on it'
+      throw new QueueError('TOPIC_AUTHORIZATION_FAILED', `${subject} does not exist; ${remedy}`)
+    }
+    if (createResult?.errorCode !== Errors.TOPIC_ALREADY_EXISTS.code) check(subject, createResult)
+  })
+  return wasMissing
+}
+
+/**
+ * Creates the dead-letter topic of `source`. A reader may have created it first, so a topic that was never written to
+ * gets the settings that it lacks, if the principal may change them.
+ */
+export async function ensureDeadLetterTopic(client: QueueClient, name: string, source: NewTopic): Promise<void> {
+  const sourceConfigs = await client.describe({ type: 'topic', name: source.name })
+  const bytesMax = Number(sourceConfigs?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
+  const sizeConfigs = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
+  const configs = [...TOPIC_CONFIGS, ...sizeConfigs, ACCEPT_DEAD_LETTERS]
+  await ensureTopic(client, { name, replicationFactor: source.replicationFactor, configs })
+  const resource = { type: 'topic', name } as const
+  const current = await client.describe(resource)
+  const isOptedIn = current?.get(DEAD_LETTER_OPT_IN)?.isOwn === true
+  const missing = (isOptedIn ? sizeConfigs : configs).filter(each => current?.get(each.name)?.isOwn === false)
+  if (missing.length === 0 || !(await isNeverWritten(client, name))) return
+  await client.configure(resource, new Map(missing.map(each => [each.name, each.value]))).catch(error => {
+    if (!isDenied(error)) throw error
+  })
+}
+
+/** Whether the broker has rejected a dead-letter topic only because the topic does not accept dead letters yet. */
+export function lacksOptIn(error: unknown): boolean {
+  return error instanceof BrokerError && error.message.includes(DEAD_LETTER_OPT_IN)
+}
+
+/** False if a partition is offline. */
+async function isNeverWritten(client: QueueClient, topic: string): Promise<boolean> {
+  const { cluster } = client
+  const metadata = (await client.retry(() => cluster.topic(topic))).partitions
+  if (metadata.some(({ leaderId }) => leaderId < 0)) return false
+  const endOffsets = await listOffsets(cluster, topic, { partitions: [...metadata.keys()], timestampMs: LATEST })
+  return [...endOffsets.values()].every(offset => offset === 0)
+}

@@ -1,0 +1,23 @@
+// Message schemas of AcquireJobPermits (1025). It is not a Kafka API: a queue worker with a rate limit sends it to its
+// group's coordinator, and starts one job for each permit.
+import { api, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
+
+/** Requests up to `count` permits, such that the group gets at most `limit` permits in any period of `windowMs`. */
+const request = message({
+  name: 'AcquireJobPermitsRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: [string('groupId'), int32('count'), int32('limit'), int32('windowMs')]
+})
+export type AcquireJobPermitsRequest = Message<typeof request>
+
+/** If no permit was granted, `waitMs` is the time until an earlier one leaves the window. */
+const response = responseTo(request, [
+  int32('throttleTimeMs', { fallback: 0 }),
+  int16('errorCode'),
+  string('errorMessage', { nullable: '0+' }),
+  int32('count'),
+  int32('waitMs')
+])
+
+export const acquireJobPermitsApi = api(1025, request, response)
