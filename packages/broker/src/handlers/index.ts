@@ -69,7 +69,7 @@ import { beginTopicRestoreHandler, endTopicRestoreHandler, listTopicRestoresHand
 import { appendBatchesHandler } from './1013-append-batches.ts'
 import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
-import { acquireJobPermitsHandler } from './1025-acquire-job-permits.ts'
+import { acquireJobPermitsHandler } from './1018-acquire-job-permits.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'

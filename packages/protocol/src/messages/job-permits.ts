@@ -1,4 +1,4 @@
-// Message schemas of AcquireJobPermits (1025). It is not a Kafka API: a queue worker with a rate limit sends it to its
+// Message schemas of AcquireJobPermits (1018). It is not a Kafka API: a queue worker with a rate limit sends it to its
 // group's coordinator, and starts one job for each permit.
 import { api, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
@@ -20,4 +20,4 @@ const response = responseTo(request, [
   int32('waitMs')
 ])
 
-export const acquireJobPermitsApi = api(1025, request, response)
+export const acquireJobPermitsApi = api(1018, request, response)
