@@ -40,7 +40,7 @@ test('the CLI selects among topics of one name, replaces a namesake, and purges 
   expect(await streambus(`topic undelete orders --id ${first} --dry-run`)).toContain('can be undeleted')
   await streambus(`topic undelete orders --id ${second}`)
   await expect(streambus('topic undelete orders')).rejects.toThrow('--replace')
-  const consumer = streambus('consume orders --group billing -n 2')
+  const consumer = streambus('consume orders --group billing --follow -n 2')
   await expect
     .poll(() => streambus('topic undelete orders --replace').catch(String))
     .toMatch(/Stop the producers.*consumer group billing still has 1 member.*--yes/s)
