@@ -1,6 +1,6 @@
 // Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log keeps a backup of
 // that file (compacted-epochs), because its batches no longer show where each epoch began.
-import { assert, type Disk, readWhole, withFile } from '@streambus/base'
+import { assert, type Disk, type DiskWork, readWhole, syncedFile, withFile } from '@streambus/base'
 import { checkpointBytes, parseCheckpoint, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
 
@@ -32,6 +32,7 @@ export class EpochCache {
   /** The latest epoch known to have a batch in the log. */
   #writtenEpoch = -1
   #hasFile: boolean
+  #needsSync = false
   /** Whether the file was present and valid. If not, the cache must be rebuilt from the batches. */
   readonly wasIntact: boolean
   /** Why the file is invalid, or null if it is valid or missing. */
@@ -98,7 +99,15 @@ export class EpochCache {
       file.truncate(0)
       file.write([checkpointBytes(rowsOf(this.#epochs, this.#startOffsets))], 0)
     })
+    this.#needsSync = true
     this.#markSaved()
+  }
+
+  /** Fsyncs the file if `save` has created it. The caller fsyncs the directory. */
+  *syncNewFile(): DiskWork {
+    if (!this.#needsSync) return
+    yield () => syncedFile(this.#disk, this.#path)
+    this.#needsSync = false
   }
 
   /** The leader epoch that wrote `offset`, or −1 if the offset is before the first cached epoch. */

@@ -122,9 +122,14 @@ export class LogLayout {
     oldSegment.seal()
   }
 
-  /** Stores a log start offset asynchronously, so that `moveLogStart(offset)` need not block. Throws DiskError. */
-  storeLogStart(offset: number): DiskWork {
-    return this.#logStart.store(offset)
+  /**
+   * Stores a log start offset asynchronously, so that `moveLogStart(offset)` need not block. It also stores the leader
+   * epochs: if the log loses its batches, an election needs them to find a replica that extends it. Throws DiskError.
+   */
+  *storeLogStart(offset: number): DiskWork {
+    this.epochs.save()
+    yield* this.#logStart.store(offset)
+    yield* this.epochs.syncNewFile()
   }
 
   moveLogStart(offset: number): void {

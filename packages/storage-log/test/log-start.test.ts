@@ -1,4 +1,4 @@
-import type { DiskWork } from '@streambus/base'
+import { type DiskWork, withFile } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogStart, readLogStart } from '../src/log-start.ts'
@@ -66,7 +66,7 @@ test('a prepared deletion waits for nothing, and a log that was closed meanwhile
   for (let i = 0; i < 3; i++) append(log)
   log.activeSegment.syncNow()
   const prepared = done(log.prepareDeletion(2))
-  for (let i = 0; i < 2; i++) {
+  for (let i = 0; i < 3; i++) {
     disk.completeSyncs()
     await settled()
   }
@@ -92,4 +92,18 @@ test('a full disk skips the preparation, and a failed fsync is fatal', async () 
   disk.failNext('sync', { code: 'EIO', path: 'log-start' })
   await done(log.prepareDeletion(2))
   expect(fatal.map(({ code }) => code)).toEqual(['EIO'])
+})
+
+test('a log that loses its batches after a deletion still knows the leader epoch of the deleted records', async () => {
+  for (let index = 0; index < 20; index++) {
+    const disk = newDisk()
+    const { log } = openLog(disk)
+    for (let i = 0; i < 3; i++) append(log)
+    log.activeSegment.syncNow()
+    await done(log.prepareDeletion(2))
+    disk.crash({ choice: { kind: 'random', index } })
+    withFile(disk, `${DIRECTORY}/${'0'.repeat(20)}.log`, { create: true }, file => file.truncate(0))
+    const { logEndOffset, latestEpoch } = openLog(disk).log
+    expect([logEndOffset, latestEpoch]).toEqual([2, log.latestEpoch])
+  }
 })
