@@ -14,6 +14,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'coordinator',
     'handlers',
     'http',
+    'job-ids',
     'metadata',
     'metrics',
     'net',
@@ -87,6 +88,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'config',
     'controller',
     'coordinator',
+    'job-ids',
     'metadata',
     'partition-access',
     'protocol',
@@ -130,6 +132,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'share',
     'storage-log'
   ],
+  'job-ids': ['config', 'protocol', 'protocol/records', 'replica', 'rpc', 'share', 'storage-log'],
   share: ['config', 'metadata', 'partition-access', 'protocol', 'protocol/records', 'replica', 'rpc', 'storage-log'],
   coordinator: [
     'config',

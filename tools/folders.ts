@@ -78,6 +78,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
     'What follows a committed offset: records, their age, and the retention headroom',
   'packages/broker/src/tiered/backup': 'The continuous backup: cuts, and the collection of unneeded objects',
   'packages/broker/src/tiered': 'Tiered storage: uploads of segments, and reads from the object store',
+  'packages/broker/src/job-ids': 'Deduplicates and looks up jobs by id on the partition leader',
   'packages/broker/src/share': 'Share partitions: record acquisition and acknowledgement on the leader',
   'packages/broker/src/cluster-view': 'Read-only views of this broker and of the whole cluster',
   'packages/broker/src/cluster-view/diagnosis': 'Gathers the findings of all brokers into one diagnosis',

@@ -46,3 +46,4 @@ export { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from '../../packages/
 export { withSyncsCompleted, yieldToEventLoop } from '../../packages/broker/test/completed.ts'
 export { SILENT_GROUP_PROBE, SILENT_TRANSACTION_PROBE } from '../../packages/broker/test/coordinator/silent-probes.ts'
 export { SILENT_REPLICATION_PROBE } from '../../packages/broker/test/replica/replication/silent-probe.ts'
+export { JobWriter } from '../../packages/client/src/queue/job-writer.ts'

@@ -84,7 +84,8 @@ const STREAMBUS_APIS = [
   messages.restoreGroupOffsetsApi,
   messages.listDeletedTopicsApi,
   messages.undeleteTopicApi,
-  messages.purgeTopicApi
+  messages.purgeTopicApi,
+  messages.addJobsApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

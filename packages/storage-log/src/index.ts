@@ -7,6 +7,7 @@ export {
   type CompactionResult,
   compactLog
 } from './compaction/compact-log.ts'
+export { KeyHash } from './compaction/key-hash.ts'
 export type { CompactionRound } from './compaction/plan-round.ts'
 export type { CleanedGroup } from './compaction/rewrite.ts'
 export { LOG_CONFIG_DEFAULTS, type LogConfig } from './config.ts'

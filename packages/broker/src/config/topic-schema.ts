@@ -153,6 +153,27 @@ export const TOPIC_SETTINGS = {
       doc: 'Rejects the deletion of the topic, and DeleteRecords, with POLICY_VIOLATION. Retention and compaction still apply.'
     })
   ),
+  'streambus.job.id.count.max': topicOnly(
+    long({
+      default: 5_000_000,
+      min: 1,
+      doc: 'The most job ids that a partition may have within streambus.job.id.window.ms. Each takes up to 64 bytes of memory on the leader.'
+    })
+  ),
+  'streambus.job.id.partitions': topicOnly(
+    long({
+      default: 0,
+      min: 0,
+      doc: 'The number of partitions over which the ids of keyless jobs are hashed. The first such job replaces 0 with the partition count. After a change, earlier ids may be added again.'
+    })
+  ),
+  'streambus.job.id.window.ms': topicOnly(
+    long({
+      default: 24 * HOUR_MS,
+      min: 1000,
+      doc: 'How long after a job is due its id still prevents duplicates and can be looked up.'
+    })
+  ),
   'streambus.key.schema.validation': topicOnly(
     oneOf({
       ...SCHEMA_VALIDATION_OPTIONS,

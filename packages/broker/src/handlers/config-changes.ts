@@ -1,4 +1,6 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
+
+import { JOB_ID_PARTITIONS_SETTING } from '@streambus/protocol'
 import { canonicalValue } from '../config/canonical.ts'
 import type { DescribedSetting } from '../config/describe.ts'
 import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
@@ -25,7 +27,9 @@ export function configChanges(
     if (value !== null && typeof value !== 'string') return value
     changes.set(name, value)
   }
-  if (isReplacement) for (const key of overrides.keys()) if (!changes.has(key)) changes.set(key, null)
+  // The broker stores the partition count for job ids itself, so a tool that omits it must not remove it.
+  const isOmitted = (key: string): boolean => !changes.has(key) && key !== JOB_ID_PARTITIONS_SETTING
+  if (isReplacement) for (const key of overrides.keys()) if (isOmitted(key)) changes.set(key, null)
   return validateChanges({ configs, resource }, overrides, changes)
 }
 

@@ -69,6 +69,7 @@ import { beginTopicRestoreHandler, endTopicRestoreHandler, listTopicRestoresHand
 import { appendBatchesHandler } from './1013-append-batches.ts'
 import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
+import { addJobsHandler } from './1020-add-jobs.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -103,9 +104,10 @@ export function createRegistry(
 }
 
 function dataHandlers(services: HandlerServices): AnyHandler[] {
-  const { settings, transactions, partitions } = services
+  const { settings, transactions, partitions, jobIds } = services
   return [
     produceHandler({ ...services, transactions: transactions.starts }),
+    ...(jobIds === undefined ? [] : [addJobsHandler({ ...services, jobIds, transactions: transactions.starts })]),
     fetchHandler({
       ...services,
       bytesMax: () => settings()['fetch.max.bytes'],

@@ -13,6 +13,7 @@ import type { DeletedTopics } from '../coordinator/deleted-topics.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
+import type { JobIds } from '../job-ids/job-ids.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { FetchPositions } from '../partition-access/backlog/fetch-positions.ts'
 import type { PartitionReader } from '../partition-access/partition-access.ts'
@@ -75,6 +76,7 @@ export interface HandlerServices {
   /** The preferred read replica for a consumer in `rack`, or −1 for this broker (KIP-392). */
   readonly nearest?: (leader: Leadership, rack: string, fetchOffset: number) => number
   readonly shares?: SharePartitions
+  readonly jobIds?: JobIds
 
   readonly groups: GroupCoordinator
   readonly offsetsTopic: InternalTopic

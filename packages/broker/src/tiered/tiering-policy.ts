@@ -6,7 +6,7 @@ import { tieringProblem } from '../config/topic-tiering.ts'
 import type { ConfigAlteration } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import { metadataLevelOf, REMOTE_STORAGE_VERSION, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
+import { JOB_CONTROL_VERSION, metadataLevelOf, REMOTE_STORAGE_VERSION, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 
 const ENABLE_SETTING = 'remote.storage.enable'
 const BACKUP_SETTING = 'streambus.backup.enable'
@@ -26,7 +26,9 @@ export class TieringPolicy {
 
   /** Returns why the new or existing topic `name` cannot have these config overrides, or null if it can. */
   topicProblem(name: string, configs: Configs): string | null {
-    return this.#backupProblem(name, configs) ?? this.#tieringProblem(name, configs)
+    const jobIdSetting = [...configs.keys()].find(key => key.startsWith('streambus.job.id.'))
+    const jobIdProblem = jobIdSetting === undefined ? null : this.#versionProblem(jobIdSetting, JOB_CONTROL_VERSION)
+    return jobIdProblem ?? this.#backupProblem(name, configs) ?? this.#tieringProblem(name, configs)
   }
 
   #backupProblem(name: string, configs: Configs): string | null {

@@ -137,6 +137,9 @@ test('the topic settings are those of Kafka, flush.policy, and those for schemas
       'streambus.backup.enable',
       'streambus.cleanup.paused.until',
       'streambus.deletion.protection',
+      'streambus.job.id.count.max',
+      'streambus.job.id.partitions',
+      'streambus.job.id.window.ms',
       ...schemas
     ].sort()
   )

@@ -55,6 +55,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
       topicData: [{ name: 't', partitionData: [{ index: 0, records: batchOf(['a']) }] }]
     }
   },
+  AddJobs: { version: 0, body: { topic: 't', partition: 0, timeoutMs: 1_000, records: batchOf(['a']) } },
   Fetch: {
     version: 11,
     body: {

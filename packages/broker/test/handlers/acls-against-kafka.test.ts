@@ -30,7 +30,7 @@ const LAST: ServedApi = 'ConsumerGroupHeartbeat'
 const SELECTED_APIS = process.env['STREAMBUS_ACL_APIS']?.split(',')
 
 const CASES = (Object.keys(REQUIRED_ACLS) as ServedApi[])
-  .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits')
+  .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits' && api !== 'AddJobs')
   .filter(api => !api.includes('Restore') && api !== 'AppendBatches')
   .filter(api => !['ListDeletedTopics', 'UndeleteTopic', 'PurgeTopic'].includes(api))
   // These need g to be a share group, and in Kafka it is a classic group throughout.

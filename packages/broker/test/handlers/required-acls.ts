@@ -9,6 +9,7 @@ type Requirements = readonly (Permission | readonly Permission[])[]
 /** Every API that the broker serves must have a row. */
 export const REQUIRED_ACLS = {
   Produce: ['WRITE TOPIC'],
+  AddJobs: ['WRITE TOPIC'],
   Fetch: ['READ TOPIC'],
   ListOffsets: ['DESCRIBE TOPIC'],
   Metadata: ['DESCRIBE TOPIC'],

@@ -5,6 +5,7 @@ export { Queue } from './queue.ts'
 export type {
   AddedJob,
   AddOptions,
+  AddResult,
   CloseOptions,
   Codec,
   ConnectionOptions,

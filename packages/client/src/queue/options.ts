@@ -1,5 +1,6 @@
 // Validates the options of `streambus/queue`, which often come from plain JavaScript or environment variables.
 import { inspect, types } from 'node:util'
+import { ADDED_HEADER, JOB_ID_HEADER } from '@streambus/protocol'
 import { DELAY_HEADER, ORIGIN_HEADER } from '@streambus/protocol/records'
 import { durationAmbiguity, spelledDurationOf } from '../admin/units.ts'
 import type { AddOptions, Codec, Duration, QueueOptions } from './types.ts'
@@ -44,10 +45,9 @@ export function textOf(name: string, value: string): string {
   return value
 }
 
-/**
- * Converts a job's headers. Omits two that a handler may have copied from its own job: the delay header, and the header
- * that marks a job requeued from the dead-letter topic.
- */
+/** These headers describe one job, so they are dropped when a handler passes on the headers of its own job. */
+const RESERVED_HEADERS: ReadonlySet<string> = new Set([ADDED_HEADER, DELAY_HEADER, JOB_ID_HEADER, ORIGIN_HEADER])
+
 export function headersOf(headers: AddOptions['headers']): { key: string; value: Buffer }[] {
   if (headers === undefined || headers === null) return []
   const isMap = types.isMap(headers)
@@ -56,7 +56,7 @@ export function headersOf(headers: AddOptions['headers']): { key: string; value:
   }
   const entries: [string, string][] = isMap ? [...headers] : Object.entries(headers)
   return entries
-    .filter(([name]) => name !== DELAY_HEADER && name !== ORIGIN_HEADER)
+    .filter(([name]) => !RESERVED_HEADERS.has(name))
     .map(([name, text]) => ({ key: textOf('a header name', name), value: Buffer.from(textOf(`header ${name}`, text)) }))
 }
 

@@ -8,6 +8,7 @@ import { alterShareOffsets, fetchShareOffsets } from '../admin/share-groups.ts'
 import { createTopics, type NewTopic } from '../admin/topics.ts'
 import { check } from '../check.ts'
 import { findCoordinator } from '../coordinators.ts'
+import { applyDeduplicationWindow } from './deduplication-window.ts'
 import { QueueError } from './errors.ts'
 import { isDenied } from './explain.ts'
 import {
@@ -25,6 +26,7 @@ export interface QueueSetupOptions {
   readonly topic: Omit<NewTopic, 'configs'>
   readonly groupId: string
   readonly settings: readonly GroupSetting[]
+  readonly deduplicationWindowMs: number | null
   readonly onWarning: (error: Error) => void
 }
 
@@ -115,7 +117,7 @@ export class QueueSetup {
     await this.#checkBroker()
     const groupConfigs = await this.#describe(this.#group)
     if (groupConfigs !== null) this.#checkSupport(settings, groupConfigs)
-    const isNew = await this.#ensureTopic({ ...topic, configs: TOPIC_CONFIGS })
+    const isNew = await this.#ensureQueueTopic()
     if (groupConfigs === null) this.#warnUnchecked()
     const appliedSettings = groupConfigs === null ? [] : await this.#configure(settings, groupConfigs)
     this.#storedResetPolicy = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
@@ -243,6 +245,16 @@ export class QueueSetup {
   async #leaderIds(): Promise<number[]> {
     const { partitions } = await this.#options.client.cluster.topic(this.#options.topic.name)
     return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
+  }
+
+  /** Resolves to whether the topic was missing. A new topic retains jobs for at least the deduplication window. */
+  async #ensureQueueTopic(): Promise<boolean> {
+    const { client, topic, deduplicationWindowMs: windowMs, onWarning } = this.#options
+    const retention = { name: 'retention.ms', value: String(Math.max(RETENTION_MS, windowMs ?? 0)) }
+    const configs = TOPIC_CONFIGS.map(config => (config.name === retention.name ? retention : config))
+    const isNew = await this.#ensureTopic({ ...topic, configs })
+    if (windowMs !== null) await applyDeduplicationWindow(client, topic.name, windowMs, onWarning)
+    return isNew
   }
 
   /** Creates the topic if it is missing. Resolves to whether it was missing. */

@@ -1,5 +1,6 @@
 // A job queue: a topic, and the share group whose workers run its jobs.
 
+import { deduplicationWindowOf } from './deduplication-window.ts'
 import { QueueError } from './errors.ts'
 import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
@@ -15,7 +16,7 @@ import {
   type WorkerContext,
   withErrorReporting
 } from './queue-worker.ts'
-import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
+import type { AddOptions, AddResult, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
 
 const OPTION_NAMES: readonly (keyof QueueOptions)[] = [
   'bootstrap',
@@ -31,6 +32,7 @@ const OPTION_NAMES: readonly (keyof QueueOptions)[] = [
   'delays',
   'deadLetter',
   'lockDuration',
+  'deduplicationWindow',
   'partitions',
   'replicationFactor',
   'onError'
@@ -60,7 +62,15 @@ export class Queue<Data = unknown> {
     const onError = withErrorReporting(options.onError ?? printError, printError)
     const client = new QueueClient(options)
     const topic = { name, partitions, replicationFactor }
-    const setup = new QueueSetup({ client, topic, groupId, settings: groupSettings(name, options), onWarning: onError })
+    const deduplicationWindowMs = deduplicationWindowOf(options.deduplicationWindow)
+    const setup = new QueueSetup({
+      client,
+      topic,
+      groupId,
+      settings: groupSettings(name, options),
+      deduplicationWindowMs,
+      onWarning: onError
+    })
     const onClosed = (worker: Worker): void => void this.#workers.delete(worker)
     this.name = name
     this.#context = { client, setup, topic: name, groupId, codec: codecOf(options.codec), onError, onClosed }
@@ -74,7 +84,7 @@ export class Queue<Data = unknown> {
   }
 
   /** Resolves once the job is durable. Concurrent calls share batches, and keep their order per key. */
-  async add(data: Data, options: AddOptions = {}): Promise<AddedJob> {
+  async add(data: Data, options: AddOptions = {}): Promise<AddResult> {
     if (!this.#acceptsJobs) throw this.#closedError()
     return this.#writer.add(Buffer.from(this.#context.codec.encode(data)), options)
   }

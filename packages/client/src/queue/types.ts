@@ -60,6 +60,8 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly deadLetter?: boolean | string | undefined
   /** How long the job of an unresponsive worker stays locked. A running job's lock is renewed. */
   readonly lockDuration?: Duration | undefined
+  /** How long after a job is due its id prevents duplicates. It is a setting of the topic, by default 24 hours. */
+  readonly deduplicationWindow?: Duration | undefined
   /** `partitions` and `replicationFactor` apply only when the queue creates its topic. Default: the broker's. */
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
@@ -68,19 +70,35 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
 }
 
 export interface AddOptions {
+  /**
+   * The job is not added if the queue has one with this id within its `deduplicationWindow`. Jobs with the same id must
+   * have the same key. At most 256 bytes, and not of the form `partition:offset`.
+   */
+  readonly id?: string | undefined
   /** Selects the partition. In an `ordered` queue, jobs with the same key run in order. It does not deduplicate. */
   readonly key?: string | null | undefined
-  /** `streambus.delay.ms` and `streambus.redriven.from` are dropped, so that a job's headers can be passed on. */
+  /** The headers for a job's id, delay and redrive are dropped, so that a job's headers can be passed on. */
   readonly headers?: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined
-  /** How long to delay the first delivery. At most seven days. */
+  /** How long to delay the first delivery. At most 400 days. */
   readonly delay?: Duration | undefined
+  /** When the job is due, instead of `delay`: a Date or milliseconds since the Unix epoch. A past time means now. */
+  readonly runAt?: Date | number | undefined
+  /** How long `add` may take. Then it rejects with ADD_ABORTED, or with ADD_UNCONFIRMED if the job was already sent. */
+  readonly timeout?: Duration | undefined
+  /** Aborts `add` as `timeout` does. It does not cancel a job that was added. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface AddedJob {
-  /** `partition:offset`, which is unique within the queue. */
+  /** The id that was passed to `add`, or else `partition:offset`. */
   readonly id: string
   readonly partition: number
   readonly offset: number
+}
+
+export interface AddResult extends AddedJob {
+  /** Present only if `add` got an id. If true, nothing was added, and `offset` is that of the earlier job. */
+  readonly isDuplicate?: boolean
 }
 
 export interface Job<Data = unknown> extends AddedJob {

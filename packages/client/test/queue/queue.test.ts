@@ -60,7 +60,7 @@ describe('add', () => {
   test('rejects invalid input, and close waits for pending jobs', async () => {
     const { queue, name } = open()
     await expect(queue.add(undefined)).rejects.toThrow('a value that JSON can represent')
-    await expect(queue.add(1, { delay: '8d' })).rejects.toThrow('the maximum is 604800000 ms')
+    await expect(queue.add(1, { delay: '401d' })).rejects.toThrow('the maximum is 34560000000 ms')
     await expect(queue.add(1, { delay: Number.NaN })).rejects.toThrow(TypeError)
     await expect(queue.add(1, { priority: 1 } as object)).rejects.toThrow('add has no option priority')
     expect(() => new Queue('a:b')).toThrow("the queue's name")

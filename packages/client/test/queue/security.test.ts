@@ -41,6 +41,13 @@ async function setUpByAdmin(options: QueueOptions = {}): Promise<string> {
   return name
 }
 
+test('Write suffices for job ids, and a window that cannot be checked is reported', async () => {
+  const { queue, errors } = openQueue({ ...as('writer'), deduplicationWindow: '1h' }, await setUpByAdmin())
+  await queue.add(1, { id: 'a' })
+  expect(await queue.add(2, { id: 'a' })).toMatchObject({ isDuplicate: true })
+  expect(errors.map(String)).toContainEqual(expect.stringContaining('deduplicationWindow is neither applied'))
+})
+
 test('Read and Write suffice for a queue that an administrator has set up', async () => {
   const { queue, errors } = openQueue(as('minimal'), await setUpByAdmin())
   await queue.add('first')

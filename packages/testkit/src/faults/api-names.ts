@@ -1,6 +1,7 @@
 // Kafka's names of the APIs that the broker serves, as a type that needs no protocol declarations.
 
 export const API_NAMES = [
+  'AddJobs',
   'AddOffsetsToTxn',
   'AddPartitionsToTxn',
   'AddRaftVoter',

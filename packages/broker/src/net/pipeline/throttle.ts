@@ -1,6 +1,7 @@
 // Charges requests to their clients' quotas, and sets the throttle time in responses.
 import {
   type AnyApi,
+  addJobsApi,
   appendBatchesApi,
   fetchApi,
   type MessagePart,
@@ -18,7 +19,7 @@ export function throttleMsOf(quotas: Quotas, context: PipelineContext, nowMs: nu
   const { apiKey, requestBytes, responseBytes, handledMs, receivedMs } = context
   const percentOfSecond = Math.max(0, handledMs - receivedMs) / 10
   let longestMs = Math.max(context.throttledMs, quotas.charge('request', context, percentOfSecond, nowMs))
-  const isProduce = apiKey === produceApi.key || apiKey === appendBatchesApi.key
+  const isProduce = apiKey === produceApi.key || apiKey === appendBatchesApi.key || apiKey === addJobsApi.key
   if (isProduce) longestMs = Math.max(longestMs, quotas.charge('produce', context, requestBytes, nowMs))
   const isFetch = apiKey === fetchApi.key || apiKey === shareFetchApi.key
   if (isFetch) longestMs = Math.max(longestMs, quotas.charge('fetch', context, responseBytes, nowMs))

@@ -1,6 +1,6 @@
 // Decides which error responses and closed connections are symptoms of a client's mistake.
 import type { SymptomKind } from '@streambus/admin/diagnosis'
-import { type ErrorName, fetchApi, metadataApi, produceApi } from '@streambus/protocol'
+import { addJobsApi, type ErrorName, fetchApi, metadataApi, produceApi } from '@streambus/protocol'
 
 const REJECTED_RECORDS: ReadonlySet<ErrorName> = new Set([
   'CORRUPT_MESSAGE',
@@ -45,7 +45,8 @@ export function symptomOfError(apiKey: number, error: ErrorName): SymptomKind | 
   if (error === 'UNSUPPORTED_SASL_MECHANISM') return 'authentication-failing'
   if (error === 'ILLEGAL_SASL_STATE') return 'wrong-protocol'
   if (error === 'UNKNOWN_TOPIC_OR_PARTITION' && TOPIC_APIS.has(apiKey)) return 'unknown-topic'
-  return apiKey === produceApi.key && REJECTED_RECORDS.has(error) ? 'records-rejected' : null
+  const isWrite = apiKey === produceApi.key || apiKey === addJobsApi.key
+  return isWrite && REJECTED_RECORDS.has(error) ? 'records-rejected' : null
 }
 
 /** The first topic of the response that has this error. */

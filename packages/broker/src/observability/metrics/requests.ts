@@ -324,8 +324,8 @@ function reportWait(waits: WaitProbe, api: ApiMetrics, request: TrackedRequest):
 }
 
 function sliMetricsOf(cells: BrokerMetrics['cells'], name: string): SliMetrics | null {
-  if (name !== 'Produce' && name !== 'Fetch') return null
-  const isProduce = name === 'Produce'
+  const isProduce = name === 'Produce' || name === 'AddJobs'
+  if (!isProduce && name !== 'Fetch') return null
   const sliPrefix = isProduce ? 'produce' : 'fetch'
   const sliCounters = (sli: string) => seriesByLabel(['good', 'bad'], result => cells.sliEvents.child(sli, result))
   return {

@@ -194,6 +194,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     transactions,
     parked,
     shares: running.shares,
+    jobIds: running.jobIds,
     fetchSessions: running.fetchSessions,
     fetchPositions: running.lag.local.fetchPositions,
     schemas: context.schemas.checks,

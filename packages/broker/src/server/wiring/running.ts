@@ -14,6 +14,7 @@ import type { DeletedTopics } from '../../coordinator/deleted-topics.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
+import type { JobIds } from '../../job-ids/job-ids.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import type { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import type { DataAccess } from '../../partition-access/cluster-access.ts'
@@ -44,6 +45,7 @@ export interface RunningSubsystems extends MetadataParts {
   readonly coordinators: Coordinators
   readonly deletedTopics: DeletedTopics
   readonly shares: SharePartitions
+  readonly jobIds: JobIds
   readonly queues: GroupQueues
   readonly lag: LagMonitor
   readonly clusterView: ClusterView

@@ -7,6 +7,7 @@ import { currentConfigs } from '../../handlers/config-catalogue.ts'
 import { configChanges } from '../../handlers/config-changes.ts'
 import { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
 import { settingsServices } from '../../http/console/broker-settings.ts'
+import { JobIds } from '../../job-ids/job-ids.ts'
 import { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster.ts'
 import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
@@ -91,6 +92,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     connector: new LocalConnector(),
     coordinators,
     ...createQueues({ ...context, ...localParts, clock: peers.clock, coordinators, data, configs, lag }),
+    jobIds: new JobIds(peers.clock, context.prng),
     lag,
     timelines,
     peers,

@@ -1,7 +1,7 @@
 // Logs each client request, and applies the faults that match it.
 import type { Clock } from '@streambus/base'
 import { type HandlerResponse, type HookContext, type HookedHandler, NoResponse } from '@streambus/broker'
-import { type FetchRequest, fetchApi, type ProduceRequest, produceApi } from '@streambus/protocol'
+import { addJobsApi, type FetchRequest, fetchApi, type ProduceRequest, produceApi } from '@streambus/protocol'
 import type { ApiName } from '../../faults/api-names.ts'
 import { type FaultHost, type FaultRule, matches } from '../../faults/fault-state.ts'
 import type { LoggedRequest, RequestFilter } from '../../faults/types.ts'
@@ -69,7 +69,7 @@ export class RequestFaults {
     if (matchingRules.length === 0 && !this.isIntercepted) return handler.handle(request, context)
     // Pause the connection's later requests while the test process selects the faults for this request.
     context.holdBack()
-    const retainedRequest = api === produceApi ? withCopiedRecords(request) : request
+    const retainedRequest = api === produceApi || api === addJobsApi ? withCopiedRecords(request) : request
     return this.#handleWithFaults(
       { handler, request: retainedRequest, failing: api === fetchApi ? fullRequest : retainedRequest, context },
       entry,
@@ -174,6 +174,7 @@ interface RequestKeys {
 
 /** Copies a Produce request's records out of the connection's read buffer, which is reused after the first await. */
 function withCopiedRecords(request: Struct): Struct {
+  if (Buffer.isBuffer(request['records'])) return { ...request, records: Buffer.from(request['records']) }
   const topicData = (request as ProduceRequest).topicData.map(topic => ({
     ...topic,
     partitionData: topic.partitionData.map(({ index, records }) => ({
