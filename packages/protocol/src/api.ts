@@ -85,7 +85,8 @@ const STREAMBUS_APIS = [
   messages.listDeletedTopicsApi,
   messages.undeleteTopicApi,
   messages.purgeTopicApi,
-  messages.acquireJobPermitsApi
+  messages.acquireJobPermitsApi,
+  messages.addJobsApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

@@ -70,6 +70,7 @@ import { appendBatchesHandler } from './1013-append-batches.ts'
 import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
 import { acquireJobPermitsHandler } from './1018-acquire-job-permits.ts'
+import { addJobsHandler } from './1020-add-jobs.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -104,9 +105,10 @@ export function createRegistry(
 }
 
 function dataHandlers(services: HandlerServices): AnyHandler[] {
-  const { settings, transactions, partitions } = services
+  const { settings, transactions, partitions, jobIds } = services
   return [
     produceHandler({ ...services, transactions: transactions.starts }),
+    ...(jobIds === undefined ? [] : [addJobsHandler({ ...services, jobIds, transactions: transactions.starts })]),
     fetchHandler({
       ...services,
       bytesMax: () => settings()['fetch.max.bytes'],

@@ -31,6 +31,8 @@ const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024
 const VALIDATION_SLICE_MS = 5
 /** A batch that is recompressed for `compression.type` must fit in memory. */
 const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
+/** The first Produce version that allows every codec. */
+const ZSTD_PRODUCE_VERSION = 7
 
 /**
  * The verification guard (`admission`) of a producer that its coordinator has not verified. A valid guard is the offset
@@ -236,6 +238,16 @@ export class Leadership {
    */
   appendFromClient(batch: Buffer, apiVersion: number, admission = NOT_VERIFIED): AppendedBatch {
     return this.#validateAndAppend(batch, this.#batchRules(apiVersion), admission)
+  }
+
+  /** Validates an uncompressed batch of jobs, except for its timestamps. Throws InvalidRecordError. */
+  validateJobs(batch: Buffer): BatchSummary {
+    return validateBatch(batch, 0, batch.length, { ...this.#jobRules(batch), timestampType: 'CreateTime' })
+  }
+
+  /** Like `appendFromClient`, for an uncompressed batch of jobs whose timestamps the caller has checked. */
+  appendJobs(batch: Buffer): AppendedBatch {
+    return this.#validateAndAppend(batch, this.#jobRules(batch), NOT_VERIFIED)
   }
 
   /**
@@ -465,6 +477,15 @@ export class Leadership {
   #onWritten(isDuplicate: boolean): void {
     this.#advanceHighWatermark()
     if (!isDuplicate) this.replica.probe.committed(0)
+  }
+
+  #jobRules(batch: Buffer): BatchRules {
+    return {
+      ...this.#batchRules(ZSTD_PRODUCE_VERSION),
+      timestampBeforeMaxMs: Number.POSITIVE_INFINITY,
+      timestampAfterMaxMs: Number.POSITIVE_INFINITY,
+      decompressedBytesMax: batch.length
+    }
   }
 
   #batchRules(apiVersion: number): BatchRules {

@@ -7,6 +7,7 @@ import { MissingBrokers } from '../admin/missing-brokers.ts'
 import { alterShareOffsets, fetchShareOffsets } from '../admin/share-groups.ts'
 import type { NewTopic } from '../admin/topics.ts'
 import { findCoordinator } from '../coordinators.ts'
+import { applyDeduplicationWindow } from './deduplication-window.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf } from './explain.ts'
 import {
@@ -21,13 +22,14 @@ import {
   shouldApply
 } from './group-settings.ts'
 import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
-import { ACCEPT_DEAD_LETTERS, ensureDeadLetterTopic, ensureTopic, lacksOptIn, TOPIC_CONFIGS } from './queue-topics.ts'
+import { ACCEPT_DEAD_LETTERS, ensureDeadLetterTopic, ensureTopic, lacksOptIn, topicConfigs } from './queue-topics.ts'
 
 export interface QueueSetupOptions {
   readonly client: QueueClient
   readonly topic: Omit<NewTopic, 'configs'>
   readonly groupId: string
   readonly settings: readonly GroupSetting[]
+  readonly deduplicationWindowMs: number | null
   readonly onWarning: (error: Error) => void
 }
 
@@ -113,10 +115,7 @@ export class QueueSetup {
     const groupConfigs = await client.describe(this.#group)
     if (groupConfigs !== null) this.#checkSupport(settings, groupConfigs)
     this.#wasUnconfigured ||= groupConfigs?.get(RESET_SETTING)?.isOwn === false
-    // The reader of a dead-letter topic may start before the queue that it belongs to.
-    const isDeadLetterTopic = topic.name.startsWith(DEAD_LETTER_PREFIX) && groupConfigs?.has(DEAD_LETTER_SETTING)
-    const configs = isDeadLetterTopic ? [...TOPIC_CONFIGS, ACCEPT_DEAD_LETTERS] : TOPIC_CONFIGS
-    const isNew = await ensureTopic(client, { ...topic, configs })
+    const isNew = await this.#ensureQueueTopic(groupConfigs)
     if (groupConfigs === null) this.#warnUnchecked()
     const appliedSettings = groupConfigs === null ? [] : await this.#configure(settings, groupConfigs)
     this.#storedResetPolicy = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
@@ -274,6 +273,18 @@ export class QueueSetup {
   async #leaderIds(): Promise<number[]> {
     const { partitions } = await this.#options.client.cluster.topic(this.#options.topic.name)
     return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
+  }
+
+  /** Resolves to whether the topic was missing. */
+  async #ensureQueueTopic(groupConfigs: Configs | null): Promise<boolean> {
+    const { client, topic, deduplicationWindowMs: windowMs, onWarning } = this.#options
+    const configs = topicConfigs(windowMs ?? 0)
+    // The reader of a dead-letter topic may start before the queue that it belongs to.
+    if (topic.name.startsWith(DEAD_LETTER_PREFIX) && groupConfigs?.has(DEAD_LETTER_SETTING))
+      configs.push(ACCEPT_DEAD_LETTERS)
+    const isNew = await ensureTopic(client, { ...topic, configs })
+    if (windowMs !== null) await applyDeduplicationWindow(client, topic.name, windowMs, onWarning)
+    return isNew
   }
 
   async #ensureDeadLetterTopic(name: string, groupConfigs: Configs): Promise<void> {

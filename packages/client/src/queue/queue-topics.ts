@@ -8,17 +8,20 @@ import { QueueError } from './errors.ts'
 import { isDenied } from './explain.ts'
 import type { QueueClient } from './queue-client.ts'
 
-/** Twice the maximum delay, so that a job with that delay is retained for a week after it is due. */
+/** A job with the largest delay header is retained for a week after it is due. */
 const RETENTION_MS = 2 * DELAY_MS_MAX
-export const TOPIC_CONFIGS = [
-  { name: 'retention.ms', value: String(RETENTION_MS) },
-  // The broker's default may be compaction, which would delete all but the last job of each key.
-  { name: 'cleanup.policy', value: 'delete' }
-]
 const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
 /** Added to the dead-letter topic's max.message.bytes, because a dead letter has more headers than its job. */
 const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
 export const ACCEPT_DEAD_LETTERS = { name: DEAD_LETTER_OPT_IN, value: 'true' }
+
+export function topicConfigs(retentionMsMin = 0): { name: string; value: string }[] {
+  return [
+    { name: 'retention.ms', value: String(Math.max(RETENTION_MS, retentionMsMin)) },
+    // The broker's default may be compaction, which would delete all but the last job of each key.
+    { name: 'cleanup.policy', value: 'delete' }
+  ]
+}
 
 /** Creates the topic if it is missing. Resolves to whether it was missing. */
 export async function ensureTopic(client: QueueClient, topic: NewTopic): Promise<boolean> {
@@ -46,7 +49,7 @@ export async function ensureDeadLetterTopic(client: QueueClient, name: string, s
   const sourceConfigs = await client.describe({ type: 'topic', name: source.name })
   const bytesMax = Number(sourceConfigs?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
   const sizeConfigs = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
-  const configs = [...TOPIC_CONFIGS, ...sizeConfigs, ACCEPT_DEAD_LETTERS]
+  const configs = [...topicConfigs(), ...sizeConfigs, ACCEPT_DEAD_LETTERS]
   await ensureTopic(client, { name, replicationFactor: source.replicationFactor, configs })
   const resource = { type: 'topic', name } as const
   const current = await client.describe(resource)

@@ -2,6 +2,7 @@
 
 export const API_NAMES = [
   'AcquireJobPermits',
+  'AddJobs',
   'AddOffsetsToTxn',
   'AddPartitionsToTxn',
   'AddRaftVoter',
