@@ -14,7 +14,7 @@ import type { Services } from './services.ts'
 
 const RAISE_COMMAND = `streambus feature set metadata.version=${metadataLevelOf(JOB_CONTROL_VERSION)}`
 
-interface AddJobsServices extends ProduceServices, Services<'image' | 'controller' | 'isUpToDate'> {
+interface AddJobsServices extends ProduceServices, Services<'image' | 'controller'> {
   readonly jobIds: JobIds
 }
 
@@ -93,16 +93,15 @@ class AddJobsCall {
 
   /** Stores the topic's partition count on first use, so that adding partitions does not move ids. */
   async #idPartitionCount({ replica }: Leadership): Promise<number> {
-    const { image, controller, isUpToDate } = this.#services
+    const { image, controller } = this.#services
     const topicPartitionCount = (): number => image.topicById(replica.topicId)?.partitions.length ?? 0
     const storedCount = (): number =>
       Math.min(
         Number(image.topicById(replica.topicId)?.configs.get(JOB_ID_PARTITIONS_SETTING) ?? 0),
         topicPartitionCount()
       )
-    // With stale metadata, this broker could overwrite the count that another leader has stored.
-    if (storedCount() === 0 && (await isUpToDate?.()) !== false && storedCount() === 0) {
-      const operations = [{ name: JOB_ID_PARTITIONS_SETTING, do: 'set' as const, value: String(topicPartitionCount()) }]
+    if (storedCount() === 0) {
+      const operations = [{ name: JOB_ID_PARTITIONS_SETTING, do: 'set-if-unset' as const, value: String(topicPartitionCount()) }]
       const change = { name: replica.topic, operations, validateOnly: false, isReplacement: false }
       await controller.alterAllConfigs([{ resource: 'topic', ...change }])
     }

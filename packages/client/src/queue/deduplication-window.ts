@@ -1,7 +1,7 @@
 // Stores a queue's `deduplicationWindow` option as a setting of its topic.
 import { DUE_AHEAD_MS_MAX, Errors, JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
-import { describeConfigs, setConfigs } from '../admin/configs.ts'
+import { describeConfigs } from '../admin/configs.ts'
 import { QueueError } from './errors.ts'
 import { isDenied } from './explain.ts'
 import { invalidOption, millisecondsOf } from './options.ts'
@@ -26,9 +26,7 @@ export async function applyDeduplicationWindow(
   const { cluster } = client
   const resource = { type: 'topic', name: topic } as const
   const value = String(windowMs)
-  const configs = await client
-    .retry(async () => describeConfigs(await cluster.any(), resource))
-    .catch(error => (isDenied(error) ? null : Promise.reject(error)))
+  const configs = await client.describe(resource)
   if (configs === null) {
     const reason = `deduplicationWindow is neither applied nor checked, and the setting of topic ${topic} applies`
     return onWarning(new QueueError('TOPIC_AUTHORIZATION_FAILED', `${reason}; grant DescribeConfigs on it`))
@@ -44,7 +42,7 @@ export async function applyDeduplicationWindow(
     throw new QueueError('RETENTION_TOO_SHORT', `${reason}; raise its retention.ms from ${retentionMs}`)
   }
   await client
-    .retry(async () => setConfigs(await cluster.any(), resource, new Map([[JOB_ID_WINDOW_SETTING, value]])))
+    .configure(resource, new Map([[JOB_ID_WINDOW_SETTING, value]]))
     .catch(error => Promise.reject(explained(error, `topic ${topic} needs ${JOB_ID_WINDOW_SETTING}=${value}`)))
   await client.retry(async () => {
     const leaderIds = (await cluster.topic(topic)).partitions.map(({ leaderId }) => leaderId)
