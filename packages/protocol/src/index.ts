@@ -34,6 +34,6 @@ export {
   varlongSize,
   WireWriter
 } from './primitives/wire-writer.ts'
-export type { ScheduleDefinition, ScheduledJob } from './schedule-definition.ts'
+export type { ScheduleDefinition } from './schedule-definition.ts'
 export type { ApiSchema, FieldSpec, Input, Message, MessageCodec, VersionRange } from './schema/index.ts'
 export { AcknowledgeType, ADDED_HEADER, DELAY_HEADER, DELAY_MS_MAX, JOB_ID_HEADER } from './share.ts'

@@ -58,7 +58,11 @@ async function send<Request, Response extends { readonly errorCode: number }>(
   const connection = await coordinatorOf(cluster, request.groupId)
   if (connection.versionOf(api) === null) {
     const reason = `the broker at ${formatAddress(connection.address)} does not support schedules`
-    throw new WireError('unsupported', connection.address, `${reason}; use StreamBus with metadata.version 29 or higher`)
+    throw new WireError(
+      'unsupported',
+      connection.address,
+      `${reason}; use StreamBus with metadata.version 29 or higher`
+    )
   }
   const response = await connection.send(api, request)
   check(subject, response)

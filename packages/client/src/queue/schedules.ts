@@ -59,7 +59,9 @@ function decode<Data>(codec: Codec<Data>, name: string, value: Buffer): Data {
   try {
     return codec.decode(value)
   } catch (cause) {
-    throw new QueueError('UNDECODABLE', `the data of schedule ${name} cannot be decoded: ${messageOf(cause)}`, { cause })
+    throw new QueueError('UNDECODABLE', `the data of schedule ${name} cannot be decoded: ${messageOf(cause)}`, {
+      cause
+    })
   }
 }
 

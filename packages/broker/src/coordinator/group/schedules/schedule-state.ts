@@ -1,0 +1,79 @@
+// The transitions of one schedule's stored state, as pure functions. They decide which occurrences are added.
+import { skippedMs, type TimeSkips } from '@streambus/base'
+import type { ScheduleDefinition } from '@streambus/protocol'
+import type { ScheduleValue } from '@streambus/protocol/group-records'
+import { latestOccurrence, NEVER, parseCron } from './cron.ts'
+
+/** Every occurrence is added if it is at most this late. It is also the clock skew that causes no repetition. */
+export const CATCH_UP_MS = 300_000
+/** Exceeds the occurrences in CATCH_UP_MS, so it mainly limits what one time skip of a test adds. */
+const DUE_MAX = 1_000
+export const NO_TARGET = { partition: -1, fromOffset: -1 }
+
+export interface Time {
+  readonly wallMs: number
+  readonly skips: TimeSkips
+}
+
+export interface Transition {
+  /** Null deletes the schedule. */
+  readonly value: ScheduleValue | null
+  /** The first of the occurrences that will not be added. */
+  readonly skippedFromMs?: number | undefined
+  /** How far the schedule was ahead of the clock, if it restarts at the current time. */
+  readonly rewoundMs?: number | undefined
+}
+
+type Update = Transition & { readonly value: ScheduleValue }
+
+/** The wall time, plus the time that a test has skipped since the schedule was created. */
+function nowOf({ createdMs }: ScheduleValue, { wallMs, skips }: Time): number {
+  return wallMs + skippedMs(skips, createdMs)
+}
+
+export function isDue(value: ScheduleValue, time: Time): boolean {
+  return value.dueMs.length > 0 || value.nextMs <= nowOf(value, time)
+}
+
+/** Whether a clock was set back so far that waiting for it would silence the schedule. */
+export function isAhead(value: ScheduleValue, time: Time): boolean {
+  return value.collectedMs > nowOf(value, time) + CATCH_UP_MS
+}
+
+/** A removed schedule is kept for a while, so that declaring it again neither repeats nor loses an occurrence. */
+export function isExpired(value: ScheduleValue, time: Time): boolean {
+  return value.isRemoved && nowOf(value, time) > value.collectedMs + CATCH_UP_MS
+}
+
+export function created(definition: ScheduleDefinition, { wallMs }: Time): Update {
+  const times = { createdMs: wallMs, changedMs: wallMs, collectedMs: wallMs, nextMs: parseCron(definition)(wallMs) }
+  return { value: { ...definition, ...times, ...NO_TARGET, isRemoved: false, dueMs: [] } }
+}
+
+/** Replaces the definition, or removes the schedule. The occurrences of the old expression until now remain due. */
+export function changed(before: ScheduleValue, definition: ScheduleDefinition | null, time: Time): Update {
+  const update = collected(before, time)
+  const changedMs = update.value.collectedMs
+  const nextMs = definition === null ? NEVER : parseCron(definition)(changedMs)
+  return { ...update, value: { ...update.value, ...definition, isRemoved: definition === null, changedMs, nextMs } }
+}
+
+/** Appends the occurrences until now to `dueMs`. Of those that are more than CATCH_UP_MS late, only the latest. */
+export function collected(value: ScheduleValue, time: Time): Update {
+  const nowMs = nowOf(value, time)
+  const next = value.isRemoved ? (): number => NEVER : parseCron(value)
+  if (isAhead(value, time))
+    return { value: { ...value, collectedMs: nowMs, nextMs: next(nowMs) }, rewoundMs: value.collectedMs - nowMs }
+  // Time that a test has skipped is no outage, so it makes no occurrence late.
+  const lateMs = time.wallMs - CATCH_UP_MS
+  const firstMs = next(value.collectedMs)
+  let nextMs = firstMs < lateMs ? latestOccurrence(next, firstMs, lateMs - 1) : firstMs
+  let skippedFromMs = nextMs > firstMs ? firstMs : undefined
+  const dueMs = [...value.dueMs]
+  for (; nextMs <= nowMs && dueMs.length < DUE_MAX; nextMs = next(nextMs)) dueMs.push(nextMs)
+  if (nextMs <= nowMs) {
+    skippedFromMs ??= nextMs
+    nextMs = next(nowMs)
+  }
+  return { value: { ...value, dueMs, nextMs, collectedMs: Math.max(value.collectedMs, nowMs) }, skippedFromMs }
+}

@@ -1,0 +1,39 @@
+// Creates the scheduler of repeating jobs, and logs its events.
+import { OccurrenceSender } from '../../coordinator/group/schedules/occurrence-sender.ts'
+import type { ScheduleKey } from '../../coordinator/group/schedules/schedule-store.ts'
+import { type ScheduleProbe, Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
+import { effectiveMinInSync } from '../../metadata/min-in-sync.ts'
+import type { ContextWith } from './context.ts'
+
+export function createScheduler(
+  context: ContextWith<'controller' | 'coordinators' | 'data' | 'peers' | 'settingsOf'>
+): Scheduler {
+  const { controller, coordinators, data, peers, prng, settingsOf } = context
+  const { image } = controller
+  const log = context.log.named('groups')
+  const fieldsOf = ({ groupId, topicId, name }: ScheduleKey): Record<string, string> => {
+    return { group: groupId, topic: image.topicById(topicId)?.name ?? topicId, schedule: name }
+  }
+  const probe: ScheduleProbe = {
+    failed(key, err) {
+      log.error('a schedule cannot add its job; retrying', { event: 'schedule_failed', ...fieldsOf(key), err })
+    },
+    skipped(key, fromMs) {
+      const fields = { event: 'schedule_skipped', ...fieldsOf(key), first_skipped: new Date(fromMs).toISOString() }
+      log.warn('a schedule skipped occurrences that were too late', fields)
+    },
+    rewound(key, byMs) {
+      const fields = { event: 'schedule_rewound', ...fieldsOf(key), ahead_ms: byMs }
+      log.warn("a schedule was ahead of the clock and may repeat occurrences; check the brokers' clocks", fields)
+    }
+  }
+  const sender = new OccurrenceSender({
+    data,
+    image,
+    prng,
+    minInSync: (topic, partition) => effectiveMinInSync(settingsOf(topic).minInsyncReplicas, partition)
+  })
+  const scheduler = new Scheduler({ runtime: coordinators.groups.runtime, image, clock: peers.clock, sender, probe })
+  coordinators.groups.onScheduleTick = store => scheduler.tick(store)
+  return scheduler
+}

@@ -1,0 +1,155 @@
+// Repeating jobs on whole simulated brokers: failovers, outages, wrong clocks and deletions.
+import { alterSchedule, coordinatorOf, listSchedules } from '@streambus/client'
+import { deleteGroupsApi } from '@streambus/protocol'
+import { expect, test } from 'vitest'
+import { purge, undelete } from '../../safety/deleted-topics.ts'
+import { retrying } from '../../safety/session.ts'
+import { withSimCluster } from './scripted.ts'
+import { SimCluster } from './sim-cluster.ts'
+
+const settings = { 'offsets.topic.num.partitions': '1' }
+const QUEUE = { groupId: 'jobs', topic: 'jobs' }
+const JOB = { key: null, value: Buffer.from('job'), headers: [] }
+
+async function openQueue(cluster: SimCluster, assignment: number[][]) {
+  const topic = await cluster.admin.createTopic({ name: 'jobs', assignment })
+  const session = cluster.session()
+  const alter = (name: string, definition: Parameters<typeof alterSchedule>[3]) =>
+    retrying(session, () => alterSchedule(session.client, QUEUE, name, definition))
+  const added = async (name: string): Promise<number[]> => {
+    const views = await Promise.all(assignment.map((_, index) => cluster.read({ topic, index })))
+    const ids = views.flatMap(({ records }) => records.map(({ id }) => String(id).split('@')))
+    return ids.flatMap(([each, time = '']) => (each === name ? [Date.parse(time)] : [])).sort((a, b) => a - b)
+  }
+  return {
+    topic,
+    session,
+    added,
+    list: () => retrying(session, () => listSchedules(session.client, QUEUE)),
+    declare: (name: string, key: Buffer | null = null) =>
+      alter(name, { ...JOB, key, cron: '* * * * * *', timeZone: 'UTC' }),
+    /** Removes the schedule, and expects one job for each second since `sinceMs`. */
+    async expectComplete(name: string, sinceMs: number) {
+      const { changedMs } = await alter(name, null)
+      await cluster.sleep(2_000)
+      const expected = []
+      for (let ms = sinceMs - (sinceMs % 1000) + 1000; ms <= changedMs; ms += 1000) expected.push(ms)
+      expect(await added(name)).toEqual(expected)
+    }
+  }
+}
+
+const coordinatorId = ({ image }: SimCluster): number =>
+  image.topicByName('__consumer_offsets')?.partitions[0]?.leader ?? -1
+const storeOf = (cluster: SimCluster) =>
+  cluster.machine(1).running?.coordinators.groups.runtime.shardOf('jobs')?.schedules
+
+test('faults in the middle of an occurrence neither lose nor repeat it', () =>
+  withSimCluster({ brokers: 5, settings, delayMsMax: 5, diskMsMax: 10 }, async cluster => {
+    const queue = await openQueue(cluster, [
+      [1, 2, 3],
+      [4, 5, 1]
+    ])
+    const [keyless, keyed] = [await queue.declare('keyless'), await queue.declare('keyed', Buffer.from('k'))]
+    for (let round = 0; round < 8; round++) {
+      await cluster.sleep(2000 - (queue.session.clock.wallMs() % 1000) + (cluster.random.u32() % 80))
+      const id =
+        round % 2 === 0 ? coordinatorId(cluster) : (cluster.partition({ topic: queue.topic, index: 0 })?.leader ?? 1)
+      if (round < 2) cluster.pause(id)
+      else if (round < 4) cluster.isolate(id)
+      else await cluster.stop('power', ...(round < 7 ? [id] : cluster.ids))
+      await cluster.sleep(6_000)
+      cluster.reconnect()
+      cluster.start(...cluster.ids)
+      await cluster.healed()
+    }
+    expect(await queue.declare('keyless')).toMatchObject({ isChanged: false, changedMs: keyless.changedMs })
+    await queue.expectComplete('keyless', keyless.changedMs)
+    await queue.expectComplete('keyed', keyed.changedMs)
+  }))
+
+test('the leader appends once for concurrent and repeated requests, and once for each group', () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const { topic } = await openQueue(cluster, [[1]])
+    const request = { ...JOB, groupId: 'jobs', topicId: topic.id, name: 's', partition: 0, fromOffset: 0, dueMs: [0] }
+    const append = async (fields = {}) =>
+      cluster.machine(1).running?.data.broker(1)('appendOccurrences', [{ ...request, ...fields }])
+    expect(await append({ fromOffset: 9 })).toEqual({ addedMs: [], nextOffset: 0 })
+    await Promise.allSettled([append(), append()])
+    expect(await append({ dueMs: [0, 1000] })).toMatchObject({ addedMs: [0, 1000] })
+    for (const groupId of ['other', 'other']) await append({ groupId })
+    const { records } = await cluster.read({ topic, index: 0 })
+    expect(records.map(({ id }) => id)).toEqual(['s@1970-01-01T00:00:00.000Z', 's@1970-01-01T00:00:01.000Z', 'other'])
+  }))
+
+test('an offline partition delays only the schedules whose key belongs to it', () =>
+  withSimCluster({ brokers: 3, settings, linesMax: 1000 }, async cluster => {
+    const session = cluster.session()
+    await retrying(session, () => coordinatorOf(session.client, 'jobs'))
+    const queue = await openQueue(cluster, [[3], [1]])
+    await cluster.stop('graceful', 3)
+    const [keyless, keyed] = [await queue.declare('keyless'), await queue.declare('keyed', Buffer.from('a'))]
+    await cluster.sleep(5_000)
+    expect(await queue.list()).toMatchObject([{ error: expect.stringContaining('has no leader') }, { error: null }])
+    expect(cluster.trace.lines().filter(line => line.includes('a schedule cannot add'))).toHaveLength(1)
+    cluster.start(3)
+    await cluster.healed()
+    await queue.expectComplete('keyless', keyless.changedMs)
+    await queue.expectComplete('keyed', keyed.changedMs)
+  }))
+
+test('a schedule continues when a clock that was a year ahead is corrected', () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const queue = await openQueue(cluster, [[1]])
+    const { clock } = queue.session
+    await queue.declare('s')
+    for (const aheadMs of [365 * 86_400_000, 0]) {
+      Object.assign(cluster.machine(1).life ?? {}, { wallMs: () => clock.wallMs() + aheadMs })
+      await cluster.sleep(4_000)
+      expect(await queue.added('s')).toContain(Math.floor(clock.wallMs() / 1000 - 1) * 1000 + aheadMs)
+    }
+    expect(cluster.trace.lines().join()).toMatch(/skipped occurrences.*ahead of the clock/)
+  }))
+
+test('a schedule follows its topic through an undeletion and a purge, and not to a new topic', () =>
+  withSimCluster({ brokers: 1, settings }, async cluster => {
+    const { topic, session, declare, expectComplete } = await openQueue(cluster, [[1]])
+    const { changedMs } = await declare('s')
+    await cluster.admin.deleteTopic(topic)
+    await cluster.sleep(3_000)
+    expect(await undelete(session, topic)).toBe('NONE')
+    await expectComplete('s', changedMs)
+    await declare('s')
+    await cluster.admin.deleteTopic(topic)
+    const recreated = await openQueue(cluster, [[1]])
+    await cluster.sleep(2_000)
+    expect([await recreated.list(), await recreated.added('s')]).toEqual([[], []])
+    await purge(session, topic)
+    await cluster.until(() => (storeOf(cluster)?.has('jobs') === false ? null : 'the schedule is still stored'))
+  }))
+
+test('a group with a schedule does not expire, and deleting it deletes the schedule', () =>
+  withSimCluster(
+    { brokers: 1, settings: { ...settings, 'offsets.retention.check.interval.ms': '1000' } },
+    async cluster => {
+      const { session, declare, list } = await openQueue(cluster, [[1]])
+      await declare('s')
+      await cluster.sleep(2_000)
+      Object.assign(cluster.machine(1).life ?? {}, { wallMs: () => session.clock.wallMs() + 3_600_000 })
+      await cluster.sleep(2_000)
+      const { results } = await session.client.sendToAny(deleteGroupsApi, { groupsNames: ['jobs'] })
+      expect([results, await list()]).toMatchObject([[{ errorCode: 0 }], []])
+    }
+  ))
+
+test('a cluster below metadata.version 29 rejects schedules, with the remedy', () => {
+  const cluster = new SimCluster({ brokers: 1, settings })
+  cluster.machine(1).maxVersion = 3
+  return cluster.run(async () => {
+    const { client } = (await openQueue(cluster, [[1]])).session
+    const declaration = client.retry(() =>
+      alterSchedule(client, QUEUE, 's', { ...JOB, cron: '@daily', timeZone: 'UTC' })
+    )
+    await expect(declaration).rejects.toThrow('feature set metadata.version=29')
+  })
+})
