@@ -10,7 +10,6 @@ import { InvalidRecordError, RecordBatchBuilder, type RecordInput } from '@strea
 import { topicSettings } from '../config/topic.ts'
 import { GROUP_HEADER, occurrenceRecord } from '../coordinator/group/schedules/occurrence-appender.ts'
 import { withOwnBuffers } from '../coordinator/group/schedules/schedule-store.ts'
-import type { Scheduler } from '../coordinator/group/schedules/scheduler.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
@@ -19,7 +18,7 @@ import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
-type ScheduleServices = Services<'image' | 'settings' | 'schemas' | 'isUpToDate'> & { readonly scheduler: Scheduler }
+type ScheduleServices = Services<'image' | 'settings' | 'schemas' | 'isUpToDate' | 'scheduler'>
 
 /** These headers describe a single job, from which a client may have copied them. */
 const DROPPED_HEADERS: ReadonlySet<string> = new Set([JOB_ID_HEADER, ADDED_HEADER, GROUP_HEADER])

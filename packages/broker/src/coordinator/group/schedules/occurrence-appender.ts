@@ -77,7 +77,7 @@ export class OccurrenceAppender {
     if (leader.endedBy !== null) throw leaderError(leader.endedBy)
     const missingMs = request.dueMs.filter(ms => !added.has(ms))
     if (nextOffset < endOffset || missingMs.length === 0) return { addedMs: [...added], nextOffset }
-    const bytesMax = Math.min(settings.maxMessageBytes, settings.segmentBytes)
+    const bytesMax = Math.min(settings.maxMessageBytes, settings.log.segmentBytes)
     const builder = new RecordBatchBuilder()
     for (const [index, ms] of missingMs.entries()) {
       const record = occurrenceRecord({ ...request, topic }, ms, clock.wallMs())

@@ -22,7 +22,7 @@ test('changes, removals and clock skew neither repeat nor lose an occurrence', (
         nowMs += elapsedMs
         for (; second * 1000 <= nowMs + skewMs; second++)
           if (period !== null && second % period === 0) expected.push(START + second * 1000)
-        if (action === 'tick') value = collected(value, at(nowMs + skewMs)).value
+        if (typeof action === 'string') value = collected(value, at(nowMs + skewMs)).value
         else {
           period = action
           value = changed(value, action === null ? null : definition(`*/${action} * * * * *`), at(nowMs + skewMs)).value
