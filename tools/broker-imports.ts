@@ -135,6 +135,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'config',
     'controller',
     'metadata',
+    'partition-access',
     'protocol',
     'protocol/consumer-protocol',
     'protocol/group-records',

@@ -56,6 +56,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/coordinator/group/consumer': 'The consumer protocol (KIP-848), with server-side assignment',
   'packages/broker/src/coordinator/group/offsets': 'Committed offsets',
   'packages/broker/src/coordinator/group/share': 'Share groups (KIP-932): members and their assignments',
+  'packages/broker/src/coordinator/group/schedules': 'Repeating jobs: cron schedules and their occurrences',
   'packages/broker/src/coordinator/group/share-state': 'The stored state of share partitions',
   'packages/broker/src/coordinator/runtime': 'The log-backed state machine runtime of the coordinators',
   'packages/broker/src/coordinator/transaction': 'Transactions, and the ids of their producers',

@@ -25,6 +25,7 @@ export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   '@smithy/core': ['packages/tiered-storage/src/stores/'],
   'node-forge': ['packages/base/src/node/keystore/', 'tests/security/'],
   level: ['packages/broker/src/http/history/level-backend.ts'],
+  croner: ['packages/broker/'],
   jose: ['packages/broker/', 'tests/compat/'],
   '@bufbuild/protobuf': ['packages/schema-registry/'],
   ajv: ['packages/schema-registry/'],

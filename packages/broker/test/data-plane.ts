@@ -194,6 +194,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     configs: currentConfigs({ config, image: controller.image }),
     partitions,
     groups: groups.coordinator,
+    scheduler: { alter: async () => ({ isChanged: false, changedMs: -1, nextMs: -1 }), list: async () => [] },
     offsetsTopic: groups.topic,
     reader: new LocalReader(partitions),
     transactions,

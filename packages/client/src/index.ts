@@ -14,6 +14,7 @@ export {
 export { hasCommittedOffsets, listGroups } from './admin/list-groups.ts'
 export { EARLIEST, LATEST, LogOffsets, listOffsets, logOffsets, type Partitions } from './admin/list-offsets.ts'
 export { MissingBrokers } from './admin/missing-brokers.ts'
+export { alterSchedule, listSchedules } from './admin/schedules.ts'
 export { SCRAM_MECHANISMS, scramUpsertion } from './admin/scram.ts'
 export {
   alterShareOffsets,

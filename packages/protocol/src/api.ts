@@ -84,7 +84,9 @@ const STREAMBUS_APIS = [
   messages.restoreGroupOffsetsApi,
   messages.listDeletedTopicsApi,
   messages.undeleteTopicApi,
-  messages.purgeTopicApi
+  messages.purgeTopicApi,
+  messages.alterScheduleApi,
+  messages.listSchedulesApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

@@ -69,6 +69,7 @@ import { beginTopicRestoreHandler, endTopicRestoreHandler, listTopicRestoresHand
 import { appendBatchesHandler } from './1013-append-batches.ts'
 import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
+import { alterScheduleHandler, listSchedulesHandler } from './1023-schedules.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -153,6 +154,8 @@ function shareHandlers(services: HandlerServices): AnyHandler[] {
   const coordinatorHandlers = [
     shareGroupHeartbeatHandler(services),
     shareGroupDescribeHandler(services),
+    alterScheduleHandler(services),
+    listSchedulesHandler(services),
     describeShareGroupOffsetsHandler(services),
     alterShareGroupOffsetsHandler(services),
     deleteShareGroupOffsetsHandler(services)

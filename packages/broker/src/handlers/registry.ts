@@ -2,7 +2,7 @@
 import { assert } from '@streambus/base'
 import type { AnyHandler } from './handler.ts'
 
-const API_KEY_MAX = 1023
+const API_KEY_MAX = 1099
 
 export interface AdvertisedRange {
   readonly apiKey: number

@@ -11,6 +11,7 @@ import type { Commands, ConfigAlteration } from '../controller/controller.ts'
 import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import type { DeletedTopics } from '../coordinator/deleted-topics.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { Scheduler } from '../coordinator/group/schedules/scheduler.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -77,6 +78,7 @@ export interface HandlerServices {
   readonly shares?: SharePartitions
 
   readonly groups: GroupCoordinator
+  readonly scheduler: Pick<Scheduler, 'alter' | 'list'>
   readonly offsetsTopic: InternalTopic
   readonly transactions: Transactions
 }

@@ -408,6 +408,24 @@ export const RPCS = {
     SINCE_1
   ),
   appendPartition: rpc('appendPartition', [struct({ ...topicPartition, batch: bytes })], result(number), SINCE_1),
+  appendOccurrences: rpc(
+    'appendOccurrences',
+    [
+      struct({
+        groupId: string,
+        topicId: string,
+        name: string,
+        partition: number,
+        fromOffset: number,
+        dueMs: array(number),
+        key: nullable(bytes),
+        value: bytes,
+        headers: array(struct({ key: string, value: bytes }))
+      })
+    ],
+    struct({ addedMs: array(number), nextOffset: number }),
+    { since: JOB_CONTROL_VERSION }
+  ),
   producerPositions: rpc(
     'producerPositions',
     [struct({ topic: string, partitions: ids, producerId: number })],

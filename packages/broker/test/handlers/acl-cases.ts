@@ -179,6 +179,8 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     version: 0,
     body: { groupId: 'g', isShareGroup: false, topicId: protocol.ZERO_UUID, offsets: [] }
   },
+  AlterSchedule: { version: 0, body: { groupId: 'g', topic: 't', name: 's', definition: null } },
+  ListSchedules: { version: 0, body: { groupId: 'g', topic: 't' } },
   ListDeletedTopics: { version: 0, body: {} },
   UndeleteTopic: {
     version: 0,

@@ -32,6 +32,7 @@ const SELECTED_APIS = process.env['STREAMBUS_ACL_APIS']?.split(',')
 const CASES = (Object.keys(REQUIRED_ACLS) as ServedApi[])
   .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits')
   .filter(api => !api.includes('Restore') && api !== 'AppendBatches')
+  .filter(api => !['AlterSchedule', 'ListSchedules'].includes(api))
   .filter(api => !['ListDeletedTopics', 'UndeleteTopic', 'PurgeTopic'].includes(api))
   // These need g to be a share group, and in Kafka it is a classic group throughout.
   .filter(api => !api.includes('Share'))

@@ -179,6 +179,22 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
       uncommitted: [{ producerId: 7, firstOffset: 4, abortedAt: 6 }]
     }
   ],
+  appendOccurrences: [
+    [
+      {
+        groupId: 'g',
+        topicId: 'T',
+        name: 's',
+        partition: 2,
+        fromOffset: 7,
+        dueMs: [1000],
+        key: null,
+        value: Buffer.from('v'),
+        headers: [{ key: 'h', value: Buffer.from('1') }]
+      }
+    ],
+    { addedMs: [1000], nextOffset: 8 }
+  ],
   appendPartition: [[{ topic: 't', partition: 2, batch: Buffer.from('b') }], { value: 9 }],
   producerPositions: [
     [{ topic: 't', partitions: [0, 1], producerId: 7 }],

@@ -2,6 +2,7 @@
 export { LockLostError } from '../share/lock-lost-error.ts'
 export { QueueError, RejectError } from './errors.ts'
 export { Queue } from './queue.ts'
+export type { DeclaredSchedule, Schedule, ScheduleOptions } from './schedule-types.ts'
 export type {
   AddedJob,
   AddOptions,

@@ -15,6 +15,8 @@ import {
   type WorkerContext,
   withErrorReporting
 } from './queue-worker.ts'
+import type { DeclaredSchedule, Schedule, ScheduleOptions } from './schedule-types.ts'
+import { declareSchedule, readSchedules, removeSchedule } from './schedules.ts'
 import type { AddedJob, AddOptions, CloseOptions, Handler, QueueOptions, Worker, WorkerOptions } from './types.ts'
 
 const OPTION_NAMES: readonly (keyof QueueOptions)[] = [
@@ -77,6 +79,24 @@ export class Queue<Data = unknown> {
   async add(data: Data, options: AddOptions = {}): Promise<AddedJob> {
     if (!this.#acceptsJobs) throw this.#closedError()
     return this.#writer.add(Buffer.from(this.#context.codec.encode(data)), options)
+  }
+
+  /** Creates or changes a repeating job. The broker adds each occurrence once, however many processes declare it. */
+  async schedule(name: string, options: ScheduleOptions<Data>): Promise<DeclaredSchedule> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    return declareSchedule(this.#context, name, options)
+  }
+
+  /** Removes a schedule, and resolves to whether it existed. Occurrences that are already due still run. */
+  async unschedule(name: string): Promise<boolean> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    return removeSchedule(this.#context, name)
+  }
+
+  /** The queue's schedules, sorted by name. */
+  async schedules(): Promise<Schedule<Data>[]> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    return readSchedules(this.#context)
   }
 
   /** Starts a worker, which runs until it or the queue is closed. */

@@ -33,6 +33,11 @@ export type TargetAssignmentRecord = Record<'target-assignment', GroupKey, table
 export type TargetMemberRecord = Record<'target-member', MemberKey, tables.TargetMemberValue>
 export type CurrentAssignmentRecord = Record<'current-assignment', MemberKey, tables.CurrentAssignmentValue>
 export type RegexRecord = Record<'regex', GroupKey & { readonly regularExpression: string }, tables.RegexValue>
+export type ScheduleRecord = Record<
+  'schedule',
+  GroupKey & { readonly topicId: string; readonly name: string },
+  tables.ScheduleValue
+>
 export type ShareGroupRecord = Record<'share-group', GroupKey, tables.ShareGroupValue>
 export type ShareMemberRecord = Record<'share-member', MemberKey, tables.ShareMemberValue>
 export type ShareAssignmentRecord = Record<'share-assignment', MemberKey, tables.ShareAssignmentValue>
@@ -55,6 +60,7 @@ export type GroupRecord =
   | TargetMemberRecord
   | CurrentAssignmentRecord
   | RegexRecord
+  | ScheduleRecord
   | ShareRecord
 
 interface Format {
@@ -84,7 +90,8 @@ const FORMATS: { readonly [Kind in GroupRecord['kind']]: Format } = {
   'share-assignment': format(14, tables.memberKey, tables.shareAssignmentValue),
   // These type numbers are far above Kafka's, so that Kafka's tools skip the records.
   'share-progress': format(30_000, tables.shareProgressKey, tables.shareProgressValue),
-  'share-page': format(30_001, tables.sharePageKey, tables.sharePageValue)
+  'share-page': format(30_001, tables.sharePageKey, tables.sharePageValue),
+  schedule: format(30_002, tables.scheduleKey, tables.scheduleValue)
 }
 
 const OFFSET_TOPIC_ID_VERSION = 4

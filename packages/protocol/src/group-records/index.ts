@@ -9,6 +9,7 @@ export {
   type GroupRecord,
   type OffsetRecord,
   type RegexRecord,
+  type ScheduleRecord,
   type ShareAssignmentRecord,
   type ShareGroupRecord,
   type ShareMemberRecord,
@@ -26,6 +27,7 @@ export type {
   CurrentAssignmentValue,
   OffsetValue,
   RegexValue,
+  ScheduleValue,
   TargetAssignmentValue,
   TargetMemberValue
 } from './tables.ts'

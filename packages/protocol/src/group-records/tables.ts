@@ -1,6 +1,8 @@
 // The schemas of the records in `__consumer_offsets`, as Kafka 4 defines them.
+import { SCHEDULE_DEFINITION } from '../schedule-definition.ts'
 import {
   array,
+  boolean,
   bytes,
   fields,
   int8,
@@ -210,3 +212,26 @@ export const sharePageValue = message({
   fields: [bytes('bytes')]
 })
 export type SharePageValue = Message<typeof sharePageValue>
+
+export const scheduleKey = key('ScheduleKey', [...GROUP, uuid('topicId'), string('name')])
+/**
+ * A repeating job. Each occurrence up to `collectedMs` is added, skipped or in `dueMs`; `nextMs` is the next one.
+ * Unless `partition` is −1, those in `dueMs` go to that partition, which may already have them from `fromOffset` on.
+ */
+export const scheduleValue = message({
+  name: 'ScheduleValue',
+  versions: '0',
+  flexible: '0+',
+  fields: [
+    ...SCHEDULE_DEFINITION,
+    boolean('isRemoved'),
+    int64('createdMs'),
+    int64('changedMs'),
+    int64('collectedMs'),
+    int64('nextMs'),
+    array('dueMs', 'int64'),
+    int32('partition'),
+    int64('fromOffset')
+  ]
+})
+export type ScheduleValue = Message<typeof scheduleValue>

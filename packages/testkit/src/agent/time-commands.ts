@@ -125,7 +125,8 @@ async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Cl
   const pendingReason = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
   const timer = clock.after(COORDINATOR_TIMEOUT_MS, () => timeout.resolve(pendingReason))
   try {
-    return (await Promise.race([parts().coordinators.catchUp(), timeout.promise])) ?? null
+    const { coordinators, scheduler } = parts()
+    return (await Promise.race([coordinators.catchUp().then(() => scheduler.catchUp()), timeout.promise])) ?? null
   } catch (error) {
     if (error instanceof CoordinatorError) return `broker ${nodeId}: ${error.message}`
     throw error

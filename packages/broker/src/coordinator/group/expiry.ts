@@ -19,6 +19,7 @@ export interface ExpiryOptions extends GroupContext {
   readonly offsets: OffsetMetadataManager
   /** Returns an iterator that stays valid while groups are added and removed. */
   readonly groups: () => Iterator<Group>
+  readonly hasSchedules: (groupId: string) => boolean
   /** Called once the group's tombstones are committed. */
   readonly onGroupExpired: (group: Group) => void
 }
@@ -84,7 +85,7 @@ export class ExpiryScanner {
   }
 
   #isExpired(group: Group, { expiredCount, retainedCount }: ExpiryResult, nowMs: number): boolean {
-    if (retainedCount > 0 || !group.isUnused) {
+    if (retainedCount > 0 || !group.isUnused || this.#options.hasSchedules(group.groupId)) {
       this.#emptySinceMs.delete(group)
       return false
     }

@@ -35,12 +35,14 @@ import { type CommittedOffset, type OffsetListener, OffsetStore } from './offset
 import { OrphanedOffsets } from './offsets/orphaned-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import { RetainedOffsets } from './offsets/retained-offsets.ts'
+import { ScheduleStore } from './schedules/schedule-store.ts'
 import { notConsumerGroup, type ShareGroup } from './share/share-group.ts'
 import { ShareShard } from './share/share-shard.ts'
 
 export interface GroupShardOptions extends GroupContext {
   readonly offsets: OffsetListener
   readonly topics: MetadataImage
+  readonly onScheduleTick?: (schedules: ScheduleStore) => void
 }
 
 export interface CommitRequest {
@@ -71,6 +73,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #orphanedOffsets: OrphanedOffsets
   readonly #expiryScanner: ExpiryScanner
   readonly share: ShareShard
+  readonly schedules: ScheduleStore
   readonly retainedOffsets: RetainedOffsets
   readonly store = new OffsetStore()
   readonly #pendingOffsets = new PendingOffsets()
@@ -89,6 +92,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     this.#consumerManager = new ConsumerGroupManager({ ...options, timeouts, regexes })
     this.#classicMembers = new ClassicMembers({ ...options, timeouts, regexes })
     this.share = new ShareShard({ ...options, groups: this.#groups })
+    this.schedules = new ScheduleStore(options.timers, () => options.onScheduleTick?.(this.schedules))
     const retained = new RetainedOffsets(options.topics, this.store, this.#pendingOffsets, options.timers)
     this.retainedOffsets = retained
     this.#offsets = new OffsetMetadataManager({
@@ -102,6 +106,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       ...options,
       offsets: this.#offsets,
       groups: () => this.#groups.values(),
+      hasSchedules: groupId => this.schedules.has(groupId),
       onGroupExpired: group => this.#removeExpired(group)
     })
   }
@@ -129,6 +134,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       case 'current-assignment':
       case 'regex':
         return this.#replayConsumer(record, writtenMs)
+      case 'schedule':
+        return this.schedules.replay(record)
       case 'share-group':
       case 'share-member':
       case 'share-assignment':
@@ -157,6 +164,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       else if (group.type === 'consumer') this.#timeouts.onGroupLoaded(group)
     }
     this.share.loaded()
+    this.schedules.loaded()
     this.retainedOffsets.reconcile()
     this.#expiryScanner.start()
   }
@@ -285,6 +293,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   deleteGroup(groupId: string, { withMembers = false } = {}): GroupResult<boolean> {
     const group = this.#requireGroup(groupId)
     if (!withMembers) group.checkDeletion()
+    if (this.schedules.has(groupId)) return { records: this.schedules.deletion(groupId), response: false }
     const [offsets, shareStates] = [this.#offsets.tombstoneBatch(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shareStates.records]
     if (offsets.hasMore || shareStates.hasMore) return { records, response: false }

@@ -20,6 +20,7 @@ import type { GroupProbe } from './group-probe.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 import { GroupShard } from './group-shard.ts'
 import type { GroupListener } from './offsets/offset-store.ts'
+import type { ScheduleStore } from './schedules/schedule-store.ts'
 import type { ShareGroupSnapshot } from './share/share-shard.ts'
 
 export interface GroupsOptions {
@@ -43,6 +44,8 @@ export class Groups {
   readonly coordinator: GroupCoordinator
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly topic: InternalTopic
+  /** Called once a second for each active shard that has schedules. */
+  onScheduleTick: ((schedules: ScheduleStore) => void) | null = null
   readonly #topics: Commands['image']
   #sweptVersion = -1
 
@@ -73,6 +76,7 @@ export class Groups {
           timers,
           timing,
           shareSettings,
+          onScheduleTick: schedules => this.onScheduleTick?.(schedules),
           isCleanupPaused: topic => controller.image.configsOf('topic', topic).has(CLEANUP_PAUSE),
           settings: () => groupSettings(settings())
         })

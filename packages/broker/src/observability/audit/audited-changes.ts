@@ -19,6 +19,7 @@ import {
   alterConfigsApi,
   alterPartitionReassignmentsApi,
   alterReplicaLogDirsApi,
+  alterScheduleApi,
   alterShareGroupOffsetsApi,
   alterUserScramCredentialsApi,
   beginTopicRestoreApi,
@@ -386,6 +387,9 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     ]
   ]),
   auditedApi(purgeTopicApi, ({ name, topicId }) => [[0, `deleted topic ${name} (${topicId}): purged`]]),
+  auditedApi(alterScheduleApi, ({ groupId, topic, name, definition }) => [
+    [0, `group ${groupId}: schedule ${name} of topic ${topic} ${definition === null ? 'removed' : 'declared'}`]
+  ]),
   auditedApi(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
   auditedApi(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
   auditedApi(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),

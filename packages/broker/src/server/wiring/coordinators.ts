@@ -8,6 +8,7 @@ import { DeletedTopics, type DeletedTopicsOptions } from '../../coordinator/dele
 import { LazyPatterns } from '../../coordinator/group/consumer/subscription-regex.ts'
 import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
 import type { GroupListener } from '../../coordinator/group/offsets/offset-store.ts'
+import { OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
@@ -81,7 +82,9 @@ export function createDataAccess(
     partitions,
     produce: (topic, index, ...batch) => produceBatch(produceContext, { topic, index }, ...batch)
   })
+  const occurrences = new OccurrenceAppender({ image, partitions, reader: localReader, writer: localWriter })
   const handlers = {
+    appendOccurrences: occurrences.append.bind(occurrences),
     ...partitionRpcHandlers(localReader, localWriter),
     ...offsetResetHandlers(groups, image),
     ...shareStateHandlers(groups, image),

@@ -189,6 +189,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     followers: (request, call) => peers.replication?.serveFetch(request, call, call.session.brokerId) ?? null,
     groups: groups.coordinator,
     offsetsTopic: groups.topic,
+    scheduler: running.scheduler,
     deletedTopics: running.deletedTopics,
     reader: running.data.reader,
     transactions,

@@ -11,6 +11,7 @@ import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import type { MetadataStore } from '../../controller/quorum/metadata-store.ts'
 import type { Coordinators } from '../../coordinator/coordinators.ts'
 import type { DeletedTopics } from '../../coordinator/deleted-topics.ts'
+import type { Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
@@ -42,6 +43,7 @@ export interface RunningSubsystems extends MetadataParts {
   /** Creates connections for Kafka requests that originate in this process. */
   readonly connector: LocalConnector
   readonly coordinators: Coordinators
+  readonly scheduler: Scheduler
   readonly deletedTopics: DeletedTopics
   readonly shares: SharePartitions
   readonly queues: GroupQueues

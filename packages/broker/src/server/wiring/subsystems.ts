@@ -21,6 +21,7 @@ import { createMetadata, createPeers } from './cluster.ts'
 import type { StorageContext } from './context.ts'
 import { createCoordinators, createDataAccess, createDeletedTopics, createQueues } from './coordinators.ts'
 import type { MetadataParts, RunningSubsystems } from './running.ts'
+import { createScheduler } from './schedules.ts'
 import {
   createDiskWatch,
   createLogChecks,
@@ -84,6 +85,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     ...metadata,
     ...storage,
     deletedTopics: createDeletedTopics({ ...remoteParts, coordinators }),
+    scheduler: createScheduler({ ...context, controller, settingsOf, peers, coordinators, data }),
     configs,
     mover: createReplicaMover({ ...context, controller, partitions, diskWatch }),
     parked: new DelayedFetches(),

@@ -4,6 +4,7 @@ import type {
   ConsumerMemberRecord,
   GroupRecord,
   OffsetRecord,
+  ScheduleRecord,
   ShareRecord
 } from '@streambus/protocol/group-records'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
@@ -18,7 +19,7 @@ const MEMBER_EPOCH_VERSION = 9
 export type ConsumerState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable'
 
 /** The record types of consumer protocol groups. */
-export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRecord | ShareRecord>
+export type ConsumerRecord = Exclude<GroupRecord, OffsetRecord | ClassicGroupRecord | ScheduleRecord | ShareRecord>
 
 /** The topics that a regular expression matched when it was last resolved. */
 export interface ResolvedRegex {
