@@ -86,7 +86,9 @@ const STREAMBUS_APIS = [
   messages.undeleteTopicApi,
   messages.purgeTopicApi,
   messages.acquireJobPermitsApi,
-  messages.addJobsApi
+  messages.addJobsApi,
+  messages.alterScheduleApi,
+  messages.listSchedulesApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

@@ -101,7 +101,10 @@ class AddJobsCall {
         topicPartitionCount()
       )
     if (storedCount() === 0) {
-      const operations = [{ name: JOB_ID_PARTITIONS_SETTING, do: 'set-if-unset' as const, value: String(topicPartitionCount()) }]
+      const isReset = image.topicById(replica.topicId)?.configs.has(JOB_ID_PARTITIONS_SETTING)
+      const operations = [
+        { name: JOB_ID_PARTITIONS_SETTING, do: isReset ? 'set' : 'set-if-unset', value: String(topicPartitionCount()) }
+      ] as const
       const change = { name: replica.topic, operations, validateOnly: false, isReplacement: false }
       await controller.alterAllConfigs([{ resource: 'topic', ...change }])
     }

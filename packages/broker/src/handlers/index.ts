@@ -71,6 +71,7 @@ import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
 import { acquireJobPermitsHandler } from './1018-acquire-job-permits.ts'
 import { addJobsHandler } from './1020-add-jobs.ts'
+import { alterScheduleHandler, listSchedulesHandler } from './1023-schedules.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -157,6 +158,8 @@ function shareHandlers(services: HandlerServices): AnyHandler[] {
     shareGroupHeartbeatHandler(services),
     acquireJobPermitsHandler(services),
     shareGroupDescribeHandler(services),
+    alterScheduleHandler(services),
+    listSchedulesHandler(services),
     describeShareGroupOffsetsHandler(services),
     alterShareGroupOffsetsHandler(services),
     deleteShareGroupOffsetsHandler(services)

@@ -11,6 +11,7 @@ import type { Commands, ConfigAlteration } from '../controller/controller.ts'
 import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import type { DeletedTopics } from '../coordinator/deleted-topics.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { Scheduler } from '../coordinator/group/schedules/scheduler.ts'
 import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import type { JobIds } from '../job-ids/job-ids.ts'
@@ -79,6 +80,7 @@ export interface HandlerServices {
   readonly jobIds?: JobIds
 
   readonly groups: GroupCoordinator
+  readonly scheduler: Pick<Scheduler, 'alter' | 'list'>
   readonly offsetsTopic: InternalTopic
   readonly transactions: Transactions
 }
