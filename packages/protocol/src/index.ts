@@ -34,7 +34,7 @@ export {
   varlongSize,
   WireWriter
 } from './primitives/wire-writer.ts'
-export type { ScheduleDefinition, ScheduledJob } from './schedule-definition.ts'
+export type { ScheduleDefinition } from './schedule-definition.ts'
 export type { ApiSchema, FieldSpec, Input, Message, MessageCodec, VersionRange } from './schema/index.ts'
 export {
   AcknowledgeType,

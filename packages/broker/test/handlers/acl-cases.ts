@@ -55,6 +55,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
       topicData: [{ name: 't', partitionData: [{ index: 0, records: batchOf(['a']) }] }]
     }
   },
+  AddJobs: { version: 0, body: { topic: 't', partition: 0, timeoutMs: 1_000, records: batchOf(['a']) } },
   Fetch: {
     version: 11,
     body: {
@@ -179,6 +180,8 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     version: 0,
     body: { groupId: 'g', isShareGroup: false, topicId: protocol.ZERO_UUID, offsets: [] }
   },
+  AlterSchedule: { version: 0, body: { groupId: 'g', topic: 't', name: 's', definition: null } },
+  ListSchedules: { version: 0, body: { groupId: 'g', topic: 't' } },
   ListDeletedTopics: { version: 0, body: {} },
   UndeleteTopic: {
     version: 0,
@@ -209,6 +212,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     }
   },
   ConsumerGroupDescribe: { version: 0, body: { groupIds: ['g'], includeAuthorizedOperations: false } },
+  AcquireJobPermits: { version: 0, body: { groupId: 'g', count: 1, limit: 1, windowMs: 1 } },
   ShareGroupHeartbeat: {
     version: 1,
     body: { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] }

@@ -2,9 +2,11 @@
 export { LockLostError } from '../share/lock-lost-error.ts'
 export { QueueError, RejectError } from './errors.ts'
 export { Queue } from './queue.ts'
+export type { DeclaredSchedule, Schedule, ScheduleOptions } from './schedule-types.ts'
 export type {
   AddedJob,
   AddOptions,
+  AddResult,
   CloseOptions,
   Codec,
   ConnectionOptions,

@@ -41,6 +41,13 @@ async function setUpByAdmin(options: QueueOptions = {}): Promise<string> {
   return name
 }
 
+test('Write suffices for job ids, and a window that cannot be checked is reported', async () => {
+  const { queue, errors } = openQueue({ ...as('writer'), deduplicationWindow: '1h' }, await setUpByAdmin())
+  await queue.add(1, { id: 'a' })
+  expect(await queue.add(2, { id: 'a' })).toMatchObject({ isDuplicate: true })
+  expect(errors.map(String)).toContainEqual(expect.stringContaining('deduplicationWindow is neither applied'))
+})
+
 test('Read and Write suffice for a queue that an administrator has set up', async () => {
   const { queue, errors } = openQueue(as('minimal'), await setUpByAdmin())
   await queue.add('first')
@@ -56,7 +63,8 @@ test('with only Read and Write, concurrent workers of a new group run the jobs t
   const ran: unknown[] = []
   await Promise.all(opened.map(({ queue }) => queue.work(job => ran.push(job.data)).ready()))
   await expect.poll(() => ran).toEqual(['before'])
-  expect(opened.flatMap(({ errors }) => errors)).toEqual([])
+  // A worker that finds the group initialized cannot tell that it is new.
+  expect(new Set(opened.flatMap(({ errors }) => errors.map(({ code }) => code)))).toEqual(new Set(['DEFAULTS_NOT_APPLIED']))
 })
 
 test('a worker warns if it cannot initialize a group that has members on another topic', async () => {

@@ -1,6 +1,8 @@
 // Kafka's names of the APIs that the broker serves, as a type that needs no protocol declarations.
 
 export const API_NAMES = [
+  'AcquireJobPermits',
+  'AddJobs',
   'AddOffsetsToTxn',
   'AddPartitionsToTxn',
   'AddRaftVoter',
@@ -8,6 +10,7 @@ export const API_NAMES = [
   'AlterConfigs',
   'AlterPartitionReassignments',
   'AlterReplicaLogDirs',
+  'AlterSchedule',
   'AlterShareGroupOffsets',
   'AlterUserScramCredentials',
   'ApiVersions',
@@ -52,6 +55,7 @@ export const API_NAMES = [
   'ListGroups',
   'ListOffsets',
   'ListPartitionReassignments',
+  'ListSchedules',
   'ListTopicRestores',
   'ListTransactions',
   'Metadata',
