@@ -51,7 +51,9 @@ describe.skipIf(chromium === null)('pages (needs Chromium: install it, or set ST
     await createTopics(broker.bootstrap, { jobs: {}, 'dlq.jobs': {} })
     const origin = { topic: 'jobs', partition: '0', offset: '0', group: MARKUP, 'delivery.count': '5' }
     const error = { 'exception.message': `no ${MARKUP}`, 'exception.stacktrace': `at ${MARKUP}`.padEnd(4096, '.') }
-    const headers = Object.fromEntries(Object.entries({ ...origin, ...error }).map(([name, value]) => [`__dlq.errors.${name}`, value]))
+    const headers = Object.fromEntries(
+      Object.entries({ ...origin, ...error }).map(([name, value]) => [`__dlq.errors.${name}`, value])
+    )
     const producer = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING }).producer()
     await producer.connect()
     await producer.send({ topic: 'jobs', messages: [{ value: 'the job' }] })

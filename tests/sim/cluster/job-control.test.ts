@@ -21,7 +21,10 @@ async function startQueue(cluster: SimCluster, assignment: number[][]) {
 
 test('a cancellation survives a failover and a power loss of all brokers, but not an offset reset', () =>
   withSimCluster(FIVE, async cluster => {
-    const { control, reset } = await startQueue(cluster, [[4, 2, 3], [5, 1, 2]])
+    const { control, reset } = await startQueue(cluster, [
+      [4, 2, 3],
+      [5, 1, 2]
+    ])
     expect(await control.cancel('0:1')).toBe(true)
     await cluster.stop('power', 4)
     await cluster.sleep(FAILOVER_MS)

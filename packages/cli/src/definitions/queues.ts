@@ -43,7 +43,9 @@ function defineList(definition: Definition, queues: Command): void {
 }
 
 function defineDescribe(definition: Definition, queues: Command): void {
-  withWatch(queues.command('describe <group...>').description('show jobs by state, partitions, schedules, workers and settings'))
+  withWatch(
+    queues.command('describe <group...>').description('show jobs by state, partitions, schedules, workers and settings')
+  )
     .action(lazy(definition, async () => (await import('../commands/queues.ts')).queuesDescribe))
     .addHelpText('after', `${examples([['streambus queues describe mailers', '']])}\n\n${LEGEND}`)
 }

@@ -1,6 +1,6 @@
+import { Queue, RejectError } from '@streambus/client/queue'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Queue, RejectError } from '@streambus/client/queue'
 import { run } from '../fake-io.ts'
 
 let broker: TestBroker
@@ -28,7 +28,6 @@ test("dead-letters shows the newest letters with the handler's error and stack, 
   expect(String(stdout)).toMatch(/^error: .*bad \\x1b\[2J2\n.*\n +at .*queues\.test\.ts/m)
   expect(String(stdout)).not.toContain('\u001b')
   expect(stderr).toContain('raise --count')
-  console.log(String(stdout))
 })
 
 test('describe lists the schedules', async () => {

@@ -1,5 +1,10 @@
 // The record routes: browse, search and live tail as a stream, produce, and redrive.
-import { partitionForKey, type RecordView, readDeadLetterError, readDeadLetterOrigin } from '@streambus/protocol/records'
+import {
+  partitionForKey,
+  type RecordView,
+  readDeadLetterError,
+  readDeadLetterOrigin
+} from '@streambus/protocol/records'
 import { Unpackr } from 'msgpackr/unpack'
 import type { BrokerFacts } from '../broker-facts.ts'
 import {
