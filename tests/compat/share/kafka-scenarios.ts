@@ -1,7 +1,7 @@
 // The share group scenarios that give the same results on Apache Kafka. See ../SCENARIOS.md.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readPartition, TransactionalProducer } from '@streambus/client'
-import { AcknowledgeType } from '@streambus/protocol'
+import { AcknowledgeType, shareGroupDescribeApi } from '@streambus/protocol'
 import { CODEC_NAMES } from '@streambus/protocol/records'
 import { expect } from 'vitest'
 import { eventually } from '../../../tools/wait.ts'
@@ -272,4 +272,36 @@ const START_OFFSETS: readonly Scenario[] = [
   }
 ]
 
-export const KAFKA_SCENARIOS: readonly Scenario[] = [...LOCKS, ...ACKNOWLEDGEMENTS, ...LOGS, ...START_OFFSETS]
+const ASSIGNMENT: Scenario = {
+  title: 'Q21 members divide the partitions, and take over those of a member that leaves',
+  async run({ stage, join }) {
+    await stage.growTo(2)
+    const members = [await join(), await join()] as const
+    const request = { groupIds: [stage.name], includeAuthorizedOperations: false }
+    let settledMs = Infinity
+    await Promise.all([
+      ...members.map(member => member.workUntil(() => Date.now() > settledMs)),
+      eventually(async () => {
+        const [group] = (await stage.toCoordinator(shareGroupDescribeApi, request)).groups
+        const assigned = group?.members.map(({ assignment }) => String(assignment.topicPartitions[0]?.partitions))
+        expect(assigned?.sort()).toEqual(['0', '1'])
+        // A fetch from before the revocation may still be waiting for records.
+        settledMs = Date.now() + 6_000
+      }, PATIENCE_MS)
+    ])
+    for (const partition of [0, 1]) await stage.produce(jobs(10), { partition })
+    expect(await Promise.all(members.map(member => member.work(10)))).toEqual(['0-9#1', '0-9#1'])
+    await members[0].close()
+    for (const partition of [0, 1]) await stage.produce(jobs(1), { partition })
+    await members[1].work(12)
+    await reaches(stage, 11)
+  }
+}
+
+export const KAFKA_SCENARIOS: readonly Scenario[] = [
+  ...LOCKS,
+  ...ACKNOWLEDGEMENTS,
+  ...LOGS,
+  ...START_OFFSETS,
+  ASSIGNMENT
+]

@@ -4,6 +4,7 @@ import { type ApiSchema, errorByCode, type Input } from '@streambus/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { createAcls } from '../../src/controller/acl-commands.ts'
 import { shareStateHandlers } from '../../src/coordinator/group/share-state/share-state-rpcs.ts'
+import { JOB_CONTROL_VERSION } from '../../src/rpc/table.ts'
 import { accessWith } from '../access-harness.ts'
 import { TOPIC_DEFAULTS } from '../bare-broker.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
@@ -134,7 +135,7 @@ describe('membership', () => {
     expect(await alter(['t', 0, 0])).toEqual(['UNSUPPORTED_VERSION'])
   })
 
-  test('every member gets all partitions in its first heartbeat, and other members are not disturbed', async () => {
+  test('below metadata.version 29, every member gets all partitions, and no other member is disturbed', async () => {
     expect([await beat('a', 0, ['t']), await beat('b', 0, ['t', 't'])]).toEqual(['1 [t:0,1]', '2 [t:0,1]'])
     const { log } = plane.leader('__consumer_offsets').replica
     const endOffset = log.logEndOffset
@@ -225,6 +226,102 @@ describe('membership', () => {
     plane.who.principal = 'User:ann'
     expect(await described()).toMatchObject({ errorCode: protocol.Errors.TOPIC_AUTHORIZATION_FAILED.code, members: [] })
     expect(await offsets()).toEqual(['t-0 -1 -1', 't-1 -1 -1'])
+  })
+})
+
+describe('assignment', () => {
+  async function configure(name: string, value: string) {
+    const resources = [{ resourceType: 32, resourceName: 'g', configs: [{ name, configOperation: 0, value }] }]
+    await send(protocol.incrementalAlterConfigsApi, 1, { resources, validateOnly: false })
+  }
+
+  /** Members a and b have two partitions each, and the assignor has just run. */
+  beforeEach(async () => {
+    await grow('t', 4)
+    expect([await beat('a', 0, ['t']), await beat('b', 0, ['t'])]).toEqual(['1 [t:0,1,2,3]', '2 [t:0,1,2,3]'])
+    await plane.enableShareGroups(JOB_CONTROL_VERSION)
+    await pass(1_000)
+    expect([await beat('a', 1), await beat('b', 2)]).toEqual(['3 [t:0,1]', '4 [t:2,3]'])
+  })
+
+  test('a lost response is repeated, and a restart changes no assignment or epoch', async () => {
+    expect(await beat('a', 1)).toBe('3 [t:0,1]')
+    plane.disk.kill()
+    await open({ disk: plane.disk }, { isEnabled: false })
+    await pass(2_000)
+    expect([await beat('b', 4), await beat('a', 3)]).toEqual(['4', '3'])
+    const group = await described()
+    expect(group).toMatchObject({ assignorName: 'simple', groupEpoch: 4, assignmentEpoch: 4 })
+    expect(group.members.map(({ assignment }) => assignment.topicPartitions[0]?.partitions.join())).toEqual([
+      '0,1',
+      '2,3'
+    ])
+  })
+
+  test('within the assignment interval, a new member gets one partition and an early heartbeat', async () => {
+    await grow('t', 6)
+    await pass(400)
+    expect([await beat('c', 0, ['t']), await beat('b', 4)]).toEqual(['5 [t:2]', '4'])
+    expect((await heartbeat('c', 5)).heartbeatIntervalMs).toBe(600)
+    await pass(600)
+    expect([await beat('a', 3), await beat('b', 4), await beat('c', 5)]).toEqual(['3', '6 [t:3,5]', '7 [t:2,4]'])
+    expect((await heartbeat('c', 7)).heartbeatIntervalMs).toBe(5_000)
+  })
+
+  test('with an interval of 0, joins and leaves take effect at once', async () => {
+    await configure('share.assignment.interval.ms', '0')
+    expect([await beat('c', 0, ['t']), await beat('b', 4)]).toEqual(['5 [t:3]', '6 [t:2]'])
+    await beat('a', -1)
+    expect([await beat('b', 6), await beat('c', 5)]).toEqual(['8 [t:1,2]', '9 [t:0,3]'])
+  })
+
+  test('a member loses an unsubscribed topic at once, and the remaining subscriber gets all of it', async () => {
+    await plane.createTopic('u', 2)
+    expect(await beat('b', 4, ['u'])).toBe('5 [u:0]')
+    await pass(1_000)
+    expect([await beat('a', 3), await beat('b', 5)]).toEqual(['6 [t:0,1,2,3]', '7 [u:0,1]'])
+  })
+
+  test('members that join an empty group together start with one partition each', async () => {
+    for (const memberId of ['a', 'b']) await beat(memberId, -1)
+    await pass(HOUR_MS)
+    expect([await beat('c', 0, ['t']), await beat('d', 0, ['t'])]).toEqual(['7 [t:0]', '8 [t:1]'])
+    await pass(1_000)
+    expect([await beat('c', 7), await beat('d', 8)]).toEqual(['9 [t:0,3]', '10 [t:1,2]'])
+  })
+
+  test.each([
+    ['latest', '1 [t:0,1,2,3]'],
+    ['earliest', '1 [t:0]']
+  ])('the first member of a new group that starts at %s gets %s', async (policy, expected) => {
+    for (const memberId of ['a', 'b']) await beat(memberId, -1)
+    await deleteGroup()
+    await configure('share.auto.offset.reset', policy)
+    expect([await beat('c', 0, ['t']), await beat('d', 0, ['t']), await beat('c', 1)]).toEqual([
+      expected,
+      '2 [t:1]',
+      '1'
+    ])
+  })
+
+  test('a deleted topic leaves the assignment at once, and its successor is divided', async () => {
+    await settled(plane.controller.deleteTopic(topicId('t')))
+    expect(await beat('a', 3)).toBe('5 []')
+    await plane.createTopic('t', 2)
+    await pass(1_000)
+    expect([await beat('a', 5), await beat('b', 4)]).toEqual(['6 [t:1]', '7 [t:0]'])
+  })
+
+  test('any heartbeat initializes an added partition, even if it assigns nothing', async () => {
+    await grow('t', 5)
+    expect([await beat('b', 4), (await offsets()).at(-1)]).toEqual(['4', 't-4 0 0'])
+  })
+
+  test('share.assignor switches a running group to all partitions, and back', async () => {
+    await configure('share.assignor', 'all')
+    expect([await beat('a', 3), (await described()).assignorName]).toEqual(['5 [t:0,1,2,3]', 'all'])
+    await configure('share.assignor', 'simple')
+    expect([await beat('a', 5), await beat('b', 4)]).toEqual(['6 [t:0,1]', '4'])
   })
 })
 

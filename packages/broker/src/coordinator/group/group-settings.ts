@@ -43,6 +43,12 @@ export interface ShareSettings {
   readonly sessionTimeoutMs: number
   /** `share.heartbeat.interval.ms`. */
   readonly heartbeatIntervalMs: number
+  /** `share.assignor`, or `all` in a cluster whose `metadata.version` is too low for that setting. */
+  readonly assignor: 'simple' | 'all'
+  /** `share.assignment.interval.ms`. */
+  readonly assignmentIntervalMs: number
+  /** Whether `share.auto.offset.reset` is `latest`. */
+  readonly startsAtLogEnd: boolean
   /** `group.share.max.size`. */
   readonly membersMax: number
 }

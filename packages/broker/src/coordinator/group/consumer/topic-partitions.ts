@@ -21,6 +21,7 @@ export function toList(partitions: TopicPartitions): { topicId: string; partitio
 }
 
 export function isSame(a: TopicPartitions, b: TopicPartitions): boolean {
+  if (a === b) return true
   if (a.size !== b.size) return false
   for (const [topicId, partitionIds] of a) {
     const otherIds = b.get(topicId)

@@ -78,6 +78,7 @@ export class ShareStateManager {
   initialize(group: SubscribingGroup, topic: TopicImage): ShareProgressRecord[] {
     const { groupId } = group
     const existingStates = this.#options.store.topicsOf(groupId).get(topic.id)
+    if (existingStates?.size === topic.partitions.length) return []
     const missingPartitions = [...topic.partitions.keys()].filter(partition => existingStates?.has(partition) !== true)
     if (missingPartitions.length === 0) return []
     const offset = existingStates !== undefined || group.isSubscribedTo(topic.name) ? 0 : -1

@@ -1,27 +1,28 @@
-// Handles the heartbeats and session timeouts of share group members. Every member gets all its topics' partitions.
+// Handles the heartbeats and session timeouts of share group members.
 
 import type { GroupRecord } from '@streambus/protocol/group-records'
-import type { TopicImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { nothing } from '../../runtime/shard.ts'
 import { type ConsumerHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
-import { toList } from '../consumer/topic-partitions.ts'
+import { isSame, toList } from '../consumer/topic-partitions.ts'
 import type { GroupResult } from '../group.ts'
 import type { ProtocolContext } from '../group-context.ts'
 import type { ShareStateManager } from '../share-state/share-state-manager.ts'
 import { memberTombstones, nextEpochRecord, type ShareGroup, type ShareMember } from './share-group.ts'
+import { ShareTargets, type Subscriber } from './share-targets.ts'
 
 export const MEMBER_ID_LENGTH_MAX = 36
 const LEAVE_EPOCH = -1
 /** While a subscribed topic is missing, the heartbeat interval grows from `min` to `max`. */
 const MISSING_TOPIC_INTERVAL_MS = { min: 50, max: 1_000 }
-/** Kafka's code for the Stable member state. Share members are always stable, as they never revoke partitions. */
+/** Kafka's code for the Stable member state. Share members are always stable, as they confirm no revocation. */
 const STABLE_STATE = 0
 
 export type ShareHeartbeat = Pick<
   ConsumerHeartbeat,
   'memberId' | 'memberEpoch' | 'clientId' | 'clientHost' | 'rackId' | 'subscribedTopics'
->
+> &
+  Pick<Subscriber, 'wantsAllPartitions'>
 
 export interface ShareMembershipOptions extends ProtocolContext<ShareGroup> {
   readonly states: ShareStateManager
@@ -30,9 +31,11 @@ export interface ShareMembershipOptions extends ProtocolContext<ShareGroup> {
 /** Methods throw CoordinatorError. */
 export class ShareMembership {
   readonly #options: ShareMembershipOptions
+  readonly #targets: ShareTargets
 
   constructor(options: ShareMembershipOptions) {
     this.#options = options
+    this.#targets = new ShareTargets(options.topics)
   }
 
   /** After a coordinator failover, every member gets a full session timeout. */
@@ -50,35 +53,33 @@ export class ShareMembership {
     }
     const settings = this.#options.shareSettings(groupId)
     const existingMember = validateMember(group, request, settings.membersMax)
-    const names = request.subscribedTopics
-      ? [...new Set(request.subscribedTopics)].sort()
-      : existingMember?.subscribedTopics
-    const topicNames = names ?? []
+    const topicNames = subscriptionOf(request, existingMember)
     const topics = topicNames.flatMap(name => this.#options.topics.topicByName(name) ?? [])
-    const metadataRecord = memberRecord(groupId, existingMember, { ...request, subscribedTopics: topicNames })
-    const isCurrent = existingMember !== undefined && metadataRecord === null && isAssigned(existingMember, topics)
-    const memberAssignment = isCurrent
-      ? existingMember.assigned
-      : new Map(topics.map(({ id, partitions }) => [id, [...partitions.keys()]]))
+    const subscriber = { ...request, subscribedTopics: topicNames, topics }
+    const metadataRecord = memberRecord(groupId, existingMember, subscriber)
+    const { partitions, validForMs } = this.#targets.targetOf(group, subscriber, settings, nowMs)
+    const isCurrent =
+      existingMember !== undefined && metadataRecord === null && isSame(existingMember.assigned, partitions)
     const epoch = isCurrent ? existingMember.memberEpoch : group.epoch + 1
     const waitedMs = existingMember === undefined || metadataRecord !== null ? 0 : nowMs - existingMember.subscribedMs
     const intervalMs = topics.length < topicNames.length ? missingTopicIntervalMs(waitedMs) : Infinity
     const response = {
       memberId,
       memberEpoch: epoch,
-      heartbeatIntervalMs: Math.min(intervalMs, settings.heartbeatIntervalMs),
-      assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? memberAssignment : null
+      heartbeatIntervalMs: Math.min(intervalMs, Math.ceil(validForMs), settings.heartbeatIntervalMs),
+      assignment: epoch !== memberEpoch || request.subscribedTopics !== null ? partitions : null
     }
     this.#restartSessionTimeout(groupId, memberId, settings)
-    if (isCurrent) return { records: [], response }
+    const stateRecords = topics.flatMap(topic => this.#options.states.initialize(group, topic))
+    if (isCurrent) return { records: stateRecords, response }
 
-    const assignedPartitions = toList(memberAssignment)
+    const assignedPartitions = toList(partitions)
     const value = { memberEpoch: epoch, previousMemberEpoch: memberEpoch, state: STABLE_STATE, assignedPartitions }
     const records: GroupRecord[] = [
       nextEpochRecord(group),
       ...(metadataRecord === null ? [] : [metadataRecord]),
       { kind: 'share-assignment', groupId, memberId, value },
-      ...topics.flatMap(topic => this.#options.states.initialize(group, topic))
+      ...stateRecords
     ]
     const joinedMember = { memberId, instanceId: null, clientId: request.clientId }
     const committed = (): void => {
@@ -146,19 +147,21 @@ function memberRecord(
 ): GroupRecord | null {
   const { memberId, clientId, clientHost, subscribedTopics } = request
   const rackId = request.rackId ?? existingMember?.rackId ?? null
-  const isSame =
+  const isUnchanged =
     existingMember?.clientId === clientId &&
     existingMember.clientHost === clientHost &&
     existingMember.rackId === rackId &&
-    existingMember.subscribedTopics.length === subscribedTopics.length &&
-    existingMember.subscribedTopics.every((name, i) => name === subscribedTopics[i])
+    existingMember.subscribedTopics === subscribedTopics
   const value = { rackId, clientId, clientHost, subscribedTopicNames: subscribedTopics }
-  return isSame ? null : { kind: 'share-member', groupId, memberId, value }
+  return isUnchanged ? null : { kind: 'share-member', groupId, memberId, value }
 }
 
-function isAssigned({ assigned }: ShareMember, topics: readonly TopicImage[]): boolean {
-  if (assigned.size !== topics.length) return false
-  return topics.every(({ id, partitions }) => assigned.get(id)?.length === partitions.length)
+/** The sorted topic names. If the heartbeat does not change them, this is the member's own array. */
+function subscriptionOf({ subscribedTopics }: ShareHeartbeat, member: ShareMember | undefined): readonly string[] {
+  const current = member?.subscribedTopics ?? []
+  if (subscribedTopics === null) return current
+  const names = [...new Set(subscribedTopics)].sort()
+  return names.length === current.length && names.every((name, i) => name === current[i]) ? current : names
 }
 
 /**

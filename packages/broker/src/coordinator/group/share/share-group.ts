@@ -143,7 +143,7 @@ export class ShareGroup implements Group {
   }
 }
 
-/** Bumps the group epoch. No metadata hash is needed: every heartbeat compares the assignment with the topics. */
+/** Bumps the group epoch. No metadata hash is needed: the target assignment is not stored. */
 export function nextEpochRecord({ groupId, epoch }: ShareGroup): ShareGroupRecord {
   return { kind: 'share-group', groupId, value: { epoch: epoch + 1, metadataHash: 0 } }
 }

@@ -50,7 +50,8 @@ export class ShareShard {
   }
 
   snapshot(group: ShareGroup): ShareGroupSnapshot {
-    const { groupId, stateName: state, epoch, protocolName: assignor } = group
+    const { groupId, stateName: state, epoch } = group
+    const { assignor } = this.#options.shareSettings(groupId)
     const partitions = [...this.store.partitionsOf(groupId)].flatMap(each => {
       const topic = this.#options.topics.topicById(each.topicId)?.name
       return topic === undefined ? [] : [{ ...each, topic }]
