@@ -1,18 +1,16 @@
 // Share consumers with default settings, one per thread, that sleep for each job.
 // Arguments: bootstrap address, name of the topic and group, workers, milliseconds per job, jobs.
-// Prints the jobs per second from the start of the first job until every job has finished once.
+// Prints the wall time, in milliseconds, at which every job has finished once.
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 public class Workers {
-  static final AtomicLong firstNs = new AtomicLong();
   static final Set<String> finished = ConcurrentHashMap.newKeySet();
 
   public static void main(String[] args) throws Exception {
@@ -22,7 +20,7 @@ public class Workers {
       new Thread(() -> work(args[0], args[1], Long.parseLong(args[3]), left)).start();
     }
     left.await();
-    System.out.println(jobs * 1e9 / (System.nanoTime() - firstNs.get()));
+    System.out.println(System.currentTimeMillis());
     System.exit(0);
   }
 
@@ -32,7 +30,6 @@ public class Workers {
       consumer.subscribe(List.of(name));
       while (true) {
         for (var record : consumer.poll(Duration.ofSeconds(1))) {
-          firstNs.compareAndSet(0, System.nanoTime());
           Thread.sleep(jobMs);
           if (finished.add(record.partition() + ":" + record.offset())) left.countDown();
         }

@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import type { Address } from '../wire-socket.ts'
-import { addAll, JOB, type NoOpLoad, RateMeter } from './load.ts'
+import { addAll, JOB, jobIdOf, type NoOpLoad, RateMeter } from './load.ts'
 
 /** The parts of BullMQ and ioredis that the benchmark uses. */
 interface Library {
@@ -11,6 +11,7 @@ interface Library {
     options: object
   ) => {
     addBulk(jobs: readonly object[]): Promise<unknown>
+    waitUntilReady(): Promise<unknown>
     obliterate(options: object): Promise<void>
     close(): Promise<void>
   }
@@ -59,9 +60,14 @@ export class BullMq {
     const name = `queues-${Date.now().toString(36)}`
     const connection = this.#connection
     const queue = new this.#library.Queue(name, { connection })
-    const job = { name: 'job', data: JOB, opts: { removeOnComplete: true } }
-    await addAll(load.jobs, count => queue.addBulk(Array.from({ length: count }, () => job)))
+    const jobOf = (number: number): object => ({
+      name: 'job',
+      data: JOB,
+      opts: { removeOnComplete: true, ...(load.hasIds && { jobId: jobIdOf(number) }) }
+    })
+    await queue.waitUntilReady()
     const meter = new RateMeter(load)
+    await addAll(load.jobs, numbers => queue.addBulk(numbers.map(jobOf)))
     const worker = new this.#library.Worker(name, async () => meter.started(), {
       connection,
       concurrency: load.concurrency

@@ -10,13 +10,20 @@ export interface NoOpLoad {
   readonly jobs: number
   /** The measurement ends after this time, or earlier if all jobs are completed. */
   readonly durationMs: number
+  /** Whether each job has a unique id. The measurement then includes adding, which is when ids are checked. */
+  readonly hasIds?: boolean
 }
 
-export async function addAll(jobs: number, add: (count: number) => Promise<unknown>): Promise<void> {
-  for (let added = 0; added < jobs; added += JOBS_PER_BATCH) await add(Math.min(JOBS_PER_BATCH, jobs - added))
+/** Calls `add` with the job numbers of one batch at a time. */
+export async function addAll(jobs: number, add: (numbers: number[]) => Promise<unknown>): Promise<void> {
+  for (let added = 0; added < jobs; added += JOBS_PER_BATCH) {
+    await add(Array.from({ length: Math.min(JOBS_PER_BATCH, jobs - added) }, (_, index) => added + index))
+  }
 }
 
-/** Measures completions per second, from the start of the first job. */
+export const jobIdOf = (number: number): string => `job-${number}`
+
+/** Measures completions per second, from the start of the first job. For jobs with ids, from the meter's creation. */
 export class RateMeter {
   readonly #load: NoOpLoad
   readonly #result = Promise.withResolvers<number>()
@@ -25,6 +32,7 @@ export class RateMeter {
 
   constructor(load: NoOpLoad) {
     this.#load = load
+    if (load.hasIds) this.started()
   }
 
   get rate(): Promise<number> {

@@ -2,33 +2,38 @@
 import { execFile } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { coordinatorOf } from '@streambus/client'
 import { type AddOptions, Queue } from '@streambus/client/queue'
 import { shareGroupDescribeApi } from '@streambus/protocol'
 import { deleteTopic, withBenchClient } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
-import { addAll, JOB, type NoOpLoad, RateMeter } from './load.ts'
+import { addAll, JOB, jobIdOf, type NoOpLoad, RateMeter } from './load.ts'
 
 export interface JavaLoad {
   readonly command: readonly string[]
   readonly workers: number
   readonly jobMs: number
   readonly jobs: number
+  /** The size of the cluster, which is also the queue's partition count and replication factor. */
+  readonly brokers: number
 }
 
 const JAVA_MS_MAX = 600_000
 const POLL_MS = 200
 /** Kafka assigns partitions to a new member within two heartbeat intervals. */
 const ASSIGNMENT_MS_MAX = 60_000
+/** One heartbeat interval and one assignment interval: an assignment that lasts this long is final. */
+const STABLE_MS = 6000
 const RUN = Date.now().toString(36)
 let queueCount = 0
 
-function newQueue({ host, port }: Address, name = `queues-${RUN}-${++queueCount}`): Queue {
-  return new Queue(name, { bootstrap: `${host}:${port}`, partitions: 1, replicationFactor: 1 })
+function newQueue({ host, port }: Address, brokers: number, name = `queues-${RUN}-${++queueCount}`): Queue {
+  return new Queue(name, { bootstrap: `${host}:${port}`, partitions: brokers, replicationFactor: brokers })
 }
 
-/** Runs `use` with a new queue of one partition, and deletes its topic afterwards. */
-async function withQueue<T>(address: Address, use: (queue: Queue) => Promise<T>): Promise<T> {
-  const queue = newQueue(address)
+/** Runs `use` with a new queue of one partition per broker, and deletes its topic afterwards. */
+async function withQueue<T>(address: Address, use: (queue: Queue) => Promise<T>, brokers = 1): Promise<T> {
+  const queue = newQueue(address, brokers)
   await queue.ready()
   try {
     return await use(queue)
@@ -38,15 +43,15 @@ async function withQueue<T>(address: Address, use: (queue: Queue) => Promise<T>)
   }
 }
 
-function fill(queue: Queue, jobs: number, options?: AddOptions): Promise<void> {
-  return addAll(jobs, count => Promise.all(Array.from({ length: count }, () => queue.add(JOB, options))))
+function fill(queue: Queue, jobs: number, optionsOf?: (number: number) => AddOptions): Promise<void> {
+  return addAll(jobs, numbers => Promise.all(numbers.map(number => queue.add(JOB, optionsOf?.(number)))))
 }
 
 /** Jobs per second whose completion the broker has confirmed. */
 export function noOpRate(address: Address, load: NoOpLoad, prefetch?: number): Promise<number> {
   return withQueue(address, async queue => {
-    await fill(queue, load.jobs)
     const meter = new RateMeter(load)
+    await fill(queue, load.jobs, load.hasIds ? number => ({ id: jobIdOf(number) }) : undefined)
     const options = { concurrency: load.concurrency, prefetch, onCompleted: () => meter.completed() }
     const worker = queue.work(async () => meter.started(), options)
     return Promise.race([meter.rate, worker.closed.then(() => Number.NaN)])
@@ -58,7 +63,7 @@ export function firstJobMs(address: Address): Promise<number> {
   return withQueue(address, async queue => {
     await queue.add(JOB)
     const startMs = performance.now()
-    const client = newQueue(address, queue.name)
+    const client = newQueue(address, 1, queue.name)
     try {
       await new Promise((resolve, reject) => void client.work(resolve).closed.catch(reject))
       return performance.now() - startMs
@@ -68,34 +73,39 @@ export function firstJobMs(address: Address): Promise<number> {
   })
 }
 
-/** The jobs arrive once all workers have their assignment, so that the time to join does not count. */
-export function javaRate(address: Address, { command, workers, jobMs, jobs }: JavaLoad): Promise<number> {
-  return withQueue(address, async queue => {
+/** Seconds from adding the first job until all jobs are done. The workers have their final assignment before that. */
+export function javaSeconds(address: Address, { command, workers, jobMs, jobs, brokers }: JavaLoad): Promise<number> {
+  const measure = async (queue: Queue): Promise<number> => {
     const [file = '', ...words] = command
     const args = [...words, `${address.host}:${address.port}`, queue.name, ...[workers, jobMs, jobs].map(String)]
     const running = promisify(execFile)(file, args, { timeout: JAVA_MS_MAX })
     try {
       await Promise.race([running, untilAssigned(address, queue.name, workers)])
-      await fill(queue, jobs)
-      return Number((await running).stdout)
+      const startMs = Date.now()
+      // Keys spread the jobs evenly over the partitions, and in the same way on every system.
+      await fill(queue, jobs, number => ({ key: String(number) }))
+      return (Number((await running).stdout) - startMs) / 1000
     } finally {
       running.child.kill()
     }
-  })
+  }
+  return withQueue(address, measure, brokers)
 }
 
 async function untilAssigned(address: Address, groupId: string, workers: number): Promise<void> {
   const request = { groupIds: [groupId], includeAuthorizedOperations: false }
   const deadlineMs = performance.now() + ASSIGNMENT_MS_MAX
   await withBenchClient(address, async cluster => {
-    while (performance.now() < deadlineMs) {
-      const [group] = (await cluster.sendToAny(shareGroupDescribeApi, request)).groups
-      const assigned = group?.members.filter(({ assignment }) => assignment.topicPartitions.length > 0)
-      // The pause also lets the last member open its session.
-      await sleep(POLL_MS)
-      if (assigned?.length === workers) return
+    let last = { text: '', sinceMs: 0 }
+    for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
+      const coordinator = await cluster.retry(() => coordinatorOf(cluster, groupId))
+      const [group] = (await coordinator.send(shareGroupDescribeApi, request)).groups
+      const assigned = group?.members.filter(({ assignment }) => assignment.topicPartitions.length > 0) ?? []
+      const text = JSON.stringify(assigned)
+      if (text !== last.text) last = { text, sinceMs: performance.now() }
+      if (assigned.length === workers && performance.now() - last.sinceMs >= STABLE_MS) return
     }
-    throw new Error(`not all Java workers had an assignment after ${ASSIGNMENT_MS_MAX} ms`)
+    throw new Error(`the Java workers had no stable assignment after ${ASSIGNMENT_MS_MAX} ms`)
   })
 }
 
@@ -112,7 +122,7 @@ export function delayedGrowth(address: Address, jobs: number, rss: () => number)
     }
     await runOne()
     const before = rss()
-    await fill(queue, jobs, { delay: '1d' })
+    await fill(queue, jobs, () => ({ delay: '1d' }))
     await runOne()
     return rss() - before
   })
