@@ -303,8 +303,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   }
 
   /** The plane starts at inter-broker protocol version 0. */
-  async function enableShareGroups(): Promise<void> {
-    const records = [{ type: 'protocol-version', version: SHARE_GROUP_VERSION }] as const
+  async function enableShareGroups(version = SHARE_GROUP_VERSION): Promise<void> {
+    const records = [{ type: 'protocol-version', version }] as const
     const raised = controller.execute<string | null>(
       'raise_version',
       () => ({ records, respond: () => null }),

@@ -41,7 +41,14 @@ export const GROUP_CONFIGS = {
       default: 1_000,
       min: 0,
       max: 15_000,
-      doc: 'No effect: every member of a share group gets all partitions of its topics in its first heartbeat.'
+      doc: 'Minimum time between two assignment computations for a share group, and the time that an empty group waits for more members after one joins. A new member has one partition meanwhile.'
+    })
+  },
+  'share.assignor': {
+    setting: oneOf({
+      default: 'simple',
+      values: ['simple', 'all'],
+      doc: 'With simple, a share group divides its partitions among the members, as in Kafka. With all, every member gets all partitions, as streambus/queue workers always do.'
     })
   },
   'share.auto.offset.reset': {

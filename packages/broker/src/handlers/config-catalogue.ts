@@ -17,6 +17,7 @@ import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import { defaultMinInSync, MIN_IN_SYNC, minInSyncOfTopic, replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { ConfigResource } from '../metadata/records.ts'
 import { nameProblem } from '../metadata/topic-names.ts'
+import { JOB_CONTROL_VERSION, metadataLevelOf } from '../rpc/table.ts'
 
 /** Kafka's `ConfigType` code of strings. */
 export const STRING_TYPE = 2
@@ -86,9 +87,21 @@ export function currentConfigs(options: { readonly config: Config; readonly imag
     problem(resource, overrides, changes = overrides) {
       if (resource !== 'group') return overridesProblem(resource, overrides)
       const broker = effectiveValues(config, layers())
-      return groupConfigsProblem(overrides, broker) ?? deadLetterSettingProblem(changes, broker, image)
+      return (
+        groupConfigsProblem(overrides, broker) ??
+        versionProblem(changes, image) ??
+        deadLetterSettingProblem(changes, broker, image)
+      )
     }
   }
+}
+
+/** After a rollback, an earlier release would reject every change of a group that has a setting unknown to it. */
+function versionProblem(changes: ReadonlyMap<string, string>, { protocolVersion }: MetadataImage): string | null {
+  if (protocolVersion >= JOB_CONTROL_VERSION || !changes.has('share.assignor')) return null
+  const level = metadataLevelOf(JOB_CONTROL_VERSION)
+  const remedy = `Upgrade every broker, then run: streambus feature set metadata.version=${level}`
+  return `share.assignor needs metadata.version ${level}. ${remedy}`
 }
 
 /** Describes the min.insync.replicas that a topic inherits. `row` describes the broker's setting. */

@@ -47,6 +47,7 @@ test('a group without settings has those of the broker, whether it exists or not
     'errors.deadletterqueue.copy.record.enable': 'false 5',
     [DEAD_LETTERS]: ' 5',
     'share.assignment.interval.ms': '1000 5',
+    'share.assignor': 'simple 5',
     'share.auto.offset.reset': 'latest 5',
     'share.delay.enable': 'false 5',
     'share.delivery.count.limit': '5 5',
@@ -60,6 +61,10 @@ test('a group without settings has those of the broker, whether it exists or not
     'share.retry.backoff.ms': '0 5',
     'share.session.timeout.ms': '45000 5'
   })
+})
+
+test('below metadata.version 29, share.assignor is rejected with the remedy', async () => {
+  expect((await alter('share.assignor', 'all'))?.errorMessage).toContain('feature set metadata.version=29')
 })
 
 test('an override is set, described with its source, listed and deleted', async () => {

@@ -10,6 +10,7 @@ import type { Commands } from '../../controller/controller.ts'
 import { withoutHiddenTopics } from '../../metadata/hidden-topics.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import { JOB_CONTROL_VERSION } from '../../rpc/table.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
 import type { ShardProbe } from '../runtime/shard-host.ts'
@@ -67,7 +68,7 @@ export class Groups {
         const dependencies = { prng, probe, offsets: listener, topics: visibleTopics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
         const shareSettings = (groupId: string) =>
-          shareMembership(controller.image.configsOf('group', groupId), settings())
+          shareMembership(controller.image.configsOf('group', groupId), settings(), controller.image.protocolVersion)
         return new GroupShard({
           ...dependencies,
           timers,
@@ -145,9 +146,20 @@ function groupTiming(overrides: ReadonlyMap<string, string>, broker: ConfigValue
   }
 }
 
-function shareMembership(overrides: ReadonlyMap<string, string>, broker: ConfigValues): ShareSettings {
-  const { sessionTimeoutMs, heartbeatIntervalMs } = shareGroupSettings(overrides, broker)
-  return { sessionTimeoutMs, heartbeatIntervalMs, membersMax: broker['group.share.max.size'] }
+function shareMembership(
+  overrides: ReadonlyMap<string, string>,
+  broker: ConfigValues,
+  protocolVersion: number
+): ShareSettings {
+  const { sessionTimeoutMs, heartbeatIntervalMs, offsetReset } = shareGroupSettings(overrides, broker)
+  return {
+    sessionTimeoutMs,
+    heartbeatIntervalMs,
+    assignor: protocolVersion < JOB_CONTROL_VERSION ? 'all' : groupValue('share.assignor', overrides, broker),
+    assignmentIntervalMs: groupValue('share.assignment.interval.ms', overrides, broker),
+    startsAtLogEnd: offsetReset === 'latest',
+    membersMax: broker['group.share.max.size']
+  }
 }
 
 function groupSettings(values: ConfigValues): GroupSettings {
