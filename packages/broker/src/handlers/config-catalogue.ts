@@ -91,7 +91,7 @@ export function currentConfigs(options: { readonly config: Config; readonly imag
       return (
         groupConfigsProblem(overrides, broker) ??
         deadLetterSettingProblem(changes, broker, image) ??
-        lockRetentionProblem(changes, image)
+        versionProblem(changes, image)
       )
     }
   }
@@ -141,10 +141,10 @@ function deadLetterTopicProblem(
 }
 
 /** A broker of an earlier release would ignore the setting, and reject every later change of the group's settings. */
-function lockRetentionProblem(
+function versionProblem(
   changes: ReadonlyMap<string, string>,
   { protocolVersion }: Pick<MetadataImage, 'protocolVersion'>
 ): string | null {
-  const name = 'share.lock.retention.enable'
-  return changes.has(name) && protocolVersion < JOB_CONTROL_VERSION ? jobControlError(name).message : null
+  const name = ['share.assignor', 'share.lock.retention.enable'].find(each => changes.has(each))
+  return name !== undefined && protocolVersion < JOB_CONTROL_VERSION ? jobControlError(name).message : null
 }

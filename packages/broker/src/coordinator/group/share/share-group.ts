@@ -150,7 +150,7 @@ export class ShareGroup implements Group {
   }
 }
 
-/** Bumps the group epoch. No metadata hash is needed: every heartbeat compares the assignment with the topics. */
+/** Bumps the group epoch. No metadata hash is needed: the target assignment is not stored. */
 export function nextEpochRecord({ groupId, epoch, permitGrants }: ShareGroup): ShareGroupRecord {
   return groupRecord(groupId, epoch + 1, permitGrants)
 }
