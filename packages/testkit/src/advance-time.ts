@@ -6,8 +6,10 @@ import { nodeClock } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
 import { durationAmbiguity, spelledDurationOf } from '@streambus/client'
 import type { AgentCommands } from './agent/agent.ts'
+import type { ExpiringJobs } from './agent/queue-retention.ts'
 import type { PendingWork } from './agent/time-commands.ts'
 import { Pending, retryWhilePending } from './direct/poll.ts'
+import { JobGuard } from './job-guard.ts'
 import type { Rig } from './rig/rig.ts'
 
 /**
@@ -68,19 +70,36 @@ async function advance(rig: Rig, durationMs: number): Promise<void> {
     return agent.addTimeSkips(skips)
   }
   await waitForReplication(rig)
-  const hasPauses = (await agreedCleanupPauses(rig)).size > 0
+  let hasPauses = (await agreedCleanupPauses(rig)).size > 0
+  const jobGuard = new JobGuard({
+    measure: () => expiringJobs(rig),
+    async pauseCleanup(topics, pauseMs) {
+      await rig.anyAgent.pauseCleanup(topics, pauseMs)
+      await agreedCleanupPauses(rig)
+      hasPauses = true
+    }
+  })
+  let stepMsMax = await jobGuard.settle(durationMs)
   let doneMs = 0
-  for (const untilMs of new Set(STEP_FRACTIONS.map(share => Math.ceil(durationMs * share)))) {
-    const atMs = await endOfMillisecond(timeSkips.at(-1)?.atMs ?? -1)
-    timeSkips.push({ atMs, durationMs: untilMs - doneMs })
-    if (hasPauses) await shortenCleanupPauses(rig, untilMs - doneMs)
-    doneMs = untilMs
-    await callAllAgents(rig, sendSkips)
-    await waitUntilDone(() => callAllAgents(rig, agent => agent.expireCoordinatorState()))
-    await waitForReplication(rig)
-    await callAllAgents(rig, agent => agent.expireLogs())
+  for (const untilMs of STEP_FRACTIONS.map(share => Math.ceil(durationMs * share))) {
+    while (doneMs < untilMs) {
+      const stepMs = Math.min(untilMs - doneMs, stepMsMax)
+      timeSkips.push({ atMs: await endOfMillisecond(timeSkips.at(-1)?.atMs ?? -1), durationMs: stepMs })
+      if (hasPauses) await shortenCleanupPauses(rig, stepMs)
+      doneMs += stepMs
+      await callAllAgents(rig, sendSkips)
+      await waitUntilDone(() => callAllAgents(rig, agent => agent.expireCoordinatorState()))
+      stepMsMax = await jobGuard.settle(durationMs - doneMs)
+      await waitForReplication(rig)
+      await callAllAgents(rig, agent => agent.expireLogs())
+    }
   }
   await callAllAgents(rig, agent => agent.saveTimeSkips())
+}
+
+async function expiringJobs(rig: Rig): Promise<ExpiringJobs[]> {
+  const jobs = (await callAllAgents(rig, agent => agent.unfinishedJobs())).flat()
+  return jobs.length === 0 ? [] : (await callAllAgents(rig, agent => agent.expiringJobs(jobs))).flat()
 }
 
 async function shortenCleanupPauses(rig: Rig, durationMs: number): Promise<void> {

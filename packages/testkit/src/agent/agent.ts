@@ -4,6 +4,7 @@ import type { AgentContext, AgentHost, AgentState } from './context.ts'
 import { clusterFaultCommands } from './faults/cluster-fault-commands.ts'
 import { FaultAgent } from './faults/fault-agent.ts'
 import { groupCommands } from './group-commands.ts'
+import { queueRetentionCommands } from './queue-retention.ts'
 import { recordCommands } from './record-commands.ts'
 import { resetCommands } from './reset-commands.ts'
 import { clusterCommands, setupCommands } from './setup-commands.ts'
@@ -37,6 +38,7 @@ export function createAgent(options: BrokerOptions, host: AgentHost, state: Agen
       ...faults.commands,
       ...setupCommands(context, broker.metrics),
       ...timeCommands(context, time),
+      ...queueRetentionCommands(context, time.clock),
       ...groupCommands(context),
       ...recordCommands(context),
       ...resetCommands(context)

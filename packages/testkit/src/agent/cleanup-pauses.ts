@@ -1,4 +1,4 @@
-// Shortens the cleanup pauses of topics for `advanceTime`. A pause ends by the wall clock, which does not skip.
+// Sets and shortens cleanup pauses for `advanceTime`. A pause ends by the wall clock, which does not skip.
 import { CLEANUP_PAUSE, parsePause } from '@streambus/broker/config'
 import type { AgentContext } from './context.ts'
 
@@ -12,12 +12,27 @@ export function cleanupPausesOf({ parts }: AgentContext): ReadonlyMap<string, st
   return pauses
 }
 
+/** When the pause with this value ends; `nowMs` without a pause. */
+export function pauseEndMs(value: string | undefined, nowMs: number): number {
+  const pause = (value === undefined ? null : parsePause(value)) ?? { endMs: nowMs }
+  return 'endMs' in pause ? pause.endMs : nowMs + pause.durationMs
+}
+
 /** Moves the end of every pause `durationMs` closer, and removes the pauses that have then ended. */
-export async function shortenCleanupPauses(context: AgentContext, durationMs: number, nowMs: number): Promise<void> {
+export function shortenCleanupPauses(context: AgentContext, durationMs: number, nowMs: number): Promise<void> {
+  return setCleanupPauses(context, nowMs, () =>
+    [...cleanupPausesOf(context)].map(([name, value]) => [name, pauseEndMs(value, nowMs) - durationMs])
+  )
+}
+
+/** Sets the end of each topic's pause. An end in the past removes the pause, and Infinity leaves it unchanged. */
+export async function setCleanupPauses(
+  context: AgentContext,
+  nowMs: number,
+  ends: () => readonly (readonly [topic: string, endMs: number])[]
+): Promise<void> {
   const changes = () =>
-    [...cleanupPausesOf(context)].flatMap(([name, current]) => {
-      const pause = parsePause(current) ?? { endMs: nowMs }
-      const endMs = ('endMs' in pause ? pause.endMs : nowMs + pause.durationMs) - durationMs
+    ends().flatMap(([name, endMs]) => {
       if (endMs === Number.POSITIVE_INFINITY) return []
       const value = endMs <= nowMs ? null : new Date(endMs).toISOString()
       return [{ type: 'config', resource: 'topic', name, key: CLEANUP_PAUSE, value } as const]
@@ -26,5 +41,5 @@ export async function shortenCleanupPauses(context: AgentContext, durationMs: nu
   const { controller } = context.parts()
   const decide = () => ({ records: changes(), respond: () => null })
   const rejection = await controller.execute<string | null>('alter_configs', decide, ({ errorMessage }) => errorMessage)
-  if (rejection !== null) throw new Error(`advanceTime cannot shorten the cleanup pauses: ${rejection}`)
+  if (rejection !== null) throw new Error(`advanceTime cannot change the cleanup pauses: ${rejection}`)
 }

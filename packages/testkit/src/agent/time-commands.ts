@@ -1,7 +1,7 @@
 // The broker's side of `advanceTime`: stores the skipped time, and runs the retention and expiry that become due.
 import { type Clock, readWhole, replaceWhole, type TimeSkip } from '@streambus/base'
 import { type Addresses, Broker, type BrokerOptions, CoordinatorError } from '@streambus/broker'
-import { cleanupPausesOf, shortenCleanupPauses } from './cleanup-pauses.ts'
+import { cleanupPausesOf, setCleanupPauses, shortenCleanupPauses } from './cleanup-pauses.ts'
 import type { AgentContext } from './context.ts'
 
 /**
@@ -81,6 +81,10 @@ export function timeCommands(context: AgentContext, time: SkippedTime) {
     forgetTimeSkips: async () => time.clear(),
     cleanupPauses: async () => cleanupPausesOf(context),
     shortenCleanupPauses: (durationMs: number) => shortenCleanupPauses(context, durationMs, time.clock.wallMs()),
+    pauseCleanup(topics: readonly string[], durationMs: number) {
+      const nowMs = time.clock.wallMs()
+      return setCleanupPauses(context, nowMs, () => topics.map(topic => [topic, nowMs + durationMs]))
+    },
     /** For each partition that this broker leads, the offset that its high watermark will reach without new writes. */
     async leaderEndOffsets(): Promise<EndOffsets> {
       const { partitions } = parts()
