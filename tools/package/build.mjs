@@ -6,6 +6,8 @@ import { copyFileSync, existsSync, globSync, readFileSync, rmSync, writeFileSync
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundle, CLASSIC_LEVEL } from './bundle.mjs'
+import { bundleQueue, QUEUE } from './bundle-queue.mjs'
+import { NODE_CHECK } from './node-check.mjs'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 export const DIST = path.join(ROOT, 'dist')
@@ -21,8 +23,8 @@ export const STARTS = [
   'broker/src/http/schema-registry/worker-main.ts'
 ]
 
-/** `streambus/queue` is bundled by itself, so that it shares no chunk with the broker. */
-const QUEUE = 'client/src/queue/index'
+/** The entry points of `streambus/testkit` and `streambus/vitest`, as paths below dist. */
+const TESTKIT_ENTRIES = ['testkit/src/index', 'testkit/src/vitest']
 
 /** '@streambus/base/node' → 'base/src/node/index': each entry point of our packages, as a path below dist. */
 function entryPoints() {
@@ -106,6 +108,13 @@ function writeRevision() {
   writeFileSync(path.join(DIST, 'revision'), stdout ?? '')
 }
 
+/** The check is a module of its own, because the imports of an ES module run before its code. */
+function addNodeCheckToTestkit() {
+  writeFileSync(path.join(DIST, 'testkit/src/node-check.js'), NODE_CHECK)
+  for (const file of TESTKIT_ENTRIES.map(entry => path.join(DIST, `${entry}.js`)))
+    writeFileSync(file, `import './node-check.js'\n${readFileSync(file, 'utf8')}`)
+}
+
 async function build() {
   const compiler = path.join(ROOT, 'node_modules/typescript/bin/tsc')
   if (!existsSync(compiler)) {
@@ -130,10 +139,10 @@ async function build() {
     const place = path.join(DIST, file)
     writeFileSync(place, relativeImports(readFileSync(place, 'utf8'), file, entries))
   }
-  const reached = reachedFrom(['testkit/src/index.d.ts', 'testkit/src/vitest.d.ts', `${QUEUE}.d.ts`])
+  const reached = reachedFrom([...TESTKIT_ENTRIES, QUEUE].map(entry => `${entry}.d.ts`))
   for (const file of files) if (!reached.has(file)) rmSync(path.join(DIST, file))
-  await bundle([`${QUEUE}.ts`], DIST)
-  writeLicences([...(await bundle(STARTS, DIST)), ...(await bundleConsole())])
+  writeLicences([...(await bundleQueue(DIST)), ...(await bundle(STARTS, DIST)), ...(await bundleConsole())])
+  addNodeCheckToTestkit()
   writeRevision()
   return 0
 }

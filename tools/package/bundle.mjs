@@ -12,7 +12,7 @@ const PACKAGES = fileURLToPath(new URL('../../packages/', import.meta.url))
  * files.
  */
 export const CARRIED =
-  /^(commander|pino|msgpackr|level|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot|aws4|@aws-sdk|@smithy|@bufbuild)(\/|$)/
+  /^(commander|crc-32|pino|msgpackr|level|ajv|ajv-draft-04|node-forge|yaml|preact|@preact\/signals|htm|uplot|aws4|@aws-sdk|@smithy|@bufbuild)(\/|$)/
 
 /** The native part of `level`, with LevelDB's binaries in `prebuilds`. */
 export const CLASSIC_LEVEL = fileURLToPath(new URL('../../node_modules/classic-level', import.meta.url))

@@ -1,15 +1,14 @@
 // Calculates CRC-32C checksums.
 import { createRequire } from 'node:module'
+import jsModule from 'crc-32/crc32c.js'
 
 type Crc32c = (bytes: Uint8Array, seed: number) => number
 
-const require = createRequire(import.meta.url)
-
+/** The native module is missing on some platforms, and in an application that is bundled into one file. */
 function loadImplementation(): Crc32c {
-  const jsModule = require('crc-32/crc32c.js') as { buf(bytes: Uint8Array, seed: number): number }
   const jsCrc32c: Crc32c = (bytes, seed) => jsModule.buf(bytes, seed) >>> 0
   try {
-    const nativeModule = require('@node-rs/crc32') as { crc32c(bytes: Uint8Array, seed: number): number }
+    const nativeModule = createRequire(import.meta.url)('@node-rs/crc32') as { crc32c: Crc32c }
     // Below 128 bytes, a native call costs more than the JavaScript implementation (measured: 1.8 times as much).
     return (bytes, seed) => (bytes.length < 128 ? jsCrc32c(bytes, seed) : nativeModule.crc32c(bytes, seed))
   } catch {

@@ -76,11 +76,13 @@ export function nativeSnappy(): SnappyBlocks {
 }
 
 export function javascriptSnappy(): SnappyBlocks {
-  const snappyjs = createRequire(import.meta.url)('snappyjs') as {
-    compress(bytes: Buffer): Buffer
-  }
+  let snappyjs: Pick<SnappyBlocks, 'compress'> | undefined
   return {
-    compress: bytes => snappyjs.compress(bytes),
+    compress: bytes => {
+      // Loaded on first use, because a bundled queue worker lacks this package, and only decompresses.
+      snappyjs ??= createRequire(import.meta.url)('snappyjs') as Pick<SnappyBlocks, 'compress'>
+      return snappyjs.compress(bytes)
+    },
     decompress: block => {
       const { length, from } = blockLength(block)
       const output = Buffer.allocUnsafe(length)

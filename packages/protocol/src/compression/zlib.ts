@@ -51,11 +51,11 @@ function gunzipLeading(bytes: Buffer, outputBytesMax: number): ZlibResult {
 
 /** Maps a node:zlib error to DecompressedTooLarge or CorruptCompressedData. */
 export function asCompressionError(codec: string, error: unknown, outputBytesMax: number): unknown {
-  if (!(error instanceof Error)) return error
-  const code = String((error as NodeJS.ErrnoException).code)
+  // Under Jest, Node's own errors are from another realm and fail `instanceof Error`.
+  const code = String((error as NodeJS.ErrnoException | null)?.code)
   if (code === 'ERR_BUFFER_TOO_LARGE') return new DecompressedTooLarge(codec, outputBytesMax)
   const isBadInput = code.startsWith('Z_') || code.startsWith('ZSTD_')
-  return isBadInput ? new CorruptCompressedData(codec, error.message, error) : error
+  return isBadInput ? new CorruptCompressedData(codec, (error as Error).message, error) : error
 }
 
 /** Clients write one frame per batch. Each frame needs a new decoder, so the limit prevents a denial of service. */
