@@ -1,18 +1,18 @@
-// The examples of docs/TESTING.md and docs/QUEUES.md as files: each begins with a comment that is its name.
+// The examples of the manual as files: each begins with a comment that is its name.
 import fs from 'node:fs'
 import path from 'node:path'
 
-const PAGES = ['TESTING.md', 'QUEUES.md'].map(name => path.join(import.meta.dirname, '../../docs', name))
+const DOCS = path.join(import.meta.dirname, '../../docs')
 
 /** The code of each example, by file name. Code blocks without a name are fragments, and are skipped. */
-export function examples(): ReadonlyMap<string, string> {
-  const text = PAGES.map(page => fs.readFileSync(page, 'utf8')).join('\n')
+export function examples(pages: readonly string[] = ['TESTING.md', 'QUEUES.md']): ReadonlyMap<string, string> {
+  const text = pages.map(page => fs.readFileSync(path.join(DOCS, page), 'utf8')).join('\n')
   const blocks = text.matchAll(/^```[jt]s\n\/\/ ([\w.]+)\n(.*?)^```$/gms)
   return new Map(Array.from(blocks, ([, name = '', code = '']) => [name, code]))
 }
 
-/** Replaces the KafkaJS application of the fault examples, and returns the arguments for Node that run them. */
-export function faultExamplesWith(folder: string, client: 'platformatic' | 'confluent'): string[] {
+/** Replaces the application of the fault examples, and returns the arguments for Node that run them. */
+export function faultExamplesWith(folder: string, client: 'kafkajs' | 'confluent'): string[] {
   const home = path.join(folder, client)
   fs.mkdirSync(home, { recursive: true })
   fs.copyFileSync(path.join(import.meta.dirname, 'apps', `${client}.mjs`), path.join(home, 'app.js'))

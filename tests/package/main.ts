@@ -1,10 +1,11 @@
-// `npm run test:long package`: packs and installs StreamBus as its users do, and runs every example of docs/TESTING.md.
+// `npm run test:long package`: packs and installs StreamBus as its users do, and runs the examples of the manual.
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import { parseOptions } from '../../tools/script-options.ts'
 import { faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
+import { checkBundler, checkJest, checkNest, checkOldNode, checkRecipe } from './queue-checks.ts'
 
 const USAGE = `usage: npm run test:long package -- [options]
 
@@ -22,13 +23,26 @@ const TOOLS = [
   'yarn@1.22.22',
   '@yarnpkg/cli-dist@4.18.1'
 ]
-const RUNNERS = ['kafkajs@2.2.4', 'vitest@5.1.0', 'jest@30.5.2', 'mocha@12.0.3', 'typescript@7.0.2']
+const CLIENT = '@platformatic/kafka@2.12.1'
+const RUNNERS = [CLIENT, 'vitest@5.1.0', 'jest@30.5.2', 'mocha@12.0.3', 'typescript@7.0.2']
 /** The fault examples also run with these. Confluent's client downloads or compiles a native module. */
 const CLIENTS = [
-  ['platformatic', '@platformatic/kafka@2.12.1'],
+  ['kafkajs', 'kafkajs@2.2.4'],
   ['confluent', '@confluentinc/kafka-javascript@1.11.1']
 ] as const
 const NODES = [22, 24, 26]
+const OLD_NODES = [18, 20]
+/** What the checks of `streambus/queue` and its recipes need. */
+const QUEUE_TOOLS = [
+  'esbuild@0.28.2',
+  'jest@30.5.2',
+  'typescript@5.9.3',
+  '@types/node@24.19.2',
+  '@nestjs/common@12.7.2',
+  '@nestjs/core@12.7.0',
+  '@opentelemetry/api@1.9.1',
+  '@opentelemetry/sdk-trace-node@2.12.2'
+]
 
 /** The limits on what installing StreamBus adds to an application. */
 const PACKAGES_MAX = 20
@@ -79,6 +93,12 @@ function install(name: string, packages: readonly string[], node?: string): Proj
   return project
 }
 
+/** Returns the path of the executable. */
+function installNode(major: number): string {
+  const name = `node-${process.platform}-${process.arch}`
+  return path.join(install(`node-${major}`, [`${name}@${major}`]).folder, 'node_modules', name, 'bin/node')
+}
+
 /** Checks the number of installed packages and their size on disk. */
 function footprint({ folder }: Project): string {
   const lock = fs.readFileSync(path.join(folder, 'node_modules/.package-lock.json'), 'utf8')
@@ -116,13 +136,24 @@ async function checkRunners(): Promise<void> {
       ])
   )
   for (const major of NODES) {
-    const name = `node-${process.platform}-${process.arch}`
-    const { folder } = install(`node-${major}`, [`${name}@${major}`])
-    const node = path.join(folder, 'node_modules', name, 'bin/node')
+    const node = installNode(major)
     await step(`Node ${major}: streambus start, produce, consume`, () => checkCommand({ ...project, node }))
     for (const [runner, args] of Object.entries(EXAMPLES))
       await step(`Node ${major}: ${runner}`, () => void run({ ...project, node }, [node, ...args]))
   }
+}
+
+async function checkQueue(): Promise<void> {
+  const project = install('queue', [packed, ...QUEUE_TOOLS])
+  const esbuild = [path.join(project.folder, 'node_modules/.bin/esbuild'), '--bundle', '--platform=node', '--minify']
+  await step('queue: esbuild', () =>
+    checkBundler(project, (input, format, output) => [...esbuild, input, `--format=${format}`, `--outfile=${output}`])
+  )
+  await step('queue: Jest', () => checkJest(project))
+  await step('queue: NestJS', () => checkNest(project))
+  await step('queue: trace propagation', () => checkRecipe(project, 'tracing'))
+  for (const major of OLD_NODES)
+    await step(`Node ${major} is rejected`, () => checkOldNode(project, [installNode(major)]))
 }
 
 async function checkManagers(tools: Project): Promise<void> {
@@ -138,7 +169,7 @@ async function checkManagers(tools: Project): Promise<void> {
       const project = install(name.replaceAll(/\W+/g, '-'), [])
       fs.writeFileSync(path.join(project.folder, 'yarn.lock'), '')
       writeExamples(project.folder)
-      run(project, [...add, `streambus@file:${packed}`, 'kafkajs@2.2.4'])
+      run(project, [...add, `streambus@file:${packed}`, CLIENT])
       run(project, [...node, '--test', 'orders.node.mjs'])
     })
   }
@@ -159,8 +190,10 @@ async function main(): Promise<void> {
   const bin = (name: string): string => path.join(tools.folder, 'node_modules/.bin', name)
   await step('publint', () => void run(tools, [bin('publint'), 'run', packed, '--strict']))
   await step('attw', () => void run(tools, [bin('attw'), packed, '--profile', 'esm-only']))
+  await step('attw, queue from CommonJS', () => void run(tools, [bin('attw'), packed, '--entrypoints', 'queue']))
   await step('npm install', () => footprint(install('alone', [packed])))
   await checkRunners()
+  await checkQueue()
   for (const [client, name] of CLIENTS) {
     await step(`faults with ${name}`, () => {
       const project = install(client, [packed, name, ...RUNNERS.filter(runner => runner.startsWith('vitest@'))])

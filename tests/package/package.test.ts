@@ -1,6 +1,6 @@
 // The short form of `npm run test:long package`: packs this checkout and uses it from another folder, with the
-// clone's packages and no registry. Only the long form has jest, mocha, pnpm, yarn, other versions of Node, publint
-// and attw.
+// clone's packages and no registry. Only the long form has jest, mocha, pnpm, yarn, other versions of Node, publint,
+// attw, esbuild, NestJS and the OpenTelemetry SDK.
 import { execFile, execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -15,6 +15,7 @@ import { issue } from '../security/pki.ts'
 import { MockS3 } from '../sim/kit/mock-s3.ts'
 import { faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
+import { checkBundler, checkOldNode, checkRecipe } from './queue-checks.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 /** The packages that the examples need besides StreamBus. */
@@ -94,8 +95,8 @@ test.each([
   run(project, [project.node, ...args])
 })
 
-test('the fault examples of docs/TESTING.md run with @platformatic/kafka', () => {
-  run(project, [project.node, ...faultExamplesWith(project.folder, 'platformatic')])
+test('the fault examples of docs/TESTING.md run with KafkaJS', () => {
+  run(project, [project.node, ...faultExamplesWith(project.folder, 'kafkajs')])
 })
 
 /** Runs an example against a new broker until it has printed a line, and then sends it SIGTERM. */
@@ -123,12 +124,33 @@ test('the testing example of docs/QUEUES.md passes', () => {
   run(project, [project.node, '--test', 'reminders.node.mjs'])
 })
 
+test('the outbox of docs/QUEUE-RECIPES.md adds each job once', () => checkRecipe(project, 'outbox'))
+
+test('an application that rolldown has bundled runs compressed jobs without node_modules', async () => {
+  const rolldown = [project.node, path.join(ROOT, 'node_modules/rolldown/bin/cli.mjs'), '--platform', 'node']
+  await checkBundler(project, (input, format, output) => [...rolldown, input, '--format', format, '--file', output])
+})
+
+test('streambus/queue loads where require cannot load ES modules, as in Jest', () => {
+  const args = ['--no-experimental-require-module', '-p', "require('streambus/queue').Queue.name"]
+  expect(run(project, [project.node, ...args])).toBe('Queue\n')
+})
+
+test('every entry point rejects an old Node', () => {
+  const imitate =
+    "Object.defineProperty(process.versions, 'node', { value: '22.17.0' }); delete process.getBuiltinModule"
+  checkOldNode(project, [project.node, '--import', `data:text/javascript,${imitate}`])
+})
+
 const LOADED_BY_QUEUE = `
   const loaded = []
   require('node:module').registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) })
-  import('streambus/queue').then(queue => console.log(JSON.stringify({ loaded, names: Object.keys(queue) })))`
+  import('streambus/queue').then(queue => {
+    const required = require('streambus/queue')
+    console.log(JSON.stringify({ loaded, names: Object.keys(required).filter(name => queue[name] === required[name]) }))
+  })`
 
-test('importing streambus/queue loads no broker code', () => {
+test('importing streambus/queue loads no broker code, and gives the same classes as require', () => {
   const { loaded, names } = JSON.parse(run(project, [project.node, '-e', LOADED_BY_QUEUE])) as Record<string, string[]>
   expect(names).toEqual(['LockLostError', 'Queue', 'QueueError', 'RejectError'])
   const files = loaded?.filter(url => !/^node:|crc-?32/.test(url)) ?? []
