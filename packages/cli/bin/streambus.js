@@ -2,7 +2,6 @@
 // The `streambus` executable: checks the Node version and turns on the compile cache before it loads anything else.
 // Plain JavaScript, so that any Node can run it: an old one gets a sentence instead of a stack trace. With the compile
 // cache `--help` takes 40 ms instead of 90 ms.
-import module from 'node:module'
 
 /** The first that runs TypeScript, as in a clone, and that has zstd. */
 const [MAJOR_MIN, MINOR_MIN] = [22, 18]
@@ -24,7 +23,8 @@ if (major < MAJOR_MIN || (major === MAJOR_MIN && minor < MINOR_MIN)) {
 }
 // Every log syncs in the thread pool: with Node's four threads one stalled disk would hold up all the others.
 process.env.UV_THREADPOOL_SIZE ??= '16'
-module.enableCompileCache?.()
+// Not an import: the bundler would move it above the version check, in a form that an old Node cannot run.
+process.getBuiltinModule('node:module').enableCompileCache()
 const home = new URL('../..', import.meta.url).href
 const { main } = home.endsWith('/packages/')
   ? await (await import(`${home}../tools/package/in-clone.mjs`)).importInClone('cli/src/main.ts')
