@@ -1,5 +1,5 @@
 // Converts the client's errors to QueueErrors, whose remedies name the queue's options instead of CLI flags.
-import { inspect } from 'node:util'
+import { inspect, types } from 'node:util'
 import { BrokerError, WireError, type WireFailure } from '@streambus/wire-client'
 import { QueueError } from './errors.ts'
 
@@ -34,7 +34,12 @@ export function toQueueError(cause: unknown): Error {
     const hint = ACL_HINTS[cause.errorName]
     return new QueueError(cause.errorName, hint === undefined ? cause.message : `${cause.message}; ${hint}`, { cause })
   }
-  return cause instanceof Error ? cause : new Error(String(cause), { cause })
+  return isError(cause) ? cause : new Error(String(cause), { cause })
+}
+
+/** Under Jest, Node's own errors are from another realm and fail `instanceof Error`. */
+function isError(value: unknown): value is Error {
+  return value instanceof Error || types.isNativeError(value)
 }
 
 export function isDenied(error: unknown): error is BrokerError {
@@ -42,5 +47,5 @@ export function isDenied(error: unknown): error is BrokerError {
 }
 
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : inspect(error)
+  return isError(error) ? error.message : inspect(error)
 }
