@@ -1,6 +1,7 @@
 // The examples of the manual as files: each begins with a comment that is its name.
 import fs from 'node:fs'
 import path from 'node:path'
+import { type Project, run } from './project.ts'
 
 const DOCS = path.join(import.meta.dirname, '../../docs')
 
@@ -22,4 +23,19 @@ export function faultExamplesWith(folder: string, client: 'kafkajs' | 'confluent
 
 export function writeExamples(folder: string): void {
   for (const [name, code] of examples()) fs.writeFileSync(path.join(folder, name), code)
+}
+
+/** Type checks the package's declarations without Node's types, and then the examples, which need them. */
+export function checkTypes(project: Project, compiler: string): void {
+  const tsc = (...args: string[]): string => run(project, [project.node, compiler, ...args])
+  const entries = ['queue', 'testkit', 'vitest'].map(entry => `export * as ${entry} from 'streambus/${entry}'\n`)
+  fs.writeFileSync(path.join(project.folder, 'entries.mts'), entries.join(''))
+  fs.writeFileSync(
+    path.join(project.folder, 'required.cts'),
+    "import queue = require('streambus/queue')\nexport = queue.Queue\n"
+  )
+  // With node16, CommonJS cannot use the declarations of an ES module.
+  tsc('entries.mts', 'required.cts', '--noEmit', '--strict', '--module', 'node16', '--target', 'esnext')
+  tsc('--init')
+  tsc('-p', '.', '--noEmit', '--types', 'node')
 }

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import { parseOptions } from '../../tools/script-options.ts'
-import { faultExamplesWith, writeExamples } from './examples.ts'
+import { checkTypes, faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
 import { checkBundler, checkJest, checkNest, checkOldNode, checkRecipe } from './queue-checks.ts'
 
@@ -24,7 +24,7 @@ const TOOLS = [
   '@yarnpkg/cli-dist@4.18.1'
 ]
 const CLIENT = '@platformatic/kafka@2.12.1'
-const RUNNERS = [CLIENT, 'vitest@5.1.0', 'jest@30.5.2', 'mocha@12.0.3', 'typescript@7.0.2']
+const RUNNERS = [CLIENT, 'vitest@5.1.0', 'jest@30.5.2', 'mocha@12.0.3', 'typescript@7.0.2', '@types/node@24.19.2']
 /** The fault examples also run with these. Confluent's client downloads or compiles a native module. */
 const CLIENTS = [
   ['kafkajs', 'kafkajs@2.2.4'],
@@ -121,20 +121,7 @@ async function checkCommand(project: Project): Promise<void> {
 async function checkRunners(): Promise<void> {
   const project = install('runners', [packed, ...RUNNERS])
   writeExamples(project.folder)
-  run(project, [project.node, 'node_modules/typescript/bin/tsc', '--init'])
-  await step(
-    'types, strict',
-    () =>
-      void run(project, [
-        project.node,
-        'node_modules/typescript/bin/tsc',
-        '-p',
-        '.',
-        '--noEmit',
-        '--skipLibCheck',
-        'false'
-      ])
-  )
+  await step('types, strict', () => checkTypes(project, 'node_modules/typescript/bin/tsc'))
   for (const major of NODES) {
     const node = installNode(major)
     await step(`Node ${major}: streambus start, produce, consume`, () => checkCommand({ ...project, node }))

@@ -13,13 +13,13 @@ import { encodeStore } from '../security/keystores.ts'
 import { checkedPorts, LOCAL_DEFAULTS } from '../security/listed-ports.ts'
 import { issue } from '../security/pki.ts'
 import { MockS3 } from '../sim/kit/mock-s3.ts'
-import { faultExamplesWith, writeExamples } from './examples.ts'
+import { checkTypes, faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
 import { checkBundler, checkOldNode, checkRecipe } from './queue-checks.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 /** The packages that the examples need besides StreamBus. */
-const TOOLS = ['kafkajs', '@platformatic/kafka', 'vitest']
+const TOOLS = ['kafkajs', '@platformatic/kafka', 'vitest', '@types/node']
 
 let directory: TempDir
 let project: Project
@@ -221,7 +221,5 @@ test('the schema registry has the libraries that the package carries', () => {
 })
 
 test('the types are strict, and need no others', () => {
-  const compiler = path.join(ROOT, 'node_modules/typescript/bin/tsc')
-  run(project, [project.node, compiler, '--init'])
-  run(project, [project.node, compiler, '-p', '.', '--noEmit', '--skipLibCheck', 'false'])
+  checkTypes(project, path.join(ROOT, 'node_modules/typescript/bin/tsc'))
 })

@@ -29,14 +29,15 @@ test.each<[string, () => Promise<TestSetup>]>([
   const done: number[] = []
   const worker = queue.work(async ({ data, attempt }) => {
     await sleep(10)
-    if (data === 0 && attempt < 4) throw new Error('not yet')
+    if (data % 6 === 0 && attempt < 4) throw new Error('not yet')
     done.push(data)
   })
   await worker.ready()
   for (let n = 0; n < 6; n++) await queue.add(n, { key: `key ${n}`, delay: '2 days' })
+  await queue.add(6, { runAt: Date.now() + 200 * 86_400_000 })
   // A sixteenth of the duration, the usual step, is longer than the retention.
   await target.advanceTime('400 days')
-  expect(done.toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3, 4, 5])
+  expect(done.toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3, 4, 5, 6])
   expect([await target.records('jobs'), warnings()]).toEqual([[], []])
 })
 
