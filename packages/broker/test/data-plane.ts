@@ -177,6 +177,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       load: (_brokerId, request) => stateRpcs.loadShareState(request),
       write: (_brokerId, writes) => stateRpcs.writeShareStates(writes)
     }),
+    hasJobControl: () => true,
     deadLetters: {
       write: async (_queue, letters) => letters.map(() => new Error('the data plane has no dead letters'))
     },
@@ -194,6 +195,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     configs: currentConfigs({ config, image: controller.image }),
     partitions,
     groups: groups.coordinator,
+    scheduler: { alter: async () => ({ isChanged: false, changedMs: -1, nextMs: -1 }), list: async () => [] },
     offsetsTopic: groups.topic,
     reader: new LocalReader(partitions),
     transactions,

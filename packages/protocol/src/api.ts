@@ -84,7 +84,11 @@ const STREAMBUS_APIS = [
   messages.restoreGroupOffsetsApi,
   messages.listDeletedTopicsApi,
   messages.undeleteTopicApi,
-  messages.purgeTopicApi
+  messages.purgeTopicApi,
+  messages.acquireJobPermitsApi,
+  messages.addJobsApi,
+  messages.alterScheduleApi,
+  messages.listSchedulesApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

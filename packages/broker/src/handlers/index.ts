@@ -69,6 +69,9 @@ import { beginTopicRestoreHandler, endTopicRestoreHandler, listTopicRestoresHand
 import { appendBatchesHandler } from './1013-append-batches.ts'
 import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
+import { acquireJobPermitsHandler } from './1018-acquire-job-permits.ts'
+import { addJobsHandler } from './1020-add-jobs.ts'
+import { alterScheduleHandler, listSchedulesHandler } from './1023-schedules.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -103,9 +106,10 @@ export function createRegistry(
 }
 
 function dataHandlers(services: HandlerServices): AnyHandler[] {
-  const { settings, transactions, partitions } = services
+  const { settings, transactions, partitions, jobIds } = services
   return [
     produceHandler({ ...services, transactions: transactions.starts }),
+    ...(jobIds === undefined ? [] : [addJobsHandler({ ...services, jobIds, transactions: transactions.starts })]),
     fetchHandler({
       ...services,
       bytesMax: () => settings()['fetch.max.bytes'],
@@ -152,7 +156,10 @@ function shareHandlers(services: HandlerServices): AnyHandler[] {
   const { shares, settings } = services
   const coordinatorHandlers = [
     shareGroupHeartbeatHandler(services),
+    acquireJobPermitsHandler(services),
     shareGroupDescribeHandler(services),
+    alterScheduleHandler(services),
+    listSchedulesHandler(services),
     describeShareGroupOffsetsHandler(services),
     alterShareGroupOffsetsHandler(services),
     deleteShareGroupOffsetsHandler(services)

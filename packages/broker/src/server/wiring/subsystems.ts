@@ -7,6 +7,7 @@ import { currentConfigs } from '../../handlers/config-catalogue.ts'
 import { configChanges } from '../../handlers/config-changes.ts'
 import { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
 import { settingsServices } from '../../http/console/broker-settings.ts'
+import { JobIds } from '../../job-ids/job-ids.ts'
 import { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster.ts'
 import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
@@ -21,6 +22,7 @@ import { createMetadata, createPeers } from './cluster.ts'
 import type { StorageContext } from './context.ts'
 import { createCoordinators, createDataAccess, createDeletedTopics, createQueues } from './coordinators.ts'
 import type { MetadataParts, RunningSubsystems } from './running.ts'
+import { createScheduler } from './schedules.ts'
 import {
   createDiskWatch,
   createLogChecks,
@@ -84,6 +86,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     ...metadata,
     ...storage,
     deletedTopics: createDeletedTopics({ ...remoteParts, coordinators }),
+    scheduler: createScheduler({ ...context, controller, settingsOf, peers, coordinators, data }),
     configs,
     mover: createReplicaMover({ ...context, controller, partitions, diskWatch }),
     parked: new DelayedFetches(),
@@ -91,6 +94,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     connector: new LocalConnector(),
     coordinators,
     ...createQueues({ ...context, ...localParts, clock: peers.clock, coordinators, data, configs, lag }),
+    jobIds: new JobIds(peers.clock, context.prng),
     lag,
     timelines,
     peers,
