@@ -90,3 +90,14 @@ test('a job whose backoff outlasts the retention is deleted with a warning', LON
   await target.advanceTime('30 days')
   expect([handler.mock.calls.length, warnings()]).toEqual([1, [expect.stringContaining('they cannot run yet')]])
 })
+
+test('every occurrence of a schedule runs', LONG, async () => {
+  const { target, queue, warnings } = await open(inMemory)
+  const handler = vi.fn(() => sleep(5))
+  await queue.work(handler).ready()
+  // The hour is far from now, so that the real time of the test adds no occurrence.
+  await queue.schedule('daily', { cron: `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, data: 1 })
+  await target.advanceTime('60 days')
+  await target.waitForLag('jobs', { timeoutMs: 60_000 })
+  expect([handler.mock.calls.length, warnings()]).toEqual([60, []])
+})
