@@ -6,6 +6,7 @@ export const LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   '@opentelemetry/otlp-exporter-base/node-http': ['packages/broker/src/observability/traces/span-exporter.ts'],
   '@opentelemetry/otlp-transformer': ['packages/broker/src/observability/traces/span-exporter.ts'],
   '@opentelemetry/resources': ['packages/broker/src/observability/traces/span-exporter.ts'],
+  'crc-32': ['packages/base/src/crc32c.ts'],
   'prom-client': ['packages/metrics/', 'packages/testkit/'],
   preact: ['packages/console/browser/'],
   '@preact/signals': ['packages/console/browser/'],

@@ -35,7 +35,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/storage-log/test': 'crash/* log-model lookup/record-after model/model verify/verify-damage',
   'packages/storage-log/test/*': 'damaged-files record-counts small-files',
   'packages/storage-log/test/compaction': 'any-log compact-log-crash swap',
-  'packages/testkit/test': 'admin-port advance-time log-directories process start-cluster',
+  'packages/testkit/test': 'admin-port advance-time job-guard log-directories process start-cluster',
   'packages/testkit/test/*': 'chaos cluster-faults options reaper reset',
   'tests/{alerts,applications,chaos,compaction,durability,exactly-once,formats,fuzz,leaks}': '**',
   'tests/{observability,package,remote,safety,security,sim}': '**',

@@ -159,7 +159,8 @@ export function withErrorReporting<Args extends unknown[]>(
   return (...args) => {
     try {
       const result = callback(...args)
-      if (result instanceof Promise) result.catch(report)
+      // Under Jest, Node's own promises fail `instanceof Promise`.
+      if (typeof result === 'object') Promise.resolve(result).catch(report)
     } catch (error) {
       report(error)
     }
