@@ -85,6 +85,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   net: ['base/certificates', 'base/keystore', 'config', 'controller', 'handlers', 'metadata', 'protocol', 'security'],
   handlers: [
     'admin/acl',
+    'cluster-view',
     'config',
     'controller',
     'coordinator',

@@ -23,7 +23,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/cli/test/consume': 'group-consumer',
   'packages/cli/test/doctor': 'gather',
   'packages/cli/test/local-cluster': 'run',
-  'packages/client/test/queue': 'cluster schedules worker-faults',
+  'packages/client/test/queue': 'cluster job-control schedules worker-faults',
   'packages/console/test':
     'client-pages console-port lost-responses pages partial-pages queue-pages remote-storage schemas',
   'packages/console/test/changes': 'admin-pages deleted-topics equivalent-commands group-deletion',

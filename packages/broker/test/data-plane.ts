@@ -5,6 +5,8 @@ import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input } from '
 import { RecordBatchBuilder, readRecords, walkBatches } from '@streambus/protocol/records'
 import { ManualClock, MemoryDisk, type MemoryDiskOptions, SeededPrng } from '@streambus/testkit'
 import { createLag } from '../src/cluster-view/lag/lag-monitor.ts'
+import { LeaderQueues } from '../src/cluster-view/queues/leader-queues.ts'
+import { NO_TOTALS } from '../src/cluster-view/queues/queue-view.ts'
 import { loadConfig } from '../src/config/load.ts'
 import type { ConfigValues } from '../src/config/schema.ts'
 import { shareGroupSettings } from '../src/config/share-group.ts'
@@ -16,6 +18,7 @@ import { shareStateHandlers } from '../src/coordinator/group/share-state/share-s
 import { currentConfigs } from '../src/handlers/config-catalogue.ts'
 import { CACHED_PARTITIONS_MAX, FetchSessions } from '../src/handlers/fetch/fetch-sessions.ts'
 import { createRegistry } from '../src/handlers/index.ts'
+import { JobIds } from '../src/job-ids/job-ids.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import { INTERNAL_TOPICS } from '../src/metadata/topic-names.ts'
 import type { Exchange } from '../src/net/pipeline/exchange.ts'
@@ -188,6 +191,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const registry = createRegistry({
     shares,
     fetchSessions,
+    jobIds: new JobIds(clock, new SeededPrng(4)),
+    leaderQueues: new LeaderQueues({ clock, shares, backlogs: lag.local, totals: () => NO_TOTALS }),
     fetchPositions: lag.local.fetchPositions,
     nodeId: 1,
     controller,

@@ -39,6 +39,7 @@ export { BatchWriter, type Header, type RecordExtras } from './producer/batch-wr
 export { Producer } from './producer/producer.ts'
 export { initProducerId, type ProducerId } from './producer/producer-id.ts'
 export { TransactionalProducer } from './producer/transactional-producer.ts'
+export { JobControl } from './queue/job-control.ts'
 export { LockLostError } from './share/lock-lost-error.ts'
 export type { AckResult, Delivery, Outcome } from './share/partition-locks.ts'
 export { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'

@@ -82,6 +82,8 @@ const STREAMBUS_APIS = [
   messages.endTopicRestoreApi,
   messages.appendBatchesApi,
   messages.restoreGroupOffsetsApi,
+  messages.controlJobApi,
+  messages.countJobsApi,
   messages.listDeletedTopicsApi,
   messages.undeleteTopicApi,
   messages.purgeTopicApi,

@@ -71,6 +71,7 @@ import { restoreGroupOffsetsHandler } from './1014-restore-group-offsets.ts'
 import { listDeletedTopicsHandler, purgeTopicHandler, undeleteTopicHandler } from './1015-deleted-topics.ts'
 import { acquireJobPermitsHandler } from './1018-acquire-job-permits.ts'
 import { addJobsHandler } from './1020-add-jobs.ts'
+import { controlJobHandler, countJobsHandler } from './1021-job-control.ts'
 import { alterScheduleHandler, listSchedulesHandler } from './1023-schedules.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
@@ -98,6 +99,7 @@ export function createRegistry(
     ...dataHandlers(services),
     ...groupHandlers(services),
     ...shareHandlers(services),
+    ...jobControlHandlers(services),
     ...transactionHandlers(services),
     ...adminHandlers(services),
     ...hiddenTopicHandlers({ ...services, controller, image: controller.image })
@@ -168,6 +170,12 @@ function shareHandlers(services: HandlerServices): AnyHandler[] {
   const shareSessions = new ShareSessions(shares, () => settings()['group.share.max.share.sessions'])
   const shareServices = { ...services, shares, shareSessions, bytesMax: () => settings()['fetch.max.bytes'] }
   return [...coordinatorHandlers, shareFetchHandler(shareServices), shareAcknowledgeHandler(shareServices)]
+}
+
+function jobControlHandlers(services: HandlerServices): AnyHandler[] {
+  const { shares, jobIds, leaderQueues } = services
+  if (shares === undefined || jobIds === undefined || leaderQueues === undefined) return []
+  return [controlJobHandler({ ...services, shares, jobIds }), countJobsHandler({ ...services, leaderQueues })]
 }
 
 export function transactionHandlers(

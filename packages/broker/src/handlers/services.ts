@@ -3,6 +3,7 @@
 import type { Clock } from '@streambus/base'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { LogDirectory } from '@streambus/storage-log'
+import type { LeaderQueues } from '../cluster-view/queues/leader-queues.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { StaticDefaults } from '../config/static-defaults.ts'
 import type { SchemaRules } from '../config/topic.ts'
@@ -76,6 +77,7 @@ export interface HandlerServices {
   readonly followers?: FollowerFetches
   /** The preferred read replica for a consumer in `rack`, or −1 for this broker (KIP-392). */
   readonly nearest?: (leader: Leadership, rack: string, fetchOffset: number) => number
+  readonly leaderQueues?: Pick<LeaderQueues, 'count'>
   readonly shares?: SharePartitions
   readonly jobIds?: JobIds
 

@@ -287,7 +287,7 @@ export class DeliveryState {
     this.nextOffset = logStartOffset
   }
 
-  stats(): SharePartitionStats {
+  stats(): Omit<SharePartitionStats, 'isReadingAhead'> {
     const [firstArchiving = -1] = this.#archiving
     const candidateOffsets = [
       ...this.#availableOffsets.top(AGE_SAMPLE_MAX),

@@ -223,7 +223,7 @@ export class SharePartition {
     this.#isReadingAhead = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
     this.#readAhead()
     this.#onStateChanged()
-    return this.#delivery.stats()
+    return { ...this.#delivery.stats(), isReadingAhead: this.#isReadingAhead }
   }
 
   wait(waiter: ShareFetchWaiter): void {

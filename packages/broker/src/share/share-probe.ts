@@ -51,6 +51,8 @@ export interface SharePartitionStats {
   readonly deadLettersPending: number
   /** An in-flight limit is reached, so no more records are read until some are finished. */
   readonly isFull: boolean
+  /** More records are about to be read, to find out whether they are delayed or blocked. */
+  readonly isReadingAhead: boolean
   /** The age of the oldest record, counted from the end of its delay. Null if there is none, or all are delayed. */
   readonly oldestAgeMs: number | null
 }

@@ -220,6 +220,8 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
   ShareGroupDescribe: { version: 1, body: { groupIds: ['g'], includeAuthorizedOperations: false } },
   ShareFetch: { version: 1, body: shareFetch },
   ShareAcknowledge: { version: 1, body: { groupId: 'g', memberId: 'm', shareSessionEpoch: 1 } },
+  ControlJob: { version: 0, body: { groupId: 'g', topic: 't', partitions: [], jobId: null, offset: 0, cancel: true } },
+  CountJobs: { version: 0, body: { groupId: 'g', topic: 't', partitions: [] } },
   DescribeShareGroupOffsets: {
     version: 1,
     body: { groups: [{ groupId: 'g', topics: [{ topicName: 't', partitions: [0] }] }] }

@@ -69,6 +69,8 @@ export const REQUIRED_ACLS = {
   ShareGroupDescribe: ['DESCRIBE GROUP'],
   ShareFetch: ['READ GROUP', 'READ TOPIC'],
   ShareAcknowledge: ['READ GROUP', 'READ TOPIC'],
+  ControlJob: ['READ GROUP', 'READ TOPIC'],
+  CountJobs: ['DESCRIBE GROUP', 'DESCRIBE TOPIC'],
   AddRaftVoter: ['ALTER CLUSTER'],
   RemoveRaftVoter: ['ALTER CLUSTER'],
   DescribeShareGroupOffsets: ['DESCRIBE GROUP', 'DESCRIBE TOPIC'],

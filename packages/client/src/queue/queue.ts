@@ -4,9 +4,11 @@ import { deduplicationWindowOf } from './deduplication-window.ts'
 import { QueueError } from './errors.ts'
 import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
+import type { JobCounts, JobReference, UnfinishedJob } from './job-states.ts'
 import { JobWriter } from './job-writer.ts'
 import { checkNames, codecOf, integerOf, invalidOption } from './options.ts'
 import { QueueClient } from './queue-client.ts'
+import { QueueControl } from './queue-control.ts'
 import { QueueSetup } from './queue-setup.ts'
 import {
   CLOSE_MARGIN_MS,
@@ -46,6 +48,7 @@ export class Queue<Data = unknown> {
   readonly name: string
   readonly #context: WorkerContext<Data>
   readonly #writer: JobWriter
+  readonly #control: QueueControl<Data>
   readonly #workers = new Set<Worker>()
   readonly #deadline = new CloseDeadline()
   #closing: Promise<void> | null = null
@@ -76,6 +79,7 @@ export class Queue<Data = unknown> {
     const onClosed = (worker: Worker): void => void this.#workers.delete(worker)
     this.name = name
     this.#context = { client, setup, topic: name, groupId, codec: codecOf(options.codec), onError, onClosed }
+    this.#control = new QueueControl(this.#context)
     this.#writer = new JobWriter(client, setup, name)
   }
 
@@ -109,6 +113,24 @@ export class Queue<Data = unknown> {
     return readSchedules(this.#context)
   }
 
+  /** Resolves to null if the job is finished, cancelled or unknown. */
+  async getJob(job: JobReference): Promise<UnfinishedJob<Data> | null> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    return this.#control.getJob(job)
+  }
+
+  /** Resolves to true if the job will never start again, and to false if it may be running, is finished or unknown. */
+  async cancel(job: JobReference): Promise<boolean> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    return this.#control.cancel(job)
+  }
+
+  /** The unfinished jobs by state. Rejects if a partition is unavailable. */
+  async counts(): Promise<JobCounts> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    return this.#control.counts()
+  }
+
   /** Starts a worker, which runs until it or the queue is closed. */
   work(handler: Handler<Data>, options: WorkerOptions<Data> = {}): Worker {
     if (this.#closing !== null) throw this.#closedError()
@@ -135,6 +157,7 @@ export class Queue<Data = unknown> {
     this.#acceptsJobs = false
     await this.#deadline.wait(this.#writer.flush(), CLOSE_MARGIN_MS)
     this.#writer.abort(new QueueError('CLOSED', `queue ${this.name} was closed, and its timeout has passed`))
+    await this.#deadline.wait(this.#control.flush(), CLOSE_MARGIN_MS)
     await this.#deadline.wait(this.#context.client.close(), CLOSE_MARGIN_MS)
   }
 

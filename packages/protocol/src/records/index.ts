@@ -21,8 +21,10 @@ export {
 export * from './batch-header.ts'
 export type { Pause } from './check-parts.ts'
 export {
+  type DeadLetterError,
   type DeadLetterOrigin,
   deadLetterHeaders,
+  readDeadLetterError,
   readDeadLetterOrigin,
   withoutDeadLetterHeaders
 } from './dead-letter-headers.ts'

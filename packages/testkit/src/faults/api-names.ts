@@ -18,6 +18,8 @@ export const API_NAMES = [
   'BeginTopicRestore',
   'ConsumerGroupDescribe',
   'ConsumerGroupHeartbeat',
+  'ControlJob',
+  'CountJobs',
   'CreateAcls',
   'CreatePartitions',
   'CreateTopics',

@@ -105,7 +105,11 @@ export function createDataAccess(
 
 type QueuesContext = ContextWith<'controller' | 'partitions' | 'peers' | 'coordinators' | 'data' | 'configs' | 'lag'>
 
-export function createQueues(context: QueuesContext): { shares: SharePartitions; queues: GroupQueues } {
+export function createQueues(context: QueuesContext): {
+  shares: SharePartitions
+  queues: GroupQueues
+  leaderQueues: LeaderQueues
+} {
   const { nodeId, clock, controller, peers, coordinators, configs, lag, log, settings } = context
   const pairsMax = (): number => settings()['metrics.groups.max']
   const events = new QueueEvents({ ...context, log: log.named('groups'), pairsMax })
@@ -127,7 +131,7 @@ export function createQueues(context: QueuesContext): { shares: SharePartitions;
       return queueSettings(configs.describeGroup(overrides), overrides)
     }
   })
-  return { shares, queues }
+  return { shares, queues, leaderQueues }
 }
 
 /** The size limit of one share state write, which becomes one batch in the coordinator's log. */

@@ -194,6 +194,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     reader: running.data.reader,
     transactions,
     parked,
+    leaderQueues: running.leaderQueues,
     shares: running.shares,
     jobIds: running.jobIds,
     fetchSessions: running.fetchSessions,

@@ -5,6 +5,7 @@ import type { Peers, RoutedCommands } from '../../cluster/peers.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { LagMonitor } from '../../cluster-view/lag/lag-monitor.ts'
 import type { GroupQueues } from '../../cluster-view/queues/group-queues.ts'
+import type { LeaderQueues } from '../../cluster-view/queues/leader-queues.ts'
 import type { RemoteSource } from '../../cluster-view/remote-view.ts'
 import type { TopicSettings } from '../../config/topic.ts'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
@@ -49,6 +50,7 @@ export interface RunningSubsystems extends MetadataParts {
   readonly shares: SharePartitions
   readonly jobIds: JobIds
   readonly queues: GroupQueues
+  readonly leaderQueues: LeaderQueues
   readonly lag: LagMonitor
   readonly clusterView: ClusterView
   readonly timelines: GroupTimelines
