@@ -21,7 +21,7 @@ export function alterShareGroupOffsetsHandler(
   services: Services<'groups' | 'image'>
 ): HandlerOf<typeof alterShareGroupOffsetsApi> {
   const { groups, image } = services
-  return handler(alterShareGroupOffsetsApi, async ({ groupId, topics }, { access }) => {
+  return handler(alterShareGroupOffsetsApi, async ({ groupId, topics, ifUnset }, { access }) => {
     if (!access.isAllowed('READ', 'GROUP', groupId)) return { ...GROUP_DENIED, responses: [] }
     const offsetsByTopic = new Map<TopicImage, Map<number, number>>()
     const responses = topics.map(({ topicName, partitions }) => {
@@ -41,7 +41,7 @@ export function alterShareGroupOffsetsHandler(
     })
     try {
       const startOffsets = Array.from(offsetsByTopic, ([topic, offsets]) => ({ topic, offsets }))
-      await groups.share.alterOffsets(groupId, startOffsets)
+      await groups.share.alterOffsets(groupId, startOffsets, ifUnset)
       return { ...NO_ERROR, responses }
     } catch (error) {
       return { ...coordinatorErrorFields(error), responses: [] }

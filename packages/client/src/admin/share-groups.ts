@@ -60,7 +60,8 @@ export function fetchShareOffsets(cluster: ClusterClient, groupIds: readonly str
 export function alterShareOffsets(
   cluster: ClusterClient,
   groupId: string,
-  offsets: readonly PartitionOffset[]
+  offsets: readonly PartitionOffset[],
+  { ifUnset = false } = {}
 ): Promise<(PartitionOffset & { readonly error: BrokerError })[]> {
   const byPartition = new Map(offsets.map(each => [`${each.topic} ${each.partition}`, each]))
   const topics = Array.from(
@@ -71,7 +72,7 @@ export function alterShareOffsets(
     })
   )
   return fromCoordinators(cluster, [groupId], async connection => {
-    const response = await connection.send(alterShareGroupOffsetsApi, { groupId, topics })
+    const response = await connection.send(alterShareGroupOffsetsApi, { groupId, topics, ifUnset })
     check(`share group ${groupId}`, response)
     return response.responses.flatMap(({ topicName, partitions }) =>
       partitions.flatMap(({ partitionIndex, errorCode, errorMessage }) => {

@@ -347,9 +347,9 @@ async function initializeGroup(client: QueueClient, groupId: string, topic: stri
     // An offline partition gets offset 0, which its next leader raises to the log start offset.
     const offsets = partitions.map(partition => ({ topic, partition, offset: startOffsets.get(topic, partition) ?? 0 }))
     // Check again: another worker may have consumed jobs and left during a slow offset lookup, and
-    // AlterShareGroupOffsets would overwrite its progress.
+    // a broker that ignores `ifUnset` would overwrite its progress.
     if (await hasState()) return true
-    const [failure] = await alterShareOffsets(cluster, groupId, offsets)
+    const [failure] = await alterShareOffsets(cluster, groupId, offsets, { ifUnset: true })
     if (failure !== undefined) throw failure.error
     return true
   }

@@ -144,3 +144,11 @@ test('a topic with other records does not become the dead-letter topic, and the 
   expect(await settingsOf(name)).not.toHaveProperty([DEAD_LETTER])
   expect(await settingsOf(name)).toHaveProperty([BACKOFF])
 })
+
+test('a late initialization by another process does not undo a cancellation', async () => {
+  const { queue, name } = open()
+  expect(await queue.cancel(await queue.add('job'))).toBe(true)
+  const offsets = [{ topic: name, partition: 0, offset: 0 }]
+  await withClient(connection(), cluster => alterShareOffsets(cluster, name, offsets, { ifUnset: true }))
+  expect(await offsetsOf(name)).toMatchObject([{ startOffset: 1 }])
+})

@@ -1,5 +1,17 @@
 // Message schemas of DescribeShareGroupOffsets (90), AlterShareGroupOffsets (91) and DeleteShareGroupOffsets (92).
-import { api, array, int16, int32, int64, type Message, message, responseTo, string, uuid } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  int16,
+  int32,
+  int64,
+  type Message,
+  message,
+  responseTo,
+  string,
+  uuid
+} from '../schema/index.ts'
 
 /** Null `topics` selects every partition for which the group has state. */
 const describeShareGroupOffsetsRequest = message({
@@ -50,7 +62,9 @@ const alterShareGroupOffsetsRequest = message({
     array('topics', [
       string('topicName'),
       array('partitions', [int32('partitionIndex'), int64('startOffset', { clamped: true })])
-    ])
+    ]),
+    // A StreamBus extension: skips the topics for which the group has state.
+    boolean('ifUnset', { tag: 10_000, fallback: false })
   ]
 })
 export type AlterShareGroupOffsetsRequest = Message<typeof alterShareGroupOffsetsRequest>

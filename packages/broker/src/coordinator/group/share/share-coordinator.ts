@@ -54,8 +54,15 @@ export class ShareCoordinator {
     })
   }
 
-  alterOffsets(groupId: string, startOffsets: readonly StartOffsets[]): Promise<void> {
-    return this.#execute(groupId, shard => shard.alterOffsets(groupId, startOffsets))
+  /** With `ifUnset`, skips the topics for which the group has state. */
+  alterOffsets(groupId: string, startOffsets: readonly StartOffsets[], ifUnset = false): Promise<void> {
+    return this.#execute(groupId, shard => {
+      const topicsWithState = shard.store.topicsOf(groupId)
+      return shard.alterOffsets(
+        groupId,
+        startOffsets.filter(({ topic }) => !ifUnset || !topicsWithState.has(topic.id))
+      )
+    })
   }
 
   /** Deletes the group's share state for these topics, and resolves with the ids of those that had state. */
