@@ -27,6 +27,7 @@ import {
   WireError
 } from './errors.ts'
 import { InFlight, type PendingRequest } from './in-flight.ts'
+import { IoTimeout } from './io-timeout.ts'
 import {
   decodeApiVersions,
   highestCommonVersion,
@@ -141,14 +142,19 @@ export class Connection {
   static async #open(options: ConnectionOptions): Promise<Connection> {
     const clock = options.clock ?? nodeClock
     const timeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
-    const startedMs = clock.monotonicMs()
     const attempt = { address: options.address, timeoutMs, clock }
-    const tcpSocket = await (options.dial?.() ?? dial(attempt))
     const { tls = null, login = null } = options.security ?? {}
-    const socket = tls === null ? tcpSocket : await startTls(tcpSocket, tls, attempt)
+    const timeout = new IoTimeout(clock, timeoutMs)
+    let socket: net.Socket
+    try {
+      socket = await (options.dial?.() ?? dial(attempt))
+      if (tls !== null) socket = await startTls(socket, tls, attempt)
+    } finally {
+      timeout.cancel()
+    }
     const connection = new Connection(socket, options)
     try {
-      await connection.#negotiate(Math.max(1, timeoutMs - (clock.monotonicMs() - startedMs)))
+      await connection.#negotiate(Math.max(1, timeout.remainingMs))
       if (login !== null)
         connection.#renewAfter(await authenticate(options.address, login, (api, body) => connection.send(api, body)))
       return connection
@@ -196,7 +202,7 @@ export class Connection {
     const correlationId = this.#inFlight.nextCorrelationId()
     const chunks = encodeRequestFrame({ api, version, correlationId, clientId: this.#options.clientId, body })
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()
-    const timer = this.#clock.after(timeoutMs, () => this.#timeOutRequest(correlationId, timeoutMs))
+    const timer = new IoTimeout(this.#clock, timeoutMs, () => this.#timeOutRequest(correlationId, timeoutMs))
     this.#inFlight.add(correlationId, { api, version, resolve, reject, timer })
     this.#write(chunks)
     return promise as Promise<Res>
@@ -361,7 +367,7 @@ function waitForHandshake(
   { address, timeoutMs, clock }: ConnectAttempt
 ): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
-    const timer = clock.after(timeoutMs, () => {
+    const timer = new IoTimeout(clock, timeoutMs, () => {
       socket.destroy()
       reject(connectTimeoutError(address, timeoutMs))
     })

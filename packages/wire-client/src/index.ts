@@ -16,6 +16,7 @@ export {
 export { ConnectionPool, type OpenConnection } from './connection-pool.ts'
 export type { AnswerSource } from './deprecated.ts'
 export { BrokerError, isRetriable, tlsError, WireError, type WireFailure } from './errors.ts'
+export { IoTimeout } from './io-timeout.ts'
 export { highestCommonVersion, type PeerVersions } from './negotiation.ts'
 export { DEFAULT_RETRY, pauseMs, type RetryPolicy, retry, sleep } from './retry.ts'
 export { type ScramName, saltedPassword } from './scram.ts'

@@ -1,8 +1,9 @@
 // Retries an operation with exponential backoff until it succeeds or times out.
 import type { Clock } from '@streambus/base'
+import { IoTimeout } from './io-timeout.ts'
 
 export interface RetryPolicy {
-  /** The retry deadline, measured from the first attempt. No attempt starts after it. */
+  /** The retry deadline, measured from the first attempt as an IoTimeout. No attempt starts after it. */
   readonly totalMs: number
   /** The backoff before the second attempt; doubles up to `pauseMsMax`. */
   readonly pauseMs: number
@@ -35,15 +36,19 @@ export async function retry<T>(
   options: { readonly clock: Clock; readonly policy: RetryPolicy } & RetryHooks
 ): Promise<T> {
   const { clock, policy } = options
-  const deadlineMs = clock.monotonicMs() + policy.totalMs
-  for (let attempt = 0; ; attempt++) {
-    try {
-      return await run(attempt)
-    } catch (error) {
-      const delayMs = pauseMs(policy, attempt)
-      if (!options.isWorthRetrying(error) || clock.monotonicMs() + delayMs > deadlineMs) throw error
-      options.onRetry?.(error, attempt)
-      await sleep(clock, delayMs)
+  const timeout = new IoTimeout(clock, policy.totalMs)
+  try {
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await run(attempt)
+      } catch (error) {
+        const delayMs = pauseMs(policy, attempt)
+        if (!options.isWorthRetrying(error) || delayMs > timeout.remainingMs) throw error
+        options.onRetry?.(error, attempt)
+        await sleep(clock, delayMs)
+      }
     }
+  } finally {
+    timeout.cancel()
   }
 }
