@@ -1,12 +1,12 @@
 // Picks the acquired records out of a ShareFetch response, whose batches may also contain other records.
 import type { ShareFetchResponse } from '@streambus/protocol'
-import type { BatchRecord } from '@streambus/protocol/records'
+import { type BatchRecord, type RecordView, walkBatches } from '@streambus/protocol/records'
 import { CorruptBatchError, walkRecords } from '../consumer/walk-records.ts'
 
 type PartitionResponse = ShareFetchResponse['responses'][number]['partitions'][number]
 
 export interface AcquiredVisitor {
-  record(record: BatchRecord, deliveryCount: number): void
+  record(record: BatchRecord, deliveryCount: number, isSuspect: boolean): void
   /** Acquired offsets without a record: control batches and compaction gaps. */
   gap(firstOffset: number, lastOffset: number): void
   /** Acquired offsets that may have a record which cannot be read. */
@@ -21,31 +21,39 @@ export function walkAcquired(
   const ranges = acquiredRecords.toSorted((a, b) => a.firstOffset - b.firstOffset)
   let index = 0
   let nextOffset = 0
-  /** Passes the acquired offsets below `end` that have not been visited to `visit`. */
-  const skipTo = (end: number, visit: AcquiredVisitor['gap']): void => {
+  /** Set from a corrupt batch until the next readable record, because its header may give a wrong last offset. */
+  let corruption: CorruptBatchError | null = null
+  const skip = (first: number, last: number): void =>
+    corruption === null ? visitor.gap(first, last) : visitor.unreadable(first, last, corruption)
+  /** Reports the acquired offsets below `end` that have not been visited. */
+  const skipTo = (end: number): void => {
     for (let range = ranges[index]; range !== undefined && range.firstOffset < end; range = ranges[++index]) {
       const first = Math.max(nextOffset, range.firstOffset)
       const last = Math.min(end - 1, range.lastOffset)
-      if (first <= last) visit(first, last)
+      if (first <= last) skip(first, last)
       if (range.lastOffset >= end) break
     }
     nextOffset = Math.max(nextOffset, end)
   }
-  const gap = visitor.gap.bind(visitor)
-  try {
-    walkRecords(records ?? Buffer.alloc(0), record => {
-      skipTo(record.offset, gap)
-      const range = ranges[index]
-      if (range === undefined) return false
-      if (record.offset >= Math.max(nextOffset, range.firstOffset))
-        visitor.record(record.toRecord(), range.deliveryCount)
-      nextOffset = Math.max(nextOffset, record.offset + 1)
-      return true
-    })
-  } catch (error) {
-    if (!(error instanceof CorruptBatchError)) throw error
-    // A corrupt batch header may give a wrong last offset, so report all remaining offsets as unreadable, not as gaps.
-    skipTo(Number.POSITIVE_INFINITY, (first, last) => visitor.unreadable(first, last, error))
+  const visit = (record: RecordView): boolean => {
+    skipTo(record.offset)
+    corruption = null
+    const range = ranges[index]
+    if (range === undefined) return false
+    if (record.offset >= Math.max(nextOffset, range.firstOffset))
+      visitor.record(record.toRecord(), range.deliveryCount, range.isSuspect)
+    nextOffset = Math.max(nextOffset, record.offset + 1)
+    return true
   }
-  skipTo(Number.POSITIVE_INFINITY, gap)
+  const batches = records ?? Buffer.alloc(0)
+  walkBatches(batches, (at, sizeBytes) => {
+    try {
+      walkRecords(batches.subarray(at, at + sizeBytes), visit)
+    } catch (error) {
+      if (!(error instanceof CorruptBatchError)) throw error
+      corruption = error
+    }
+    return index < ranges.length
+  })
+  skipTo(Number.POSITIVE_INFINITY)
 }

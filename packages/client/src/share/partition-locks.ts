@@ -11,8 +11,36 @@ export interface Delivery extends BatchRecord {
   readonly deliveryCount: number
   /** Whether the broker supports the outcome `unstarted`. Otherwise that outcome is sent as a release. */
   readonly canGiveBack: boolean
+  /** Whether the record may have crashed its earlier consumers. Always false without `isolatesSuspects`. */
+  readonly isSuspect: boolean
+  readonly group: GroupInfo
+  /** False if the lock may have expired or been released. The caller must then not start to process the record. */
+  isLocked(): boolean
+  /**
+   * Reports to the broker that the caller will process this record alone, after all earlier acknowledgements have a
+   * result. Resolves once the broker has confirmed that, or the lock has ended. Requires `group.hasJobControl`.
+   */
+  isolate(): Promise<void>
   /** Call it exactly once, also after the lock was lost: the record counts against the capacity until then. */
-  acknowledge(outcome: Outcome): Promise<AckResult>
+  acknowledge(outcome: Outcome, details?: AckDetails): Promise<AckResult>
+}
+
+/** The group's settings at the time of a delivery. */
+export interface GroupInfo {
+  readonly lockDurationMs: number
+  /** Null if the broker does not report it. The next two fields are then false. */
+  readonly deliveryCountLimit: number | null
+  /** Whether locks survive a disconnect and a failover, as they do in every key-ordered group. */
+  readonly keepsLocks: boolean
+  /** Whether the cluster supports AckDetails and suspects. */
+  readonly hasJobControl: boolean
+}
+
+/** The details of a release or a reject. They are sent only with `hasJobControl`; ShareFetch documents the fields. */
+export interface AckDetails {
+  readonly errorMessage?: string
+  readonly errorStack?: string
+  readonly retryDelayMs?: number
 }
 
 /** `unstarted` makes the record available at once, without counting the delivery and without backoff. */
@@ -20,9 +48,12 @@ export type Outcome = 'accept' | 'release' | 'reject' | 'unstarted'
 
 /**
  * A confirmed acknowledgement is durable. An unconfirmed one may still have been applied, if a response was lost;
- * otherwise the record is delivered again.
+ * otherwise the record is delivered again. `delayError` means that the broker rejected `retryDelayMs`, and that the
+ * record was released without it.
  */
-export type AckResult = { readonly isConfirmed: true } | { readonly isConfirmed: false; readonly error: LockLostError }
+export type AckResult =
+  | { readonly isConfirmed: true; readonly delayError?: BrokerError }
+  | { readonly isConfirmed: false; readonly error: LockLostError }
 
 export interface Lock {
   readonly delivery: Delivery
@@ -46,6 +77,8 @@ export interface Ack {
   readonly lock: Lock | null
   /** Whether this acknowledgement must be the only one for its partition in a request. */
   readonly mustSendAlone: boolean
+  readonly details?: AckDetails | undefined
+  readonly delayError?: BrokerError
 }
 
 export interface PartitionLocksOptions {
@@ -71,10 +104,12 @@ export class PartitionLocks {
   readonly #options: PartitionLocksOptions
   readonly #locks = new Map<number, Lock>()
   /**
-   * Locks from an earlier share session. The broker keeps them only for a group with share.key.ordering.enable, so the
-   * member renews each lock to check that it still holds it.
+   * Locks from an earlier share session. The broker keeps them only for a group with key ordering or lock retention, so
+   * the member renews each lock to check that it still holds it.
    */
   readonly #unverifiedLocks = new Set<Lock>()
+  /** The pending `isolate` calls. The renewals of these locks are sent with the type `isolated`. */
+  readonly #isolations = new Map<Lock, () => void>()
   #renewals: Ack[] = []
   #outcomes: Ack[] = []
 
@@ -111,10 +146,22 @@ export class PartitionLocks {
     this.#locks.set(lock.delivery.offset, lock)
   }
 
-  acknowledge(lock: Lock, outcome: Outcome): Promise<AckResult> {
+  /** Also gives the lock up if it has expired. */
+  isLocked(lock: Lock, nowMs: number): boolean {
+    this.#checkExpiry(lock, nowMs)
+    return lock.lost === null && (lock.delivery.group.keepsLocks || !this.#unverifiedLocks.has(lock))
+  }
+
+  async isolate(lock: Lock): Promise<void> {
+    if (lock.lost !== null || lock.settle !== null) return
+    this.#renewals.push(ackOf(lock, AcknowledgeType.isolated))
+    await new Promise<void>(resolve => this.#isolations.set(lock, resolve))
+  }
+
+  acknowledge(lock: Lock, outcome: Outcome, details?: AckDetails): Promise<AckResult> {
     if (lock.lost !== null) return Promise.resolve({ isConfirmed: false, error: lock.lost })
     const isSupported = outcome !== 'unstarted' || lock.delivery.canGiveBack
-    this.#outcomes.push(ackOf(lock, AcknowledgeType[isSupported ? outcome : 'release']))
+    this.#outcomes.push(ackOf(lock, AcknowledgeType[isSupported ? outcome : 'release'], details))
     return new Promise(resolve => {
       lock.settle = resolve
     })
@@ -128,11 +175,16 @@ export class PartitionLocks {
   /** Gives up expired locks, and queues the renewals that are due. */
   tick(nowMs: number): void {
     for (const lock of this.#locks.values()) {
-      const ageMs = nowMs - lock.sinceMs
-      if (ageMs >= lock.durationMs && !lock.isSettling) {
-        const cause = lock.canRenew ? 'it could not be renewed in time' : 'the broker or group does not allow renewal'
-        this.#markLost(lock, `it expired after ${lock.durationMs} ms, because ${cause}`)
-      } else if (ageMs >= lock.durationMs * RENEWAL_FRACTION) this.#renew(lock)
+      this.#checkExpiry(lock, nowMs)
+      if (nowMs - lock.sinceMs >= lock.durationMs * RENEWAL_FRACTION) this.#renew(lock)
+    }
+  }
+
+  /** Queues a renewal of every lock, even if the response to its last renewal has not been read yet. */
+  renewAll(): void {
+    for (const lock of this.#locks.values()) {
+      lock.isRenewing = false
+      this.#renew(lock)
     }
   }
 
@@ -154,7 +206,7 @@ export class PartitionLocks {
   /** Removes the acknowledgements for one request from the queue, sorted by offset. */
   dequeueAcks(kind: 'renewals' | 'outcomes'): Ack[] {
     const isRenewal = kind === 'renewals'
-    const queuedAcks = (isRenewal ? this.#renewals : this.#outcomes).filter(
+    const queuedAcks = (isRenewal ? this.#distinctRenewals() : this.#outcomes).filter(
       ({ lock }) => lock === null || (lock.lost === null && !(isRenewal && lock.settle !== null))
     )
     const acks = queuedAcks.splice(0, queuedAcks[0]?.mustSendAlone ? 1 : queuedAcks.length)
@@ -168,16 +220,17 @@ export class PartitionLocks {
 
   /** `durationMs` is the response's lock duration, or 0 if it has none. */
   confirm(acks: readonly Ack[], sentMs: number, durationMs: number): void {
-    for (const { lock, type } of acks) {
+    for (const { lock, type, delayError } of acks) {
       if (lock === null || lock.lost !== null) continue
-      if (type === AcknowledgeType.renew) {
+      if (type === AcknowledgeType.isolated) this.#endIsolate(lock)
+      if (renewsLock(type)) {
         this.#unverifiedLocks.delete(lock)
         lock.isRenewing = false
         lock.sinceMs = sentMs
         if (durationMs > 0) lock.durationMs = durationMs
       } else {
         this.#remove(lock)
-        lock.settle?.(CONFIRMED)
+        lock.settle?.(delayError === undefined ? CONFIRMED : { isConfirmed: true, delayError })
       }
     }
   }
@@ -188,30 +241,53 @@ export class PartitionLocks {
     for (const ack of acks) {
       const { lock } = ack
       if (lock === null || lock.lost !== null) continue
-      if (ack.type !== AcknowledgeType.renew) lock.isSettling = false
+      if (!renewsLock(ack.type)) lock.isSettling = false
       if (this.#locks.get(ack.firstOffset) === lock) retryAcks.push({ ...ack, mustSendAlone })
-      else if (ack.type !== AcknowledgeType.renew) this.#markLost(lock, 'the broker has delivered the record again')
+      else if (!renewsLock(ack.type)) this.#markLost(lock, 'the broker has delivered the record again')
     }
-    if (retryAcks[0]?.type === AcknowledgeType.renew) this.#renewals = [...retryAcks, ...this.#renewals]
+    if (renewsLock(retryAcks[0]?.type)) this.#renewals = [...retryAcks, ...this.#renewals]
     else this.#outcomes = [...retryAcks, ...this.#outcomes]
   }
 
   /** Handles a partition's acknowledgement error. Returns false if the error is not about the locks. */
   fail(acks: readonly Ack[], error: BrokerError): boolean {
-    if (!NOT_LOCKED_ERRORS.has(error.code)) {
+    const isDelayRejected =
+      error.code === Errors.POLICY_VIOLATION.code && acks.some(({ details }) => details?.retryDelayMs !== undefined)
+    if (!isDelayRejected && !NOT_LOCKED_ERRORS.has(error.code)) {
       this.retry(acks)
       return false
     }
     const [first] = acks
-    if (first?.type === AcknowledgeType.renew && RENEWAL_DISABLED.test(error.message)) {
+    if (acks.some(({ type }) => type === AcknowledgeType.renew) && RENEWAL_DISABLED.test(error.message)) {
       for (const { lock } of acks) if (lock !== null) this.#stopRenewing(lock, error)
+      this.retry(acks.filter(({ type }) => type === AcknowledgeType.isolated))
     } else if (acks.length > 1) {
       // One invalid offset fails all acknowledgements of its partition, so retry each in its own request.
       this.retry(acks, true)
-    } else if (first?.lock && (first.type !== AcknowledgeType.renew || first.lock.settle === null)) {
+    } else if (first !== undefined && isDelayRejected) {
+      this.retry([{ ...first, details: { errorMessage: error.message }, delayError: error }], true)
+    } else if (first?.lock && (!renewsLock(first.type) || first.lock.settle === null)) {
       this.#markLost(first.lock, 'the broker has released it, after an expiry, a disconnect or a failover', error)
     }
     return true
+  }
+
+  /** One queued renewal per lock, because the broker rejects a request that repeats an offset. */
+  #distinctRenewals(): Ack[] {
+    return [...new Map(this.#renewals.map(ack => [ack.lock, ack])).values()].map(ack =>
+      ack.lock !== null && this.#isolations.has(ack.lock) ? { ...ack, type: AcknowledgeType.isolated } : ack
+    )
+  }
+
+  #endIsolate(lock: Lock): void {
+    this.#isolations.get(lock)?.()
+    this.#isolations.delete(lock)
+  }
+
+  #checkExpiry(lock: Lock, nowMs: number): void {
+    if (nowMs - lock.sinceMs < lock.durationMs || lock.isSettling) return
+    const cause = lock.canRenew ? 'it could not be renewed in time' : 'the broker or group does not allow renewal'
+    this.#markLost(lock, `it expired after ${lock.durationMs} ms, because ${cause}`)
   }
 
   #stopRenewing(lock: Lock, error: BrokerError): void {
@@ -238,23 +314,31 @@ export class PartitionLocks {
   }
 
   #remove(lock: Lock): void {
+    this.#endIsolate(lock)
     this.#unverifiedLocks.delete(lock)
     if (this.#locks.get(lock.delivery.offset) === lock) this.#locks.delete(lock.delivery.offset)
   }
 }
 
-function ackOf(lock: Lock, type: number): Ack {
-  return { firstOffset: lock.delivery.offset, lastOffset: lock.delivery.offset, type, lock, mustSendAlone: false }
+function renewsLock(type: number | undefined): boolean {
+  return type === AcknowledgeType.renew || type === AcknowledgeType.isolated
 }
 
-/** Merges adjacent acknowledgements of one type. They must be sorted by offset. */
+function ackOf(lock: Lock, type: number, details?: AckDetails): Ack {
+  const { offset } = lock.delivery
+  return { firstOffset: offset, lastOffset: offset, type, lock, mustSendAlone: false, details }
+}
+
+/** Merges adjacent acknowledgements with the same type and details. They must be sorted by offset. */
 export function acknowledgementBatches(acks: readonly Ack[]) {
-  const batches: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = []
-  for (const { firstOffset, lastOffset, type } of acks) {
-    const lastBatch = batches.at(-1)
+  const batches: (AckDetails & { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] })[] = []
+  let lastDetails: AckDetails | undefined
+  for (const { firstOffset, lastOffset, type, details } of acks) {
+    const lastBatch = details === lastDetails ? batches.at(-1) : undefined
     if (lastBatch?.lastOffset === firstOffset - 1 && lastBatch.acknowledgeTypes[0] === type)
       lastBatch.lastOffset = lastOffset
-    else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type] })
+    else batches.push({ firstOffset, lastOffset, acknowledgeTypes: [type], ...details })
+    lastDetails = details
   }
   return batches
 }

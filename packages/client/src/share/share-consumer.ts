@@ -13,6 +13,7 @@ import {
 import { walkAcquired } from './acquired-records.ts'
 import { grantFetches } from './fetch-grants.ts'
 import type { LockLostError } from './lock-lost-error.ts'
+import { nextTurn } from './next-turn.ts'
 import { type Delivery, type Lock, PartitionLocks } from './partition-locks.ts'
 import { type Assignment, isFatal, type ShareContext, ShareMember } from './share-member.ts'
 import { type LockTerms, type ShareFetchPartition, ShareSession } from './share-session.ts'
@@ -29,6 +30,8 @@ export interface ShareConsumerOptions {
    * it delivers whole batches.
    */
   readonly capacity: () => number
+  /** Whether the caller processes each suspect alone, by the rule at `isSuspect` in ShareFetch. Default: false. */
+  readonly isolatesSuspects?: boolean
   /** Callbacks must not throw. */
   readonly onDelivery: (delivery: Delivery) => void
   /** The caller should stop processing the record, and must still acknowledge it. */
@@ -43,6 +46,10 @@ export interface ShareConsumerOptions {
 
 /** How often locks are checked for renewal and expiry. */
 const TICK_MS = 250
+/** The event loop counts as blocked if no tick has run for this long. */
+const BLOCKED_MS = 2 * TICK_MS
+/** The limit of a session's requests in flight while the event loop is blocked, and no response can be read. */
+const BLOCKED_IN_FLIGHT_MAX = 1024
 const METADATA_AGE_MS = 30_000
 /** The time without an error after which the backoff starts over. */
 const BACKOFF_RESET_MS = 5000
@@ -63,6 +70,8 @@ export class ShareConsumer {
   #state: 'running' | 'draining' | 'stopped' = 'running'
   #isDispatchDue = false
   #tickTimer: Timer
+  /** The time of the last tick, or of the last flush that replaced a tick. */
+  #tickedMs: number
   #metadataRefresh: Timer | 'running' | null = null
   #refreshedMs = 0
   #failures = 0
@@ -79,6 +88,7 @@ export class ShareConsumer {
       onRetry: error => this.#report(error),
       onFatal: error => this.#fail(error)
     })
+    this.#tickedMs = this.#nowMs()
     this.#tickTimer = cluster.clock.after(TICK_MS, () => this.#tick())
   }
 
@@ -101,8 +111,7 @@ export class ShareConsumer {
     })
     void this.stopFetching()
     const isSettled = (): boolean =>
-      [...this.#sessions.values()].every(session => session.isIdle) &&
-      [...this.#partitions.values()].every(locks => !locks.hasUnsettled)
+      [...this.#sessions.values()].every(session => session.isIdle) && !this.#hasUnsettled
     await this.#waitUntil(() => isTimedOut || isSettled())
     timer.cancel()
     if (this.#state === 'stopped') return
@@ -116,6 +125,10 @@ export class ShareConsumer {
     this.#stop('the consumer has stopped', cause)
     for (const session of this.#sessions.values()) session.destroy()
     this.#member.stop()
+  }
+
+  get #hasUnsettled(): boolean {
+    return [...this.#partitions.values()].some(locks => locks.hasUnsettled)
   }
 
   #stop(reason: string, cause?: unknown): void {
@@ -239,6 +252,7 @@ export class ShareConsumer {
       ...this.#context,
       nodeId,
       topicId: this.#topicId,
+      isolatesSuspects: this.#options.isolatesSuspects ?? false,
       isAssigned: partition => this.#isAssigned(partition),
       locksOf: partition => this.#locksOf(partition),
       onAcquired: (locks, response, terms) => this.#deliver(locks, response, terms),
@@ -262,7 +276,8 @@ export class ShareConsumer {
     const { topic, onDelivery, onRetry } = this.#options
     const deliveries: Delivery[] = []
     walkAcquired(response, {
-      record: (record, deliveryCount) => deliveries.push(this.#lock(locks, record, deliveryCount, terms)),
+      record: (record, deliveryCount, isSuspect) =>
+        deliveries.push(this.#lock(locks, record, { deliveryCount, isSuspect }, terms)),
       gap: (first, last) => locks.acknowledgeRange(first, last, AcknowledgeType.gap),
       unreadable: (first, last, cause) => {
         locks.acknowledgeRange(first, last, AcknowledgeType.release)
@@ -277,19 +292,39 @@ export class ShareConsumer {
     return deliveries.length
   }
 
-  #lock(locks: PartitionLocks, record: BatchRecord, deliveryCount: number, terms: LockTerms): Delivery {
+  #lock(
+    locks: PartitionLocks,
+    record: BatchRecord,
+    { deliveryCount, isSuspect }: Pick<Delivery, 'deliveryCount' | 'isSuspect'>,
+    terms: LockTerms
+  ): Delivery {
     let isAcknowledged = false
     const { offset, timestamp, key, value, headers } = record
-    const acknowledge: Delivery['acknowledge'] = outcome => {
+    const acknowledge: Delivery['acknowledge'] = (outcome, details) => {
       assert(!isAcknowledged, 'a delivery is acknowledged once')
       isAcknowledged = true
       this.#unacknowledgedCount--
       this.#dispatchSoon()
-      return locks.acknowledge(lock, outcome)
+      this.#flushIfBlocked()
+      return locks.acknowledge(lock, outcome, group.hasJobControl ? details : undefined)
     }
-    const { sinceMs, durationMs, canRenew, canGiveBack } = terms
+    const { sinceMs, durationMs, canRenew, canGiveBack, group } = terms
     const { partition } = locks
-    const delivery = { partition, offset, timestamp, key, value, headers, deliveryCount, canGiveBack, acknowledge }
+    const delivery: Delivery = {
+      partition,
+      offset,
+      timestamp,
+      key,
+      value,
+      headers,
+      deliveryCount,
+      canGiveBack,
+      isSuspect,
+      group,
+      isLocked: () => locks.isLocked(lock, this.#nowMs()),
+      isolate: () => this.#isolate(locks, lock),
+      acknowledge
+    }
     const lock: Lock = {
       delivery,
       sinceMs,
@@ -304,10 +339,42 @@ export class ShareConsumer {
     return delivery
   }
 
-  #tick(): void {
-    const { cluster } = this.#options
+  async #isolate(locks: PartitionLocks, lock: Lock): Promise<void> {
+    await this.#waitUntil(() => !this.#hasUnsettled)
+    const confirmation = locks.isolate(lock)
+    this.#dispatchSoon()
+    return confirmation
+  }
+
+  /**
+   * Sends renewals and outcomes without waiting for the end of the event loop turn. Several handlers can block one after
+   * another in a single turn, for longer than a lock lasts.
+   */
+  #flushIfBlocked(): void {
     const nowMs = this.#nowMs()
-    this.#tickTimer = cluster.clock.after(TICK_MS, () => this.#tick())
+    if (nowMs - this.#tickedMs < BLOCKED_MS) return
+    this.#tickedMs = nowMs
+    microtask(() => {
+      for (const locks of this.#partitions.values()) locks.renewAll()
+      for (const session of this.#sessions.values()) {
+        session.flush('renewals', BLOCKED_IN_FLIGHT_MAX)
+        session.flush('outcomes', BLOCKED_IN_FLIGHT_MAX)
+      }
+    })
+  }
+
+  #tick(): void {
+    const { clock } = this.#options.cluster
+    const nowMs = this.#nowMs()
+    this.#flushIfBlocked()
+    this.#tickedMs = nowMs
+    this.#tickTimer = clock.after(TICK_MS, () => this.#tick())
+    // Timers run before sockets are read, so first read the responses that have arrived by `nowMs`.
+    nextTurn(clock, () => this.#checkDeadlines(nowMs))
+  }
+
+  #checkDeadlines(nowMs: number): void {
+    const { cluster } = this.#options
     for (const locks of this.#partitions.values()) locks.tick(nowMs)
     for (const session of this.#sessions.values()) {
       const connection = session.overdueConnection(nowMs)
@@ -323,13 +390,10 @@ export class ShareConsumer {
   #dispatchSoon(): void {
     if (this.#isDispatchDue) return
     this.#isDispatchDue = true
-    const { clock } = this.#options.cluster
-    const run = (): void => {
+    nextTurn(this.#options.cluster.clock, () => {
       this.#isDispatchDue = false
       this.#dispatch()
-    }
-    if (clock.nextTurn === undefined) microtask(run)
-    else clock.nextTurn(run)
+    })
   }
 
   #dispatch(): void {

@@ -1,6 +1,7 @@
 // The share session with one leader: its connection, its epoch, and the requests that fetch and acknowledge.
 
 import {
+  AcknowledgeType,
   Errors,
   errorByCode,
   exportMetadataApi,
@@ -18,11 +19,12 @@ import type { ShareContext } from './share-member.ts'
 export type ShareFetchPartition = ShareFetchResponse['responses'][number]['partitions'][number]
 
 /** The initial properties of a lock. */
-export type LockTerms = Pick<Lock, 'sinceMs' | 'durationMs' | 'canRenew'> & Pick<Delivery, 'canGiveBack'>
+export type LockTerms = Pick<Lock, 'sinceMs' | 'durationMs' | 'canRenew'> & Pick<Delivery, 'canGiveBack' | 'group'>
 
 export interface ShareSessionOptions extends ShareContext {
   readonly nodeId: number
   readonly topicId: string
+  readonly isolatesSuspects: boolean
   readonly isAssigned: (partition: number) => boolean
   readonly locksOf: (partition: number) => PartitionLocks
   /** Delivers a partition's acquired records, and returns their count. */
@@ -137,10 +139,11 @@ export class ShareSession implements FetchSource {
       .catch(error => this.#fail(error))
   }
 
-  /** Sends the queued acknowledgements of one kind, up to the limit of requests in flight. */
-  flush(kind: 'renewals' | 'outcomes'): void {
+  /** Sends the queued acknowledgements of one kind, until `inFlightMax` requests are in flight. */
+  flush(kind: 'renewals' | 'outcomes', inFlightMax = IN_FLIGHT_MAX): void {
     while (
-      this.#canSend &&
+      this.isOpen &&
+      this.#requests.length < inFlightMax &&
       this.#somePartition(locks => (kind === 'renewals' ? locks.hasRenewals : locks.hasOutcomes))
     ) {
       this.#acknowledge(kind)
@@ -207,7 +210,9 @@ export class ShareSession implements FetchSource {
     partitions: Pick<ShareFetchRequest, 'topics' | 'forgottenTopicsData'>
   ): Promise<ShareFetchResponse> {
     const limits = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, maxRecords, batchSize: maxRecords }
-    const body = { ...this.#nextSessionFields(), ...limits, shareAcquireMode: RECORD_LIMIT, ...partitions }
+    const { isolatesSuspects } = this.#options
+    const modes = { shareAcquireMode: RECORD_LIMIT, includeGroupInfo: true, isolatesSuspects }
+    const body = { ...this.#nextSessionFields(), ...limits, ...modes, ...partitions }
     return (this.#connection as Connection).send(shareFetchApi, body, { timeoutMs: REQUEST_TIMEOUT_MS })
   }
 
@@ -232,7 +237,8 @@ export class ShareSession implements FetchSource {
 
   #acknowledge(kind: 'renewals' | 'outcomes'): void {
     const request = this.#beginRequest(kind, null)
-    const isRenewAck = kind === 'renewals' && request.acks.size > 0
+    const isRenewAck =
+      kind === 'renewals' && [...request.acks.values()].flat().some(({ type }) => type === AcknowledgeType.renew)
     const body = { ...this.#nextSessionFields(), isRenewAck, topics: this.#topics([...request.acks.keys()], request) }
     const connection = this.#connection as Connection
     connection
@@ -261,7 +267,10 @@ export class ShareSession implements FetchSource {
     const canRenew = (this.#connection?.versionOf(shareAcknowledgeApi) ?? 0) >= RENEW_VERSION
     // Only StreamBus supports the `unstarted` outcome. Detect it by ExportMetadata, which no other broker advertises.
     const canGiveBack = (this.#connection?.versionOf(exportMetadataApi) ?? null) !== null
-    const terms = { sinceMs: request.sentMs, durationMs, canRenew, canGiveBack }
+    const { keepsLocks, hasJobControl } = response
+    const deliveryCountLimit = response.deliveryCountLimit || null
+    const group = { lockDurationMs: durationMs, deliveryCountLimit, keepsLocks, hasJobControl }
+    const terms = { sinceMs: request.sentMs, durationMs, canRenew, canGiveBack, group }
     let count = 0
     for (const acquired of partitions) {
       // The partition may have left the session while the request was in flight.

@@ -13,7 +13,7 @@ function batch(baseOffset: number, count: number): Buffer {
 function visits(batches: Buffer[], ...ranges: [first: number, last: number, count: number][]): string[] {
   const seen: string[] = []
   const acquiredRecords = ranges.map(([firstOffset, lastOffset, deliveryCount]) => {
-    return { firstOffset, lastOffset, deliveryCount }
+    return { firstOffset, lastOffset, deliveryCount, isSuspect: false }
   })
   walkAcquired(
     { records: Buffer.concat(batches), acquiredRecords },
@@ -38,8 +38,9 @@ test('skips records that were not acquired, and reports acquired offsets without
   ])
 })
 
-test('never takes the records of a corrupt batch for a gap', () => {
+test('a corrupt batch is never a gap, and does not fail the batches after it', () => {
   const corrupt = batch(1, 2)
   corrupt.writeUInt8(0xff, corrupt.length - 1)
-  expect(visits([batch(0, 1), corrupt, batch(3, 1)], [0, 3, 1])).toEqual(['0 #1', 'unreadable 1-3'])
+  expect(visits([batch(0, 1), corrupt, batch(3, 1)], [0, 4, 1])).toEqual(['0 #1', 'unreadable 1-2', '3 #1', 'gap 4-4'])
+  expect(visits([corrupt], [1, 4, 1])).toEqual(['unreadable 1-4'])
 })
