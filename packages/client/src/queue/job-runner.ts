@@ -1,9 +1,8 @@
-// Runs a handler for each delivery, within the worker's concurrency, and acknowledges the result.
-import type { Clock, Timer } from '@streambus/base'
-import type { Delivery, Outcome } from '../share/partition-locks.ts'
-import { QueueError, RejectError } from './errors.ts'
-import { messageOf } from './explain.ts'
-import type { Codec, Handler, Job } from './types.ts'
+// Decides when each delivery starts: within the worker's concurrency and rate limit, and alone if it is a suspect.
+import type { Timer } from '@streambus/base'
+import { nextTurn } from '../share/next-turn.ts'
+import type { Delivery } from '../share/partition-locks.ts'
+import { JobAttempts, type JobAttemptsOptions } from './job-attempts.ts'
 
 /**
  * A worker prefetches the jobs that it expects to start within this time, which covers several round trips to the
@@ -13,18 +12,18 @@ const PREFETCH_HORIZON_MS = 50
 /** The weight of the latest job in the moving average of job durations. */
 const DURATION_WEIGHT = 1 / 64
 
-export interface JobRunnerOptions<Data> {
-  readonly clock: Clock
-  readonly queue: string
-  readonly codec: Codec<Data>
-  readonly handler: Handler<Data>
+export interface Limiter {
+  /** While true, the worker does not prefetch, and each job calls `acquire` before its handler starts. */
+  readonly isActive: boolean
+  /** Resolves when one job may start. Rejects only when the signal is aborted. */
+  acquire(signal: AbortSignal): Promise<void>
+}
+
+export interface JobRunnerOptions<Data> extends JobAttemptsOptions<Data> {
   readonly concurrency: number
   /** The maximum number of prefetched jobs. Null selects the default, which depends on the broker. */
   readonly prefetch: number | null
-  /** The callbacks must not throw. */
-  readonly onCompleted: (job: Job<Data>) => void
-  readonly onFailed: (job: Job<Data>, error: unknown) => void
-  readonly onError: (error: Error) => void
+  readonly limiter?: Limiter | undefined
 }
 
 const DEFAULT_PREFETCH_MAX = 256
@@ -35,19 +34,22 @@ const STALL_MS = 1000
  * it cannot start at once.
  */
 const REDELIVERY_PAUSE_MS = 1000
-/** Each job loop yields to the event loop this often, so that synchronous handlers do not delay lock renewals. */
+/** Handlers start for this long, and then the worker yields, so that CPU-bound handlers do not delay its requests. */
 const SLICE_MS = 10
-const NO_BYTES = Buffer.alloc(0)
 
 export class JobRunner<Data> {
   readonly #options: JobRunnerOptions<Data>
   readonly #prefetch: PrefetchEstimator
   /** Prefetched deliveries and the times of their arrival, oldest first. */
   readonly #waitingDeliveries = new Map<Delivery, number>()
-  readonly #runningJobs = new Map<Delivery, RunningJob<Data>>()
-  /** Running jobs whose lost lock has been reported. */
-  readonly #lostDeliveries = new WeakSet<Delivery>()
+  /** Deliveries that wait for the limiter or, as a suspect, for other jobs. Aborting one gives it back. */
+  readonly #startingDeliveries = new Map<Delivery, AbortController>()
+  readonly #attempts: JobAttempts<Data>
+  /** Pending while the worker holds a suspect, which is a job that may have crashed its earlier workers. */
+  #suspectRun: Promise<void> | null = null
   #activeLoops = 0
+  #sliceEndMs = Number.NEGATIVE_INFINITY
+  #isYielding = false
   #mayPrefetch = false
   #pausedUntilMs = Number.NEGATIVE_INFINITY
   #timer: Timer
@@ -56,15 +58,17 @@ export class JobRunner<Data> {
 
   constructor(options: JobRunnerOptions<Data>) {
     this.#options = options
+    this.#attempts = new JobAttempts(options)
     this.#prefetch = new PrefetchEstimator(options.concurrency, options.prefetch ?? DEFAULT_PREFETCH_MAX)
     this.#timer = options.clock.after(STALL_MS, () => this.#checkStall())
   }
 
   /** The most jobs that the worker may have acquired at once, running or prefetched. */
   get capacity(): number {
-    const { clock, concurrency } = this.#options
-    const isPrefetching = this.#mayPrefetch && clock.monotonicMs() >= this.#pausedUntilMs
-    return concurrency + (isPrefetching ? this.#prefetch.count : 0)
+    const { clock, concurrency, limiter } = this.#options
+    if (this.#suspectRun !== null) return 0
+    const isPrefetching = this.#mayPrefetch && !limiter?.isActive && clock.monotonicMs() >= this.#pausedUntilMs
+    return concurrency + this.#attempts.overdueCount + (isPrefetching ? this.#prefetch.count : 0)
   }
 
   push(delivery: Delivery): void {
@@ -75,8 +79,12 @@ export class JobRunner<Data> {
     this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
     if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
     // A worker crash uses up a delivery attempt of each prefetched job, so only first deliveries are prefetched.
-    const shouldRelease = this.#state === 'draining' || (isRedelivery && !canStartNow)
+    const shouldRelease = this.#state === 'draining' || this.#suspectRun !== null || (isRedelivery && !canStartNow)
     if (this.#state === 'aborted' || (shouldRelease && delivery.canGiveBack)) return this.#releaseUnstarted(delivery)
+    if (delivery.isSuspect) {
+      this.#suspectRun = this.#runSuspect(delivery)
+      return
+    }
     this.#waitingDeliveries.set(delivery, nowMs)
     if (canStartNow) void this.#runJobLoop()
   }
@@ -84,83 +92,112 @@ export class JobRunner<Data> {
   onLockLost(delivery: Delivery, error: Error): void {
     // A job that has not started is simply delivered again.
     if (this.#waitingDeliveries.has(delivery)) return this.#releaseUnstarted(delivery)
-    const job = this.#runningJobs.get(delivery)
-    if (job === undefined) return
-    this.#lostDeliveries.add(delivery)
-    RunningJob.abort(job, error)
-    this.#options.onError(error)
+    this.#startingDeliveries.get(delivery)?.abort()
+    this.#attempts.onLockLost(delivery, error)
   }
 
   /** Resolves when no job is running or waiting. */
   async idle(): Promise<void> {
-    if (this.#activeLoops > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
+    await this.#suspectRun
+    await this.#othersIdle()
   }
 
   /** Releases the waiting jobs. From now on, a job starts only if releasing it would cost a delivery attempt. */
   drain(): void {
     if (this.#state === 'running') this.#state = 'draining'
     this.#releaseWaiting()
+    for (const controller of this.#startingDeliveries.values()) controller.abort()
   }
 
   /** Aborts the running jobs' signals and starts no more jobs. */
   abort(reason: Error): void {
     this.#state = 'aborted'
     this.#timer.cancel()
+    this.drain()
     for (const delivery of this.#waitingDeliveries.keys()) this.#releaseUnstarted(delivery)
-    for (const job of this.#runningJobs.values()) RunningJob.abort(job, reason)
+    this.#attempts.abort(reason)
   }
 
+  /** Resolves when no job other than a suspect is running or waiting. */
+  async #othersIdle(): Promise<void> {
+    if (this.#activeLoops > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
+    await this.#attempts.overdueReleased()
+  }
+
+  /** One slot of the worker's concurrency. It runs jobs until none is waiting. */
   async #runJobLoop(): Promise<void> {
-    const { clock } = this.#options
+    const { clock, limiter } = this.#options
     this.#activeLoops++
-    let yieldedMs = clock.monotonicMs()
+    await this.#waitForSlice()
     // The iterator also sees entries that are added later, and skips those that other job loops have taken.
     for (const delivery of this.#waitingDeliveries.keys()) {
-      this.#waitingDeliveries.delete(delivery)
-      const startedMs = clock.monotonicMs()
-      await this.#run(delivery)
-      const nowMs = clock.monotonicMs()
-      this.#prefetch.record(nowMs - startedMs)
-      if (nowMs - yieldedMs < SLICE_MS || this.#waitingDeliveries.size === 0) continue
-      await new Promise<void>(resolve => (clock.nextTurn === undefined ? resolve() : clock.nextTurn(resolve)))
-      yieldedMs = clock.monotonicMs()
+      let startedMs = clock.monotonicMs()
+      if (startedMs >= this.#sliceEndMs) {
+        await this.#waitForSlice()
+        startedMs = clock.monotonicMs()
+      }
+      if (!this.#waitingDeliveries.delete(delivery)) continue
+      await (limiter?.isActive ? this.#runWhenPermitted(delivery) : this.#runIfLocked(delivery))
+      this.#prefetch.record(clock.monotonicMs() - startedMs)
     }
     if (--this.#activeLoops === 0) for (const resolve of this.#onIdle.splice(0)) resolve()
   }
 
-  async #run(delivery: Delivery): Promise<void> {
-    const job = this.#decode(delivery)
-    if (job === null) return this.#acknowledge(delivery, 'reject', null)
-    const { handler, onFailed } = this.#options
-    let outcome: Outcome = 'accept'
-    this.#runningJobs.set(delivery, job)
-    try {
-      await handler(job)
-    } catch (error) {
-      outcome = error instanceof RejectError ? 'reject' : 'release'
-      onFailed(job, error)
-    }
-    this.#runningJobs.delete(delivery)
-    this.#acknowledge(delivery, outcome, job)
+  /**
+   * Resolves within a time slice, which all job loops share. Each caller resumes in its own event loop callback, so that
+   * the microtasks of one handler have run, and count against the slice, before the next handler starts.
+   */
+  async #waitForSlice(): Promise<void> {
+    const { clock } = this.#options
+    do await this.#nextTurn()
+    while (this.#isYielding)
+    if (clock.monotonicMs() < this.#sliceEndMs) return
+    this.#isYielding = true
+    // By the next turn, the consumer has read its responses and sent its renewals.
+    await this.#nextTurn()
+    this.#isYielding = false
+    this.#sliceEndMs = clock.monotonicMs() + SLICE_MS
   }
 
-  #decode(delivery: Delivery): RunningJob<Data> | null {
-    const { codec, queue, onError } = this.#options
-    try {
-      return new RunningJob(delivery, codec.decode(delivery.value ?? NO_BYTES))
-    } catch (cause) {
-      const job = `job ${delivery.partition}:${delivery.offset} of queue ${queue}`
-      onError(new QueueError('UNDECODABLE', `rejected ${job}, which cannot be decoded: ${messageOf(cause)}`, { cause }))
-      return null
-    }
+  #nextTurn(): Promise<void> {
+    return new Promise(resolve => nextTurn(this.#options.clock, resolve))
   }
 
-  #acknowledge(delivery: Delivery, outcome: Outcome, job: Job<Data> | null): void {
-    void delivery.acknowledge(outcome).then(result => {
-      if (result.isConfirmed) {
-        if (outcome === 'accept' && job !== null) this.#options.onCompleted(job)
-      } else if (!this.#lostDeliveries.has(delivery)) this.#options.onError(result.error)
-    })
+  #runIfLocked(delivery: Delivery): Promise<void> | void {
+    return delivery.isLocked() ? this.#attempts.run(delivery) : this.#releaseUnstarted(delivery)
+  }
+
+  async #runWhenPermitted(delivery: Delivery): Promise<void> {
+    const { limiter } = this.#options
+    const controller = new AbortController()
+    const { signal } = controller
+    this.#startingDeliveries.set(delivery, controller)
+    if (delivery.isSuspect) await this.#isolate(delivery, signal)
+    if (limiter?.isActive && !signal.aborted) await limiter.acquire(signal).catch(() => controller.abort())
+    await this.#waitForSlice()
+    this.#startingDeliveries.delete(delivery)
+    return signal.aborted ? this.#releaseUnstarted(delivery) : this.#runIfLocked(delivery)
+  }
+
+  async #runSuspect(delivery: Delivery): Promise<void> {
+    this.#releaseWaiting()
+    await this.#runWhenPermitted(delivery)
+    // If another job crashed the worker before the broker has the result, the suspect would lose an attempt.
+    await this.#attempts.lastAcknowledgement
+    this.#suspectRun = null
+  }
+
+  /**
+   * Waits for the running jobs, and then reports that the suspect runs alone. One long job must not stall the worker, so
+   * after one lock duration the suspect runs beside it. A crash then does not count as the suspect's attempt.
+   */
+  async #isolate(delivery: Delivery, signal: AbortSignal): Promise<void> {
+    const aborted = new Promise<boolean>(resolve => signal.addEventListener('abort', () => resolve(false)))
+    const timeout = Promise.withResolvers<boolean>()
+    const timer = this.#options.clock.after(delivery.group.lockDurationMs, () => timeout.resolve(false))
+    const isAlone = await Promise.race([this.#othersIdle().then(() => true), timeout.promise, aborted])
+    timer.cancel()
+    if (isAlone) await Promise.race([delivery.isolate(), aborted])
   }
 
   #checkStall(): void {
@@ -214,47 +251,5 @@ export class PrefetchEstimator {
   reset(): void {
     this.#finishedCount = 0
     this.#meanMs = 0
-  }
-}
-
-/** The job that a handler receives. */
-class RunningJob<Data> implements Job<Data> {
-  readonly id: string
-  readonly partition: number
-  readonly offset: number
-  readonly data: Data
-  readonly key: string | null
-  readonly headers: Readonly<Record<string, string>>
-  readonly attempt: number
-  readonly timestamp: number
-  declare readonly signal: AbortSignal
-  /** Created on demand, because an AbortSignal costs more than a short job. */
-  #controller: AbortController | null = null
-
-  constructor({ partition, offset, key, headers, deliveryCount, timestamp }: Delivery, data: Data) {
-    this.id = `${partition}:${offset}`
-    this.partition = partition
-    this.offset = offset
-    this.data = data
-    this.key = key?.toString() ?? null
-    this.headers = Object.fromEntries(headers.map(header => [header.key, header.value?.toString() ?? '']))
-    this.attempt = deliveryCount
-    this.timestamp = timestamp
-    Object.defineProperty(this, 'signal', RunningJob.#SIGNAL)
-  }
-
-  /** Defines `signal` as an own property of each job, so that `{ ...job }` copies it. */
-  static readonly #SIGNAL: PropertyDescriptor = {
-    enumerable: true,
-    get(this: RunningJob<unknown>): AbortSignal {
-      this.#controller ??= new AbortController()
-      return this.#controller.signal
-    }
-  }
-
-  /** Aborts the job's signal. The method is static, so that handlers do not see it on the job. */
-  static abort(job: RunningJob<unknown>, reason: Error): void {
-    job.#controller ??= new AbortController()
-    job.#controller.abort(reason)
   }
 }

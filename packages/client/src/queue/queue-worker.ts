@@ -1,11 +1,12 @@
 // A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
 
 import { nodePrng } from '@streambus/base/node'
-import { DELAY_HEADER } from '@streambus/protocol'
+import { ADDED_HEADER, DELAY_HEADER } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
 import { describeConfigs } from '../admin/configs.ts'
 import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
+import { captureContext } from './async-context.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf, toQueueError } from './explain.ts'
 import { DELAY_SETTING } from './group-settings.ts'
@@ -38,7 +39,7 @@ export interface WorkerContext<Data> {
   readonly onClosed: (worker: Worker) => void
 }
 
-const OPTION_NAMES: readonly (keyof WorkerOptions)[] = ['concurrency', 'prefetch', 'onCompleted', 'onFailed']
+const OPTION_NAMES: readonly (keyof WorkerOptions)[] = ['concurrency', 'prefetch', 'timeout', 'onCompleted', 'onFailed']
 const CLOSE_TIMEOUT_MS = 30_000
 /** How long an aborted handler has to return before its job is released anyway. */
 const ABORT_GRACE_MS = 1000
@@ -53,6 +54,7 @@ export class QueueWorker<Data> implements Worker {
   readonly #closeResult = Promise.withResolvers<void>()
   readonly #deadline = new CloseDeadline()
   #consumer: ShareConsumer | null = null
+  #deliveryCountLimit: number | null = null
   #closing: Promise<void> | null = null
 
   /** Starts at once. Throws TypeError. */
@@ -64,8 +66,11 @@ export class QueueWorker<Data> implements Worker {
       const message = `job ${job.id} of queue ${topic} failed in attempt ${job.attempt}: ${messageOf(cause)}`
       onError(new QueueError('JOB_FAILED', message, { cause }))
     }
-    const { concurrency = 1, prefetch, onCompleted, onFailed = reportFailure } = options
-    this.#context = context
+    const { concurrency = 1, prefetch, timeout, onCompleted, onFailed = reportFailure } = options
+    const timeoutMs = timeout === undefined ? undefined : millisecondsOf('timeout', timeout, Number.POSITIVE_INFINITY)
+    if (timeoutMs === 0) throw invalidOption('timeout', timeout, 'a duration above 0; omit it for no time limit')
+    const inContext = captureContext()
+    this.#context = { ...context, onError: error => inContext(onError, error) }
     this.closed = this.#closeResult.promise
     this.#joinResult.promise.catch(() => {})
     this.#runner = new JobRunner({
@@ -75,11 +80,13 @@ export class QueueWorker<Data> implements Worker {
       handler,
       concurrency: integerOf('concurrency', concurrency, 1),
       prefetch: prefetch === undefined ? null : integerOf('prefetch', prefetch, 0),
-      onCompleted: onCompleted === undefined ? () => {} : withErrorReporting(onCompleted, onError),
+      timeoutMs,
+      deliveryCountLimit: () => this.#deliveryCountLimit,
+      onCompleted: onCompleted === undefined ? undefined : withErrorReporting(onCompleted, onError),
       onFailed: withErrorReporting(onFailed, onError),
       onError
     })
-    this.#start().catch(error => this.#fail(error))
+    this.#start(onFailed !== reportFailure).catch(error => this.#fail(error))
   }
 
   async ready(): Promise<void> {
@@ -97,9 +104,10 @@ export class QueueWorker<Data> implements Worker {
     return this.#closing
   }
 
-  async #start(): Promise<void> {
+  async #start(hasOnFailed: boolean): Promise<void> {
     const { client, setup, topic, groupId, onError } = this.#context
     await setup.runForWorker()
+    if (hasOnFailed) this.#deliveryCountLimit = await readDeliveryCountLimit(this.#context)
     if (this.#closing !== null) return
     const reportIfEarly = earlyJobReporter(this.#context)
     this.#consumer = new ShareConsumer({
@@ -107,6 +115,7 @@ export class QueueWorker<Data> implements Worker {
       prng: nodePrng,
       groupId,
       topic,
+      isolatesSuspects: true,
       capacity: () => this.#runner.capacity,
       onDelivery: delivery => {
         reportIfEarly(delivery)
@@ -166,6 +175,14 @@ export function withErrorReporting<Args extends unknown[]>(
   }
 }
 
+/** For `isFinal` on a broker that does not send the limit with each delivery. Null if the setting cannot be read. */
+async function readDeliveryCountLimit({ client, groupId }: WorkerContext<unknown>): Promise<number | null> {
+  const configs = await client
+    .retry(async () => describeConfigs(await client.cluster.any(), { type: 'group', name: groupId }))
+    .catch(() => null)
+  return Number(configs?.get('share.delivery.count.limit')?.value) || null
+}
+
 /** Reports retried errors during an outage, but not during a routine failover. */
 function outageReporter(report: (error: Error) => void): (error: unknown) => void {
   let firstErrorMs = 0
@@ -201,13 +218,20 @@ function earlyJobReporter({ client, groupId, onError }: WorkerContext<unknown>):
     onError(new QueueError('DELAYS_DISABLED', `${message}; set the queue up with delays: true`))
   }
   return delivery => {
-    const header = delivery.headers.findLast(({ key }) => key === DELAY_HEADER)
-    if (header === undefined || CLOCK.monotonicMs() < nextCheckMs) return
-    const earlyMs = delivery.timestamp + Number(header.value?.toString()) - CLOCK.wallMs()
+    const dueMs = dueMsOf(delivery)
+    if (dueMs === null || CLOCK.monotonicMs() < nextCheckMs) return
+    const earlyMs = dueMs - CLOCK.wallMs()
     if (Number.isNaN(earlyMs) || earlyMs <= 0) return
     nextCheckMs = CLOCK.monotonicMs() + EARLY_JOB_CHECK_MS
     void check(delivery, earlyMs)
   }
+}
+
+/** Null for a job without a delay, and NaN for an invalid delay header. */
+function dueMsOf({ headers, timestamp }: Delivery): number | null {
+  if (headers.some(({ key }) => key === ADDED_HEADER)) return timestamp
+  const header = headers.findLast(({ key }) => key === DELAY_HEADER)
+  return header === undefined ? null : timestamp + Number(header.value?.toString())
 }
 
 /** The deadline of a `close`, which a later call can bring forward. */
