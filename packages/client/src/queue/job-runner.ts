@@ -36,6 +36,8 @@ const STALL_MS = 1000
 const REDELIVERY_PAUSE_MS = 1000
 /** Handlers start for this long, and then the worker yields, so that CPU-bound handlers do not delay its requests. */
 const SLICE_MS = 10
+/** A reduced job limit grows by this factor at each stall check that runs on time. */
+const JOB_LIMIT_GROWTH = 1.25
 
 export class JobRunner<Data> {
   readonly #options: JobRunnerOptions<Data>
@@ -48,6 +50,9 @@ export class JobRunner<Data> {
   /** Pending while the worker holds a suspect, which is a job that may have crashed its earlier workers. */
   #suspectRun: Promise<void> | null = null
   #activeLoops = 0
+  /** The concurrency, or less after the event loop was blocked for long enough to lose locks. */
+  #jobLimit: number
+  #lockDurationMs = Number.POSITIVE_INFINITY
   #sliceEndMs = Number.NEGATIVE_INFINITY
   #isYielding = false
   #mayPrefetch = false
@@ -60,13 +65,15 @@ export class JobRunner<Data> {
     this.#options = options
     this.#attempts = new JobAttempts(options)
     this.#prefetch = new PrefetchEstimator(options.concurrency, options.prefetch ?? DEFAULT_PREFETCH_MAX)
-    this.#timer = options.clock.after(STALL_MS, () => this.#checkStall())
+    this.#jobLimit = options.concurrency
+    this.#timer = this.#scheduleStallCheck()
   }
 
   /** The most jobs that the worker may have acquired at once, running or prefetched. */
   get capacity(): number {
     const { clock, concurrency, limiter } = this.#options
     if (this.#suspectRun !== null) return 0
+    if (this.#jobLimit < concurrency) return this.#jobLimit
     const isPrefetching = this.#mayPrefetch && !limiter?.isActive && clock.monotonicMs() >= this.#pausedUntilMs
     return concurrency + this.#attempts.overdueCount + (isPrefetching ? this.#prefetch.count : 0)
   }
@@ -76,6 +83,7 @@ export class JobRunner<Data> {
     const nowMs = clock.monotonicMs()
     const isRedelivery = delivery.deliveryCount > 1
     const canStartNow = this.#activeLoops < concurrency
+    this.#lockDurationMs = delivery.group.lockDurationMs
     this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
     if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
     // A worker crash uses up a delivery attempt of each prefetched job, so only first deliveries are prefetched.
@@ -200,9 +208,29 @@ export class JobRunner<Data> {
     if (isAlone) await Promise.race([delivery.isolate(), aborted])
   }
 
+  #scheduleStallCheck(): Timer {
+    const { clock } = this.#options
+    const dueMs = clock.monotonicMs() + STALL_MS
+    return clock.after(STALL_MS, () => {
+      this.#timer = this.#scheduleStallCheck()
+      this.#adaptJobLimit(clock.monotonicMs() - dueMs)
+      this.#checkStall()
+    })
+  }
+
+  /**
+   * Handlers that block between two awaits can run back to back, with no code of the worker between them. The only
+   * remedy is to acquire fewer jobs: as many as would have blocked for a third of the lock duration.
+   */
+  #adaptJobLimit(blockedMs: number): void {
+    const targetMs = this.#lockDurationMs / 3
+    if (blockedMs > 2 * targetMs) this.#jobLimit = Math.max(1, Math.floor((this.#activeLoops * targetMs) / blockedMs))
+    else if (blockedMs < STALL_MS / 2)
+      this.#jobLimit = Math.min(this.#options.concurrency, Math.ceil(this.#jobLimit * JOB_LIMIT_GROWTH))
+  }
+
   #checkStall(): void {
     const { clock } = this.#options
-    this.#timer = clock.after(STALL_MS, () => this.#checkStall())
     const [oldestMs] = this.#waitingDeliveries.values()
     if (oldestMs === undefined || clock.monotonicMs() - oldestMs < STALL_MS) return
     this.#prefetch.reset()

@@ -5,6 +5,7 @@ import {
   Errors,
   errorByCode,
   exportMetadataApi,
+  type Input,
   type ShareFetchRequest,
   type ShareFetchResponse,
   shareAcknowledgeApi,
@@ -207,7 +208,7 @@ export class ShareSession implements FetchSource {
 
   #sendFetch(
     { maxRecords, maxWaitMs }: FetchLimits,
-    partitions: Pick<ShareFetchRequest, 'topics' | 'forgottenTopicsData'>
+    partitions: Pick<Input<ShareFetchRequest>, 'topics' | 'forgottenTopicsData'>
   ): Promise<ShareFetchResponse> {
     const limits = { maxWaitMs, minBytes: 1, maxBytes: RESPONSE_BYTES_MAX, maxRecords, batchSize: maxRecords }
     const { isolatesSuspects } = this.#options
@@ -227,7 +228,7 @@ export class ShareSession implements FetchSource {
     return request
   }
 
-  #topics(requestPartitions: readonly PartitionLocks[], { acks }: Request): ShareFetchRequest['topics'] {
+  #topics(requestPartitions: readonly PartitionLocks[], { acks }: Request): Input<ShareFetchRequest>['topics'] {
     const partitions = requestPartitions.map(locks => ({
       partitionIndex: locks.partition,
       acknowledgementBatches: acknowledgementBatches(acks.get(locks) ?? [])

@@ -77,6 +77,22 @@ test('an ordered job survives the crash of its leader, which is also the only bo
   expect(events).toEqual(range(3).map(n => `start ${n} in attempt 1`))
 })
 
+test('with keepLocks, running jobs complete once through a rolling restart', async () => {
+  const { queue, errors } = openQueue({ ...cluster.clients.queue, keepLocks: true, lockDuration: '60s', partitions: 3 })
+  await Promise.all(range(9).map(n => queue.add(n, { key: `key ${n}` })))
+  const finish = Promise.withResolvers<void>()
+  const counts = { started: 0, completed: 0 }
+  queue.work(() => ++counts.started && finish.promise, { concurrency: 20, onCompleted: () => counts.completed++ })
+  await expect.poll(() => counts.started).toBe(9)
+  for (const broker of cluster.brokers) {
+    await broker.stop()
+    await broker.start()
+  }
+  finish.resolve()
+  await expect.poll(() => counts).toEqual({ started: 9, completed: 9 })
+  expect(errors.filter(({ name }) => name === 'LockLostError')).toEqual([])
+})
+
 test('jobs without a key avoid an offline partition, which a worker reports', async () => {
   const { queue, errors, name } = openQueue<number>({ ...cluster.clients.queue, partitions: 3, replicationFactor: 1 })
   await queue.work(() => {}).ready()

@@ -1,7 +1,9 @@
-import { DELAY_HEADER } from '@streambus/protocol'
+import { nodeClock, nodePrng } from '@streambus/base/node'
+import { ADDED_HEADER, DELAY_HEADER } from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import type { Job } from '../../src/queue/index.ts'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { createClient, type Delivery, ShareConsumer } from '../../src/index.ts'
+import { type Job, type QueueError, RetryError } from '../../src/queue/index.ts'
 import { openQueue, range, untilAborted } from './fixtures.ts'
 
 let broker: TestBroker
@@ -57,4 +59,80 @@ test('a worker reports once that its group delivers delayed jobs early', async (
   }
   await queue.close()
   expect(errors).toMatchObject([{ code: 'DELAYS_DISABLED', message: expect.stringContaining('job 0:0') }])
+})
+
+test('a worker reports a job that arrives before its due time', async () => {
+  const { queue, errors, name } = openQueue({ ...broker.clients.queue, delays: false })
+  await queue.work(() => {}).ready()
+  await broker.produce(name, {
+    value: {},
+    timestamp: Date.now() + 600_000,
+    headers: { [ADDED_HEADER]: `${Date.now()}` }
+  })
+  await expect.poll(() => errors).toMatchObject([{ code: 'DELAYS_DISABLED' }])
+})
+
+test("each dead letter has its own job's error, and a retry time uses no attempt", async () => {
+  const { queue, name } = openQueue<string>({ ...broker.clients.queue, attempts: 2, backoff: 0, deadLetter: true })
+  await Promise.all(['throws', 'hangs', 'too late', 'retries'].map(data => queue.add(data)))
+  await broker.produce(name, { value: Buffer.from('not JSON') })
+  const attempts: number[] = []
+  const failures: string[] = []
+  const handler = async ({ data, attempt }: Job<string>): Promise<void> => {
+    if (data === 'throws') throw new Error(`attempt ${attempt}`, { cause: new Error('the cause') })
+    if (data === 'hangs') await new Promise(() => {})
+    if (data === 'too late') throw new RetryError({ delay: '100 days' })
+    if (attempts.push(attempt) < 4) throw new RetryError({ delay: 10 })
+  }
+  queue.work(handler, {
+    concurrency: 10,
+    timeout: 50,
+    onFailed: (_, error, { isFinal }) => failures.push(`${(error as QueueError).code ?? 'thrown'} ${isFinal}`)
+  })
+  const letters = await broker.waitForRecords(`dlq.${name}`, { count: 4, timeoutMs: 60_000, as: 'string' })
+  const texts = (field: string) =>
+    Object.fromEntries(letters.map(({ value, headers }) => [String(value), headers[`__dlq.errors.exception.${field}`]]))
+  expect(texts('message')).toEqual({
+    '"throws"': 'attempt 2',
+    '"hangs"': expect.stringContaining('did not finish within 50 ms'),
+    '"too late"': expect.stringContaining('retention'),
+    'not JSON': expect.stringContaining('cannot be decoded')
+  })
+  expect(texts('stacktrace')['"throws"']).toMatch(/worker-faults.*Caused by: Error: the cause/s)
+  await expect.poll(() => attempts).toEqual([1, 1, 1, 1])
+  const codes = ['JOB_TIMEOUT', 'RETENTION_TOO_SHORT', 'thrown']
+  await expect.poll(() => failures.toSorted()).toEqual(codes.flatMap(code => [`${code} false`, `${code} true`]))
+})
+
+test('a consumer renews and acknowledges between callbacks that block within one event loop turn', async () => {
+  const { queue, name } = openQueue({ ...broker.clients.queue, partitions: 1 })
+  await Promise.all(range(5).map(n => queue.add(n)))
+  let blockedMs = 0
+  const clock = {
+    ...nodeClock,
+    monotonicMs: () => nodeClock.monotonicMs() + blockedMs,
+    nextTurn: (run: () => void) => void setImmediate(run)
+  }
+  const cluster = createClient({ bootstrap: broker.bootstrap, clientId: 'test', clock })
+  const deliveries: Delivery[] = []
+  const consumer = new ShareConsumer({
+    cluster,
+    prng: nodePrng,
+    groupId: name,
+    topic: name,
+    capacity: () => 5,
+    onDelivery: delivery => deliveries.push(delivery),
+    onFatal: error => expect.fail(String(error))
+  })
+  onTestFinished(() => consumer.close().then(() => cluster.destroy()))
+  await expect.poll(() => deliveries).toHaveLength(5)
+  const results = []
+  for (const delivery of deliveries.splice(0, 4)) {
+    blockedMs += 10_000
+    results.push(delivery.acknowledge('accept'))
+    await Promise.resolve()
+  }
+  blockedMs += 10_000
+  expect(await Promise.all(results)).toEqual(range(4).map(() => ({ isConfirmed: true })))
+  expect(deliveries[0]?.isLocked()).toBe(true)
 })

@@ -11,7 +11,13 @@ function setUp() {
   const locks = new PartitionLocks({ topic: 'jobs', partition: 0, onLockLost: (_, error) => lost.push(error.message) })
   const acquire = (offset: number): Lock => {
     const state = { isRenewing: false, settle: null, isSettling: false, lost: null }
-    const lock = { delivery: { offset } as Delivery, sinceMs: 0, durationMs: 30_000, canRenew: true, ...state }
+    const lock = {
+      delivery: { offset, group: { keepsLocks: false } } as Delivery,
+      sinceMs: 0,
+      durationMs: 30_000,
+      canRenew: true,
+      ...state
+    }
     locks.add(lock)
     return lock
   }
@@ -89,4 +95,25 @@ test('an unstarted record is released if the broker cannot take it back', () => 
   const { locks, acquire } = setUp()
   void locks.acknowledge(acquire(0), 'unstarted')
   expect(locks.dequeueAcks('outcomes')).toMatchObject([{ type: AcknowledgeType.release }])
+})
+
+test('a lock counts as lost from its expiry on, even before the next tick', () => {
+  const { locks, lost, acquire } = setUp()
+  const lock = acquire(0)
+  expect([locks.isLocked(lock, 29_999), locks.isLocked(lock, 30_000), lost.length]).toEqual([true, false, 1])
+  const disconnected = acquire(1)
+  locks.verifyAll()
+  expect(locks.isLocked(disconnected, 0)).toBe(false)
+})
+
+test('an isolation replaces a renewal of its lock, and is retried if the group does not allow renewals', async () => {
+  const { locks, acquire } = setUp()
+  const isolation = locks.isolate(acquire(0))
+  acquire(1)
+  locks.renewAll()
+  const acks = locks.dequeueAcks('renewals')
+  expect(acks).toMatchObject([{ type: AcknowledgeType.isolated }, { type: AcknowledgeType.renew }])
+  locks.fail(acks, invalid('share.renew.acknowledge.enable is false'))
+  locks.confirm(locks.dequeueAcks('renewals'), 0, 0)
+  await isolation
 })
