@@ -7,7 +7,7 @@ const STEP_MS_MAX = 60_000
 /**
  * After the event loop was blocked, Node runs expired timers before it reads sockets, so a plain timer fires although
  * the response has arrived. This timeout runs in ten or more steps, and a step counts only its own length, however late
- * it ends. That leaves time for a large response or the rest of a handshake. Sockets are read again after the last step.
+ * it ends. That leaves time for a large response or the rest of a handshake. Sockets are read after the last step.
  */
 export class IoTimeout implements Timer {
   readonly #clock: Clock

@@ -55,18 +55,22 @@ export class JobAttempts<Data> {
   }
 
   /** Resolves when the handler has returned, thrown or timed out. Never rejects. */
-  async run(delivery: Delivery): Promise<void> {
-    const { queue, codec, timeoutMs, onError } = this.#options
+  run(delivery: Delivery): Promise<void> {
+    return this.#inContext(() => this.#run(delivery))
+  }
+
+  async #run(delivery: Delivery): Promise<void> {
+    const { queue, codec, handler, timeoutMs, onError } = this.#options
     let job: RunningJob<Data>
     try {
-      job = new RunningJob(this.#inContext(decodeJob<Data>, queue, codec, delivery.partition, delivery), delivery)
+      job = new RunningJob(decodeJob(queue, codec, delivery.partition, delivery), delivery)
     } catch (error) {
       this.#inContext(onError, error as QueueError)
       return this.#acknowledge(delivery, null, 'reject', errorTextOf(error))
     }
     this.#runningJobs.set(delivery, job)
     try {
-      const result = this.#inContext(this.#callHandler, job)
+      const result = Promise.resolve(handler(job))
       if (timeoutMs === undefined) await result
       else if (await this.#timesOut(result, timeoutMs)) return this.#timeOut(delivery, job, result)
       this.#acknowledge(delivery, job, 'accept')
@@ -93,12 +97,6 @@ export class JobAttempts<Data> {
     for (const job of this.#runningJobs.values()) this.#abortJob(job, reason)
   }
 
-  /** `Promise.resolve` starts a lazy thenable, such as a query builder, in the handler's async context. */
-  readonly #callHandler = (job: Job<Data>): Promise<unknown> => {
-    const { handler } = this.#options
-    return Promise.resolve(handler(job))
-  }
-
   #abortJob(job: RunningJob<Data>, reason: Error): void {
     this.#inContext(() => RunningJob.abort(job, reason))
   }
@@ -122,7 +120,7 @@ export class JobAttempts<Data> {
     const error = new QueueError('JOB_TIMEOUT', `job ${job.id} of queue ${queue} did not finish within ${timeoutMs} ms`)
     this.#abortJob(job, error)
     if (job.key === null || !delivery.group.keepsLocks) return this.#fail(delivery, job, error)
-    // The group may be key-ordered, and a release would then let the key's next job overlap this handler. So the handler
+    // The group may be key-ordered, and a release would let the key's next job overlap this handler. So the handler
     // gets as long to return as an unresponsive worker does.
     const overdue = Promise.withResolvers<unknown>()
     const timer = clock.after(delivery.group.lockDurationMs, () => overdue.resolve(null))

@@ -137,22 +137,24 @@ export class JobRunner<Data> {
     const { clock, limiter } = this.#options
     this.#activeLoops++
     await this.#waitForSlice()
+    let startedMs = clock.monotonicMs()
     // The iterator also sees entries that are added later, and skips those that other job loops have taken.
     for (const delivery of this.#waitingDeliveries.keys()) {
-      let startedMs = clock.monotonicMs()
       if (startedMs >= this.#sliceEndMs) {
         await this.#waitForSlice()
         startedMs = clock.monotonicMs()
       }
       if (!this.#waitingDeliveries.delete(delivery)) continue
       await (limiter?.isActive ? this.#runWhenPermitted(delivery) : this.#runIfLocked(delivery))
-      this.#prefetch.record(clock.monotonicMs() - startedMs)
+      const nowMs = clock.monotonicMs()
+      this.#prefetch.record(nowMs - startedMs)
+      startedMs = nowMs
     }
     if (--this.#activeLoops === 0) for (const resolve of this.#onIdle.splice(0)) resolve()
   }
 
   /**
-   * Resolves within a time slice, which all job loops share. Each caller resumes in its own event loop callback, so that
+   * Resolves within a time slice, which all job loops share. Each caller resumes in its own callback, so that
    * the microtasks of one handler have run, and count against the slice, before the next handler starts.
    */
   async #waitForSlice(): Promise<void> {
@@ -196,7 +198,7 @@ export class JobRunner<Data> {
   }
 
   /**
-   * Waits for the running jobs, and then reports that the suspect runs alone. One long job must not stall the worker, so
+   * Waits for the running jobs, and then reports that the suspect runs alone. A long job must not stall the worker, so
    * after one lock duration the suspect runs beside it. A crash then does not count as the suspect's attempt.
    */
   async #isolate(delivery: Delivery, signal: AbortSignal): Promise<void> {

@@ -347,7 +347,7 @@ export class ShareConsumer {
   }
 
   /**
-   * Sends renewals and outcomes without waiting for the end of the event loop turn. Several handlers can block one after
+   * Sends renewals and outcomes without waiting for the end of the event loop turn. Handlers can block one after
    * another in a single turn, for longer than a lock lasts.
    */
   #flushIfBlocked(): void {
