@@ -24,7 +24,7 @@ export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'
   const settings: GroupSetting[] = []
   const add = (option: string | null, name: string, value: string | number | boolean): void =>
     void settings.push({ option, name, value: String(value) })
-  const { attempts, backoff, backoffMax, ordered, delays, deadLetter, lockDuration } = options
+  const { attempts, backoff, backoffMax, ordered, delays, deadLetter, lockDuration, keepLocks } = options
   add(null, RESET_SETTING, 'earliest')
   if (attempts !== undefined) add('attempts', 'share.delivery.count.limit', integerOf('attempts', attempts, 2))
   if (lockDuration !== undefined) {
@@ -36,6 +36,7 @@ export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'
     add('backoffMax', BACKOFF_MAX_SETTING, millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX))
   } else if (backoffMs !== null && backoffMs > BACKOFF_MAX_MS) add(null, BACKOFF_MAX_SETTING, backoffMs)
   if (ordered !== undefined) add('ordered', 'share.key.ordering.enable', booleanOf('ordered', ordered))
+  if (keepLocks !== undefined) add('keepLocks', 'share.lock.retention.enable', booleanOf('keepLocks', keepLocks))
   if (delays !== undefined) add('delays', DELAY_SETTING, booleanOf('delays', delays))
   if (deadLetter === false) add('deadLetter', DEAD_LETTER_SETTING, '')
   else if (deadLetter !== undefined) {

@@ -1,6 +1,6 @@
 /** `streambus/queue`: job queues on share groups. It loads no broker code, and its types need no other package. */
 export { LockLostError } from '../share/lock-lost-error.ts'
-export { QueueError, RejectError } from './errors.ts'
+export { QueueError, RejectError, RetryError, type RetryOptions } from './errors.ts'
 export { Queue } from './queue.ts'
 export type {
   AddedJob,
@@ -9,6 +9,7 @@ export type {
   Codec,
   ConnectionOptions,
   Duration,
+  Failure,
   Handler,
   Job,
   QueueOptions,

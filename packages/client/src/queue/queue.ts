@@ -31,6 +31,7 @@ const OPTION_NAMES: readonly (keyof QueueOptions)[] = [
   'delays',
   'deadLetter',
   'lockDuration',
+  'keepLocks',
   'partitions',
   'replicationFactor',
   'onError'

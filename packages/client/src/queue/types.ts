@@ -60,6 +60,11 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly deadLetter?: boolean | string | undefined
   /** How long the job of an unresponsive worker stays locked. A running job's lock is renewed. */
   readonly lockDuration?: Duration | undefined
+  /**
+   * Whether running jobs keep their locks through disconnects and broker restarts, as they do in an `ordered` queue.
+   * The jobs of a crashed worker then wait for `lockDuration`.
+   */
+  readonly keepLocks?: boolean | undefined
   /** `partitions` and `replicationFactor` apply only when the queue creates its topic. Default: the broker's. */
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
@@ -91,12 +96,20 @@ export interface Job<Data = unknown> extends AddedJob {
   readonly attempt: number
   /** When the job was added, in milliseconds since the Unix epoch. */
   readonly timestamp: number
-  /** Aborted when the job's lock is lost, or at the deadline of `close`. */
+  /** Aborted when the job's lock is lost, at the worker's `timeout`, or at the deadline of `close`. */
   readonly signal: AbortSignal
 }
 
 /** Returning completes the job, throwing retries it, and throwing a `RejectError` fails it permanently. */
 export type Handler<Data = unknown> = (job: Job<Data>) => unknown
+
+export interface Failure {
+  /**
+   * True if the job was rejected or has no attempts left. Null if the worker cannot know: it has lost the lock of such
+   * a job, or it cannot read the group's attempt limit from Apache Kafka or an older StreamBus.
+   */
+  readonly isFinal: boolean | null
+}
 
 export interface WorkerOptions<Data = unknown> {
   /** How many handlers run at once. Default 1. */
@@ -106,10 +119,12 @@ export interface WorkerOptions<Data = unknown> {
    * StreamBus, and 0 on other brokers.
    */
   readonly prefetch?: number | undefined
+  /** The time limit of one attempt. It aborts the signal and fails the attempt with JOB_TIMEOUT. Default: none. */
+  readonly timeout?: Duration | undefined
   /** Called once the broker has confirmed the completion. */
   readonly onCompleted?: ((job: Job<Data>) => unknown) | undefined
-  /** Called when the handler throws. Default: the queue's `onError`. */
-  readonly onFailed?: ((job: Job<Data>, error: unknown) => unknown) | undefined
+  /** Called when the handler throws or times out, but not for a `RetryError`. Default: the queue's `onError`. */
+  readonly onFailed?: ((job: Job<Data>, error: unknown, failure: Failure) => unknown) | undefined
 }
 
 export interface CloseOptions {
