@@ -152,7 +152,7 @@ const LOADED_BY_QUEUE = `
 
 test('importing streambus/queue loads no broker code, and gives the same classes as require', () => {
   const { loaded, names } = JSON.parse(run(project, [project.node, '-e', LOADED_BY_QUEUE])) as Record<string, string[]>
-  expect(names).toEqual(['LockLostError', 'Queue', 'QueueError', 'RejectError'])
+  expect(names).toEqual(['LockLostError', 'Queue', 'QueueError', 'RejectError', 'RetryError'])
   const files = loaded?.filter(url => !/^node:|crc-?32/.test(url)) ?? []
   expect(files).toEqual([expect.stringMatching(/\/streambus\/dist\/client\/src\/queue\/index\.js$/)])
   // These strings occur only in the code of the broker and its storage.

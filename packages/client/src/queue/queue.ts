@@ -37,6 +37,7 @@ const OPTION_NAMES: readonly (keyof QueueOptions)[] = [
   'deadLetter',
   'lockDuration',
   'deduplicationWindow',
+  'keepLocks',
   'partitions',
   'replicationFactor',
   'onError'
