@@ -13,8 +13,6 @@ const PREFETCH_HORIZON_MS = 50
 const DURATION_WEIGHT = 1 / 64
 
 export interface Limiter {
-  /** While true, the worker does not prefetch, and each job calls `acquire` before its handler starts. */
-  readonly isActive: boolean
   /** Resolves when one job may start. Rejects only when the signal is aborted. */
   acquire(signal: AbortSignal): Promise<void>
 }
@@ -74,7 +72,7 @@ export class JobRunner<Data> {
     const { clock, concurrency, limiter } = this.#options
     if (this.#suspectRun !== null) return 0
     if (this.#jobLimit < concurrency) return this.#jobLimit
-    const isPrefetching = this.#mayPrefetch && !limiter?.isActive && clock.monotonicMs() >= this.#pausedUntilMs
+    const isPrefetching = this.#mayPrefetch && limiter === undefined && clock.monotonicMs() >= this.#pausedUntilMs
     return concurrency + this.#attempts.overdueCount + (isPrefetching ? this.#prefetch.count : 0)
   }
 
@@ -145,7 +143,7 @@ export class JobRunner<Data> {
         startedMs = clock.monotonicMs()
       }
       if (!this.#waitingDeliveries.delete(delivery)) continue
-      await (limiter?.isActive ? this.#runWhenPermitted(delivery) : this.#runIfLocked(delivery))
+      await (limiter !== undefined ? this.#runWhenPermitted(delivery) : this.#runIfLocked(delivery))
       const nowMs = clock.monotonicMs()
       this.#prefetch.record(nowMs - startedMs)
       startedMs = nowMs
@@ -183,7 +181,7 @@ export class JobRunner<Data> {
     const { signal } = controller
     this.#startingDeliveries.set(delivery, controller)
     if (delivery.isSuspect) await this.#isolate(delivery, signal)
-    if (limiter?.isActive && !signal.aborted) await limiter.acquire(signal).catch(() => controller.abort())
+    if (limiter !== undefined && !signal.aborted) await limiter.acquire(signal).catch(() => controller.abort())
     await this.#waitForSlice()
     this.#startingDeliveries.delete(delivery)
     return signal.aborted ? this.#releaseUnstarted(delivery) : this.#runIfLocked(delivery)

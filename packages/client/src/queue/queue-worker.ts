@@ -1,9 +1,10 @@
 // A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
 
 import { nodePrng } from '@streambus/base/node'
-import { ADDED_HEADER, DELAY_HEADER } from '@streambus/protocol'
+import { ADDED_HEADER, acquireJobPermitsApi, DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
 import { describeConfigs } from '../admin/configs.ts'
+import { coordinatorOf } from '../coordinators.ts'
 import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
 import { captureContext } from './async-context.ts'
@@ -14,7 +15,8 @@ import { JobRunner } from './job-runner.ts'
 import { checkNames, integerOf, invalidOption, millisecondsOf } from './options.ts'
 import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
-import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from './types.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import type { CloseOptions, Codec, Handler, Job, RateLimit, Worker, WorkerOptions } from './types.ts'
 
 /** Errors that continue for this long count as an outage. The outage ends after this long without an error. */
 const OUTAGE_MS = 5000
@@ -39,7 +41,14 @@ export interface WorkerContext<Data> {
   readonly onClosed: (worker: Worker) => void
 }
 
-const OPTION_NAMES: readonly (keyof WorkerOptions)[] = ['concurrency', 'prefetch', 'timeout', 'onCompleted', 'onFailed']
+const OPTION_NAMES: readonly (keyof WorkerOptions)[] = [
+  'concurrency',
+  'prefetch',
+  'rateLimit',
+  'timeout',
+  'onCompleted',
+  'onFailed'
+]
 const CLOSE_TIMEOUT_MS = 30_000
 /** How long an aborted handler has to return before its job is released anyway. */
 const ABORT_GRACE_MS = 1000
@@ -66,9 +75,10 @@ export class QueueWorker<Data> implements Worker {
       const message = `job ${job.id} of queue ${topic} failed in attempt ${job.attempt}: ${messageOf(cause)}`
       onError(new QueueError('JOB_FAILED', message, { cause }))
     }
-    const { concurrency = 1, prefetch, timeout, onCompleted, onFailed = reportFailure } = options
+    const { concurrency = 1, prefetch, rateLimit, timeout, onCompleted, onFailed = reportFailure } = options
     const timeoutMs = timeout === undefined ? undefined : millisecondsOf('timeout', timeout, Number.POSITIVE_INFINITY)
     if (timeoutMs === 0) throw invalidOption('timeout', timeout, 'a duration above 0; omit it for no time limit')
+    if (rateLimit !== undefined && prefetch) throw invalidOption('prefetch', prefetch, '0 with a rateLimit')
     const inContext = captureContext()
     this.#context = { ...context, onError: error => inContext(onError, error) }
     this.closed = this.#closeResult.promise
@@ -80,13 +90,14 @@ export class QueueWorker<Data> implements Worker {
       handler,
       concurrency: integerOf('concurrency', concurrency, 1),
       prefetch: prefetch === undefined ? null : integerOf('prefetch', prefetch, 0),
+      limiter: rateLimit === undefined ? undefined : rateLimiterOf(this.#context, rateLimit),
       timeoutMs,
       deliveryCountLimit: () => this.#deliveryCountLimit,
       onCompleted: onCompleted === undefined ? undefined : withErrorReporting(onCompleted, onError),
       onFailed: withErrorReporting(onFailed, onError),
       onError
     })
-    this.#start(onFailed !== reportFailure).catch(error => this.#fail(error))
+    this.#start(options).catch(error => this.#fail(error))
   }
 
   async ready(): Promise<void> {
@@ -104,10 +115,11 @@ export class QueueWorker<Data> implements Worker {
     return this.#closing
   }
 
-  async #start(hasOnFailed: boolean): Promise<void> {
+  async #start({ onFailed, rateLimit }: WorkerOptions<Data>): Promise<void> {
     const { client, setup, topic, groupId, onError } = this.#context
     await setup.runForWorker()
-    if (hasOnFailed) this.#deliveryCountLimit = await readDeliveryCountLimit(this.#context)
+    if (rateLimit !== undefined) await checkRateLimitSupport(this.#context)
+    if (onFailed !== undefined) this.#deliveryCountLimit = await readDeliveryCountLimit(this.#context)
     if (this.#closing !== null) return
     const reportIfEarly = earlyJobReporter(this.#context)
     this.#consumer = new ShareConsumer({
@@ -151,6 +163,24 @@ export class QueueWorker<Data> implements Worker {
     this.#closeResult.resolve()
     this.#context.onClosed(this)
   }
+}
+
+function rateLimiterOf({ client, groupId, onError }: WorkerContext<unknown>, rateLimit: RateLimit): RateLimiter {
+  checkNames('rateLimit', rateLimit, ['max', 'per'])
+  const limit = integerOf('rateLimit.max', rateLimit.max, 1)
+  const windowMs = millisecondsOf('rateLimit.per', rateLimit.per, DELAY_MS_MAX)
+  if (windowMs === 0) throw invalidOption('rateLimit.per', rateLimit.per, 'a duration above 0')
+  const onRetry = outageReporter(onError)
+  return new RateLimiter({ cluster: client.cluster, prng: nodePrng, groupId, limit, windowMs, onRetry })
+}
+
+async function checkRateLimitSupport({ client, groupId }: WorkerContext<unknown>): Promise<void> {
+  const coordinator = await client.retry(() => coordinatorOf(client.cluster, groupId))
+  if (coordinator.versionOf(acquireJobPermitsApi) !== null) return
+  throw new QueueError(
+    'UNSUPPORTED',
+    'this broker has no rate limits; remove rateLimit, or use a current StreamBus broker'
+  )
 }
 
 export function closeTimeoutOf(options: CloseOptions): number {

@@ -23,7 +23,6 @@ export interface RateLimiterOptions {
 }
 
 export class RateLimiter {
-  readonly isActive = true
   readonly #options: RateLimiterOptions
   /** Each function starts one waiting job, oldest first. */
   readonly #waiters = new Set<() => void>()

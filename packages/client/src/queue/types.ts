@@ -132,6 +132,12 @@ export interface Failure {
   readonly isFinal: boolean | null
 }
 
+/** At most `max` attempts start in any period of `per`. */
+export interface RateLimit {
+  readonly max: number
+  readonly per: Duration
+}
+
 export interface WorkerOptions<Data = unknown> {
   /** How many handlers run at once. Default 1. */
   readonly concurrency?: number | undefined
@@ -140,6 +146,8 @@ export interface WorkerOptions<Data = unknown> {
    * StreamBus, and 0 on other brokers.
    */
   readonly prefetch?: number | undefined
+  /** A limit for all workers of the group together. Each of them must pass the same one. */
+  readonly rateLimit?: RateLimit | undefined
   /** The time limit of one attempt. It aborts the signal and fails the attempt with JOB_TIMEOUT. Default: none. */
   readonly timeout?: Duration | undefined
   /** Called once the broker has confirmed the completion. */

@@ -1,7 +1,8 @@
-import { createPartitionsApi } from '@streambus/protocol'
+import { acquireJobPermitsApi, createPartitionsApi } from '@streambus/protocol'
 import { partitionForKey } from '@streambus/protocol/records'
 import { startCluster, type TestCluster } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { coordinatorOf } from '../../src/coordinators.ts'
 import { withClient } from '../../src/index.ts'
 import type { Job } from '../../src/queue/index.ts'
 import { openQueue, range } from './fixtures.ts'
@@ -110,4 +111,22 @@ test('jobs without a key avoid an offline partition, which a worker reports', as
   await queue.close({ timeout: 0 })
   // The job was never sent, so the error is not ADD_UNCONFIRMED.
   expect(['CLOSED', 'LEADER_NOT_AVAILABLE']).toContain((await keyed).code)
+})
+
+test('workers share one rate limit, which survives a restart of every broker', async () => {
+  const { queue, name } = openQueue({ ...cluster.clients.queue, partitions: 3 })
+  await Promise.all(range(20).map(n => queue.add(n, { key: `key ${n}` })))
+  const attempts = []
+  const options = { concurrency: 3, rateLimit: { max: 4, per: '1h' } }
+  for (const _ of range(2)) queue.work(job => attempts.push(job.attempt), options)
+  await expect.poll(() => queue.counts()).toMatchObject({ ready: 10, inFlight: 6 })
+  await cluster.advanceTime('1h')
+  await expect.poll(() => queue.counts()).toMatchObject({ ready: 6, inFlight: 6 })
+  await queue.close()
+  expect(attempts).toEqual(range(8).map(() => 1))
+  for (const broker of cluster.brokers) await broker.restart()
+  const request = { groupId: name, count: 9, limit: 5, windowMs: 3_600_000 }
+  const acquire = async client => (await coordinatorOf(client, name)).send(acquireJobPermitsApi, request)
+  const connection = { bootstrap: cluster.bootstrap, clientId: 'test' }
+  await expect.poll(() => withClient(connection, acquire)).toMatchObject({ errorCode: 0, count: 1 })
 })

@@ -162,7 +162,7 @@ test('a job waits for the limiter before its timeout begins, and is given back a
   const permits: (() => void)[] = []
   const acquire = (signal: AbortSignal): Promise<void> =>
     Promise.race([untilAborted(signal), new Promise<void>(resolve => permits.push(resolve))])
-  const { runner, push, events } = setUp({ timeoutMs: 500, limiter: { isActive: true, acquire } })
+  const { runner, push, events } = setUp({ timeoutMs: 500, limiter: { acquire } })
   const [, lost] = [push(0), push(1), push(2)]
   expect([await events(), await events(5000)]).toEqual([[], []])
   permits[0]?.()
