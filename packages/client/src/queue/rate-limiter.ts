@@ -1,6 +1,5 @@
 // Gets a permit for each job of a worker from the group's coordinator, which counts the permits of all workers.
 import type { Prng } from '@streambus/base'
-import { waitAtMost } from '@streambus/base/scheduling'
 import { acquireJobPermitsApi } from '@streambus/protocol'
 import { type ClusterClient, type Connection, DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
 import { check } from '../check.ts'
@@ -67,7 +66,9 @@ export class RateLimiter {
       if (waitMs === 0 || this.#waiters.size === 0) continue
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#endWait = resolve
-      await waitAtMost(cluster.clock, waitMs, promise)
+      const timer = cluster.clock.after(waitMs, resolve)
+      await promise
+      timer.cancel()
     }
     this.#isRequesting = false
   }

@@ -46,7 +46,7 @@ export interface QueueOptions<Data = unknown> extends ConnectionOptions {
   readonly codec?: 'json' | 'bytes' | Codec<Data> | undefined
   /** The maximum number of delivery attempts per job. */
   readonly attempts?: number | undefined
-  /** The backoff before the second attempt. It doubles with each further attempt, and has jitter. A new queue has 1 s. */
+  /** The backoff before the second attempt. It doubles with each attempt, and has jitter. A new queue has 1 s. */
   readonly backoff?: Duration | undefined
   readonly backoffMax?: Duration | undefined
   /** Whether jobs with the same key run one at a time, in the order in which they were added. */

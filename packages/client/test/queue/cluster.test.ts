@@ -1,6 +1,7 @@
 import { acquireJobPermitsApi, createPartitionsApi } from '@streambus/protocol'
 import { partitionForKey } from '@streambus/protocol/records'
 import { startCluster, type TestCluster } from '@streambus/testkit'
+import type { ClusterClient } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { coordinatorOf } from '../../src/coordinators.ts'
 import { withClient } from '../../src/index.ts'
@@ -116,7 +117,7 @@ test('jobs without a key avoid an offline partition, which a worker reports', as
 test('workers share one rate limit, which survives a restart of every broker', async () => {
   const { queue, name } = openQueue({ ...cluster.clients.queue, partitions: 3 })
   await Promise.all(range(20).map(n => queue.add(n, { key: `key ${n}` })))
-  const attempts = []
+  const attempts: number[] = []
   const options = { concurrency: 3, rateLimit: { max: 4, per: '1h' } }
   for (const _ of range(2)) queue.work(job => attempts.push(job.attempt), options)
   await expect.poll(() => queue.counts()).toMatchObject({ ready: 10, inFlight: 6 })
@@ -124,9 +125,10 @@ test('workers share one rate limit, which survives a restart of every broker', a
   await expect.poll(() => queue.counts()).toMatchObject({ ready: 6, inFlight: 6 })
   await queue.close()
   expect(attempts).toEqual(range(8).map(() => 1))
-  for (const broker of cluster.brokers) await broker.restart()
+  for (const broker of cluster.brokers) await broker.stop().then(() => broker.start())
   const request = { groupId: name, count: 9, limit: 5, windowMs: 3_600_000 }
-  const acquire = async client => (await coordinatorOf(client, name)).send(acquireJobPermitsApi, request)
+  const acquire = async (client: ClusterClient) =>
+    (await coordinatorOf(client, name)).send(acquireJobPermitsApi, request)
   const connection = { bootstrap: cluster.bootstrap, clientId: 'test' }
   await expect.poll(() => withClient(connection, acquire)).toMatchObject({ errorCode: 0, count: 1 })
 })

@@ -64,7 +64,7 @@ test('with only Read and Write, concurrent workers of a new group run the jobs t
   await Promise.all(opened.map(({ queue }) => queue.work(job => ran.push(job.data)).ready()))
   await expect.poll(() => ran).toEqual(['before'])
   // A worker that finds the group initialized cannot tell that it is new.
-  expect(new Set(opened.flatMap(({ errors }) => errors.map(({ code }) => code)))).toEqual(
+  expect(new Set(opened.flatMap(({ errors }) => errors.map(error => Reflect.get(error, 'code'))))).toEqual(
     new Set(['DEFAULTS_NOT_APPLIED'])
   )
 })

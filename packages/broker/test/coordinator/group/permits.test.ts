@@ -1,22 +1,23 @@
 // Compares the rate limit of share groups with a list of every permit.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { grantPermits } from '../../../src/coordinator/group/share/permits.ts'
+import { grantPermits, type PermitGrant } from '../../../src/coordinator/group/share/permits.ts'
 
-const at = nowMs => ({ nowMs, ageOf: atMs => nowMs - atMs })
-const upTo = max => fc.integer({ min: 1, max })
+const at = (nowMs: number) => ({ nowMs, ageOf: (atMs: number) => nowMs - atMs })
+const upTo = (max: number) => fc.integer({ min: 1, max })
 
 test('no window exceeds the limit, and a permit is withheld for at most a 64th of the window', () => {
   const requests = fc.array(fc.tuple(fc.nat(40), upTo(5)), { maxLength: 300, size: 'max' })
   const property = fc.property(upTo(400), upTo(3000), requests, (limit, windowMs, steps) => {
-    const permitTimes = []
-    let [nowMs, grants] = [1_700_000_000_000, []]
+    const permitTimes: number[] = []
+    let nowMs = 1_700_000_000_000
+    let grants: readonly PermitGrant[] = []
     for (const [stepMs, count] of steps) {
       nowMs += stepMs
       const result = grantPermits(grants, { count, limit, windowMs }, at(nowMs))
       grants = result.grants ?? grants
       permitTimes.push(...Array(result.count).fill(nowMs))
-      const permitsIn = ms => permitTimes.filter(timeMs => nowMs - timeMs < ms).length
+      const permitsIn = (ms: number) => permitTimes.filter(timeMs => nowMs - timeMs < ms).length
       if (permitsIn(windowMs) > limit || grants.length > 65) return false
       if (result.count < count && permitsIn(windowMs * (65 / 64)) < limit) return false
     }
@@ -29,5 +30,5 @@ test('a clock that steps back stops the queue for one window', () => {
   const request = { count: 1, limit: 1, windowMs: 1000 }
   const { grants, waitMs } = grantPermits([{ atMs: 9e9, count: 1 }], request, at(5000))
   expect(waitMs).toBe(1000)
-  expect([5999, 6000].map(nowMs => grantPermits(grants, request, at(nowMs)).count)).toEqual([0, 1])
+  expect([5999, 6000].map(nowMs => grantPermits(grants ?? [], request, at(nowMs)).count)).toEqual([0, 1])
 })

@@ -1,4 +1,5 @@
 // Runs the schedules of the groups that this broker coordinates: serves their requests, and adds their occurrences.
+
 import type { Clock } from '@streambus/base'
 import { timeSlicer } from '@streambus/base/scheduling'
 import type { ScheduleDefinition } from '@streambus/protocol'
@@ -11,6 +12,7 @@ import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
 import { respond, respondIfLeader } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
 import type { GroupShard } from '../group-shard.ts'
+import { groupRecord } from '../share/share-group.ts'
 import { declared } from './declarations.ts'
 import type { OccurrenceSender } from './occurrence-sender.ts'
 import { collected, isAhead, isDue, isExpired, NO_TARGET, type Time, type Transition } from './schedule-state.ts'
@@ -70,7 +72,7 @@ export class Scheduler {
     return this.#options.runtime.execute(groupId, (shard): GroupResult<ScheduleTimes & { isChanged: boolean }> => {
       const groupRecords: GroupRecord[] = []
       if (shard.find(groupId) !== undefined) shard.share.existing(groupId)
-      else groupRecords.push({ kind: 'share-group', groupId, value: { epoch: 1, metadataHash: 0 } })
+      else groupRecords.push(groupRecord(groupId, 1, []))
       const schedule = shard.schedules.get(key)
       const transition = declared(shard.schedules, key, definition, this.#time())
       if (transition === null) return respondIfLeader({ ...timesOf(schedule?.value ?? null), isChanged: false })
