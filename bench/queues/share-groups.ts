@@ -28,7 +28,9 @@ const RUN = Date.now().toString(36)
 let queueCount = 0
 
 function newQueue({ host, port }: Address, brokers: number, name = `queues-${RUN}-${++queueCount}`): Queue {
-  return new Queue(name, { bootstrap: `${host}:${port}`, partitions: brokers, replicationFactor: brokers })
+  // Kafka has neither of these defaults.
+  const options = { backoff: 0, deadLetter: false, partitions: brokers, replicationFactor: brokers }
+  return new Queue(name, { bootstrap: `${host}:${port}`, ...options })
 }
 
 /** Runs `use` with a new queue of one partition per broker, and deletes its topic afterwards. */

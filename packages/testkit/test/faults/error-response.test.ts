@@ -13,7 +13,7 @@ import { errorResponse } from '../../src/agent/faults/error-response.ts'
 import { API_NAMES } from '../../src/faults/api-names.ts'
 
 const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAABQ'
-const ALL = Array.from({ length: 1024 }, (_, key) => apiByKey(key)).filter(api => api !== undefined)
+const ALL = Array.from({ length: 1100 }, (_, key) => apiByKey(key)).filter(api => api !== undefined)
 
 /** One entry in each list; every string is 'orders' and every number 2, which is also the resource type of topics. */
 function sample(fields: readonly FieldSpec[], version: number): Struct {
