@@ -1,6 +1,9 @@
 // Looking up, cancelling and counting jobs on five brokers.
 import { alterShareOffsets, JobControl } from '@streambus/client'
+import { controlJobApi, produceApi } from '@streambus/protocol'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
+import { nameOf } from './machine.ts'
 import { clientOf } from './queues/workers.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'
@@ -16,7 +19,7 @@ async function startQueue(cluster: SimCluster, assignment: number[][]) {
   await reset()
   await cluster.healed()
   for (const index of [0, 1]) await cluster.produce({ topic, index }, ['a', 'b', 'c'])
-  return { control: new JobControl({ cluster: client, topic: 'jobs', groupId: 'workers' }), reset }
+  return { topic, client, control: new JobControl({ cluster: client, topic: 'jobs', groupId: 'workers' }), reset }
 }
 
 test('a cancellation survives a failover and a power loss of all brokers, but not an offset reset', () =>
@@ -37,6 +40,36 @@ test('a cancellation survives a failover and a power loss of all brokers, but no
     expect(jobs).toMatchObject([[{ state: 'ready' }], [], []])
     await reset()
     expect(await control.counts()).toMatchObject({ ready: 6 })
+  }))
+
+test('a former leader cannot undo a cancellation through a coordinator with stale metadata', () =>
+  withSimCluster(FIVE, async cluster => {
+    const controllerId = cluster.controllerId as number
+    const [formerId, leaderId] = cluster.ids.filter(id => id !== controllerId).reverse() as [number, number]
+    const replicas = [formerId, leaderId]
+    const { topic, client, control } = await startQueue(cluster, [replicas, replicas])
+    const stateTopic = cluster.image.topicByName('__consumer_offsets') ?? expect.unreachable()
+    await cluster.admin.reassign({ topic: stateTopic, index: 0 }, [formerId])
+    await cluster.healed()
+    const [former, leader] = [await client.node(formerId), await client.node(leaderId)]
+    const request = { groupId: 'workers', topic: 'jobs', partitions: [0], jobId: null, offset: 3 }
+    const builder = new RecordBatchBuilder()
+    builder.append({ value: Buffer.from('d'), timestamp: 1 })
+    const topicData = [{ name: 'jobs', topicId: topic.id, partitionData: [{ index: 0, records: builder.build() }] }]
+
+    // The former leader is also the coordinator. It misses the election, and the job at offset 3.
+    cluster.network.cut(nameOf(controllerId), nameOf(formerId))
+    await cluster.admin.reassign({ topic, index: 0 }, [leaderId])
+    await cluster.until(() => (cluster.partition({ topic, index: 0 })?.leader === leaderId ? null : 'no election'))
+    await cluster.sleep(50)
+    await leader.send(produceApi, { transactionalId: null, acks: -1, timeoutMs: 1_000, topicData })
+    const cancellation = leader.send(controlJobApi, { ...request, cancel: true })
+    await cluster.sleep(50)
+    expect(await former.send(controlJobApi, { ...request, cancel: false })).toMatchObject({ errorCode: 0 })
+    cluster.reconnect()
+    expect(await cancellation).toMatchObject({ cancelledCount: 1 })
+    await cluster.healed()
+    expect(await control.find('0:3')).toEqual([])
   }))
 
 test('an offline partition fails every call that needs it', () =>

@@ -96,7 +96,7 @@ const grow = (name: string, partitionCount: number) =>
 
 const rpcs = () => shareStateHandlers(plane.groups, plane.controller.image)
 const owner = () => ({ groupId: 'g', topicId: topicId('t'), partition: 0, ownerId: 'o' })
-const load = () => settled(rpcs().loadShareState({ ...owner(), leaderEpoch: 1_000, fromSlot: 0 }))
+const load = () => settled(rpcs().loadShareState({ ...owner(), leaderEpoch: plane.leader('t').epoch, fromSlot: 0 }))
 const storedPages = (id = owner()) => plane.groups.runtime.shardOf('g')?.share.store.pagesOf(id).size
 
 /** Writes share state as the leader of t-0 would after delivering 6 jobs, of which 3 are unfinished. */
@@ -261,10 +261,10 @@ describe('assignment', () => {
   test('within the assignment interval, a new member gets one partition and an early heartbeat', async () => {
     await grow('t', 6)
     await pass(400)
-    expect([await beat('c', 0, ['t']), await beat('b', 4)]).toEqual(['5 [t:2]', '4'])
+    expect([await beat('c', 0, ['t']), await beat('b', 4)]).toEqual(['5 [t:3]', '4'])
     expect((await heartbeat('c', 5)).heartbeatIntervalMs).toBe(600)
     await pass(600)
-    expect([await beat('a', 3), await beat('b', 4), await beat('c', 5)]).toEqual(['3', '6 [t:3,5]', '7 [t:2,4]'])
+    expect([await beat('a', 3), await beat('b', 4), await beat('c', 5)]).toEqual(['3', '6 [t:2,5]', '7 [t:3,4]'])
     expect((await heartbeat('c', 7)).heartbeatIntervalMs).toBe(5_000)
   })
 
@@ -277,7 +277,7 @@ describe('assignment', () => {
 
   test('a member loses an unsubscribed topic at once, and the remaining subscriber gets all of it', async () => {
     await plane.createTopic('u', 2)
-    expect(await beat('b', 4, ['u'])).toBe('5 [u:0]')
+    expect(await beat('b', 4, ['u'])).toBe('5 [u:1]')
     await pass(1_000)
     expect([await beat('a', 3), await beat('b', 5)]).toEqual(['6 [t:0,1,2,3]', '7 [u:0,1]'])
   })
@@ -285,9 +285,19 @@ describe('assignment', () => {
   test('members that join an empty group together start with one partition each', async () => {
     for (const memberId of ['a', 'b']) await beat(memberId, -1)
     await pass(HOUR_MS)
-    expect([await beat('c', 0, ['t']), await beat('d', 0, ['t'])]).toEqual(['7 [t:0]', '8 [t:1]'])
+    expect([await beat('c', 0, ['t']), await beat('d', 0, ['t'])]).toEqual(['7 [t:3]', '8 [t:0]'])
     await pass(1_000)
-    expect([await beat('c', 7), await beat('d', 8)]).toEqual(['9 [t:0,3]', '10 [t:1,2]'])
+    expect([await beat('c', 7), await beat('d', 8)]).toEqual(['9 [t:2,3]', '10 [t:0,1]'])
+  })
+
+  test('successive members that each leave within the assignment interval reach every partition', async () => {
+    for (const memberId of ['a', 'b']) await beat(memberId, -1)
+    const assignments = new Set<string | undefined>()
+    for (const memberId of 'cdef') {
+      assignments.add((await beat(memberId, 0, ['t'])).split(' ')[1])
+      await beat(memberId, -1)
+    }
+    expect(assignments.size).toBe(4)
   })
 
   test.each([
@@ -384,6 +394,8 @@ describe('state', () => {
     await beat('a', 1, ['t'])
     const stale = rpcs().loadShareState({ ...owner(), leaderEpoch: plane.leader('t').epoch - 1, fromSlot: 0 })
     await expect(settled(stale)).rejects.toMatchObject({ errorName: 'FENCED_LEADER_EPOCH' })
+    const early = rpcs().loadShareState({ ...owner(), leaderEpoch: plane.leader('t').epoch + 1, fromSlot: 0 })
+    await expect(settled(early)).rejects.toMatchObject({ errorName: 'UNKNOWN_LEADER_EPOCH' })
     expect((await load()).progress.startOffset).toBe(-1)
   })
 

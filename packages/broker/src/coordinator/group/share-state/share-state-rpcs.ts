@@ -16,8 +16,11 @@ export function shareStateHandlers(
     const loadedState = await runtime.execute(groupId, ({ share }) => {
       share.existing(groupId)
       const knownEpoch = image.topicById(topicId)?.partitions[partition]?.leaderEpoch ?? -1
-      if (leaderEpoch >= knownEpoch) return share.states.load(request)
-      throw new CoordinatorError('FENCED_LEADER_EPOCH', `the leader epoch is ${knownEpoch}, not ${leaderEpoch}`)
+      if (leaderEpoch === knownEpoch) return share.states.load(request)
+      // A new leader must wait until this broker knows its epoch. Otherwise the former leader could load the state
+      // after it, and truncate that state to its own, shorter log.
+      const errorName = leaderEpoch < knownEpoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
+      throw new CoordinatorError(errorName, `the leader epoch is ${knownEpoch}, not ${leaderEpoch}`)
     })
     return loadedState ?? load(request)
   }

@@ -121,12 +121,15 @@ function allPartitions(group: ShareGroup, { memberId, topics }: Subscriber): Top
 
 /**
  * A member's partitions until the assignor may run again: those that it owns and still subscribes to. A member without
- * any gets one partition, so that it can start at once.
+ * any gets one partition, so that it can start at once. That partition rotates, or members that leave before the
+ * assignor runs would never reach the others.
  */
 function interimPartitions(group: ShareGroup, { topics }: Subscriber, owned: TopicPartitions): TopicPartitions {
   const topicIds = new Set(topics.map(({ id }) => id))
   const kept = new Map([...owned].filter(([topicId]) => topicIds.has(topicId)))
-  const topic = topics[group.memberCount % topics.length]
+  // Each join and each leave bumps the group epoch, so this number grows by one with each join.
+  const turn = Math.floor((group.epoch + group.memberCount) / 2)
+  const topic = topics[turn % topics.length]
   if (kept.size > 0 || topic === undefined) return kept
-  return new Map([[topic.id, [Math.floor(group.memberCount / topics.length) % topic.partitions.length]]])
+  return new Map([[topic.id, [Math.floor(turn / topics.length) % topic.partitions.length]]])
 }
