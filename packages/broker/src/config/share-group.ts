@@ -56,6 +56,11 @@ export function keepsLocks({ isKeyOrdered, isLockRetentionEnabled }: ShareGroupS
   return isKeyOrdered || isLockRetentionEnabled
 }
 
+/** Whether a new record can be delayed or blocked by its key, which only reading that record shows. */
+export function holdsBackRecords({ isKeyOrdered, isDelayEnabled }: ShareGroupSettings): boolean {
+  return isKeyOrdered || isDelayEnabled
+}
+
 /** Returns a caching `shareGroupSettings`. It compares the entries of `overrides`, because that map is mutable. */
 export function cachedShareGroupSettings(): typeof shareGroupSettings {
   const cache = new WeakMap<

@@ -6,7 +6,6 @@ import type { SharePartitionId } from '../rpc/share-state.ts'
 import { JOB_CONTROL_VERSION } from '../rpc/table.ts'
 import type { Access } from '../security/access.ts'
 import { jobControlError } from '../share/acknowledge.ts'
-import type { RecordState } from '../share/delivery-state.ts'
 import { accessErrorOf, type SharePartition } from '../share/share-partition.ts'
 import { coordinatorErrorFields, type ErrorFields, errorFields, NO_ERROR } from './errors.ts'
 import { type HandlerOf, pipelinedHandler, type ResponseOf } from './handler.ts'
@@ -17,15 +16,6 @@ type CommonServices = Services<'clock' | 'image' | 'mayBeFenced'>
 type ControlServices = CommonServices & Required<Services<'shares' | 'jobIds'>>
 type CountServices = CommonServices & Required<Services<'leaderQueues'>>
 type FoundJob = ResponseOf<typeof controlJobApi>['jobs'][number]
-
-const STATE_NAMES: Readonly<Record<RecordState, string>> = {
-  ready: 'ready',
-  in_flight: 'inFlight',
-  delayed: 'delayed',
-  backing_off: 'backingOff',
-  blocked: 'blocked',
-  dead_letter_pending: 'deadLetterPending'
-}
 
 interface JobLocation {
   readonly queue: SharePartition
@@ -105,9 +95,9 @@ async function locate(
 /** Empty unless there is an unfinished job at the location. */
 async function inspect({ queue, partition, offset }: JobLocation): Promise<FoundJob[]> {
   const status = await queue.inspect(offset)
-  if (status === null || status.state === 'finished') return []
+  if (status === null) return []
   const { record, state, deliveryCount, dueMs } = status
-  return [{ ...record, partition, state: STATE_NAMES[state], deliveryCount, dueMs: dueMs ?? -1 }]
+  return [{ ...record, partition, state, deliveryCount, dueMs: dueMs ?? -1 }]
 }
 
 function errorFieldsOf(error: unknown): ErrorFields {

@@ -2,6 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { ADDED_HEADER, DELAY_HEADER, type ErrorName } from '@streambus/protocol'
 import {
+  deadLetterErrorHeaders,
   deadLetterHeaders,
   RecordBatchBuilder,
   type RecordHeader,
@@ -16,7 +17,6 @@ import { asOutcome, DataAccessError } from '../partition-access/partition-access
 import { PEER_BATCH_BYTES_MAX } from '../partition-access/peer-access.ts'
 import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
-import type { ErrorText } from './error-text.ts'
 import type { SharePartitionName } from './share-probe.ts'
 
 /** The maximum size of a batch of several dead letters, unless max.message.bytes is lower. */
@@ -113,7 +113,7 @@ export class DeadLetterWriter implements DeadLetterSink {
     })
     // With the original timestamp, retention could delete the dead letter at once, or the topic could reject it.
     const timestamp = Math.floor(this.#options.clock.wallMs())
-    const errorHeaders = errorHeadersOf(letter.error)
+    const errorHeaders = letter.error === null ? [] : deadLetterErrorHeaders(letter.error)
     if (!isCopied) return { letter, hops, errorHeaders, record: { headers, timestamp } }
     // A valid delay has passed, and must not hold the letter back from a share group that reads it.
     const ownHeaders = withoutDeadLetterHeaders(original.headers).filter(
@@ -163,15 +163,8 @@ export class DeadLetterWriter implements DeadLetterSink {
 }
 
 function causeMessage({ cause, record }: DeadLetter): string {
-  const hasDueTime = cause === 'invalid_delay' && record.headers.some(({ key }) => key === ADDED_HEADER)
+  const hasDueTime = cause === 'invalid_delay' && !record.headers.some(({ key }) => key === DELAY_HEADER)
   return hasDueTime ? `The ${ADDED_HEADER} header is invalid.` : CAUSE_MESSAGES[cause]
-}
-
-function errorHeadersOf(error: ErrorText | null): RecordHeader[] {
-  return [
-    { key: '__dlq.errors.exception.message', value: Buffer.from(error?.message ?? '') },
-    { key: '__dlq.errors.exception.stacktrace', value: Buffer.from(error?.stack ?? '') }
-  ].filter(({ value }) => value.length > 0)
 }
 
 function recordOf({ record, errorHeaders }: Entry): RecordInput {

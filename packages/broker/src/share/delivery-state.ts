@@ -28,7 +28,8 @@ const ERRORS_MAX = 10_000
 const SHORT_ERRORS_MAX = 100_000
 const SHORT_ERROR_BYTES = 128
 
-export type RecordState = 'ready' | 'in_flight' | 'delayed' | 'backing_off' | 'blocked' | 'dead_letter_pending'
+/** ControlJob responses contain these names. */
+export type RecordState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLetterPending'
 
 export interface DeliveryTime {
   /** The wall-clock time, plus any time that a test has skipped. Used for delays and backoff. */
@@ -187,11 +188,11 @@ export class DeliveryState {
   }
 
   stateOf(record: InFlightRecord): RecordState {
-    if (record.memberHash !== 0) return 'in_flight'
+    if (record.memberHash !== 0) return 'inFlight'
     if (this.#blockedIndexOf(record) >= 0) return 'blocked'
-    if (record.archiveCause !== null) return 'dead_letter_pending'
+    if (record.archiveCause !== null) return 'deadLetterPending'
     if (record.dueMs <= this.#now.wallMs) return 'ready'
-    return isBackoff(record) ? 'backing_off' : 'delayed'
+    return isBackoff(record) ? 'backingOff' : 'delayed'
   }
 
   /** Finishes a waiting or available record. Returns false if there is none, or if a member could still start it. */
@@ -287,7 +288,7 @@ export class DeliveryState {
     this.nextOffset = logStartOffset
   }
 
-  stats(): Omit<SharePartitionStats, 'isReadingAhead'> {
+  stats(): Omit<SharePartitionStats, 'isReadingAhead' | 'isReadToEnd'> {
     const [firstArchiving = -1] = this.#archiving
     const candidateOffsets = [
       ...this.#availableOffsets.top(AGE_SAMPLE_MAX),
@@ -321,7 +322,7 @@ export class DeliveryState {
       if (isFirstOfKey && keepsLocks(this.#options.settings())) return this.renew(record)
       // Do not count the delivery: the ShareFetch response may never have been sent.
       record.deliveryCount--
-      this.table.update(Object.assign(record, { memberHash: 0, isProtected: false, mayBeHeld: true, dueMs: 0 }))
+      this.table.update(Object.assign(record, { memberHash: 0, isProtected: false, mayBeHeld: true }))
     }
     if (isFirstOfKey) this.#enqueue(record)
   }

@@ -3,6 +3,7 @@
 import type { Clock } from '@streambus/base'
 import { forEachRecord, HEADER_BYTES, type IndexedBatch, type RecordView } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
+import { holdsBackRecords } from '../config/share-group.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { DeliveryState, DeliveryStateOptions } from './delivery-state.ts'
 import { fingerprint, type InFlightRecord, isSuspect } from './in-flight-record.ts'
@@ -73,10 +74,10 @@ export class Dispatcher {
   /** Acquires at most this member's fair share of the backlog and of the record lock limit. */
   acquire(request: AcquireRequest, memberCount: number): Acquisition | null {
     const { delivery, settings } = this.#options
-    const { locksMax, isKeyOrdered, isDelayEnabled } = settings()
+    const { locksMax } = settings()
     const countMax = Math.min(request.recordsMax, locksMax - delivery.lockCount, Math.ceil(locksMax / memberCount))
     // With delays or key ordering, scan enough for all members: only that shows how many records there are to share.
-    const isEveryRecordAvailable = !isKeyOrdered && !isDelayEnabled
+    const isEveryRecordAvailable = !holdsBackRecords(settings())
     try {
       this.scan(isEveryRecordAvailable ? countMax : countMax * memberCount)
     } catch (error) {

@@ -177,8 +177,8 @@ export function decodePage(bytes: Uint8Array): InFlightRecord[] {
       error: flags & HAS_ERROR ? { message: readText(), stack: readText() } : null,
       lostCount,
       isProtected: (flags & IS_PROTECTED) !== 0,
-      // Format 1 does not store this, but the loss of a lock clears IS_DELAYED.
-      mayBeHeld: format === 1 ? (flags & IS_DELAYED) === 0 : (flags & MAY_BE_HELD) !== 0
+      // Format 1 does not store this flag, so any of its records may be held.
+      mayBeHeld: format === 1 || (flags & MAY_BE_HELD) !== 0
     })
   }
   return records

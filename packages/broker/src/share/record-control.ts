@@ -17,9 +17,8 @@ export const READING_AHEAD = Symbol('reading ahead')
 
 export interface RecordStatus {
   readonly record: BatchRecord
-  /** The outcome and the delivery count of a `finished` record are not stored. */
-  readonly state: RecordState | 'finished'
-  /** The attempts so far, including a running one; 0 if the record is finished. */
+  readonly state: RecordState
+  /** The attempts so far, including a running one. */
   readonly deliveryCount: number
   /** When a pending delay or backoff ends, on the broker's wall clock; otherwise null. */
   readonly dueMs: number | null
@@ -38,14 +37,14 @@ export class RecordControl {
   inspect(offset: number): RecordStatus | null | typeof READING_AHEAD {
     const { delivery, log, clock, settings } = this.#options
     const { isReadCommitted, isKeyOrdered, isDelayEnabled } = settings()
+    const inFlight = delivery.table.get(offset)
+    if (inFlight === undefined && offset < delivery.nextOffset) return null
     const record = this.#isInLog(offset) ? log.recordAt(offset, isReadCommitted) : null
     if (record === null) return null
-    const inFlight = delivery.table.get(offset)
     if (inFlight !== undefined) {
       const { deliveryCount, dueMs } = inFlight
       return { record, state: delivery.stateOf(inFlight), deliveryCount, dueMs: this.#pendingMs(dueMs) }
     }
-    if (offset < delivery.nextOffset) return { record, state: 'finished', deliveryCount: 0, dueMs: null }
     // Only the earlier records show whether this one is blocked by its key.
     const mayBeBlocked = isKeyOrdered && record.key !== null
     if (mayBeBlocked && this.#readAheadProblem(offset) === null) return this.#readAhead(offset)

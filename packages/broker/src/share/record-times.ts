@@ -16,14 +16,17 @@ export interface RecordTimes {
   readonly problem: string | null
 }
 
-/** ADDED_HEADER takes precedence over DELAY_HEADER. The last of several headers counts, as in Kafka. */
+/**
+ * DELAY_HEADER takes precedence over ADDED_HEADER, which a producer may have copied from another job. The last of
+ * several headers counts, as in Kafka.
+ */
 export function recordTimes(
   { timestamp, headers }: Pick<RecordView, 'timestamp' | 'headers'>,
   nowMs: number,
   skips: TimeSkips
 ): RecordTimes {
-  const added = headers.findLast(({ key }) => key === ADDED_HEADER)?.value ?? null
   const delay = headers.findLast(({ key }) => key === DELAY_HEADER)?.value ?? null
+  const added = delay === null ? (headers.findLast(({ key }) => key === ADDED_HEADER)?.value ?? null) : null
   const [delayMs, delayMsMax] =
     added === null
       ? [delay === null ? 0 : parseMs(delay), DELAY_MS_MAX]

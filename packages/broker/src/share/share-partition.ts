@@ -3,7 +3,7 @@ import { ageMs, type Clock, type Prng, type Timer } from '@streambus/base'
 import { afterTurn, runSliced } from '@streambus/base/scheduling'
 import { AcknowledgeType } from '@streambus/protocol'
 import { isUnreadable } from '@streambus/storage-log'
-import { keepsLocks, type ShareGroupSettings } from '../config/share-group.ts'
+import { holdsBackRecords, keepsLocks, type ShareGroupSettings } from '../config/share-group.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { DataAccessError } from '../partition-access/partition-access.ts'
 import { epochEnd, isLoading, offsetForTimestamp, whenLoaded } from '../replica/across-tiers.ts'
@@ -35,8 +35,8 @@ const CLOCK_STEP_MS_MAX = 60_000
 const IDLE_MS_MAX = 120_000
 /** How long loading, `inspect` and `cancel` wait for remote data. */
 const REMOTE_WAIT_MS = 10_000
-/** For statistics, the log is read ahead until this many records are available. Unread records count as available. */
-const READ_AHEAD_RECORDS_MAX = 1_000
+/** By default, `stats` reads ahead in the log until this many records are available. */
+const READ_AHEAD_RECORDS = 1_000
 
 export interface SharePartitionOptions {
   readonly id: SharePartitionId
@@ -86,8 +86,8 @@ export class SharePartition {
   #timer: Timer | null = null
   #timerMs = Number.POSITIVE_INFINITY
   #isWakeScheduled = false
-  /** True while reading ahead to count the delayed and blocked records for statistics. */
-  #isReadingAhead = false
+  /** The number of available records at which reading ahead for statistics ends; 0 while not reading ahead. */
+  #readAheadTarget = 0
   #lastCommitMs = 0
   #lastUsedMs: number
 
@@ -182,7 +182,7 @@ export class SharePartition {
   }
 
   /**
-   * The committed state of the record at `offset`; null if the log has no record there that the group would receive.
+   * The committed state of the record at `offset`; null unless the group has an unfinished record there.
    * Waits for loading. Rejects with DataAccessError.
    */
   inspect(offset: number): Promise<RecordStatus | null> {
@@ -214,16 +214,19 @@ export class SharePartition {
 
   /**
    * Call only after loading. Null if closed. If `ownerId`, the state's owner according to the coordinator, is not this
-   * instance, a write first checks whether the loaded state is stale.
+   * instance, a write first checks whether the loaded state is stale. If records can be delayed or blocked, starts to
+   * read ahead until `readAheadRecords` are available.
    */
-  async stats(ownerId: string | null): Promise<SharePartitionStats | null> {
+  async stats(ownerId: string | null, readAheadRecords = READ_AHEAD_RECORDS): Promise<SharePartitionStats | null> {
     if (ownerId !== this.#ownerId) await this.commit()
     if (!this.#advance()) return null
     this.#lastUsedMs = this.#delivery.now.monotonicMs
-    this.#isReadingAhead = this.#settings.isDelayEnabled || this.#settings.isKeyOrdered
+    if (holdsBackRecords(this.#settings)) this.#readAheadTarget = Math.max(this.#readAheadTarget, readAheadRecords)
     this.#readAhead()
     this.#onStateChanged()
-    return { ...this.#delivery.stats(), isReadingAhead: this.#isReadingAhead }
+    const { isHighWatermarkCurrent, replica } = this.leadership
+    const isReadToEnd = isHighWatermarkCurrent && this.#delivery.nextOffset >= replica.highWatermark
+    return { ...this.#delivery.stats(), isReadingAhead: this.#readAheadTarget > 0, isReadToEnd }
   }
 
   wait(waiter: ShareFetchWaiter): void {
@@ -378,7 +381,7 @@ export class SharePartition {
 
   /** Waiters run at the end of the event loop turn, never during a change of the state or of the high watermark. */
   #scheduleWaiters(): void {
-    if (this.#isWakeScheduled || (this.#waiters.size === 0 && !this.#isReadingAhead)) return
+    if (this.#isWakeScheduled || (this.#waiters.size === 0 && this.#readAheadTarget === 0)) return
     if (this.#closedBy === null && (this.#writer === null || !this.#dispatcher.mayAcquire)) return
     this.#isWakeScheduled = true
     afterTurn(this.#options.clock, () => this.#wakeWaiters())
@@ -389,7 +392,7 @@ export class SharePartition {
     for (const waiter of Array.from(this.#waiters)) {
       if (this.#closedBy !== null || this.#dispatcher.mayAcquire) waiter.wake(this)
     }
-    if (this.#isReadingAhead && this.#advance()) {
+    if (this.#readAheadTarget > 0 && this.#advance()) {
       this.#readAhead()
       this.#onStateChanged()
     }
@@ -400,14 +403,14 @@ export class SharePartition {
   }
 
   #readAhead(): void {
-    if (!this.#isReadingAhead) return
+    if (this.#readAheadTarget === 0) return
     const delivery = this.#delivery
-    const error = this.#tryRead(() => this.#dispatcher.scan(READ_AHEAD_RECORDS_MAX))
+    const error = this.#tryRead(() => this.#dispatcher.scan(this.#readAheadTarget))
     const isDone =
-      delivery.availableCount >= READ_AHEAD_RECORDS_MAX ||
+      delivery.availableCount >= this.#readAheadTarget ||
       delivery.isFull ||
       delivery.nextOffset >= this.#dispatcher.endOffset
-    if (isDone || error != null) this.#isReadingAhead = false
+    if (isDone || error != null) this.#readAheadTarget = 0
   }
 }
 
@@ -417,6 +420,7 @@ const UNLOADED_ERROR: ShareError = { errorName: 'NOT_LEADER_OR_FOLLOWER', messag
 const EXPECTED_ERRORS: ReadonlySet<string> = new Set([
   'FENCED_STATE_EPOCH',
   'FENCED_LEADER_EPOCH',
+  'UNKNOWN_LEADER_EPOCH',
   'GROUP_ID_NOT_FOUND',
   'UNKNOWN_TOPIC_OR_PARTITION',
   'BROKER_NOT_AVAILABLE'

@@ -49,13 +49,13 @@ export class SharePartitions {
   }
 
   /** `ownerId` identifies the leader that last loaded the state from the coordinator. Rejects with DataAccessError. */
-  async stats(id: SharePartitionId, ownerId: string | null): Promise<SharePartitionStats> {
+  async stats(id: SharePartitionId, ownerId: string | null, readAheadRecords?: number): Promise<SharePartitionStats> {
     // After an offset reset, the first attempt only finds that the loaded state is stale.
     for (let attempt = 1; ; attempt++) {
       const partition = this.open(id)
       if (typeof partition === 'string') throw leaderError(partition)
       await partition.settled
-      const stats = await partition.stats(ownerId)
+      const stats = await partition.stats(ownerId, readAheadRecords)
       if (stats !== null) return stats
       if (attempt === 2) throw accessErrorOf(partition.closedBy ?? SHUTDOWN_ERROR)
     }

@@ -53,6 +53,8 @@ export interface SharePartitionStats {
   readonly isFull: boolean
   /** More records are about to be read, to find out whether they are delayed or blocked. */
   readonly isReadingAhead: boolean
+  /** Every committed record has been read, so these counts are complete. */
+  readonly isReadToEnd: boolean
   /** The age of the oldest record, counted from the end of its delay. Null if there is none, or all are delayed. */
   readonly oldestAgeMs: number | null
 }

@@ -52,7 +52,7 @@ describe('inspect and cancel', () => {
     await a.fetch({ maxRecords: 4 })
     await Promise.all([a.accept(0), a.reject(1), a.release(3)])
     expect((await statesOf(fixture, 9)).join()).toBe(
-      'finished,dead_letter_pending,in_flight,backing_off,ready,delayed,blocked,blocked,'
+      ',deadLetterPending,inFlight,backingOff,ready,delayed,blocked,blocked,'
     )
     expect(await cancel(fixture, 0, 1, 2, 8, -1)).not.toContain(true)
     expect(await cancel(fixture, 3, 4, 6, 5)).not.toContain(false)
@@ -69,7 +69,7 @@ describe('inspect and cancel', () => {
     expect((await fixture.stats()).nextOffset).toBe(0)
     expect(await cancel(fixture, 10_999)).toEqual([true])
     await failOver(fixture)
-    expect(await fixture.partition.inspect(10_999)).toMatchObject({ state: 'finished' })
+    expect(await fixture.partition.inspect(10_999)).toBeNull()
     expect((await fixture.stats()).ready).toBe(10_999)
   })
 
@@ -106,9 +106,25 @@ describe('inspect and cancel', () => {
       await b.acknowledge(acksOf('unstarted', [0]))
       await failOver(fixture)
       fixture.hasJobControl = true
-      expect(await cancel(fixture, 0, 1)).toEqual([false, true])
+      expect(await cancel(fixture, 0, 1)).toEqual([false, event !== 'upgrade'])
     }
   )
+
+  test('a delayed record in page format 1 may have been taken from a member', async () => {
+    const { fixture } = await openWith([{ delay: 1 }], { isDelayEnabled: true })
+    fixture.hasJobControl = false
+    await fixture.add([{ delay: 1 }])
+    const a = await fixture.member('a')
+    await fixture.advance(1)
+    const { pages } = fixture.coordinator.stateOf(0)
+    const undelivered = pages.get(0) as Uint8Array
+    expect(await a.fetch()).toEqual([0, 1])
+    // In a failover, a release before format 2 restores the page exactly as it was before the delivery.
+    pages.set(0, undelivered)
+    fixture.hasJobControl = true
+    await failOver(fixture)
+    expect(await cancel(fixture, 0, 1)).toEqual([false, false])
+  })
 
   test('a former leader confirms nothing', async () => {
     const { fixture } = await openWith(plain(1), { isDelayEnabled: true })
@@ -142,6 +158,13 @@ describe('retry and due times', () => {
     for (const days of [-1, 401, 1.99, 1.9])
       results.push(await a.acknowledge(acksOf('release', [0], { retryDelayMs: Math.round(days * DAY_MS) })))
     expect(results).toEqual(['INVALID_REQUEST', 'INVALID_REQUEST', 'POLICY_VIOLATION', 'NONE'])
+  })
+
+  test('a delay applies to a record that has copied the time of addition from another job', async () => {
+    const { fixture, a } = await openWith([{ dueInMs: 0, delay: 9000 }], { isDelayEnabled: true })
+    expect(await a.fetch()).toEqual([])
+    await fixture.advance(9000)
+    expect(await a.fetch()).toEqual([0])
   })
 
   test('a record with the time of its addition is due at its timestamp, and ages from then', async () => {

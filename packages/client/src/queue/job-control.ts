@@ -5,6 +5,7 @@ import { BrokerError, type ClusterClient, type Connection, formatAddress } from 
 import { check } from '../check.ts'
 import { QueueError } from './errors.ts'
 import { messageOf } from './explain.ts'
+import { jobIdOf } from './job-fields.ts'
 import type { JobCounts, JobReference, JobState, JobStatus } from './job-states.ts'
 import { invalidOption } from './options.ts'
 
@@ -42,6 +43,7 @@ export class JobControl {
     )
     return responses
       .flatMap(({ jobs }) => jobs)
+      .filter(found => typeof job === 'string' || job.id === undefined || job.id === jobIdOf(found.partition, found))
       .sort((a, b) => a.partition - b.partition)
       .map(({ partition, state, deliveryCount: attempts, dueMs, ...record }) => {
         return { partition, record, state: state as JobState, attempts, runAt: dueMs < 0 ? null : dueMs }
@@ -63,9 +65,9 @@ export class JobControl {
     const responses = await this.#fromLeaders(null, (connection, partitions) =>
       this.#send(connection, countJobsApi, { groupId, topic, partitions })
     )
-    const sum = { ready: 0, inFlight: 0, delayed: 0, backingOff: 0, blocked: 0, deadLetterPending: 0 }
+    const sum = { ready: 0, inFlight: 0, delayed: 0, backingOff: 0, blocked: 0, deadLetterPending: 0, unclassified: 0 }
     for (const counts of responses.flatMap(({ partitions }) => partitions))
-      for (const state of Object.keys(sum) as JobState[]) sum[state] += counts[state]
+      for (const state of Object.keys(sum) as (keyof JobCounts)[]) sum[state] += counts[state]
     return sum
   }
 
@@ -90,7 +92,8 @@ export class JobControl {
     }
     const cause = uncertainFailures.at(-1)
     const problem = `job ${partition}:${offset} of queue ${topic} may or may not be cancelled: ${messageOf(cause)}`
-    throw new QueueError('CANCEL_UNCONFIRMED', `${problem}; if getJob returns null, it will not start again`, { cause })
+    const remedy = `getJob('${partition}:${offset}') shows whether it is still in the queue`
+    throw new QueueError('CANCEL_UNCONFIRMED', `${problem}; ${remedy}`, { cause })
   }
 
   /** Calls `request` for each leader of the topic, or only for that of `partition` if that partition exists. */

@@ -3,24 +3,29 @@ import type { Job } from './types.ts'
 
 /** The unfinished jobs of a queue, by state. */
 export interface JobCounts {
-  /** Available to a worker. Beyond 1,000 ready jobs in a partition, its later jobs count as ready even if they wait. */
+  /** Available to a worker. */
   readonly ready: number
   /** Locked by a worker. */
   readonly inFlight: number
-  /** Waiting for the time of the first attempt. */
+  /** Waiting for the end of its delay, or for the time of a RetryError. */
   readonly delayed: number
-  /** Waiting for the time of the next attempt. */
+  /** Waiting for the end of the backoff after a failed attempt. */
   readonly backingOff: number
   /** Waiting for an earlier job with the same key, for an open transaction, or for a partition that is at a limit. */
   readonly blocked: number
   /** Failed permanently, but not yet written to the dead-letter topic. */
   readonly deadLetterPending: number
+  /**
+   * Ready, delayed or blocked, but not read by the broker yet, and in no other count. The broker stops reading once
+   * 100,000 jobs of a partition are ready, and `counts` waits 5 seconds for it.
+   */
+  readonly unclassified: number
 }
 
-export type JobState = keyof JobCounts
+export type JobState = Exclude<keyof JobCounts, 'unclassified'>
 
-/** A job's id, or its position, such as the result of `add`. */
-export type JobReference = string | { readonly partition: number; readonly offset: number }
+/** A job's id, or its position, such as the result of `add`. With both, the job must match both. */
+export type JobReference = string | { readonly partition: number; readonly offset: number; readonly id?: string }
 
 export interface JobStatus {
   readonly state: JobState

@@ -6,7 +6,7 @@ import type { JobReference, QueueOptions } from '../../src/queue/index.ts'
 import { JobControl } from '../../src/queue/job-control.ts'
 import { configure, openQueue, range, uniqueName, untilAborted } from './fixtures.ts'
 
-const NO_JOBS = { ready: 0, inFlight: 0, delayed: 0, backingOff: 0, blocked: 0, deadLetterPending: 0 }
+const NO_JOBS = { ready: 0, inFlight: 0, delayed: 0, backingOff: 0, blocked: 0, deadLetterPending: 0, unclassified: 0 }
 
 let broker: TestBroker
 beforeAll(async () => {
@@ -63,7 +63,7 @@ test('an id that was added to several partitions is cancelled in all', async () 
 
 test('an unknown job is null, and an invalid reference or undecodable data is an error', async () => {
   const queue = open()
-  for (const id of ['nothing', '0:7', '99:0'])
+  for (const id of ['nothing', '', '0:7', '99:0'])
     expect([await queue.getJob(id), await queue.cancel(id)]).toEqual([null, false])
   for (const job of [17, undefined, { id: 'a' }]) await expect(queue.cancel(job as never)).rejects.toThrow(TypeError)
   const added = await open({ codec: 'bytes' }, queue.name).add(Buffer.from('{'))
@@ -77,6 +77,30 @@ test('a burst of delayed jobs is counted at once, and many can be cancelled conc
   expect(await queue.counts()).toEqual({ ...NO_JOBS, delayed: 30_000 })
   expect(await Promise.all(jobs.slice(0, 500).map(job => queue.cancel(job)))).not.toContain(false)
   expect((await queue.counts()).delayed).toBe(29_500)
+})
+
+test('delayed and blocked jobs are counted behind thousands of ready ones', async () => {
+  const queue = open({ partitions: 1, ordered: true, delays: true })
+  await Promise.all(range(3_000).map(n => queue.add(n, { key: `key-${n}` })))
+  await Promise.all([queue.add('delayed', { delay: '1h' }), queue.add('blocked', { key: 'key-0' })])
+  expect(await queue.counts()).toEqual({ ...NO_JOBS, ready: 3_000, delayed: 1, blocked: 1 })
+})
+
+test('jobs beyond the read-ahead limit are unclassified, unless they cannot be delayed or blocked', async () => {
+  const queue = open({ partitions: 1, delays: true })
+  await Promise.all(range(101_000).map(n => queue.add(n)))
+  const { ready, unclassified } = await queue.counts()
+  expect(unclassified).toBeGreaterThan(0)
+  expect(ready + unclassified).toBe(101_000)
+  const withoutDelays = open({ group: uniqueName(), delays: false }, queue.name)
+  expect(await withoutDelays.counts()).toEqual({ ...NO_JOBS, ready: 101_000 })
+})
+
+test('the result of add does not match a job with another id at its position', async () => {
+  const [queue, other] = [open({ partitions: 1 }), open({ partitions: 1 })]
+  const [own, foreign] = [await queue.add(1, { id: 'own' }), await other.add(2, { id: 'foreign' })]
+  expect([await queue.getJob(foreign), await queue.cancel(foreign)]).toEqual([null, false])
+  expect(await queue.cancel(own)).toBe(true)
 })
 
 test('without a worker, the jobs of an existing topic and of its new partitions are counted', async () => {

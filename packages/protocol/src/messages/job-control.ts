@@ -57,7 +57,7 @@ export const controlJobApi = api(1021, controlJobRequest, controlJobResponse)
 const countJobsRequest = message({ name: 'CountJobsRequest', ...VERSIONS, fields: [...QUEUE] })
 export type CountJobsRequest = Message<typeof countJobsRequest>
 
-/** The unfinished jobs of each partition, by state. */
+/** The unfinished jobs of each partition, by state. The leader has not read the `unclassified` ones. */
 const countJobsResponse = responseTo(countJobsRequest, [
   ...RESULT,
   array('partitions', [
@@ -67,7 +67,8 @@ const countJobsResponse = responseTo(countJobsRequest, [
     int64('delayed'),
     int64('backingOff'),
     int64('blocked'),
-    int64('deadLetterPending')
+    int64('deadLetterPending'),
+    int64('unclassified')
   ])
 ])
 

@@ -59,6 +59,14 @@ export interface DeadLetterError {
   readonly stack: string | null
 }
 
+/** Omits the header of an empty text. */
+export function deadLetterErrorHeaders(error: { readonly message: string; readonly stack: string }): RecordHeader[] {
+  return [
+    { key: `${PREFIX}exception.message`, value: Buffer.from(error.message) },
+    { key: `${PREFIX}exception.stacktrace`, value: Buffer.from(error.stack) }
+  ].filter(({ value }) => value.length > 0)
+}
+
 export function readDeadLetterError(headers: readonly RecordHeader[]): DeadLetterError {
   return { error: headerText(headers, 'exception.message'), stack: headerText(headers, 'exception.stacktrace') }
 }

@@ -2,7 +2,7 @@
 // that they have not read from the log yet.
 import type { Clock } from '@streambus/base'
 import { sleep, timeSlicer } from '@streambus/base/scheduling'
-import type { ShareGroupSettings } from '../../config/share-group.ts'
+import { holdsBackRecords, type ShareGroupSettings } from '../../config/share-group.ts'
 import type { Backlog, BacklogQuery, PartitionId } from '../../partition-access/backlog/backlog.ts'
 import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
 import { DataAccessError } from '../../partition-access/partition-access.ts'
@@ -14,7 +14,9 @@ import type { JobCounts, JobTotals, QueueMeasurement } from './queue-view.ts'
 const LOAD_TIMEOUT_MS = 1_500
 /** The time that one request may spend reading logs. */
 const BUDGET_MS = 500
-/** A count that has to wait longer for reading ahead is unknown. The reading continues. */
+/** `count` reads ahead until this many jobs of a partition are ready. */
+const READ_AHEAD_RECORDS_MAX = 100_000
+/** How long `count` waits for reading ahead. The reading continues. */
 const READ_AHEAD_TIMEOUT_MS = 5_000
 const READ_AHEAD_POLL_MS = 50
 const SLICE_MS = 5
@@ -39,6 +41,17 @@ interface LoadedPartition {
   readonly settings: ShareGroupSettings
 }
 
+interface MeasuredPartition extends LoadedPartition {
+  readonly unread: Backlog
+  /** The unread records that wait for an open transaction, or because the share partition is full. */
+  readonly blockedRecords: number
+}
+
+export interface ExactJobCounts extends JobCounts {
+  /** The unread records whose state is unknown. No other count includes them. */
+  readonly unclassified: number
+}
+
 export class LeaderQueues {
   readonly #options: LeaderQueuesOptions
 
@@ -48,58 +61,70 @@ export class LeaderQueues {
 
   /** One result for each query; null where this broker is not the leader or cannot load the share partition. */
   async measure(queries: readonly QueueQuery[]): Promise<(QueueMeasurement | null)[]> {
-    const { backlogs, clock } = this.#options
-    const partitions = await this.#load(queries)
-    const unreadQueries = partitions.map(each => backlogQuery(each, each.stats.nextOffset))
-    const unstableQueries = partitions.map(each => backlogQuery(each, this.#unstableOffset(each)))
-    const [unreadBacklogs, unstableBacklogs] = await Promise.all([
-      backlogs.measure(unreadQueries, { withAges: true, budgetMs: BUDGET_MS }),
-      backlogs.measure(unstableQueries, { withAges: false, budgetMs: BUDGET_MS })
-    ])
+    const partitions = await this.#measureUnread(await this.#load(queries), true)
     const results = new Map<QueueQuery, QueueMeasurement>()
-    const pause = timeSlicer(clock, SLICE_MS)
-    for (const [index, each] of partitions.entries()) {
-      const [unread, unstableBacklog] = [unreadBacklogs[index], unstableBacklogs[index]]
-      if (unread && unstableBacklog) results.set(each.query, this.#combine(each, unread, unstableBacklog.records))
+    const pause = timeSlicer(this.#options.clock, SLICE_MS)
+    for (const each of partitions) {
+      results.set(each.query, this.#measurementOf(each))
       await pause()
     }
     return queries.map(query => results.get(query) ?? null)
   }
 
-  /**
-   * The job counts of `measure`, once each share partition has finished reading ahead. Until then, delayed and blocked
-   * jobs that were just added would count as ready.
-   */
-  async count(queries: readonly QueueQuery[]): Promise<(JobCounts | null)[]> {
+  /** Unlike `measure`, waits for reading ahead, and counts no record as ready that may be delayed or blocked. */
+  async count(queries: readonly QueueQuery[]): Promise<(ExactJobCounts | null)[]> {
     const { clock } = this.#options
     const deadlineMs = clock.monotonicMs() + READ_AHEAD_TIMEOUT_MS
-    while ((await this.#load(queries)).some(({ stats }) => stats.isReadingAhead)) {
-      if (clock.monotonicMs() > deadlineMs) return queries.map(() => null)
-      await sleep(clock, READ_AHEAD_POLL_MS)
+    const results = new Map<QueueQuery, ExactJobCounts>()
+    for (let pending = queries; ; await sleep(clock, READ_AHEAD_POLL_MS)) {
+      const partitions = await this.#load(pending, READ_AHEAD_RECORDS_MAX)
+      const mayWait = clock.monotonicMs() < deadlineMs
+      const { reading = [], done = [] } = Object.groupBy(partitions, ({ stats }) =>
+        mayWait && stats.isReadingAhead ? 'reading' : 'done'
+      )
+      for (const each of await this.#measureUnread(done, false)) results.set(each.query, exactCountsOf(each))
+      if (reading.length === 0) return queries.map(query => results.get(query) ?? null)
+      pending = reading.map(({ query }) => query)
     }
-    return (await this.measure(queries)).map(measurement => measurement?.jobs ?? null)
+  }
+
+  /** Omits the partitions that this broker no longer leads. */
+  async #measureUnread(partitions: readonly LoadedPartition[], withAges: boolean): Promise<MeasuredPartition[]> {
+    const { backlogs } = this.#options
+    const unreadQueries = partitions.map(each => backlogQuery(each, each.stats.nextOffset))
+    const unstableQueries = partitions.map(each => backlogQuery(each, this.#unstableOffset(each)))
+    const [unreadBacklogs, unstableBacklogs] = await Promise.all([
+      backlogs.measure(unreadQueries, { withAges, budgetMs: BUDGET_MS }),
+      backlogs.measure(unstableQueries, { withAges: false, budgetMs: BUDGET_MS })
+    ])
+    return partitions.flatMap((each, index) => {
+      const [unread, unstable] = [unreadBacklogs[index], unstableBacklogs[index]]
+      if (!unread || !unstable) return []
+      const blockedRecords = each.stats.isFull ? unread.records : Math.min(unstable.records, unread.records)
+      return { ...each, unread, blockedRecords }
+    })
   }
 
   /** Loads the share partitions, and omits those that fail or time out. */
-  async #load(queries: readonly QueueQuery[]): Promise<LoadedPartition[]> {
+  async #load(queries: readonly QueueQuery[], readAheadRecords?: number): Promise<LoadedPartition[]> {
     const { clock } = this.#options
     const timeout = Promise.withResolvers<null>()
     const timer = clock.after(LOAD_TIMEOUT_MS, () => timeout.resolve(null))
     const pause = timeSlicer(clock, SLICE_MS)
     const loads: Promise<LoadedPartition | null>[] = []
     for (const query of queries) {
-      loads.push(Promise.race([this.#loadOne(query), timeout.promise]))
+      loads.push(Promise.race([this.#loadOne(query, readAheadRecords), timeout.promise]))
       await pause()
     }
     const partitions = await Promise.all(loads).finally(() => timer.cancel())
     return partitions.filter(each => each !== null)
   }
 
-  async #loadOne(query: QueueQuery): Promise<LoadedPartition | null> {
+  async #loadOne(query: QueueQuery, readAheadRecords?: number): Promise<LoadedPartition | null> {
     const { group: groupId, topicId, partition, ownerId } = query
     const { shares } = this.#options
     try {
-      const stats = await shares.stats({ groupId, topicId, partition }, ownerId)
+      const stats = await shares.stats({ groupId, topicId, partition }, ownerId, readAheadRecords)
       return { query, stats, settings: shares.settingsOf(groupId) }
     } catch (error) {
       if (error instanceof DataAccessError) return null
@@ -113,23 +138,35 @@ export class LeaderQueues {
     return Math.max(stats.nextOffset, offset ?? Number.POSITIVE_INFINITY)
   }
 
-  #combine({ query, stats, settings }: LoadedPartition, unread: Backlog, unstableRecords: number): QueueMeasurement {
+  #measurementOf({ query, stats, settings, unread, blockedRecords }: MeasuredPartition): QueueMeasurement {
     const { backlogs, totals } = this.#options
-    const { startOffset, nextOffset, inFlight, delayed, backingOff, deadLettersPending } = stats
-    const blockedRecords = stats.isFull ? unread.records : Math.min(unstableRecords, unread.records)
+    const { startOffset, nextOffset } = stats
     // With delayed delivery, unread records may not be due yet, so ignore their age. Unless it is full, the share
     // partition has read ahead in the log, so `stats` already covers the jobs that are due.
     const unreadAgeSeconds = settings.isDelayEnabled && !stats.isFull ? 0 : unread.lagSeconds
-    const [ready, blocked] = [stats.ready + unread.records - blockedRecords, stats.blockedByKey + blockedRecords]
     return {
       startOffset,
       endOffset: unread.endOffset,
-      jobs: { ready, inFlight, delayed, backingOff, blocked, deadLettersPending },
+      jobs: countsOf(stats, unread.records - blockedRecords, blockedRecords),
       totals: totals({ groupId: query.group, topic: query.topic, partition: query.partition }),
       oldestAgeSeconds: unreadAgeSeconds === null ? null : Math.max(unreadAgeSeconds, (stats.oldestAgeMs ?? 0) / 1000),
       headroomSeconds: startOffset < nextOffset ? backlogs.headroomSeconds(query, startOffset) : unread.headroomSeconds
     }
   }
+}
+
+function countsOf(stats: SharePartitionStats, unreadReady: number, unreadBlocked: number): JobCounts {
+  const { inFlight, delayed, backingOff, deadLettersPending } = stats
+  const [ready, blocked] = [stats.ready + unreadReady, stats.blockedByKey + unreadBlocked]
+  return { ready, inFlight, delayed, backingOff, blocked, deadLettersPending }
+}
+
+function exactCountsOf({ stats, settings, unread, blockedRecords }: MeasuredPartition): ExactJobCounts {
+  // Any unread records were then added during this request, and need not be counted.
+  if (stats.isReadToEnd) return { ...countsOf(stats, 0, 0), unclassified: 0 }
+  const readableRecords = unread.records - blockedRecords
+  const unclassified = holdsBackRecords(settings) || unread.isEstimate ? readableRecords : 0
+  return { ...countsOf(stats, readableRecords - unclassified, blockedRecords), unclassified }
 }
 
 function backlogQuery({ query: { group, topic, partition }, settings }: LoadedPartition, offset: number): BacklogQuery {
