@@ -10,6 +10,10 @@ export type JobFields<Data> = Omit<Job<Data>, 'attempt' | 'signal'>
 const NO_BYTES = Buffer.alloc(0)
 const EPOCH_MS = /^\d{1,15}$/
 
+export function jobIdOf(partition: number, { offset, headers }: BatchRecord): string {
+  return headers.findLast(({ key }) => key === JOB_ID_HEADER)?.value?.toString() || `${partition}:${offset}`
+}
+
 /** Throws a QueueError with the code UNDECODABLE if the codec throws. */
 export function decodeJob<Data>(
   queue: string,
@@ -19,7 +23,7 @@ export function decodeJob<Data>(
 ): JobFields<Data> {
   const { offset, key, value } = record
   const headers = Object.fromEntries(record.headers.map(header => [header.key, header.value?.toString() ?? '']))
-  const id = headers[JOB_ID_HEADER] || `${partition}:${offset}`
+  const id = jobIdOf(partition, record)
   const added = headers[ADDED_HEADER]
   const timestamp = added !== undefined && EPOCH_MS.test(added) ? Number(added) : record.timestamp
   try {

@@ -23,6 +23,7 @@ export type { Pause } from './check-parts.ts'
 export {
   type DeadLetterError,
   type DeadLetterOrigin,
+  deadLetterErrorHeaders,
   deadLetterHeaders,
   readDeadLetterError,
   readDeadLetterOrigin,
