@@ -9,6 +9,7 @@ export const DELAY_SETTING = 'share.delay.enable'
 export const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
 export const DEAD_LETTER_PREFIX = 'dlq.'
 const COPY_SETTING = 'errors.deadletterqueue.copy.record.enable'
+const KEEP_LOCKS_SETTING = 'share.lock.retention.enable'
 const BACKOFF_SETTING = 'share.retry.backoff.ms'
 const BACKOFF_MAX_SETTING = 'share.retry.backoff.max.ms'
 /** The broker's default for share.retry.backoff.max.ms. */
@@ -36,10 +37,12 @@ export function groupSettings(queue: string, options: Omit<QueueOptions, 'codec'
   const backoffMs = backoff === undefined ? null : millisecondsOf('backoff', backoff, DELAY_MS_MAX)
   if (backoffMs !== null) add('backoff', BACKOFF_SETTING, backoffMs)
   if (backoffMax !== undefined) {
-    add('backoffMax', BACKOFF_MAX_SETTING, millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX))
+    const maxMs = millisecondsOf('backoffMax', backoffMax, DELAY_MS_MAX)
+    add('backoffMax', BACKOFF_MAX_SETTING, maxMs)
+    if (backoffMs === null && maxMs < DEFAULT_BACKOFF_MS) add(null, BACKOFF_SETTING, maxMs)
   } else if (backoffMs !== null && backoffMs > BACKOFF_MAX_MS) add(null, BACKOFF_MAX_SETTING, backoffMs)
   if (ordered !== undefined) add('ordered', 'share.key.ordering.enable', booleanOf('ordered', ordered))
-  if (keepLocks !== undefined) add('keepLocks', 'share.lock.retention.enable', booleanOf('keepLocks', keepLocks))
+  if (keepLocks !== undefined) add('keepLocks', KEEP_LOCKS_SETTING, booleanOf('keepLocks', keepLocks))
   if (delays !== undefined) add('delays', DELAY_SETTING, booleanOf('delays', delays))
   if (deadLetter === false) add('deadLetter', DEAD_LETTER_SETTING, '')
   else if (deadLetter !== undefined) {
@@ -66,10 +69,13 @@ export function defaultSettings(
   groupConfigs: Configs | null
 ): DefaultSettings[] {
   const isUnset = (name: string): boolean =>
-    !groupConfigs?.get(name)?.isOwn && settings.every(each => each.name !== name)
+    !groupConfigs?.get(name)?.isOwn && settings.every(each => each.name !== name || each.option === null)
   const defaults: DefaultSettings[] = []
-  if (isUnset(BACKOFF_SETTING))
-    defaults.push({ option: 'backoff', values: new Map([[BACKOFF_SETTING, String(DEFAULT_BACKOFF_MS)]]) })
+  if (isUnset(BACKOFF_SETTING)) {
+    const max = settings.find(({ name }) => name === BACKOFF_MAX_SETTING) ?? groupConfigs?.get(BACKOFF_MAX_SETTING)
+    const backoffMs = Math.min(DEFAULT_BACKOFF_MS, Number(max?.value ?? BACKOFF_MAX_MS))
+    defaults.push({ option: 'backoff', values: new Map([[BACKOFF_SETTING, String(backoffMs)]]) })
+  }
   // A dead letter that its reader cannot process is already kept.
   if (isUnset(DEAD_LETTER_SETTING) && !queue.startsWith(DEAD_LETTER_PREFIX)) {
     const values = new Map([[DEAD_LETTER_SETTING, DEAD_LETTER_PREFIX + queue]]).set(COPY_SETTING, 'true')
@@ -79,12 +85,17 @@ export function defaultSettings(
 }
 
 /** Whether the broker has the setting, and the queue may replace its current value. */
-export function shouldApply({ name, option }: GroupSetting, currentConfigs: Configs): boolean {
+export function shouldApply({ name, value, option }: GroupSetting, currentConfigs: Configs): boolean {
   const entry = currentConfigs.get(name)
   if (entry === undefined) return false
-  if (option !== null || !entry.isOwn) return true
-  // A `backoff` option above the default maximum also sets share.retry.backoff.max.ms, to the same value. That is the
-  // only group override that a queue default may replace.
+  // Below metadata.version 29, the broker lists this setting but rejects even its default value.
+  if (name === KEEP_LOCKS_SETTING && value === 'false') return entry.isOwn
+  if (option !== null) return true
+  // A low `backoffMax` option lowers the default backoff, because the broker rejects a backoff above the maximum.
+  if (name === BACKOFF_SETTING) return entry.value === String(DEFAULT_BACKOFF_MS)
+  if (!entry.isOwn) return true
+  // A `backoff` option above the default maximum also sets share.retry.backoff.max.ms, to the same value. A later
+  // `backoff` option may replace that maximum.
   const isRaisedMax = name === BACKOFF_MAX_SETTING && Number(entry.value) > BACKOFF_MAX_MS
   return isRaisedMax && entry.value === currentConfigs.get(BACKOFF_SETTING)?.value
 }

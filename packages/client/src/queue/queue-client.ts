@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import { inNextTurn, nodeClock } from '@streambus/base/node'
 import {
   type Address,
+  BrokerError,
   type ClientLogin,
   type ClientTls,
   ClusterClient,
@@ -64,12 +65,18 @@ export class QueueClient {
     }
   }
 
-  configure(
+  /** Rejects with UNSUPPORTED if a setting needs a higher metadata.version. */
+  async configure(
     resource: ConfigResource,
     values: ReadonlyMap<string, string>,
     options?: Parameters<typeof setConfigs>[3]
   ): Promise<void> {
-    return this.retry(async () => setConfigs(await this.cluster.any(), resource, values, options))
+    try {
+      await this.retry(async () => setConfigs(await this.cluster.any(), resource, values, options))
+    } catch (cause) {
+      const needsUpgrade = cause instanceof BrokerError && cause.message.includes('requires metadata.version')
+      throw needsUpgrade ? new QueueError('UNSUPPORTED', cause.message, { cause }) : cause
+    }
   }
 
   close(): Promise<void> {

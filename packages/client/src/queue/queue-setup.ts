@@ -4,7 +4,7 @@ import { BrokerError, DEFAULT_RETRY, formatAddress } from '@streambus/wire-clien
 import { type ConfigResource, type Configs, describeConfigs } from '../admin/configs.ts'
 import { EARLIEST, logOffsets } from '../admin/list-offsets.ts'
 import { MissingBrokers } from '../admin/missing-brokers.ts'
-import { alterShareOffsets, fetchShareOffsets } from '../admin/share-groups.ts'
+import { alterShareOffsets, fetchShareOffsets, type ShareOffset } from '../admin/share-groups.ts'
 import type { NewTopic } from '../admin/topics.ts'
 import { findCoordinator } from '../coordinators.ts'
 import { applyDeduplicationWindow } from './deduplication-window.ts'
@@ -22,7 +22,7 @@ import {
   shouldApply
 } from './group-settings.ts'
 import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
-import { ACCEPT_DEAD_LETTERS, ensureDeadLetterTopic, ensureTopic, lacksOptIn, topicConfigs } from './queue-topics.ts'
+import { ensureDeadLetterTopic, ensureQueueTopic, lacksOptIn } from './queue-topics.ts'
 
 export interface QueueSetupOptions {
   readonly client: QueueClient
@@ -110,18 +110,21 @@ export class QueueSetup {
   }
 
   async #setUp(): Promise<void> {
-    const { client, topic, groupId, settings } = this.#options
+    const { client, topic, groupId, settings, deduplicationWindowMs: windowMs, onWarning } = this.#options
     await this.#checkBroker()
     const groupConfigs = await client.describe(this.#group)
     if (groupConfigs !== null) this.#checkSupport(settings, groupConfigs)
     this.#wasUnconfigured ||= groupConfigs?.get(RESET_SETTING)?.isOwn === false
-    const isNew = await this.#ensureQueueTopic(groupConfigs)
+    const isNew = await ensureQueueTopic(client, topic, windowMs ?? 0)
+    if (windowMs !== null) await applyDeduplicationWindow(client, topic.name, windowMs, onWarning)
     if (groupConfigs === null) this.#warnUnchecked()
     const appliedSettings = groupConfigs === null ? [] : await this.#configure(settings, groupConfigs)
     this.#storedResetPolicy = appliedSettings.find(({ name }) => name === RESET_SETTING)?.value ?? null
     // If the topic exists and no group option is set, this queue may only produce: do not create an unused group.
     const hasGroupOptions = groupId !== topic.name || settings.some(({ option }) => option !== null)
     if (isNew || hasGroupOptions) await this.#initializeGroup(groupConfigs)
+    // The workers may lack the ACLs that this producer has. They report what it cannot apply.
+    else if (this.#storedResetPolicy !== null) await this.#applyDefaults(groupConfigs)
   }
 
   /** The group's own share.auto.offset.reset. Null if it has none, or if the principal may not read it. */
@@ -133,7 +136,7 @@ export class QueueSetup {
   /** Initializes the group's offsets, so that its backlog and metrics include jobs added before a worker joins. */
   async #initializeGroup(groupConfigs: Configs | null): Promise<void> {
     const { client, groupId, topic, onWarning } = this.#options
-    await this.#applyDefaults(groupConfigs)
+    this.#warnOfDefaults(await this.#applyDefaults(groupConfigs))
     const policy = this.#resetPolicy(groupConfigs)
     const isApacheKafka = groupConfigs?.has(DELAY_SETTING) === false
     if (policy !== null && (isApacheKafka || policy.trim().toLowerCase() !== 'earliest')) return
@@ -143,22 +146,47 @@ export class QueueSetup {
     onWarning(new QueueError('NON_EMPTY_GROUP', `${reason}; an administrator must set ${RESET_SETTING}=earliest`))
   }
 
-  /** Gives a new queue a backoff and a dead-letter topic, or warns once. An existing queue keeps its behavior. */
-  async #applyDefaults(groupConfigs: Configs | null): Promise<void> {
-    const { client, groupId, topic, settings, onWarning } = this.#options
+  /** Gives a new queue a backoff and a dead-letter topic, and resolves to a description of each failure. */
+  async #applyDefaults(groupConfigs: Configs | null): Promise<string[]> {
+    const { client, groupId, topic, settings } = this.#options
     const defaults = defaultSettings(topic.name, settings, groupConfigs)
-    if (defaults.length === 0 || !(this.#wasUnconfigured || (await isUnusedGroup(client, groupId)))) return
+    if (defaults.length === 0) return []
+    const offsets = await readOffsets(client, groupId)
+    if (!this.#isNewGroup(offsets)) {
+      if (groupConfigs === null || offsets === null || offsets.some(each => each.topic === topic.name)) return []
+      return defaults.map(({ option }) => `${WITHOUT_DEFAULT[option]} (group ${groupId} already runs other topics)`)
+    }
     const problems: string[] = []
     for (const each of defaults) {
       await this.#applyDefault(each, groupConfigs).catch(error => {
         if (isTransient(error) || (error instanceof QueueError && error.code === 'CLOSED')) throw error
-        problems.push(`${WITHOUT_DEFAULT[each.option]} (${messageOf(error)})`)
+        const lacksIfUnset = error instanceof BrokerError && error.errorName === 'INVALID_REQUEST'
+        const reason = lacksIfUnset ? 'this StreamBus release cannot store a default' : messageOf(error)
+        problems.push(`${WITHOUT_DEFAULT[each.option]} (${reason})`)
       })
     }
+    return problems
+  }
+
+  /**
+   * A group that is in use keeps its behavior. It is still new if only a dead-letter reader has used it, or if a
+   * principal without AlterConfigs has initialized it and no job is finished. Null offsets are unknown.
+   */
+  #isNewGroup(offsets: readonly ShareOffset[] | null): boolean {
+    const { name } = this.#options.topic
+    if (offsets === null) return this.#wasUnconfigured
+    return offsets
+      .filter(({ topic }) => topic === name || !topic.startsWith(DEAD_LETTER_PREFIX))
+      .every(({ startOffset }) => this.#wasUnconfigured && (startOffset ?? 0) === 0)
+  }
+
+  #warnOfDefaults(problems: readonly string[]): void {
+    const { topic, onWarning } = this.#options
     if (problems.length === 0 || this.#hasWarnedOfDefaults) return
     this.#hasWarnedOfDefaults = true
     const remedy =
-      'an administrator can set it up with the options backoff and deadLetter, or with 0 and false to accept this'
+      "on StreamBus, an administrator can set it up with { backoff: '1s', deadLetter: true }; " +
+      'to accept this behavior, pass { backoff: 0, deadLetter: false }'
     onWarning(new QueueError('DEFAULTS_NOT_APPLIED', `queue ${topic.name} ${problems.join(', and ')}; ${remedy}`))
   }
 
@@ -166,7 +194,7 @@ export class QueueSetup {
   async #applyDefault({ values }: DefaultSettings, groupConfigs: Configs | null): Promise<void> {
     const { client, topic } = this.#options
     const names = [...values.keys()]
-    if (groupConfigs === null) throw new Error('the principal lacks DescribeConfigs on the group')
+    if (groupConfigs === null) throw new Error('checking that requires DescribeConfigs on the group')
     if (!names.every(name => groupConfigs.has(name))) throw new Error(`the broker has no ${names[0]}`)
     const deadLetterTopic = values.get(DEAD_LETTER_SETTING)
     if (deadLetterTopic !== undefined) {
@@ -197,7 +225,7 @@ export class QueueSetup {
     )
     if (unsupportedSetting === undefined) return
     const reason = `the ${unsupportedSetting.option} option needs the group setting ${unsupportedSetting.name}, which this broker does not have`
-    throw new QueueError('UNSUPPORTED', `${reason}; remove the option, or use a StreamBus broker`)
+    throw new QueueError('UNSUPPORTED', `${reason}; remove the option, or use a current StreamBus broker`)
   }
 
   #warnUnchecked(): void {
@@ -275,18 +303,6 @@ export class QueueSetup {
     return [...new Set(partitions.map(({ leaderId }) => leaderId))].filter(leaderId => leaderId >= 0)
   }
 
-  /** Resolves to whether the topic was missing. */
-  async #ensureQueueTopic(groupConfigs: Configs | null): Promise<boolean> {
-    const { client, topic, deduplicationWindowMs: windowMs, onWarning } = this.#options
-    const configs = topicConfigs(windowMs ?? 0)
-    // The reader of a dead-letter topic may start before the queue that it belongs to.
-    if (topic.name.startsWith(DEAD_LETTER_PREFIX) && groupConfigs?.has(DEAD_LETTER_SETTING))
-      configs.push(ACCEPT_DEAD_LETTERS)
-    const isNew = await ensureTopic(client, { ...topic, configs })
-    if (windowMs !== null) await applyDeduplicationWindow(client, topic.name, windowMs, onWarning)
-    return isNew
-  }
-
   async #ensureDeadLetterTopic(name: string, groupConfigs: Configs): Promise<void> {
     const { client, topic, onWarning } = this.#options
     try {
@@ -315,12 +331,12 @@ function isSameValue(actual: string | null, desiredValue: string): boolean {
   )
 }
 
-/** Whether the group has no state for any topic. False if the principal may not read that. */
-async function isUnusedGroup(client: QueueClient, groupId: string): Promise<boolean> {
+/** The group's offsets for all topics. Null if the principal may not read them, or the group is unusable. */
+async function readOffsets(client: QueueClient, groupId: string): Promise<ShareOffset[] | null> {
   try {
-    return (await client.retry(() => fetchShareOffsets(client.cluster, [groupId]))).length === 0
+    return await client.retry(() => fetchShareOffsets(client.cluster, [groupId]))
   } catch (error) {
-    if (isUnusableGroup(error)) return false
+    if (isUnusableGroup(error)) return null
     throw error
   }
 }

@@ -1,11 +1,13 @@
 // Creates the topic of a queue and its dead-letter topic.
 import { DELAY_MS_MAX, Errors } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
+import type { Configs } from '../admin/configs.ts'
 import { LATEST, listOffsets } from '../admin/list-offsets.ts'
 import { createTopics, type NewTopic } from '../admin/topics.ts'
 import { check } from '../check.ts'
 import { QueueError } from './errors.ts'
 import { isDenied } from './explain.ts'
+import { DEAD_LETTER_PREFIX } from './group-settings.ts'
 import type { QueueClient } from './queue-client.ts'
 
 /** A job with the largest delay header is retained for a week after it is due. */
@@ -13,9 +15,9 @@ const RETENTION_MS = 2 * DELAY_MS_MAX
 const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
 /** Added to the dead-letter topic's max.message.bytes, because a dead letter has more headers than its job. */
 const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
-export const ACCEPT_DEAD_LETTERS = { name: DEAD_LETTER_OPT_IN, value: 'true' }
+const ACCEPT_DEAD_LETTERS = { name: DEAD_LETTER_OPT_IN, value: 'true' }
 
-export function topicConfigs(retentionMsMin = 0): { name: string; value: string }[] {
+function topicConfigs(retentionMsMin = 0): { name: string; value: string }[] {
   return [
     { name: 'retention.ms', value: String(Math.max(RETENTION_MS, retentionMsMin)) },
     // The broker's default may be compaction, which would delete all but the last job of each key.
@@ -23,8 +25,18 @@ export function topicConfigs(retentionMsMin = 0): { name: string; value: string 
   ]
 }
 
-/** Creates the topic if it is missing. Resolves to whether it was missing. */
-export async function ensureTopic(client: QueueClient, topic: NewTopic): Promise<boolean> {
+/** Creates a queue's topic if it is missing. Resolves to whether it was missing. */
+export function ensureQueueTopic(client: QueueClient, topic: NewTopic, retentionMsMin: number): Promise<boolean> {
+  const configs = topicConfigs(retentionMsMin)
+  const ensurePlainTopic = (): Promise<boolean> => ensureTopic(client, { ...topic, configs })
+  if (!topic.name.startsWith(DEAD_LETTER_PREFIX)) return ensurePlainTopic()
+  // The reader of a dead-letter topic may start before the queue that it belongs to. Apache Kafka rejects the setting.
+  return ensureTopic(client, { ...topic, configs: [...configs, ACCEPT_DEAD_LETTERS] }).catch(error =>
+    error instanceof BrokerError && error.errorName === 'INVALID_CONFIG' ? ensurePlainTopic() : Promise.reject(error)
+  )
+}
+
+async function ensureTopic(client: QueueClient, topic: NewTopic): Promise<boolean> {
   const subject = `topic ${topic.name}`
   let wasMissing = false
   await client.retry(async () => {
@@ -53,12 +65,19 @@ export async function ensureDeadLetterTopic(client: QueueClient, name: string, s
   await ensureTopic(client, { name, replicationFactor: source.replicationFactor, configs })
   const resource = { type: 'topic', name } as const
   const current = await client.describe(resource)
-  const isOptedIn = current?.get(DEAD_LETTER_OPT_IN)?.isOwn === true
-  const missing = (isOptedIn ? sizeConfigs : configs).filter(each => current?.get(each.name)?.isOwn === false)
+  if (current === null) return
+  const isOptedIn = current.get(DEAD_LETTER_OPT_IN)?.isOwn === true
+  const missing = (isOptedIn ? sizeConfigs : configs).filter(each => lacksSetting(current, each.name, each.value))
   if (missing.length === 0 || !(await isNeverWritten(client, name))) return
   await client.configure(resource, new Map(missing.map(each => [each.name, each.value]))).catch(error => {
     if (!isDenied(error)) throw error
   })
+}
+
+/** False if the topic has its own value, or inherits a limit that is at least as high. A limit of −1 means none. */
+function lacksSetting(configs: Configs, name: string, value: string): boolean {
+  const entry = configs.get(name)
+  return entry?.isOwn === false && entry.value !== '-1' && !(Number(entry.value) >= Number(value))
 }
 
 /** Whether the broker has rejected a dead-letter topic only because the topic does not accept dead letters yet. */

@@ -11,6 +11,7 @@ users:
   minimal: { password: { file: password } }
   checker: { password: { file: password } }
   writer: { password: { file: password } }
+  creator: { password: { file: password } }
 acls:
   - { principal: minimal, topic: jobs-, prefix: true, allow: [read, write] }
   - { principal: minimal, group: jobs-, prefix: true, allow: read }
@@ -19,6 +20,10 @@ acls:
   - { principal: checker, topic: dlq.jobs-, prefix: true, allow: describe }
   - { principal: checker, group: jobs-own, allow: alter-configs }
   - { principal: writer, topic: jobs-, prefix: true, allow: write }
+  - { principal: creator, topic: jobs-, prefix: true, allow: [create, describe] }
+  - { principal: creator, group: jobs-, prefix: true, allow: [describe-configs, alter-configs] }
+  - { principal: creator, topic: dlq.jobs-, prefix: true, allow: [create, read] }
+  - { principal: creator, group: dlq.jobs-, prefix: true, allow: read }
 `
 const directory = tempDir('queue-security')
 let broker: TestBroker
@@ -122,4 +127,13 @@ test('a wrong password and an untrusted CA are fatal', async () => {
   await expect(worker.ready()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
   await expect(openQueue({ ...as('minimal'), tls: true }).queue.add(1)).rejects.toThrow('untrusted CA: set tls.ca')
   await expect(openQueue({ ...as('minimal'), tls: false }).queue.add(1)).rejects.toThrow('the tls option')
+})
+
+test('a dead-letter reader with only Create and Read may start before its queue', async () => {
+  const { queue, name, errors } = openQueue(as('creator'))
+  await openQueue(as('creator'), `dlq.${name}`).queue.ready()
+  await queue.ready()
+  expect(errors).toEqual([])
+  // This principal may only check the options.
+  await openQueue({ ...as('checker'), backoff: '1s', deadLetter: true }, name).queue.ready()
 })

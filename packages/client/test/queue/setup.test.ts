@@ -152,3 +152,50 @@ test('a late initialization by another process does not undo a cancellation', as
   await withClient(connection(), cluster => alterShareOffsets(cluster, name, offsets, { ifUnset: true }))
   expect(await offsetsOf(name)).toMatchObject([{ startOffset: 1 }])
 })
+
+test('a producer that is the first to configure the group stores the defaults', async () => {
+  const { queue, name } = open({}, await existingTopic())
+  await queue.schedule('yearly', { cron: '@yearly' })
+  expect(await settingsOf(name)).toMatchObject({ [BACKOFF]: '1000', [DEAD_LETTER]: `dlq.${name}` })
+})
+
+test.for([0, 1])('a group without settings is new only if it has finished no job: offset %i', async offset => {
+  const { queue, name, errors } = open({}, await existingTopic())
+  await withClient(connection(), cluster => alterShareOffsets(cluster, name, [{ topic: name, partition: 0, offset }]))
+  await queue.work(() => {}).ready()
+  expect([BACKOFF in (await settingsOf(name)), errors]).toEqual([offset === 0, []])
+})
+
+test('a dead-letter reader may start first in the same group', async () => {
+  const group = uniqueName()
+  const { queue, name } = open({ group })
+  await open({ group }, `dlq.${name}`).queue.ready()
+  await queue.ready()
+  expect(await settingsOf(group)).toMatchObject({ [DEAD_LETTER]: `dlq.${name}` })
+})
+
+test('a new queue warns if its group is in use without the defaults', async () => {
+  const group = await existingTopic()
+  await withClient(connection(), cluster =>
+    alterShareOffsets(cluster, group, [{ topic: group, partition: 0, offset: 1 }])
+  )
+  const { queue, errors } = open({ group })
+  await queue.work(() => {}).ready()
+  expect(errors).toMatchObject([{ code: 'DEFAULTS_NOT_APPLIED', message: expect.stringContaining('other topics') }])
+  expect(await settingsOf(group)).not.toHaveProperty([BACKOFF])
+})
+
+test.for([true, false])('backoffMax lowers the default backoff; a producer came first: %s', async isSecond => {
+  const { queue, name, errors } = open({ backoffMax: 200 })
+  if (isSecond) await open({}, name).queue.ready()
+  await queue.ready()
+  expect([(await settingsOf(name))[BACKOFF], errors]).toEqual(['200', []])
+})
+
+test('a queue does not lower the limits that an existing dead-letter topic inherits', async () => {
+  const topics = { small: { config: { 'max.message.bytes': 1000 } }, 'dlq.small': {} }
+  await using other = await startBroker({ memory: true, config: { 'log.retention.ms': -1 }, topics })
+  await openQueue(other.clients.queue, 'small').queue.counts()
+  const names = Object.keys(await ownConfigs(other.bootstrap, { type: 'topic', name: 'dlq.small' }))
+  expect(names).toEqual(['cleanup.policy', 'errors.deadletterqueue.group.enable'])
+})
