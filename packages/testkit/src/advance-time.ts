@@ -98,8 +98,8 @@ async function advance(rig: Rig, durationMs: number): Promise<void> {
 }
 
 async function expiringJobs(rig: Rig): Promise<ExpiringJobs[]> {
-  const jobs = (await callAllAgents(rig, agent => agent.unfinishedJobs())).flat()
-  return jobs.length === 0 ? [] : (await callAllAgents(rig, agent => agent.expiringJobs(jobs))).flat()
+  const reports = await callAllAgents(rig, agent => agent.unfinishedJobs())
+  return (await callAllAgents(rig, agent => agent.expiringJobs(reports))).flat()
 }
 
 async function shortenCleanupPauses(rig: Rig, durationMs: number): Promise<void> {

@@ -101,3 +101,12 @@ test('every occurrence of a schedule runs', LONG, async () => {
   await target.waitForLag('jobs', { timeoutMs: 60_000 })
   expect([handler.mock.calls.length, warnings()]).toEqual([60, []])
 })
+
+test('a worker that is still creating its group runs the jobs of an existing topic', LONG, async () => {
+  const { target, queue } = await open(() => startBroker({ memory: true, topics: ['jobs'] }))
+  await queue.add(1, { delay: '2 days' })
+  const handler = vi.fn()
+  queue.work(handler)
+  await target.advanceTime('400 days')
+  expect(handler).toHaveBeenCalledOnce()
+})

@@ -24,17 +24,36 @@ export interface ExpiringJobs extends UnfinishedJobs {
   readonly headroomMs: number
 }
 
+export interface CoordinatorReport {
+  readonly jobs: readonly UnfinishedJobs[]
+  /** The topics for which a share group has start offsets. */
+  readonly topics: readonly string[]
+}
+
 export function queueRetentionCommands(context: AgentContext, clock: Clock) {
   return {
     /** The unfinished jobs of the share groups that this broker coordinates. */
     unfinishedJobs: () => unfinishedJobs(context),
     /** Adds the headroom, and omits the partitions that this broker does not lead. */
-    expiringJobs: async (all: readonly UnfinishedJobs[]) =>
-      all.flatMap(jobs => withHeadroom(context, clock, jobs) ?? [])
+    async expiringJobs(reports: readonly CoordinatorReport[]) {
+      const all = [...reports.flatMap(({ jobs }) => jobs), ...jobsWithoutGroup(context, reports)]
+      return all.flatMap(jobs => withHeadroom(context, clock, jobs) ?? [])
+    }
   }
 }
 
-async function unfinishedJobs({ parts }: AgentContext): Promise<UnfinishedJobs[]> {
+/** A producer on an existing topic only configures the group that is named like it. The first worker creates it. */
+function* jobsWithoutGroup({ parts }: AgentContext, reports: readonly CoordinatorReport[]): Generator<UnfinishedJobs> {
+  const { image } = parts().controller
+  for (const name of image.configuredGroups()) {
+    if (image.configsOf('group', name).get('share.auto.offset.reset') !== 'earliest') continue
+    if (reports.some(({ topics }) => topics.includes(name))) continue
+    for (const partition of image.topicByName(name)?.partitions.keys() ?? [])
+      yield { group: name, topic: name, partition, startOffset: 0, hasWorkers: false, hasDueJobs: true, progress: 0 }
+  }
+}
+
+async function unfinishedJobs({ parts }: AgentContext): Promise<CoordinatorReport> {
   const { coordinators, queues } = parts()
   const groups = [...coordinators.groups.runtime.shards()].flatMap(shard => [...shard.groups()])
   // The result of `queues.all()` is cached, and may precede the last time skip.
@@ -52,7 +71,7 @@ async function unfinishedJobs({ parts }: AgentContext): Promise<UnfinishedJobs[]
       }
     }
   }
-  return result
+  return { jobs: result, topics: views.flatMap(view => view?.partitions.map(({ topic }) => topic) ?? []) }
 }
 
 /** The broker's own headroom estimate does not fit here: it ignores skipped time, and assumes that writes continue. */
