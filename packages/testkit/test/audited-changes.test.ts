@@ -27,7 +27,7 @@ const EXPECTED_ENTRIES = [
   ].join('; ')}`,
   'CreatePartitions: topic orders: 3 partitions',
   'AlterConfigs: topic orders: all configuration overrides replaced; topic orders: retention.ms=60000',
-  'IncrementalAlterConfigs: topic orders: retention.ms deleted',
+  'IncrementalAlterConfigs: topic orders: retention.ms deleted; topic orders: segment.ms, if unset, set to 60000',
   'CreateAcls: added: User:bob may read topic orders',
   'DeleteAcls: deleted: ACLs of all principals for orders; deleted: User:bob may read topic orders',
   'AlterUserScramCredentials: user eve: added, with a password for SCRAM-SHA-256',
@@ -61,8 +61,9 @@ async function sendAll(connection: Connection): Promise<void> {
   const resources = [{ ...topic, configs: [config] }]
   await connection.send(protocol.alterConfigsApi, { resources, validateOnly: false })
   const deleted = [{ name: 'retention.ms', configOperation: 1, value: null }]
+  const ifUnset = { name: 'segment.ms', configOperation: protocol.SET_IF_UNSET_OPERATION, value: '60000' }
   await connection.send(protocol.incrementalAlterConfigsApi, {
-    resources: [{ ...topic, configs: deleted }],
+    resources: [{ ...topic, configs: [...deleted, ifUnset] }],
     validateOnly: false
   })
   const creations = [{ ...rule, resourcePatternType: 3, permissionType: 3 }]

@@ -43,6 +43,7 @@ import {
   purgeTopicApi,
   removeRaftVoterApi,
   restoreGroupOffsetsApi,
+  SET_IF_UNSET_OPERATION,
   undeleteTopicApi,
   unregisterBrokerApi,
   updateFeaturesApi,
@@ -116,7 +117,8 @@ function configResourceText({ resourceType, resourceName }: { resourceType: numb
 }
 
 function configText({ name, value, configOperation = 0 }: ConfigChange, { isShown }: ChangeContext): string {
-  const change = CONFIG_CHANGES[configOperation] ?? ' ? '
+  const change =
+    configOperation === SET_IF_UNSET_OPERATION ? ', if unset, set to ' : (CONFIG_CHANGES[configOperation] ?? ' ? ')
   if (configOperation === 1) return `${name}${change}`
   return `${name}${change}${isShown(name) ? (value ?? 'nothing') : '(hidden)'}`
 }
