@@ -55,9 +55,6 @@ export async function applyDeduplicationWindow(
 }
 
 function explained(cause: unknown, requirement: string): unknown {
-  if (cause instanceof BrokerError && cause.message.includes('metadata.version')) {
-    return new QueueError('UNSUPPORTED', cause.message, { cause })
-  }
   const remedy = 'an administrator must set that, or grant AlterConfigs on the topic'
   return isDenied(cause) ? new QueueError(cause.errorName, `${requirement}; ${remedy}`, { cause }) : cause
 }

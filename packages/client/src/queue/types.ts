@@ -152,8 +152,11 @@ export interface WorkerOptions<Data = unknown> {
   readonly timeout?: Duration | undefined
   /** Called once the broker has confirmed the completion. */
   readonly onCompleted?: ((job: Job<Data>) => unknown) | undefined
-  /** Called when the handler throws or times out, but not for a `RetryError`. Default: the queue's `onError`. */
-  readonly onFailed?: ((job: Job<Data>, error: unknown, failure: Failure) => unknown) | undefined
+  /**
+   * Called when the handler throws or times out, but not for a `RetryError`. Default: the queue's `onError`. The worker
+   * always passes one `failure`. It is a rest parameter, so that code that calls a hook with two arguments compiles.
+   */
+  readonly onFailed?: ((job: Job<Data>, error: unknown, ...failure: Failure[]) => unknown) | undefined
 }
 
 export interface CloseOptions {
