@@ -70,8 +70,7 @@ export interface ResponseSource {
   listen(onResponse: (frame: Buffer) => void, onError: (error: Error) => void): void
 }
 
-/** Reported to the broker in ApiVersions v3+. */
-/** A share group's coordinator recognizes `streambus/queue` workers by this name. */
+/** Reported to the broker in ApiVersions v3+. A share group's coordinator recognizes queue workers by this name. */
 const SOFTWARE = { clientSoftwareName: 'streambus', clientSoftwareVersion: '0.2.0' } as const
 
 const CONNECT_TIMEOUT_MS = 10_000

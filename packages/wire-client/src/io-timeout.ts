@@ -3,11 +3,13 @@ import type { Clock, Timer } from '@streambus/base'
 
 const STEP_COUNT = 10
 const STEP_MS_MAX = 60_000
+/** A timer that is at least this late means a blocked event loop, rather than a busy one. */
+const BLOCKED_MS = 250
 
 /**
  * After the event loop was blocked, Node runs expired timers before it reads sockets, so a plain timer fires although
- * the response has arrived. This timeout runs in ten or more steps, and a step counts only its own length, however late
- * it ends. That leaves time for a large response or the rest of a handshake. Sockets are read after the last step.
+ * the response has arrived. This timeout runs in steps of a tenth, and a step with a block counts only its own
+ * length. That leaves time for a large response or the rest of a handshake. Sockets are read after the last step.
  */
 export class IoTimeout implements Timer {
   readonly #clock: Clock
@@ -40,7 +42,14 @@ export class IoTimeout implements Timer {
     const stepMs = Math.min(this.#stepMs, this.#laterStepsMs)
     this.#laterStepsMs -= stepMs
     this.#stepEndMs = this.#clock.monotonicMs() + stepMs
-    this.#timer = this.#clock.after(stepMs, () => (this.#laterStepsMs > 0 ? this.#startStep() : this.#fireAfterIo()))
+    this.#timer = this.#clock.after(stepMs, () => this.#endStep())
+  }
+
+  #endStep(): void {
+    const lateMs = Math.max(0, Math.floor(this.#clock.monotonicMs() - this.#stepEndMs))
+    if (lateMs < BLOCKED_MS) this.#laterStepsMs = Math.max(0, this.#laterStepsMs - lateMs)
+    if (this.#laterStepsMs > 0) this.#startStep()
+    else this.#fireAfterIo()
   }
 
   #fireAfterIo(): void {

@@ -43,7 +43,7 @@ export async function retry<T>(
         return await run(attempt)
       } catch (error) {
         const delayMs = pauseMs(policy, attempt)
-        if (!options.isWorthRetrying(error) || delayMs > timeout.remainingMs) throw error
+        if (!options.isWorthRetrying(error) || Math.max(delayMs, 1) > timeout.remainingMs) throw error
         options.onRetry?.(error, attempt)
         await sleep(clock, delayMs)
       }

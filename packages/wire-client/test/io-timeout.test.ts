@@ -38,6 +38,15 @@ test('a blocked event loop uses only a tenth of the timeout', () => {
   expect(onTimeout).toHaveBeenCalledOnce()
 })
 
+test('a busy event loop does not extend the timeout', () => {
+  const { clock, block, advance } = blockableClock()
+  const onTimeout = vi.fn()
+  const timeout = new IoTimeout(clock, 500, onTimeout)
+  for (let turn = 0; turn < 5; turn++) block(100)
+  advance(0)
+  expect([timeout.remainingMs, onTimeout.mock.calls.length]).toEqual([0, 1])
+})
+
 test('a response that arrives during a block in the last step cancels the timeout', () => {
   const { clock, block, advance } = blockableClock()
   const onTimeout = vi.fn()
@@ -58,4 +67,14 @@ test('a retriable error is retried after a block that outlasted the retry deadli
   }
   const onRetry = (): void => queueMicrotask(() => advance(DEFAULT_RETRY.pauseMs))
   expect(await retry(run, { clock, policy: DEFAULT_RETRY, isWorthRetrying: () => true, onRetry })).toBe(1)
+})
+
+test('a retry without a backoff ends at its deadline', async () => {
+  const { clock, advance } = blockableClock()
+  const run = async (): Promise<never> => {
+    advance(2 * DEFAULT_RETRY.totalMs)
+    throw new Error('not the leader')
+  }
+  const hooks = { isWorthRetrying: () => true, onRetry: () => expect.fail('retried') }
+  await expect(retry(run, { clock, policy: { ...DEFAULT_RETRY, pauseMs: 0 }, ...hooks })).rejects.toThrow('leader')
 })
