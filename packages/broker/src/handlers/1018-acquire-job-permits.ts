@@ -9,8 +9,11 @@ const NO_PERMITS = { count: 0, waitMs: 0 }
 export function acquireJobPermitsHandler({ groups }: Services<'groups'>): HandlerOf<typeof acquireJobPermitsApi> {
   return handler(acquireJobPermitsApi, async (request, { access }) => {
     if (!access.isAllowed('READ', 'GROUP', request.groupId)) return { ...GROUP_DENIED, ...NO_PERMITS }
-    if (Math.min(request.count, request.limit, request.windowMs) < 1)
-      return { ...invalidRequestError('the count, the limit and the window must be positive'), ...NO_PERMITS }
+    if (request.count < 0 || Math.min(request.limit, request.windowMs) < 1)
+      return {
+        ...invalidRequestError('the count must be at least 0, and the limit and window at least 1'),
+        ...NO_PERMITS
+      }
     try {
       return { ...NO_ERROR, ...(await groups.share.acquirePermits(request)) }
     } catch (error) {

@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import { DUE_AHEAD_MS_MAX } from '@streambus/protocol'
 import { IoTimeout } from '@streambus/wire-client'
-import type { AckDetails, Delivery, Outcome } from '../share/partition-locks.ts'
+import type { AckDetails, AckResult, Delivery, Outcome } from '../share/partition-locks.ts'
 import { captureContext } from './async-context.ts'
 import { errorTextOf } from './error-text.ts'
 import { isRejectError, isRetryError, QueueError, type RetryError } from './errors.ts'
@@ -23,6 +23,8 @@ export interface JobAttemptsOptions<Data> {
   readonly onFailed: (job: Job<Data>, error: unknown, failure: Failure) => void
   readonly onError: (error: Error) => void
 }
+
+type OnAckResult = (result: AckResult) => void
 
 /** All application code runs in a copy of the async context in which this object was created. */
 export class JobAttempts<Data> {
@@ -66,14 +68,14 @@ export class JobAttempts<Data> {
       job = new RunningJob(decodeJob(queue, codec, delivery.partition, delivery), delivery)
     } catch (error) {
       this.#inContext(onError, error as QueueError)
-      return this.#acknowledge(delivery, null, 'reject', errorTextOf(error))
+      return this.#acknowledge(delivery, 'reject', errorTextOf(error))
     }
     this.#runningJobs.set(delivery, job)
     try {
       const result = Promise.resolve(handler(job))
       if (timeoutMs === undefined) await result
       else if (await this.#timesOut(result, timeoutMs)) return this.#timeOut(delivery, job, result)
-      this.#acknowledge(delivery, job, 'accept')
+      this.#complete(delivery, job)
     } catch (error) {
       if (isRetryError(error)) this.#retry(delivery, job, error)
       else this.#fail(delivery, job, error)
@@ -126,12 +128,12 @@ export class JobAttempts<Data> {
     const timer = clock.after(delivery.group.lockDurationMs, () => overdue.resolve(null))
     result.then(overdue.resolve, () => overdue.resolve(null))
     this.#overdueJobs.add(overdue)
+    const onResult = this.#reportFailure(delivery, job, error)
     void overdue.promise.then(() => {
       timer.cancel()
       this.#overdueJobs.delete(overdue)
-      this.#acknowledge(delivery, job, 'release', errorTextOf(error))
+      this.#acknowledge(delivery, 'release', errorTextOf(error), onResult)
     })
-    this.#reportFailure(delivery, job, error)
   }
 
   #retry(delivery: Delivery, job: Job<Data>, cause: RetryError): void {
@@ -142,32 +144,46 @@ export class JobAttempts<Data> {
       this.#fail(delivery, job, new QueueError('UNSUPPORTED', message, { cause }))
     } else if (retryDelayMs > DUE_AHEAD_MS_MAX) {
       this.#fail(delivery, job, new RangeError('the runAt of a RetryError may be at most 400 days ahead', { cause }))
-    } else this.#acknowledge(delivery, job, 'release', { retryDelayMs })
+    } else {
+      this.#acknowledge(delivery, 'release', { retryDelayMs }, result => {
+        if (!result.isConfirmed || result.delayError === undefined) return
+        const error = new QueueError('RETENTION_TOO_SHORT', result.delayError.message, { cause: result.delayError })
+        this.#reportFailure(delivery, job, error)?.(result)
+      })
+    }
+  }
+
+  #complete(delivery: Delivery, job: Job<Data>): void {
+    const { onCompleted } = this.#options
+    this.#acknowledge(delivery, 'accept', undefined, ({ isConfirmed }) => {
+      if (isConfirmed && onCompleted !== undefined) this.#inContext(onCompleted, job)
+    })
   }
 
   #fail(delivery: Delivery, job: Job<Data>, error: unknown): void {
-    this.#reportFailure(delivery, job, error)
-    this.#acknowledge(delivery, job, isRejectError(error) ? 'reject' : 'release', errorTextOf(error))
+    const onResult = this.#reportFailure(delivery, job, error)
+    this.#acknowledge(delivery, isRejectError(error) ? 'reject' : 'release', errorTextOf(error), onResult)
   }
 
-  #reportFailure(delivery: Delivery, job: Job<Data>, error: unknown): void {
+  /**
+   * Calls `onFailed` at once, unless the failure should end the job. Then the returned callback calls it, because the
+   * job can run again if the broker does not confirm the acknowledgement.
+   */
+  #reportFailure(delivery: Delivery, job: Job<Data>, error: unknown): OnAckResult | undefined {
     const { onFailed, deliveryCountLimit } = this.#options
+    const report = (isFinal: boolean | null): void => this.#inContext(onFailed, job, error, { isFinal })
     const limit = delivery.group.deliveryCountLimit ?? deliveryCountLimit?.() ?? null
     const isLast = isRejectError(error) || (limit === null ? null : delivery.deliveryCount >= limit)
-    // Without the lock, the broker does not receive this failure, and may deliver the job again.
-    const isFinal = isLast === true && this.#lostDeliveries.has(delivery) ? null : isLast
-    this.#inContext(onFailed, job, error, { isFinal })
+    if (isLast === true) return ({ isConfirmed }) => report(isConfirmed ? true : null)
+    report(isLast)
+    return undefined
   }
 
-  #acknowledge(delivery: Delivery, job: Job<Data> | null, outcome: Outcome, details?: AckDetails): void {
-    const { onCompleted, onError } = this.#options
+  #acknowledge(delivery: Delivery, outcome: Outcome, details?: AckDetails, onResult?: OnAckResult): void {
     this.#lastAcknowledgement = delivery.acknowledge(outcome, details).then(result => {
-      if (!result.isConfirmed) {
-        if (!this.#lostDeliveries.has(delivery)) this.#inContext(onError, result.error)
-      } else if (job !== null && result.delayError !== undefined) {
-        const cause = result.delayError
-        this.#reportFailure(delivery, job, new QueueError('RETENTION_TOO_SHORT', cause.message, { cause }))
-      } else if (job !== null && outcome === 'accept' && onCompleted !== undefined) this.#inContext(onCompleted, job)
+      onResult?.(result)
+      if (!result.isConfirmed && !this.#lostDeliveries.has(delivery))
+        this.#inContext(this.#options.onError, result.error)
     })
   }
 }

@@ -1,8 +1,10 @@
 // Decides when each delivery starts: within the worker's concurrency and rate limit, and alone if it is a suspect.
 import type { Timer } from '@streambus/base'
-import { nextTurn } from '../share/next-turn.ts'
 import type { Delivery } from '../share/partition-locks.ts'
+import type { HandlerSlices } from './handler-slices.ts'
 import { JobAttempts, type JobAttemptsOptions } from './job-attempts.ts'
+import type { RateLimiter } from './rate-limiter.ts'
+import type { PausableWorker, SuspectIsolation } from './suspect-isolation.ts'
 
 /**
  * A worker prefetches the jobs that it expects to start within this time, which covers several round trips to the
@@ -12,16 +14,14 @@ const PREFETCH_HORIZON_MS = 50
 /** The weight of the latest job in the moving average of job durations. */
 const DURATION_WEIGHT = 1 / 64
 
-export interface Limiter {
-  /** Resolves when one job may start. Rejects only when the signal is aborted. */
-  acquire(signal: AbortSignal): Promise<void>
-}
-
 export interface JobRunnerOptions<Data> extends JobAttemptsOptions<Data> {
   readonly concurrency: number
   /** The maximum number of prefetched jobs. Null selects the default, which depends on the broker. */
   readonly prefetch: number | null
-  readonly limiter?: Limiter | undefined
+  readonly limiter?: Pick<RateLimiter, 'acquire'> | undefined
+  /** All workers of a process share these two. */
+  readonly slices: HandlerSlices
+  readonly isolation: SuspectIsolation
 }
 
 const DEFAULT_PREFETCH_MAX = 256
@@ -32,12 +32,10 @@ const STALL_MS = 1000
  * it cannot start at once.
  */
 const REDELIVERY_PAUSE_MS = 1000
-/** Handlers start for this long, and then the worker yields, so that CPU-bound handlers do not delay its requests. */
-const SLICE_MS = 10
-/** A reduced job limit grows by this factor at each stall check that runs on time. */
+/** A reduced job limit grows by this factor at each stall check that runs on time, if the limit was reached. */
 const JOB_LIMIT_GROWTH = 1.25
 
-export class JobRunner<Data> {
+export class JobRunner<Data> implements PausableWorker {
   readonly #options: JobRunnerOptions<Data>
   readonly #prefetch: PrefetchEstimator
   /** Prefetched deliveries and the times of their arrival, oldest first. */
@@ -45,16 +43,18 @@ export class JobRunner<Data> {
   /** Deliveries that wait for the limiter or, as a suspect, for other jobs. Aborting one gives it back. */
   readonly #startingDeliveries = new Map<Delivery, AbortController>()
   readonly #attempts: JobAttempts<Data>
-  /** Pending while the worker holds a suspect, which is a job that may have crashed its earlier workers. */
-  #suspectRun: Promise<void> | null = null
+  /** The suspects that are waiting or running. Aborting one ends its isolation. */
+  readonly #suspects = new Map<Delivery, AbortController>()
+  #lastIsolation = Promise.resolve()
+  #pauseCount = 0
   #activeLoops = 0
   /** The concurrency, or less after the event loop was blocked for long enough to lose locks. */
   #jobLimit: number
+  /** The most job loops that were active at once since the last stall check. */
+  #peakLoops = 0
   #lockDurationMs = Number.POSITIVE_INFINITY
-  #sliceEndMs = Number.NEGATIVE_INFINITY
-  #isYielding = false
   #mayPrefetch = false
-  #pausedUntilMs = Number.NEGATIVE_INFINITY
+  #noPrefetchUntilMs = Number.NEGATIVE_INFINITY
   #timer: Timer
   #state: 'running' | 'draining' | 'aborted' = 'running'
   #onIdle: (() => void)[] = []
@@ -65,14 +65,19 @@ export class JobRunner<Data> {
     this.#prefetch = new PrefetchEstimator(options.concurrency, options.prefetch ?? DEFAULT_PREFETCH_MAX)
     this.#jobLimit = options.concurrency
     this.#timer = this.#scheduleStallCheck()
+    options.isolation.workers.add(this)
+  }
+
+  get isRunningJobs(): boolean {
+    return this.#activeLoops + this.#attempts.overdueCount > 0
   }
 
   /** The most jobs that the worker may have acquired at once, running or prefetched. */
   get capacity(): number {
     const { clock, concurrency, limiter } = this.#options
-    if (this.#suspectRun !== null) return 0
-    if (this.#jobLimit < concurrency) return this.#jobLimit
-    const isPrefetching = this.#mayPrefetch && limiter === undefined && clock.monotonicMs() >= this.#pausedUntilMs
+    if (this.#pauseCount > 0) return 0
+    if (this.#jobLimit < concurrency) return this.#jobLimit + this.#attempts.overdueCount
+    const isPrefetching = this.#mayPrefetch && limiter === undefined && clock.monotonicMs() >= this.#noPrefetchUntilMs
     return concurrency + this.#attempts.overdueCount + (isPrefetching ? this.#prefetch.count : 0)
   }
 
@@ -83,12 +88,12 @@ export class JobRunner<Data> {
     const canStartNow = this.#activeLoops < concurrency
     this.#lockDurationMs = delivery.group.lockDurationMs
     this.#mayPrefetch = delivery.canGiveBack || prefetch !== null
-    if (isRedelivery) this.#pausedUntilMs = nowMs + REDELIVERY_PAUSE_MS
+    if (isRedelivery) this.#noPrefetchUntilMs = nowMs + REDELIVERY_PAUSE_MS
     // A worker crash uses up a delivery attempt of each prefetched job, so only first deliveries are prefetched.
-    const shouldRelease = this.#state === 'draining' || this.#suspectRun !== null || (isRedelivery && !canStartNow)
+    const shouldRelease = this.#state === 'draining' || this.#pauseCount > 0 || (isRedelivery && !canStartNow)
     if (this.#state === 'aborted' || (shouldRelease && delivery.canGiveBack)) return this.#releaseUnstarted(delivery)
     if (delivery.isSuspect) {
-      this.#suspectRun = this.#runSuspect(delivery)
+      this.#lastIsolation = this.#runSuspect(delivery)
       return
     }
     this.#waitingDeliveries.set(delivery, nowMs)
@@ -99,13 +104,29 @@ export class JobRunner<Data> {
     // A job that has not started is simply delivered again.
     if (this.#waitingDeliveries.has(delivery)) return this.#releaseUnstarted(delivery)
     this.#startingDeliveries.get(delivery)?.abort()
+    this.#suspects.get(delivery)?.abort()
     this.#attempts.onLockLost(delivery, error)
   }
 
   /** Resolves when no job is running or waiting. */
   async idle(): Promise<void> {
-    await this.#suspectRun
-    await this.#othersIdle()
+    await this.#lastIsolation
+    await this.runningJobsFinished()
+  }
+
+  async runningJobsFinished(): Promise<void> {
+    if (this.#activeLoops > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
+    await this.#attempts.overdueReleased()
+  }
+
+  pause(): void {
+    this.#pauseCount++
+    this.#releaseWaiting()
+    for (const [{ isSuspect }, controller] of this.#startingDeliveries) if (!isSuspect) controller.abort()
+  }
+
+  resume(): void {
+    this.#pauseCount--
   }
 
   /** Releases the waiting jobs. From now on, a job starts only if releasing it would cost a delivery attempt. */
@@ -119,27 +140,23 @@ export class JobRunner<Data> {
   abort(reason: Error): void {
     this.#state = 'aborted'
     this.#timer.cancel()
+    this.#options.isolation.workers.delete(this)
     this.drain()
+    for (const controller of this.#suspects.values()) controller.abort()
     for (const delivery of this.#waitingDeliveries.keys()) this.#releaseUnstarted(delivery)
     this.#attempts.abort(reason)
   }
 
-  /** Resolves when no job other than a suspect is running or waiting. */
-  async #othersIdle(): Promise<void> {
-    if (this.#activeLoops > 0) await new Promise<void>(resolve => this.#onIdle.push(resolve))
-    await this.#attempts.overdueReleased()
-  }
-
-  /** One slot of the worker's concurrency. It runs jobs until none is waiting. */
-  async #runJobLoop(): Promise<void> {
-    const { clock, limiter } = this.#options
-    this.#activeLoops++
-    await this.#waitForSlice()
+  /** One slot of the worker's concurrency. After `firstJob`, it runs jobs until none is waiting. */
+  async #runJobLoop(firstJob?: Promise<void>): Promise<void> {
+    const { clock, limiter, slices } = this.#options
+    this.#peakLoops = Math.max(this.#peakLoops, ++this.#activeLoops)
+    await (firstJob ?? slices.wait())
     let startedMs = clock.monotonicMs()
     // The iterator also sees entries that are added later, and skips those that other job loops have taken.
     for (const delivery of this.#waitingDeliveries.keys()) {
-      if (startedMs >= this.#sliceEndMs) {
-        await this.#waitForSlice()
+      if (startedMs >= slices.endMs) {
+        await slices.wait()
         startedMs = clock.monotonicMs()
       }
       if (!this.#waitingDeliveries.delete(delivery)) continue
@@ -151,61 +168,41 @@ export class JobRunner<Data> {
     if (--this.#activeLoops === 0) for (const resolve of this.#onIdle.splice(0)) resolve()
   }
 
-  /**
-   * Resolves within a time slice, which all job loops share. Each caller resumes in its own callback, so that
-   * the microtasks of one handler have run, and count against the slice, before the next handler starts.
-   */
-  async #waitForSlice(): Promise<void> {
-    const { clock } = this.#options
-    do await this.#nextTurn()
-    while (this.#isYielding)
-    if (clock.monotonicMs() < this.#sliceEndMs) return
-    this.#isYielding = true
-    // By the next turn, the consumer has read its responses and sent its renewals.
-    await this.#nextTurn()
-    this.#isYielding = false
-    this.#sliceEndMs = clock.monotonicMs() + SLICE_MS
-  }
-
-  #nextTurn(): Promise<void> {
-    return new Promise(resolve => nextTurn(this.#options.clock, resolve))
-  }
-
   #runIfLocked(delivery: Delivery): Promise<void> | void {
     return delivery.isLocked() ? this.#attempts.run(delivery) : this.#releaseUnstarted(delivery)
   }
 
   async #runWhenPermitted(delivery: Delivery): Promise<void> {
-    const { limiter } = this.#options
     const controller = new AbortController()
-    const { signal } = controller
     this.#startingDeliveries.set(delivery, controller)
-    if (delivery.isSuspect) await this.#isolate(delivery, signal)
-    if (limiter !== undefined && !signal.aborted) await limiter.acquire(signal).catch(() => controller.abort())
-    await this.#waitForSlice()
+    await this.#options.limiter?.acquire(controller.signal)
+    return this.#runUnlessAborted(delivery, controller.signal)
+  }
+
+  #runUnlessAborted(delivery: Delivery, signal: AbortSignal): Promise<void> | void {
     this.#startingDeliveries.delete(delivery)
     return signal.aborted ? this.#releaseUnstarted(delivery) : this.#runIfLocked(delivery)
   }
 
   async #runSuspect(delivery: Delivery): Promise<void> {
-    this.#releaseWaiting()
-    await this.#runWhenPermitted(delivery)
-    // If another job crashed the worker before the broker has the result, the suspect would lose an attempt.
-    await this.#attempts.lastAcknowledgement
-    this.#suspectRun = null
-  }
-
-  /**
-   * Waits for the running jobs, and then reports that the suspect runs alone. A long job must not stall the worker, so
-   * after one lock duration the suspect runs beside it. A crash then does not count as the suspect's attempt.
-   */
-  async #isolate(delivery: Delivery, signal: AbortSignal): Promise<void> {
-    const aborted = new Promise<boolean>(resolve => signal.addEventListener('abort', () => resolve(false)))
-    const timeout = Promise.withResolvers<boolean>()
-    const timer = this.#options.clock.after(delivery.group.lockDurationMs, () => timeout.resolve(false))
-    const isAlone = await Promise.race([this.#othersIdle().then(() => true), timeout.promise, aborted])
-    timer.cancel()
-    if (isAlone) await Promise.race([delivery.isolate(), aborted])
+    const { limiter, slices, isolation } = this.#options
+    const controller = new AbortController()
+    const { signal } = controller
+    this.#startingDeliveries.set(delivery, controller)
+    this.#suspects.set(delivery, controller)
+    const start = async (): Promise<void> => {
+      const job = slices.wait().then(() => this.#runUnlessAborted(delivery, signal))
+      void this.#runJobLoop(job)
+      await job
+      // If another job crashed the worker before the broker has the result, the suspect would lose an attempt.
+      if (!signal.aborted) await this.#attempts.lastAcknowledgement
+      this.#suspects.delete(delivery)
+    }
+    this.pause()
+    // The permit comes first, because that wait can be long, and an isolation delays other workers.
+    await limiter?.acquire(signal)
+    await isolation.run({ delivery, worker: this, signal, start })
+    this.resume()
   }
 
   #scheduleStallCheck(): Timer {
@@ -224,9 +221,11 @@ export class JobRunner<Data> {
    */
   #adaptJobLimit(blockedMs: number): void {
     const targetMs = this.#lockDurationMs / 3
-    if (blockedMs > 2 * targetMs) this.#jobLimit = Math.max(1, Math.floor((this.#activeLoops * targetMs) / blockedMs))
-    else if (blockedMs < STALL_MS / 2)
+    if (blockedMs > 2 * targetMs && this.#peakLoops > 0)
+      this.#jobLimit = Math.max(1, Math.floor((this.#peakLoops * targetMs) / blockedMs))
+    else if (blockedMs < STALL_MS / 2 && this.#peakLoops >= this.#jobLimit)
       this.#jobLimit = Math.min(this.#options.concurrency, Math.ceil(this.#jobLimit * JOB_LIMIT_GROWTH))
+    this.#peakLoops = this.#activeLoops
   }
 
   #checkStall(): void {

@@ -1,21 +1,22 @@
 // A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
 
 import { nodePrng } from '@streambus/base/node'
-import { ADDED_HEADER, acquireJobPermitsApi, DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
+import { ADDED_HEADER, DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
 import { describeConfigs } from '../admin/configs.ts'
-import { coordinatorOf } from '../coordinators.ts'
 import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
 import { captureContext } from './async-context.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf, toQueueError } from './explain.ts'
 import { DELAY_SETTING } from './group-settings.ts'
+import { HandlerSlices } from './handler-slices.ts'
 import { JobRunner } from './job-runner.ts'
 import { checkNames, integerOf, invalidOption, millisecondsOf } from './options.ts'
 import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import { RateLimiter } from './rate-limiter.ts'
+import { SuspectIsolation } from './suspect-isolation.ts'
 import type { CloseOptions, Codec, Handler, Job, RateLimit, Worker, WorkerOptions } from './types.ts'
 
 /** Errors that continue for this long count as an outage. The outage ends after this long without an error. */
@@ -55,6 +56,9 @@ const ABORT_GRACE_MS = 1000
 /** How long `close` waits for the broker to confirm the last acknowledgements, if its deadline allows. */
 const CONFIRM_TIMEOUT_MS = 10_000
 
+const slices = new HandlerSlices(CLOCK)
+const isolation = new SuspectIsolation(CLOCK)
+
 export class QueueWorker<Data> implements Worker {
   readonly closed: Promise<void>
   readonly #context: WorkerContext<Data>
@@ -83,6 +87,7 @@ export class QueueWorker<Data> implements Worker {
     this.#context = { ...context, onError: error => inContext(onError, error) }
     this.closed = this.#closeResult.promise
     this.#joinResult.promise.catch(() => {})
+    const limiter = rateLimit === undefined ? undefined : rateLimiterOf(this.#context, rateLimit)
     this.#runner = new JobRunner({
       clock: CLOCK,
       queue: topic,
@@ -90,14 +95,16 @@ export class QueueWorker<Data> implements Worker {
       handler,
       concurrency: integerOf('concurrency', concurrency, 1),
       prefetch: prefetch === undefined ? null : integerOf('prefetch', prefetch, 0),
-      limiter: rateLimit === undefined ? undefined : rateLimiterOf(this.#context, rateLimit),
+      limiter,
+      slices,
+      isolation,
       timeoutMs,
       deliveryCountLimit: () => this.#deliveryCountLimit,
       onCompleted: onCompleted === undefined ? undefined : withErrorReporting(onCompleted, onError),
       onFailed: withErrorReporting(onFailed, onError),
       onError
     })
-    this.#start(options).catch(error => this.#fail(error))
+    this.#start(options, limiter).catch(error => this.#fail(error))
   }
 
   async ready(): Promise<void> {
@@ -115,10 +122,10 @@ export class QueueWorker<Data> implements Worker {
     return this.#closing
   }
 
-  async #start({ onFailed, rateLimit }: WorkerOptions<Data>): Promise<void> {
+  async #start({ onFailed }: WorkerOptions<Data>, limiter: RateLimiter | undefined): Promise<void> {
     const { client, setup, topic, groupId, onError } = this.#context
     await setup.runForWorker()
-    if (rateLimit !== undefined) await checkRateLimitSupport(this.#context)
+    if (limiter !== undefined) await client.retry(() => limiter.checkSupport())
     if (onFailed !== undefined) this.#deliveryCountLimit = await readDeliveryCountLimit(this.#context)
     if (this.#closing !== null) return
     const reportIfEarly = earlyJobReporter(this.#context)
@@ -171,16 +178,7 @@ function rateLimiterOf({ client, groupId, onError }: WorkerContext<unknown>, rat
   const windowMs = millisecondsOf('rateLimit.per', rateLimit.per, DELAY_MS_MAX)
   if (windowMs === 0) throw invalidOption('rateLimit.per', rateLimit.per, 'a duration above 0')
   const onRetry = outageReporter(onError)
-  return new RateLimiter({ cluster: client.cluster, prng: nodePrng, groupId, limit, windowMs, onRetry })
-}
-
-async function checkRateLimitSupport({ client, groupId }: WorkerContext<unknown>): Promise<void> {
-  const coordinator = await client.retry(() => coordinatorOf(client.cluster, groupId))
-  if (coordinator.versionOf(acquireJobPermitsApi) !== null) return
-  throw new QueueError(
-    'UNSUPPORTED',
-    'this broker has no rate limits; remove rateLimit, or use a current StreamBus broker'
-  )
+  return new RateLimiter({ cluster: client.cluster, prng: nodePrng, slices, groupId, limit, windowMs, onRetry })
 }
 
 export function closeTimeoutOf(options: CloseOptions): number {

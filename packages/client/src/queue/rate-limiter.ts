@@ -1,18 +1,26 @@
 // Gets a permit for each job of a worker from the group's coordinator, which counts the permits of all workers.
 import type { Prng } from '@streambus/base'
-import { acquireJobPermitsApi } from '@streambus/protocol'
+import { acquireJobPermitsApi, Errors } from '@streambus/protocol'
 import { type ClusterClient, type Connection, DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { findCoordinator } from '../coordinators.ts'
+import { QueueError } from './errors.ts'
+import type { HandlerSlices } from './handler-slices.ts'
 
 /** A waiting worker asks at least this often, because a test may advance the broker's time. */
 const WAIT_MS_MAX = 1000
 /** Waits get a random part of this share of the window, so that the nearest worker does not get every permit. */
 const JITTER = { share: 0.02, maxMs: 250 }
+/**
+ * A permit expires this share of the window after it was requested. The coordinator counts it from the grant, so jobs
+ * that start late, as after a CPU-bound handler, would add to the jobs of a later window.
+ */
+const PERMIT_LIFETIME = { share: 0.05, minMs: 500 }
 
 export interface RateLimiterOptions {
   readonly cluster: ClusterClient
   readonly prng: Prng
+  readonly slices: HandlerSlices
   readonly groupId: string
   /** The most jobs that the group may start in any period of `windowMs`. */
   readonly limit: number
@@ -26,6 +34,8 @@ export class RateLimiter {
   /** Each function starts one waiting job, oldest first. */
   readonly #waiters = new Set<() => void>()
   #connection: Connection | null = null
+  /** The most permits in one request. It follows the number of jobs that can start before their permits expire. */
+  #batchSize = 1
   #isRequesting = false
   #endWait = (): void => {}
 
@@ -33,9 +43,14 @@ export class RateLimiter {
     this.#options = options
   }
 
-  /** Resolves when one job may start. Rejects only with the signal's reason. */
+  /** Rejects if the cluster has no rate limits. */
+  async checkSupport(): Promise<void> {
+    await this.#send(0)
+  }
+
+  /** Resolves when one job must start, which is within a time slice, or when the signal is aborted. */
   async acquire(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted()
+    if (signal.aborted) return
     const { promise, resolve } = Promise.withResolvers<void>()
     const wake = (): void => {
       signal.removeEventListener('abort', wake)
@@ -47,7 +62,6 @@ export class RateLimiter {
     this.#waiters.add(wake)
     if (!this.#isRequesting) void this.#requestAll()
     await promise
-    signal.throwIfAborted()
   }
 
   async #requestAll(): Promise<void> {
@@ -59,7 +73,6 @@ export class RateLimiter {
         waitMs = await this.#request()
         failures = 0
       } catch (error) {
-        this.#connection = null
         if (this.#waiters.size > 0) onRetry(error)
         waitMs = pauseMs(DEFAULT_RETRY, failures++)
       }
@@ -75,16 +88,51 @@ export class RateLimiter {
 
   /** Starts the jobs that get a permit, and resolves to the wait before the next request. */
   async #request(): Promise<number> {
-    const { cluster, prng, groupId, limit, windowMs } = this.#options
-    if (!this.#connection?.isOpen)
-      this.#connection = await cluster.node(await findCoordinator(cluster, groupId), 'permits')
-    if (this.#waiters.size === 0) return 0
-    const request = { groupId, count: this.#waiters.size, limit, windowMs }
-    const response = await this.#connection.send(acquireJobPermitsApi, request)
-    check(`group ${groupId}`, response)
-    for (const wake of [...this.#waiters].slice(0, response.count)) wake()
+    const { cluster, prng, windowMs } = this.#options
+    const requestedMs = cluster.clock.monotonicMs()
+    const response = await this.#send(Math.min(this.#waiters.size, this.#batchSize))
+    await this.#startJobs(response.count, requestedMs)
     if (response.count > 0) return 0
     const jitterMs = (Math.min(windowMs * JITTER.share, JITTER.maxMs) * prng.u32()) / 2 ** 32
     return Math.min(response.waitMs, WAIT_MS_MAX) + Math.ceil(jitterMs)
+  }
+
+  async #send(count: number): Promise<{ readonly count: number; readonly waitMs: number }> {
+    const { cluster, groupId, limit, windowMs } = this.#options
+    const connection = this.#connection?.isOpen
+      ? this.#connection
+      : await cluster.node(await findCoordinator(cluster, groupId), 'permits')
+    // After an error, the next request looks up the coordinator again.
+    this.#connection = null
+    if (connection.versionOf(acquireJobPermitsApi) === null)
+      throw new QueueError(
+        'UNSUPPORTED',
+        'this broker has no rate limits; remove rateLimit, or use a current StreamBus'
+      )
+    const response = await connection.send(acquireJobPermitsApi, { groupId, count, limit, windowMs })
+    if (response.errorCode === Errors.UNSUPPORTED_VERSION.code)
+      throw new QueueError('UNSUPPORTED', String(response.errorMessage))
+    check(`group ${groupId}`, response)
+    this.#connection = connection
+    return response
+  }
+
+  /** The first permit of a response never expires, so that a slow worker or coordinator still makes progress. */
+  async #startJobs(count: number, requestedMs: number): Promise<void> {
+    const { cluster, slices, windowMs } = this.#options
+    const lifetimeMs = Math.max(windowMs * PERMIT_LIFETIME.share, PERMIT_LIFETIME.minMs)
+    const ageMs = (): number => cluster.clock.monotonicMs() - requestedMs
+    let startedCount = 0
+    const startJob = async (): Promise<void> => {
+      await slices.wait()
+      if (startedCount > 0 && ageMs() > lifetimeMs) return
+      startedCount++
+      const [wake] = this.#waiters
+      wake?.()
+    }
+    // The additional wait ends after the last handler has started, so that the age includes its CPU time.
+    await Promise.all([...Array.from({ length: count }, startJob), slices.wait()])
+    if (startedCount < count) this.#batchSize = startedCount
+    else if (ageMs() < lifetimeMs / 2) this.#batchSize = Math.max(this.#batchSize, 2 * count)
   }
 }

@@ -1,5 +1,5 @@
 // A share consumer of one topic (KIP-932). It keeps a session with each leader, and renews the locks that it holds.
-import { assert, microtask, type Prng, type Timer } from '@streambus/base'
+import { assert, type Clock, microtask, type Prng, type Timer } from '@streambus/base'
 import { AcknowledgeType, Errors } from '@streambus/protocol'
 import type { BatchRecord } from '@streambus/protocol/records'
 import {
@@ -55,6 +55,9 @@ const METADATA_AGE_MS = 30_000
 const BACKOFF_RESET_MS = 5000
 const MEMBER_ID_BYTES = 16
 
+/** The running consumers. Those with the same clock share an event loop. */
+const consumersByClock = new WeakMap<Clock, Set<ShareConsumer>>()
+
 /** Starts at once, and runs until `close`, `destroy` or a fatal error. */
 export class ShareConsumer {
   readonly memberId: string
@@ -64,6 +67,8 @@ export class ShareConsumer {
   readonly #sessions = new Map<number, ShareSession>()
   readonly #partitions = new Map<number, PartitionLocks>()
   readonly #waiters = new Map<() => boolean, () => void>()
+  /** The running consumers on this event loop, including this one. */
+  readonly #localConsumers: Set<ShareConsumer>
   #assignment: Assignment = new Map()
   #topicId = ''
   #unacknowledgedCount = 0
@@ -82,6 +87,8 @@ export class ShareConsumer {
     this.#options = options
     const { cluster, groupId, topic } = options
     this.#context = { cluster, groupId, topic, memberId: this.memberId }
+    this.#localConsumers = (consumersByClock.get(cluster.clock) ?? new Set<ShareConsumer>()).add(this)
+    consumersByClock.set(cluster.clock, this.#localConsumers)
     this.#member = new ShareMember({
       ...this.#context,
       onAssignment: assignment => this.#assign(assignment),
@@ -134,6 +141,7 @@ export class ShareConsumer {
   #stop(reason: string, cause?: unknown): void {
     this.#state = 'stopped'
     this.#tickTimer.cancel()
+    this.#localConsumers.delete(this)
     if (this.#metadataRefresh !== 'running') this.#metadataRefresh?.cancel()
     for (const locks of this.#partitions.values()) locks.loseAll(reason, cause)
     this.#wakeWaiters()
@@ -348,11 +356,15 @@ export class ShareConsumer {
 
   /**
    * Sends renewals and outcomes without waiting for the end of the event loop turn. Handlers can block one after
-   * another in a single turn, for longer than a lock lasts.
+   * another in a single turn, for longer than a lock lasts. That also endangers the locks of other consumers.
    */
   #flushIfBlocked(): void {
     const nowMs = this.#nowMs()
     if (nowMs - this.#tickedMs < BLOCKED_MS) return
+    for (const consumer of this.#localConsumers) consumer.#flush(nowMs)
+  }
+
+  #flush(nowMs: number): void {
     this.#tickedMs = nowMs
     microtask(() => {
       for (const locks of this.#partitions.values()) locks.renewAll()

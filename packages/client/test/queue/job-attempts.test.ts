@@ -5,21 +5,33 @@ import { expect, test, vi } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { errorTextOf } from '../../src/queue/error-text.ts'
 import * as errors from '../../src/queue/errors.ts'
+import { HandlerSlices } from '../../src/queue/handler-slices.ts'
 import { JobRunner, type JobRunnerOptions } from '../../src/queue/job-runner.ts'
 import { codecOf } from '../../src/queue/options.ts'
+import { SuspectIsolation } from '../../src/queue/suspect-isolation.ts'
 import type { Job } from '../../src/queue/types.ts'
+import { LockLostError } from '../../src/share/lock-lost-error.ts'
 import type { Delivery, GroupInfo } from '../../src/share/partition-locks.ts'
-import { range, untilAborted } from './fixtures.ts'
+import { range } from './fixtures.ts'
 
 const GROUP: GroupInfo = { lockDurationMs: 30_000, deliveryCountLimit: 3, keepsLocks: false, hasJobControl: true }
 
-/** A runner on a manual clock. By default, each job runs until the test settles its entry in `jobs`. */
-function setUp(options: Partial<JobRunnerOptions<unknown>> = {}) {
+const LAST_SUSPECT = { isSuspect: true, deliveryCount: 3 }
+
+/** What the workers of one process share. */
+function newProcess() {
   const clock = Object.assign(new ManualClock(), { nextTurn: (run: () => void) => void setImmediate(run) })
-  const log: string[] = []
+  return { clock, log: [] as string[], slices: new HandlerSlices(clock), isolation: new SuspectIsolation(clock) }
+}
+
+/** A runner on a manual clock. By default, each job runs until the test settles its entry in `jobs`. */
+function setUp(options: Partial<JobRunnerOptions<unknown>> = {}, shared = newProcess()) {
+  const { clock, log, slices, isolation } = shared
   const jobs: (PromiseWithResolvers<void> & Job)[] = []
   const runner = new JobRunner<unknown>({
     clock,
+    slices,
+    isolation,
     queue: 'jobs',
     codec: codecOf('json'),
     concurrency: 3,
@@ -64,7 +76,7 @@ function setUp(options: Partial<JobRunnerOptions<unknown>> = {}) {
     for (const _ of range(20)) await realTurn()
     return log.splice(0)
   }
-  return { clock, runner, log, jobs, push, events }
+  return { clock, runner, log, jobs, push, events, shared }
 }
 
 test.each([1, 10])('the event loop runs between CPU-bound jobs at concurrency %d', async concurrency => {
@@ -78,14 +90,34 @@ test.each([1, 10])('the event loop runs between CPU-bound jobs at concurrency %d
   expect(await events()).toEqual(range(3).flatMap(offset => [`accept ${offset}`, 'turn']))
 })
 
+test('the event loop runs between the CPU-bound jobs of different workers, which take turns', async () => {
+  const handler = (): void => {
+    clock.advance(100)
+    clock.nextTurn(() => turnCount++)
+    turns.push(turnCount)
+  }
+  const turns: number[] = []
+  let turnCount = 0
+  const { clock, shared, events } = setUp()
+  const workers = range(3).map(() => setUp({ concurrency: 1, handler }, shared))
+  for (const offset of range(6)) workers[offset % 3]?.push(offset)
+  expect([await events(), turns]).toEqual([range(6).map(offset => `accept ${offset}`), range(6)])
+})
+
 test('after a block that outlasted the locks, the worker acquires fewer jobs for a while', async () => {
-  const { clock, runner, push, events } = setUp({ concurrency: 10 })
+  const { clock, runner, jobs, push, events } = setUp({ concurrency: 10, prefetch: 0 })
   for (const offset of range(10)) push(offset)
   await events()
   const unblockedMs = clock.monotonicMs.bind(clock)
   vi.spyOn(clock, 'monotonicMs').mockImplementation(() => unblockedMs() + 50_000)
   clock.advance(1000)
   expect(runner.capacity).toBe(2)
+  // An idle worker, as during the backoff of those jobs, has no evidence that a higher limit is safe.
+  for (const job of jobs) job.resolve()
+  await events()
+  clock.advance(10_000)
+  expect(runner.capacity).toBe(3)
+  for (const offset of range(10)) push(offset)
   clock.advance(10_000)
   expect(runner.capacity).toBe(10)
 })
@@ -153,16 +185,77 @@ test.each([false, true])('a suspect does not wait indefinitely for a long job (c
   const { runner, push, events } = setUp()
   push(0)
   await events()
-  push(1, { isSuspect: true })
+  push(1, LAST_SUSPECT)
+  await events()
   if (isClosing) runner.drain()
   expect(await events(isClosing ? 0 : 30_000)).toEqual([isClosing ? 'unstarted 1' : 'start 1'])
 })
 
-test('a job waits for the limiter before its timeout begins, and is given back at a lost lock or close', async () => {
+test('the workers of a process isolate one suspect at a time, and a closed worker does not delay the others', async () => {
+  const { runner, push, events, shared } = setUp()
+  const [second, third] = [setUp({}, shared), setUp({}, shared)]
+  push(0, { isSuspect: true })
+  second.push(1, { isSuspect: true })
+  third.push(2, LAST_SUSPECT)
+  expect(await events()).toEqual(['isolate 0', 'start 0'])
+  second.runner.drain()
+  await second.runner.idle()
+  expect(await events()).toEqual(['unstarted 1'])
+  runner.abort(new Error('closed'))
+  expect(await events()).toEqual(['isolate 2', 'start 2'])
+})
+
+test("a suspect's last attempt pauses the other workers for one lock duration, and its own until it ends", async () => {
+  const { runner, jobs, push, events, shared } = setUp({ prefetch: 0 })
+  const other = setUp({ prefetch: 0 }, shared)
+  other.push(0)
+  await events()
+  push(1, LAST_SUSPECT)
+  expect(await events()).toEqual([])
+  other.jobs[0]?.resolve()
+  expect([await events(), other.runner.capacity]).toEqual([['accept 0', 'isolate 1', 'start 1'], 0])
+  expect([await events(30_000), other.runner.capacity, runner.capacity]).toEqual([[], 3, 0])
+  jobs[1]?.resolve()
+  expect([await events(), runner.capacity]).toEqual([['accept 1'], 3])
+})
+
+test('a long suspect with attempts left stalls its worker for one lock duration, and then uses one slot', async () => {
+  const { runner, jobs, push, events, shared } = setUp({ concurrency: 2 })
+  push(0, { isSuspect: true })
+  expect([await events(), await events(30_000), runner.capacity]).toEqual([['isolate 0', 'start 0'], [], 2])
+  setUp({}, shared).push(1, LAST_SUSPECT)
+  expect([await events(), await events(30_000)]).toEqual([[], ['start 1']])
+  push(2)
+  push(3)
+  expect(await events()).toEqual(['start 2'])
+  jobs[0]?.resolve()
+  expect(await events()).toEqual(['accept 0', 'start 3'])
+})
+
+test('a suspect does not wait for jobs that have no permit, and is isolated only once it has one', async () => {
+  const { permits, limiter } = manualLimiter()
+  const { push, events } = setUp({ limiter })
+  push(0)
+  await events()
+  push(1, LAST_SUSPECT)
+  expect(await events()).toEqual(['unstarted 0'])
+  permits[1]?.()
+  expect(await events()).toEqual(['isolate 1', 'start 1'])
+})
+
+function manualLimiter() {
   const permits: (() => void)[] = []
   const acquire = (signal: AbortSignal): Promise<void> =>
-    Promise.race([untilAborted(signal), new Promise<void>(resolve => permits.push(resolve))])
-  const { runner, push, events } = setUp({ timeoutMs: 500, limiter: { acquire } })
+    new Promise(resolve => {
+      permits.push(resolve)
+      signal.addEventListener('abort', () => resolve())
+    })
+  return { permits, limiter: { acquire } }
+}
+
+test('a job waits for the limiter before its timeout begins, and is given back at a lost lock or close', async () => {
+  const { permits, limiter } = manualLimiter()
+  const { runner, push, events } = setUp({ timeoutMs: 500, limiter })
   const [, lost] = [push(0), push(1), push(2)]
   expect([await events(), await events(5000)]).toEqual([[], []])
   permits[0]?.()
@@ -173,12 +266,17 @@ test('a job waits for the limiter before its timeout begins, and is given back a
 })
 
 const copy = (await import(new URL('../../src/queue/errors.ts?copy', import.meta.url).href)) as typeof errors
+const UNCONFIRMED: Partial<Delivery> = {
+  deliveryCount: 3,
+  acknowledge: async () => ({ isConfirmed: false, error: new LockLostError('a failover') })
+}
 const KAFKA = { group: { ...GROUP, deliveryCountLimit: null, hasJobControl: false } }
 
 test.each([
-  ['an error in the last attempt', new Error('x'), { deliveryCount: 3 }, ['failed true', 'release 0']],
+  ['an error in the last attempt', new Error('x'), { deliveryCount: 3 }, ['release 0', 'failed true']],
+  ['a last failure that the broker does not confirm', new Error('x'), UNCONFIRMED, ['failed null']],
   ['an error with an unknown limit', new Error('x'), KAFKA, ['failed null', 'release 0']],
-  ["another module copy's RejectError", new copy.RejectError('x'), {}, ['failed true', 'reject 0']],
+  ["another module copy's RejectError", new copy.RejectError('x'), {}, ['reject 0', 'failed true']],
   ["another module copy's RetryError", new copy.RetryError({ delay: '2s' }), {}, ['release 0 for 2000']],
   ['a past retry time', new errors.RetryError({ runAt: new Date(0) }), {}, ['release 0 for 0']],
   ['a retry time that is too distant', new errors.RetryError({ runAt: 1e15 }), {}, ['failed false', 'release 0']],

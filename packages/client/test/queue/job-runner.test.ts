@@ -1,7 +1,9 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
+import { HandlerSlices } from '../../src/queue/handler-slices.ts'
 import { JobRunner, PrefetchEstimator } from '../../src/queue/job-runner.ts'
 import { codecOf } from '../../src/queue/options.ts'
+import { SuspectIsolation } from '../../src/queue/suspect-isolation.ts'
 import { range } from './fixtures.ts'
 
 test.each([
@@ -22,6 +24,8 @@ async function busyRunner(canGiveBack: boolean, prefetch: number | null = null) 
   const ignore = (): void => {}
   const runner = new JobRunner<number>({
     clock,
+    slices: new HandlerSlices(clock),
+    isolation: new SuspectIsolation(clock),
     queue: 'jobs',
     codec: codecOf('json'),
     concurrency: 1,

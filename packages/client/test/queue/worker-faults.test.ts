@@ -1,7 +1,8 @@
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { ADDED_HEADER, DELAY_HEADER } from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
-import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { Connection } from '@streambus/wire-client'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { createClient, type Delivery, ShareConsumer } from '../../src/index.ts'
 import { type Job, type QueueError, RetryError } from '../../src/queue/index.ts'
 import { openQueue, range, untilAborted } from './fixtures.ts'
@@ -104,34 +105,44 @@ test("each dead letter has its own job's error, and a retry time uses no attempt
   await expect.poll(() => failures.toSorted()).toEqual(codes.flatMap(code => [`${code} false`, `${code} true`]))
 })
 
-test('a consumer renews and acknowledges between callbacks that block within one event loop turn', async () => {
+test('all consumers renew and acknowledge between callbacks that block within one event loop turn', async () => {
   const { queue, name } = openQueue({ ...broker.clients.queue, partitions: 1 })
-  await Promise.all(range(5).map(n => queue.add(n)))
+  await Promise.all(range(6).map(n => queue.add(n)))
   let blockedMs = 0
   const clock = {
     ...nodeClock,
     monotonicMs: () => nodeClock.monotonicMs() + blockedMs,
+    // The block takes no real time, so a timer could otherwise expire the locks before the broker has responded.
+    after: (delayMs: number, run: () => void) => nodeClock.after(delayMs, () => blockedMs === 0 && run()),
     nextTurn: (run: () => void) => void setImmediate(run)
   }
   const cluster = createClient({ bootstrap: broker.bootstrap, clientId: 'test', clock })
   const deliveries: Delivery[] = []
-  const consumer = new ShareConsumer({
-    cluster,
-    prng: nodePrng,
-    groupId: name,
-    topic: name,
-    capacity: () => 5,
-    onDelivery: delivery => deliveries.push(delivery),
-    onFatal: error => expect.fail(String(error))
-  })
-  onTestFinished(() => consumer.close().then(() => cluster.destroy()))
-  await expect.poll(() => deliveries).toHaveLength(5)
+  onTestFinished(() => cluster.destroy())
+  for (const capacity of [5, 1]) {
+    const expectedCount = deliveries.length + capacity
+    const consumer = new ShareConsumer({
+      cluster,
+      prng: nodePrng,
+      groupId: name,
+      topic: name,
+      capacity: () => capacity,
+      onDelivery: delivery => deliveries.push(delivery),
+      onFatal: error => expect.fail(String(error))
+    })
+    onTestFinished(() => consumer.close())
+    await expect.poll(() => deliveries).toHaveLength(expectedCount)
+  }
+  const send = vi.spyOn(Connection.prototype, 'send')
   const results = []
   for (const delivery of deliveries.splice(0, 4)) {
     blockedMs += 10_000
     results.push(delivery.acknowledge('accept'))
     await Promise.resolve()
   }
+  const requests = send.mock.calls.map(([, body]) => body as { isRenewAck?: boolean; memberId?: string })
+  const renewingMembers = new Set(requests.filter(({ isRenewAck }) => isRenewAck).map(({ memberId }) => memberId))
+  expect(renewingMembers.size).toBe(2)
   blockedMs += 10_000
   expect(await Promise.all(results)).toEqual(range(4).map(() => ({ isConfirmed: true })))
   expect(deliveries[0]?.isLocked()).toBe(true)

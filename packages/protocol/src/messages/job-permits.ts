@@ -2,7 +2,10 @@
 // group's coordinator, and starts one job for each permit.
 import { api, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
 
-/** Requests up to `count` permits, such that the group gets at most `limit` permits in any period of `windowMs`. */
+/**
+ * Requests up to `count` permits, such that the group gets at most `limit` permits in any period of `windowMs`.
+ * A count of 0 only checks that the cluster supports rate limits; the group need not exist.
+ */
 const request = message({
   name: 'AcquireJobPermitsRequest',
   versions: '0',
