@@ -126,8 +126,8 @@ export type Handler<Data = unknown> = (job: Job<Data>) => unknown
 
 export interface Failure {
   /**
-   * True if the job was rejected or has no attempts left. Null if the worker cannot know: it has lost the lock of such
-   * a job, or it cannot read the group's attempt limit from Apache Kafka or an older StreamBus.
+   * True if the job was rejected or has no attempts left, and the broker has confirmed that. Null if it has not, or if
+   * the worker cannot read the group's attempt limit from Apache Kafka or an older StreamBus.
    */
   readonly isFinal: boolean | null
 }

@@ -103,6 +103,7 @@ const shareFetchResponse = responseTo(shareFetchRequest, [
         // In return, a lost delivery that was not `isolated` does not count as an attempt if the record is a suspect or
         // on its last attempt. So a record that crashes every worker runs at most twice more than the delivery limit.
         // A member may also send `isolated` for any other record that it runs alone, to avoid those extra runs.
+        // It may shorten steps 1 and 3 unless this is the last attempt, since only that loss ends the record.
         // After 100 lost deliveries in a row each one counts, so that a record ends even if no member isolates it.
         boolean('isSuspect', { tag: 10_000 })
       ])

@@ -4,7 +4,7 @@ import type { AcquireJobPermitsRequest } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
+import { JOB_CONTROL_VERSION, metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
 import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
 import { respondIfLeader } from '../../runtime/shard.ts'
 import type { HeartbeatResponse } from '../consumer/heartbeat.ts'
@@ -15,10 +15,6 @@ import type { ShareHeartbeat } from './membership.ts'
 import type { Permits } from './permits.ts'
 import type { ShareGroupSnapshot, ShareShard } from './share-shard.ts'
 
-const REQUIRED_LEVEL = metadataLevelOf(SHARE_GROUP_VERSION)
-const VERSION_TOO_LOW =
-  `Share groups need metadata.version ${REQUIRED_LEVEL}. ` +
-  `Upgrade every broker, then run: streambus feature set metadata.version=${REQUIRED_LEVEL}`
 const TOO_MANY_PARTITIONS =
   'The state of these partitions does not fit in one batch of __consumer_offsets. ' +
   'Name fewer topics at once, or raise max.message.bytes of that topic.'
@@ -39,7 +35,11 @@ export class ShareCoordinator {
   }
 
   acquirePermits(request: AcquireJobPermitsRequest): Promise<Permits> {
-    return this.#execute(request.groupId, (shard, nowMs) => shard.acquirePermits(request, nowMs))
+    return this.#execute(request.groupId, (shard, nowMs) => {
+      if (this.#image.protocolVersion < JOB_CONTROL_VERSION)
+        throw new CoordinatorError('UNSUPPORTED_VERSION', versionTooLow('Rate limits', JOB_CONTROL_VERSION))
+      return request.count === 0 ? respondIfLeader({ count: 0, waitMs: 0 }) : shard.acquirePermits(request, nowMs)
+    })
   }
 
   describe(groupId: string): Promise<ShareGroupSnapshot> {
@@ -75,11 +75,17 @@ export class ShareCoordinator {
     try {
       return await this.#runtime.execute(groupId, ({ share }, nowMs) => {
         if (this.#image.protocolVersion >= SHARE_GROUP_VERSION) return run(share, nowMs)
-        throw new CoordinatorError('UNSUPPORTED_VERSION', VERSION_TOO_LOW)
+        throw new CoordinatorError('UNSUPPORTED_VERSION', versionTooLow('Share groups', SHARE_GROUP_VERSION))
       })
     } catch (error) {
       const isTooLarge = error instanceof CoordinatorError && error.errorName === 'RECORD_LIST_TOO_LARGE'
       throw isTooLarge ? new CoordinatorError('INVALID_REQUEST', TOO_MANY_PARTITIONS) : error
     }
   }
+}
+
+function versionTooLow(features: string, protocolVersion: number): string {
+  const level = metadataLevelOf(protocolVersion)
+  const remedy = `Upgrade every broker, then run: streambus feature set metadata.version=${level}`
+  return `${features} need metadata.version ${level}. ${remedy}`
 }
