@@ -2,21 +2,31 @@
 
 import { TransactionalProducer } from '@streambus/client'
 import type { AddOptions } from '@streambus/client/queue'
-import { addJobsApi, errorByCode, JOB_ID_HEADER, JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
+import { addJobsApi, errorByCode, JOB_ID_HEADER, JOB_ID_WINDOW_SETTING, metadataApi } from '@streambus/protocol'
 import { type BatchOptions, RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
-import { expect, test } from 'vitest'
+import { BrokerError, DEFAULT_RETRY, retry } from '@streambus/wire-client'
+import { expect, test, vi } from 'vitest'
 import { JobWriter } from '../broker-parts.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'
 import { TieredPartition, withTiering } from './tiered-topic.ts'
 
 const name = 'orders'
+const DAY_MS = 86_400_000
 const NO_SETUP = { run: async () => {}, checkDelays: async () => Number.POSITIVE_INFINITY }
 
-function producerOf(cluster: SimCluster) {
-  const { client } = cluster.session()
-  const writer = new JobWriter({ cluster: client, retry: run => client.retry(run) }, NO_SETUP, name, { u32: () => 0 })
+function producerOf(cluster: SimCluster, { client } = cluster.session()) {
+  // The simulated network reports a refused connection as a plain Error, which `client.retry` would not retry.
+  const isWorthRetrying = (error: unknown) => !(error instanceof BrokerError) || error.retriable
+  const hooks = { clock: client.clock, policy: DEFAULT_RETRY, isWorthRetrying, onRetry: () => client.forget() }
+  const writer = new JobWriter({ cluster: client, retry: run => retry(run, hooks) }, NO_SETUP, name, { u32: () => 0 })
   return (options: AddOptions) => writer.add(Buffer.alloc(400, 'x'), options)
+}
+
+/** Shifts a wall clock until the result is restored. */
+function skew(clock: { wallMs(): number }, aheadMs: number) {
+  const wallMs = clock.wallMs.bind(clock)
+  return vi.spyOn(clock, 'wallMs').mockImplementation(() => wallMs() + aheadMs)
 }
 
 function recordOf(id: string, timestamp = 0): RecordInput {
@@ -34,7 +44,7 @@ async function send(cluster: SimCluster, records: Buffer) {
   return { ...response, error: errorByCode(response.errorCode).name }
 }
 
-test('ids survive failovers during writes, added partitions and a power loss', () =>
+test('ids survive failovers during writes, added partitions, a reassignment and a power loss', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
     const topic = await cluster.admin.createTopic({ name, assignment: [1, 2].map(leader => [leader, 3, 4]) })
     const ids = Array.from({ length: 40 }, (_, n) => `job-${n}`)
@@ -50,6 +60,8 @@ test('ids survive failovers during writes, added partitions and a power loss', (
     await cluster.stop('power', 2, 3, 4, 5)
     cluster.start(...cluster.ids)
     await cluster.healed()
+    expect(await cluster.admin.reassign({ topic, index: 0 }, [5, 2])).toBe('NONE')
+    await cluster.until(() => (cluster.partition({ topic, index: 0 })!.replicas.join() === '5,2' ? null : 'not moved'))
     const addAgain = producerOf(cluster)
     const repeated = await Promise.all(added.map(({ id }) => addAgain({ id })))
     expect(repeated).toEqual(added.map(job => ({ ...job, isDuplicate: true })))
@@ -115,6 +127,56 @@ test('a new leader reads ids from remote segments, past those that have expired'
     const offsets = []
     for (const job of jobs) offsets.push((await add(job)).offset)
     expect(offsets).toEqual([0, 7, 8, 3])
+  }))
+
+test.each([30, -500])("a delayed job is rejected if the producer's clock is off by %d days", days =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    await cluster.admin.createTopic({ name, assignment: [[1]] })
+    const session = cluster.session()
+    skew(session.client.clock, days * DAY_MS)
+    const results = await Promise.allSettled([{ id: 'a', delay: '1m' }, { id: 'b' }].map(producerOf(cluster, session)))
+    expect(results).toMatchObject([{ reason: { code: 'INVALID_TIMESTAMP' } }, { value: { offset: 0 } }])
+  })
+)
+
+test("ids are known again after a jump of the broker's clock is corrected", () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    await cluster.admin.createTopic({ name, assignment: [[1]] })
+    const add = producerOf(cluster)
+    await add({ id: 'a' })
+    const jump = skew(cluster.machine(1).running!.jobIds.clock, 2 * DAY_MS)
+    await add({ id: 'b' })
+    jump.mockRestore()
+    expect(await add({ id: 'a' })).toMatchObject({ offset: 0, isDuplicate: true })
+  }))
+
+test('the ids of deleted records do not count toward the limit', () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const configs = { 'streambus.job.id.count.max': '1' }
+    const topic = await cluster.admin.createTopic({ name, assignment: [[1]], configs })
+    const add = producerOf(cluster)
+    await add({ id: 'a', delay: '90d' })
+    await expect(add({ id: 'b' })).rejects.toMatchObject({ code: 'POLICY_VIOLATION' })
+    await cluster.admin.deleteRecords({ topic, index: 0 }, 1)
+    expect(await add({ id: 'b' })).toMatchObject({ offset: 1 })
+  }))
+
+test("a slow load of ids does not block the connection's other requests", () =>
+  withTiering(async cluster => {
+    const orders = await TieredPartition.create(cluster, [1, 2, 3])
+    for (const id of 'abcde') await producerOf(cluster)({ id })
+    await orders.until(() => [2, 3].every(id => orders.replica(id)!.log.logStartOffset >= 4), true)
+    await cluster.stop('kill', 1)
+    const session = cluster.session()
+    const add = producerOf(cluster, session)
+    await add({})
+    cluster.store.latencyMs = () => 2_000
+    const adding = add({ id: 'a' })
+    await cluster.sleep(100)
+    const startMs = cluster.nowMs
+    await (await session.client.leader(name, 0)).connection.send(metadataApi, { topics: [] })
+    expect(cluster.nowMs - startMs).toBeLessThan(1_500)
+    expect(await adding).toMatchObject({ offset: 0, isDuplicate: true })
   }))
 
 test('below metadata.version 29, only the jobs that need it fail', () => {

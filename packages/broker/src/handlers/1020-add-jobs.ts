@@ -44,20 +44,22 @@ class AddJobsCall {
   /** Resolves to the offsets that must be committed before the response. */
   async append(leader: Leadership, bytes: Buffer): Promise<AppendedBatch | NotLeaderError> {
     const { image, schemas, jobIds } = this.#services
-    const { topic, settings } = leader.replica
+    const { topic, settings, log } = leader.replica
     if (image.protocolVersion < JOB_CONTROL_VERSION) {
       const message = `job ids and delays above 7 days are not enabled; upgrade all brokers, then run ${RAISE_COMMAND}`
       throw new InvalidRecordError(Errors.UNSUPPORTED_VERSION, message)
     }
     const batch = new JobBatch(leader, bytes)
+    // A retry must succeed even if the index is unavailable, or the client would add the batch's other jobs again.
+    if (log.hasBatch(batch.summary)) return leader.appendJobs(bytes)
     if (settings.schemaRules !== null && !schemas.checkNow(topic, settings.schemaRules, bytes)) {
       await schemas.checkLater(topic, settings.schemaRules, bytes)
     }
     try {
       const idPartitionCount = batch.hasKeylessIds ? await this.#idPartitionCount(leader) : 0
-      const index = batch.ids.some(id => id !== null) ? jobIds.indexOf(leader) : null
-      const append = (): AppendedBatch => this.#appendIfNew(leader, batch, index, idPartitionCount)
-      return leader.endedBy ?? (await (index?.whenCurrent(append) ?? append()))
+      const append = (index: IdIndex | null): AppendedBatch => this.#appendIfNew(leader, batch, index, idPartitionCount)
+      const hasIds = batch.ids.some(id => id !== null)
+      return leader.endedBy ?? (hasIds ? await jobIds.withIndex(leader, append) : append(null))
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       // Produce would take a CoordinatorError for the transaction coordinator's, and replace its code.
@@ -67,10 +69,10 @@ class AddJobsCall {
 
   #appendIfNew(leader: Leadership, batch: JobBatch, index: IdIndex | null, idPartitionCount: number): AppendedBatch {
     const { log, settings, index: partition } = leader.replica
-    // The ids of a retried batch are known, but they are its own. The log returns the batch's original offsets.
+    // Another attempt of this batch may have been appended meanwhile. The log returns its offsets.
     if (log.hasBatch(batch.summary)) return leader.appendJobs(batch.bytes)
     if (this.#services.clock.monotonicMs() > this.#deadlineMs) {
-      throw new CoordinatorError('REQUEST_TIMED_OUT', 'the leader was still loading the job ids')
+      throw new CoordinatorError('REQUEST_TIMED_OUT', 'the request timed out before its jobs were appended')
     }
     const nowMs = this.#services.jobIds.clock.wallMs()
     batch.check(settings, nowMs)
@@ -79,7 +81,7 @@ class AddJobsCall {
       const offsets = index.offsetsOf(batch.ids)
       const duplicates = offsets.flatMap((offset, batchIndex) => (offset === null ? [] : { batchIndex, offset }))
       if (duplicates.length > 0) return this.#decline({ duplicates })
-      batch.checkIdLimit(index.size, settings.jobIds.countMax)
+      batch.checkIdLimit(newCount => this.#services.jobIds.limitProblem(leader, newCount))
     }
     return leader.appendJobs(batch.stamped(nowMs))
   }

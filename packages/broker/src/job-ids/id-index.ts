@@ -1,7 +1,6 @@
 // The job ids of one partition, which its leader reads from the log.
 import { ageMs, type Clock, skippedMs } from '@streambus/base'
-import { timeSlicer } from '@streambus/base/scheduling'
-import { ADDED_HEADER, JOB_ID_HEADER, JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
+import { ADDED_HEADER, JOB_ID_HEADER } from '@streambus/protocol'
 import { forEachRecord, isTransactional, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, type KeyHash } from '@streambus/storage-log'
 import { offsetForTimestamp, whenLoaded } from '../replica/across-tiers.ts'
@@ -10,19 +9,29 @@ import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { firstWhere } from '../share/binary-search.ts'
 import { ShareLogReader, WindowCache } from '../share/share-log-reader.ts'
 import { IdTable } from './id-table.ts'
+import type { SharedSlicer } from './shared-slicer.ts'
 
-export const ID_LIMIT_REMEDY = `raise the topic's streambus.job.id.count.max, or lower its ${JOB_ID_WINDOW_SETTING}`
-const SLICE_MS = 5
+/** A request waits only this long for the index, because it delays the later responses on its connection. */
+const LOAD_WAIT_MS = 1000
 /** How long one read may wait for the object store. */
 const DOWNLOAD_WAIT_MS = 10_000
 /** Expired ids are freed this many times per deduplication window. Until then they count toward the limit. */
 const EXPIRIES_PER_WINDOW = 16
+
+export interface IdIndexOptions {
+  readonly clock: Clock
+  readonly hash: KeyHash
+  readonly slicer: SharedSlicer
+  /** Why the index must not grow any further, or null if it may. */
+  readonly overloadProblem: () => string | null
+}
 
 /** A leader never truncates its log, so an index is valid for one leadership. It includes uncommitted records. */
 export class IdIndex {
   readonly windowMs: number
   readonly #leader: Leadership
   readonly #clock: Clock
+  readonly #options: IdIndexOptions
   readonly #table: IdTable
   readonly #reader: ShareLogReader
   /** The offset up to which the log has been read; −1 before the first read. */
@@ -30,19 +39,46 @@ export class IdIndex {
   /** The first skipped batch whose transaction may have been open. It is read again once it is stable. */
   #unstableOffset = Number.POSITIVE_INFINITY
   #lastExpiryMs: number
+  #lastExpiryOffset = 0
+  /** The latest time at which the index has skipped or freed expired ids. */
+  #latestMs = 0
   #update: Promise<void> | null = null
+  #isClosed = false
 
-  constructor(leader: Leadership, clock: Clock, hash: KeyHash) {
+  constructor(leader: Leadership, options: IdIndexOptions) {
     this.windowMs = leader.replica.settings.jobIds.windowMs
     this.#leader = leader
-    this.#clock = clock
-    this.#table = new IdTable(hash)
+    this.#clock = options.clock
+    this.#options = options
+    this.#table = new IdTable(options.hash)
     this.#reader = new ShareLogReader(leader.replica, new WindowCache())
     this.#lastExpiryMs = this.#nowMs()
   }
 
   get size(): number {
     return this.#table.size
+  }
+
+  /** True if the window has changed or the clock has moved back. The index may then lack ids that are valid again. */
+  get isObsolete(): boolean {
+    const { windowMs } = this.#leader.replica.settings.jobIds
+    return windowMs !== this.windowMs || this.#latestMs - this.#nowMs() > windowMs / EXPIRIES_PER_WINDOW
+  }
+
+  /** Stops a running read. Requests that wait for it fail with a retriable error. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /** Frees the ids that have expired or whose records are deleted, if that is due. Yields between steps. */
+  *expire(): Generator<void, void> {
+    const { clientLogStart } = this.#leader.replica
+    const nowMs = this.#nowMs()
+    if (nowMs - this.#lastExpiryMs > this.windowMs / EXPIRIES_PER_WINDOW) this.#lastExpiryMs = nowMs
+    else if (clientLogStart === this.#lastExpiryOffset) return
+    this.#lastExpiryOffset = clientLogStart
+    this.#latestMs = Math.max(this.#latestMs, nowMs)
+    yield* this.#table.expire(this.#lastExpiryMs - this.windowMs, clientLogStart)
   }
 
   /** The offset of the latest job with each id, or null if there is none in the window. Call it in `whenCurrent`. */
@@ -60,30 +96,36 @@ export class IdIndex {
    * Rejects with CoordinatorError.
    */
   async whenCurrent<T>(action: () => T): Promise<T> {
-    do {
-      this.#update ??= this.#catchUp().finally(() => {
-        this.#update = null
-      })
+    while (this.#isBehind()) {
+      this.#update ??= this.#startUpdate()
       await this.#update
-    } while (this.#isBehind())
+    }
     return action()
   }
 
-  /** Throws if the leadership has ended. */
+  /** Rejects after LOAD_WAIT_MS. The read then continues, and further requests fail at once until it ends. */
+  #startUpdate(): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const timer = this.#clock.after(LOAD_WAIT_MS, () => reject(loadingError()))
+    const onEnd = (): void => {
+      timer.cancel()
+      this.#update = null
+    }
+    this.#catchUp().finally(onEnd).then(resolve, reject)
+    return promise
+  }
+
+  /** Throws if the index is closed. */
   #isBehind(): boolean {
     const { endedBy, replica } = this.#leader
     if (endedBy !== null) throw new CoordinatorError(endedBy, 'this broker no longer leads the partition')
+    if (this.#isClosed) throw loadingError()
     return this.#nextOffset < replica.log.logEndOffset || this.#unstableOffset < replica.lastStableOffset
   }
 
   async #catchUp(): Promise<void> {
-    const pause = timeSlicer(this.#clock, SLICE_MS)
-    if (this.#nowMs() - this.#lastExpiryMs > this.windowMs / EXPIRIES_PER_WINDOW) {
-      this.#lastExpiryMs = this.#nowMs()
-      for (const _ of this.#table.expire(this.#lastExpiryMs - this.windowMs)) await pause()
-    }
     try {
-      while (await whenLoaded(this.#clock, DOWNLOAD_WAIT_MS, () => this.#readNext())) await pause()
+      while (await whenLoaded(this.#clock, DOWNLOAD_WAIT_MS, () => this.#readNext())) await this.#options.slicer.pause()
     } catch (error) {
       if (!isUnreadable(error)) throw error
       throw new CoordinatorError('KAFKA_STORAGE_ERROR', `the job ids cannot be read: ${error.message}`)
@@ -92,14 +134,13 @@ export class IdIndex {
     }
   }
 
-  /** Reads one batch, or skips one segment. Returns false if the index was already current. */
+  /** Reads one batch, or skips one segment. Returns whether there is more to read. */
   #readNext(): boolean {
     if (!this.#isBehind()) return false
     const { replica } = this.#leader
-    // AddJobs stops at the limit, but Produce requests can write any number of ids.
-    if (this.size > 2 * replica.settings.jobIds.countMax) {
-      throw new CoordinatorError('POLICY_VIOLATION', `the partition has too many job ids to index; ${ID_LIMIT_REMEDY}`)
-    }
+    const problem = this.#options.overloadProblem()
+    if (problem !== null) throw new CoordinatorError('POLICY_VIOLATION', `the job ids cannot be indexed: ${problem}`)
+    this.#latestMs = Math.max(this.#latestMs, this.#nowMs())
     const oldestTimestamp = Math.max(0, this.#clock.wallMs() - this.windowMs)
     if (this.#nextOffset < 0) {
       this.#nextOffset = offsetForTimestamp(replica, oldestTimestamp)?.offset ?? replica.log.logEndOffset
@@ -107,7 +148,7 @@ export class IdIndex {
       const offset = this.#readAt(this.#unstableOffset, oldestTimestamp)
       this.#unstableOffset = offset < this.#nextOffset ? offset : Number.POSITIVE_INFINITY
     } else this.#nextOffset = this.#readAt(this.#nextOffset, oldestTimestamp)
-    return true
+    return this.#isBehind()
   }
 
   /** Returns the offset at which to continue. */
@@ -149,6 +190,10 @@ export class IdIndex {
   #nowMs(): number {
     return ageMs(this.#clock.skips, 0, this.#clock.wallMs())
   }
+}
+
+function loadingError(): CoordinatorError {
+  return new CoordinatorError('LEADER_NOT_AVAILABLE', 'the leader is still reading the job ids from its log')
 }
 
 interface SegmentSpan {

@@ -13,15 +13,14 @@ const EMPTY = -1
 export class IdTable {
   readonly #hash: KeyHash
   readonly #shards = new Map<number, Shard>()
+  #size = 0
 
   constructor(hash: KeyHash) {
     this.#hash = hash
   }
 
   get size(): number {
-    let size = 0
-    for (const shard of this.#shards.values()) size += shard.size
-    return size
+    return this.#size
   }
 
   /** The offset of `id`, or null if it is unknown or its time is before `oldestMs`. */
@@ -34,16 +33,21 @@ export class IdTable {
     const index = this.#shardIndexOf(id)
     let shard = this.#shards.get(index)
     if (shard === undefined || shard.isFull) {
-      shard = shard?.copySince(Number.NEGATIVE_INFINITY) ?? new Shard(0)
+      shard = shard?.copySince(Number.NEGATIVE_INFINITY, 0) ?? new Shard(0)
       this.#shards.set(index, shard)
     }
+    const oldSize = shard.size
     shard.put(this.#hash.words, 0, offset, timeMs)
+    this.#size += shard.size - oldSize
   }
 
-  /** Frees the ids whose time is before `oldestMs`. Yields after each shard. */
-  *expire(oldestMs: number): Generator<void, void> {
+  /** Frees the ids whose time is before `oldestMs` or whose offset is below `startOffset`. Yields between shards. */
+  *expire(oldestMs: number, startOffset: number): Generator<void, void> {
     for (const [index, shard] of this.#shards) {
-      if (shard.oldestMs < oldestMs) this.#shards.set(index, shard.copySince(oldestMs))
+      if (shard.oldestMs >= oldestMs && shard.lowestOffset >= startOffset) continue
+      const copy = shard.copySince(oldestMs, startOffset)
+      this.#shards.set(index, copy)
+      this.#size -= shard.size - copy.size
       yield
     }
   }
@@ -60,6 +64,8 @@ class Shard {
   size = 0
   /** No entry has an earlier time. */
   oldestMs = Number.POSITIVE_INFINITY
+  /** No entry has a lower offset. */
+  lowestOffset = Number.POSITIVE_INFINITY
   readonly #hashes: Uint32Array
   readonly #offsets: Float64Array
   readonly #timesMs: Float64Array
@@ -77,7 +83,7 @@ class Shard {
 
   get(hash: Uint32Array, oldestMs: number): number | null {
     const slot = this.#slotOf(hash, 0)
-    return this.#isLive(slot, oldestMs) ? (this.#offsets[slot] as number) : null
+    return this.#isLive(slot, oldestMs, 0) ? (this.#offsets[slot] as number) : null
   }
 
   /** The entry's hash starts at `words[at]`. */
@@ -88,22 +94,23 @@ class Shard {
     this.#offsets[slot] = Math.max(this.#offsets[slot] as number, offset)
     this.#timesMs[slot] = Math.max(this.#timesMs[slot] as number, timeMs)
     this.oldestMs = Math.min(this.oldestMs, timeMs)
+    this.lowestOffset = Math.min(this.lowestOffset, offset)
   }
 
-  copySince(oldestMs: number): Shard {
+  copySince(oldestMs: number, startOffset: number): Shard {
     const offsets = this.#offsets
     let liveCount = 0
-    for (let slot = 0; slot < offsets.length; slot++) if (this.#isLive(slot, oldestMs)) liveCount++
+    for (let slot = 0; slot < offsets.length; slot++) if (this.#isLive(slot, oldestMs, startOffset)) liveCount++
     const copy = new Shard(liveCount)
     for (let slot = 0; slot < offsets.length; slot++) {
-      if (!this.#isLive(slot, oldestMs)) continue
+      if (!this.#isLive(slot, oldestMs, startOffset)) continue
       copy.put(this.#hashes, slot * HASH_WORDS, offsets[slot] as number, this.#timesMs[slot] as number)
     }
     return copy
   }
 
-  #isLive(slot: number, oldestMs: number): boolean {
-    return this.#offsets[slot] !== EMPTY && (this.#timesMs[slot] as number) >= oldestMs
+  #isLive(slot: number, oldestMs: number, startOffset: number): boolean {
+    return (this.#offsets[slot] as number) >= startOffset && (this.#timesMs[slot] as number) >= oldestMs
   }
 
   /** The slot that has the hash, or else the empty slot where it belongs. */

@@ -16,18 +16,21 @@ import {
   RecordBatchBuilder,
   type RecordError,
   type RecordInput,
+  type RecordView,
   readCodec
 } from '@streambus/protocol/records'
 import type { TopicSettings } from '../config/topic.ts'
 import type { Leadership } from '../replica/leadership.ts'
-import { ID_LIMIT_REMEDY } from './id-index.ts'
+import { firstWhere } from '../share/binary-search.ts'
+import { recordTimes } from '../share/record-times.ts'
 
 /** Bounds the work and the response of one request. A client's batches of 256 KiB have fewer jobs. */
-const JOBS_MAX = 40_000
+export const JOBS_MAX = 40_000
 /** Only this many record errors have a message, so that a response is not much larger than its request. */
 const MESSAGES_MAX = 100
 
 interface JobRecord extends RecordInput {
+  readonly headers: RecordView['headers']
   readonly id: Buffer | null
   readonly hasDueTime: boolean
   timestamp: number
@@ -79,17 +82,18 @@ export class JobBatch {
     })
     const problem = windowProblem(settings)
     this.#rejectAny('POLICY_VIOLATION', ({ id }) => (id === null ? null : problem))
-    this.#rejectAny('INVALID_TIMESTAMP', ({ id, hasDueTime, timestamp }) => {
-      if (hasDueTime) return dueTimeProblem(timestamp - nowMs, settings)
-      return id === null ? timestampProblem(timestamp - nowMs, settings) : null
+    this.#rejectAny('INVALID_TIMESTAMP', record => {
+      if (record.hasDueTime) return dueTimeProblem(record, nowMs, settings)
+      return record.id === null ? timestampProblem(record.timestamp - nowMs, settings) : null
     })
   }
 
-  /** Rejects the ids that would take a partition with `knownCount` ids past its limit. */
-  checkIdLimit(knownCount: number, countMax: number): void {
-    const problem = `the partition has reached its limit of ${countMax} job ids; ${ID_LIMIT_REMEDY}`
-    let count = knownCount
-    this.#rejectAny('POLICY_VIOLATION', ({ id }) => (id !== null && ++count > countMax ? problem : null))
+  /** Rejects the ids that do not fit. `problemOf` returns why the partition cannot take that many new ids. */
+  checkIdLimit(problemOf: (newCount: number) => string | null): void {
+    const allowedCount = firstWhere(this.ids.length, count => problemOf(count + 1) !== null)
+    const problem = problemOf(allowedCount + 1)
+    let count = 0
+    this.#rejectAny('POLICY_VIOLATION', ({ id }) => (id !== null && ++count > allowedCount ? problem : null))
   }
 
   /**
@@ -124,16 +128,17 @@ function windowProblem({ log, isCompacted, jobIds: { windowMs } }: TopicSettings
   return `${reason}; raise its ${setting} to that, or lower its ${JOB_ID_WINDOW_SETTING}`
 }
 
-function dueTimeProblem(aheadMs: number, { messageTimestampType, dueAheadMaxMs }: TopicSettings): string | null {
-  if (messageTimestampType === 'LogAppendTime') {
+/** The topic's timestamp limits guard against wrong clocks, so they apply to the time of the add, not the due time. */
+function dueTimeProblem({ timestamp, headers }: JobRecord, nowMs: number, settings: TopicSettings): string | null {
+  if (settings.messageTimestampType === 'LogAppendTime') {
     return "LogAppendTime would overwrite the job's due time; set the topic's message.timestamp.type to CreateTime"
   }
-  if (aheadMs <= dueAheadMaxMs) return null
-  const reason = `the job is due in ${aheadMs} ms, but the limit is ${dueAheadMaxMs} ms`
-  return `${reason}; check the producer's clock, and remove any message.timestamp.after.max.ms of the topic`
+  // A share group would dead-letter a record that has a problem.
+  const { addedMs, problem } = recordTimes({ timestamp: Math.max(timestamp, nowMs), headers }, nowMs, undefined)
+  return problem === null ? timestampProblem(addedMs - nowMs, settings) : `${problem}; check the producer's clock`
 }
 
-/** The rule of Produce, for a job that has neither an id nor a due time. */
+/** The rule of Produce. */
 function timestampProblem(aheadMs: number, settings: TopicSettings): string | null {
   const isInRange = -aheadMs <= settings.messageTimestampBeforeMaxMs && aheadMs <= settings.messageTimestampAfterMaxMs
   if (isInRange || settings.messageTimestampType === 'LogAppendTime') return null

@@ -23,8 +23,8 @@ test.each([KeyHash, CollidingHash])('behaves like a Map through resizes and expi
       table.put(Buffer.from(`${id}`), offset, timeMs)
       model.set(id, { offset: Math.max(offset, known.offset), timeMs: Math.max(timeMs, known.timeMs) })
       if (kind !== 20) continue
-      Array.from(table.expire(timeMs))
-      for (const [key, entry] of model) if (entry.timeMs < timeMs) model.delete(key)
+      Array.from(table.expire(timeMs, offset))
+      for (const [key, entry] of model) if (entry.timeMs < timeMs || entry.offset < offset) model.delete(key)
     }
     expect(table.size).toBe(model.size)
   })
