@@ -40,8 +40,11 @@ const EXPIRED_PRODUCER_ERRORS: ReadonlySet<string> = new Set(['UNKNOWN_PRODUCER_
 const SIZE_ERRORS: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE'])
 /** Errors that one job can cause for its whole batch. */
 const RECORD_ERRORS: ReadonlySet<string> = new Set([...SIZE_ERRORS, 'INVALID_RECORD', 'INVALID_TIMESTAMP'])
-/** Errors of AddJobs that do not concern the jobs that Produce can add. */
-const ADD_JOBS_ERRORS: ReadonlySet<string> = new Set(['UNSUPPORTED_VERSION', 'POLICY_VIOLATION'])
+/** Errors that concern only some of a batch's jobs, even if the response names none. */
+const CULPRITS_BY_ERROR: Readonly<Record<string, (job: PendingJob) => boolean>> = {
+  UNSUPPORTED_VERSION: ({ needsAddJobs }) => needsAddJobs,
+  POLICY_VIOLATION: ({ id }) => id !== null
+}
 
 /**
  * One batch is in flight at a time, and the leader appends all of it or nothing. If it appends nothing, the duplicate
@@ -114,7 +117,7 @@ export class PartitionWriter {
       this.#pendingJobs = this.#pendingJobs.filter(({ isSettled }) => !isSettled)
       return
     }
-    this.#fillBatch(writer, connection)
+    this.#fillBatch(writer)
     if (this.#batch.length === 0) return
     const result = await this.#send(writer.seal().bytes, connection)
     const batch = this.#batch.splice(0)
@@ -124,8 +127,8 @@ export class PartitionWriter {
       return
     }
     for (const { job } of batch) job.mayBeAdded = false
-    // Duplicates are common, and unlike a new producer id, a new epoch costs no request and no state on the broker.
-    const keepsId = result.errorCode === 0 && identity.producerEpoch < PRODUCER_EPOCH_MAX
+    // Unlike a new producer id, a new epoch costs no request and no broker state, and fences delayed earlier attempts.
+    const keepsId = isAboutJobs(result) && identity.producerEpoch < PRODUCER_EPOCH_MAX
     this.#producer = keepsId ? this.#producerOf({ ...identity, producerEpoch: identity.producerEpoch + 1 }) : null
     if (result.errorCode === 0) this.#resolveConflict(batch, result)
     else this.#rejectInvalid(batch, result, isNewProducer)
@@ -152,15 +155,13 @@ export class PartitionWriter {
     return { identity, writer: new BatchWriter({ codec: 'none', identity, headers: [], clock }) }
   }
 
-  #fillBatch(writer: BatchWriter, connection: Connection): void {
-    const supportsAddJobs = connection.versionOf(addJobsApi) !== null
+  #fillBatch(writer: BatchWriter): void {
     const indexById = new Map<string | null, number>()
     let takenCount = 0
     for (const job of this.#pendingJobs) {
       const isFull = takenCount >= this.#nextBatchJobsMax || writer.sizeWith(job.key, job.value, job) > this.#batchBytes
       if (isFull && writer.recordCount > 0) break
       takenCount++
-      if (job.needsAddJobs && !supportsAddJobs) job.reject(unsupportedError(connection))
       if (job.isSettled) continue
       const originalIndex = indexById.get(job.id)
       job.mayBeAdded = true
@@ -186,8 +187,12 @@ export class PartitionWriter {
     let attempts = 0
     return this.#client.retry(async () => {
       const connection = attempts++ === 0 ? firstConnection : await this.#leader()
+      if (needsAddJobs && connection.versionOf(addJobsApi) === null) return unsupportedResult(connection)
       const result = await (needsAddJobs ? connection.send(addJobsApi, request) : produce(connection))
       if (result === undefined || errorByCode(result.errorCode).retriable) check(this.#subject, result)
+      // An error such as a revoked ACL does not show whether an earlier attempt was appended.
+      if (attempts > 1 && !isAboutJobs(result) && !EXPIRED_PRODUCER_ERRORS.has(errorByCode(result.errorCode).name))
+        check(this.#subject, result)
       return result
     })
   }
@@ -218,7 +223,7 @@ export class PartitionWriter {
       return
     }
     const culprits = batch.filter(({ job, batchIndex, isRepeat }) =>
-      messages.size > 0 ? messages.has(batchIndex) && !isRepeat : job.needsAddJobs && ADD_JOBS_ERRORS.has(error.name)
+      messages.size > 0 ? messages.has(batchIndex) && !isRepeat : CULPRITS_BY_ERROR[error.name]?.(job)
     )
     for (const { job, batchIndex } of culprits.length > 0 ? culprits : batch) {
       const cause = new BrokerError(error, this.#subject, messages.get(batchIndex) || result.errorMessage)
@@ -237,7 +242,16 @@ export class PartitionWriter {
   }
 }
 
-function unsupportedError({ address }: Connection): QueueError {
+/** Whether the result depends on the jobs in the batch, and not on its producer. */
+function isAboutJobs({ errorCode }: BatchResult): boolean {
+  const { name } = errorByCode(errorCode)
+  return errorCode === 0 || RECORD_ERRORS.has(name) || name in CULPRITS_BY_ERROR
+}
+
+/** No earlier attempt was appended either, because a cluster enables AddJobs only once all its brokers support it. */
+function unsupportedResult({ address }: Connection): BatchResult {
   const reason = `the broker at ${formatAddress(address)} supports neither job ids nor delays above 7 days`
-  return new QueueError('UNSUPPORTED', `${reason}; remove the option, or use a current StreamBus broker`)
+  const errorMessage = `${reason}; remove the option, or use a current StreamBus broker`
+  const errorCode = Errors.UNSUPPORTED_VERSION.code
+  return { errorCode, errorMessage, recordErrors: [], baseOffset: -1, duplicates: [], idPartitionCount: 0 }
 }

@@ -31,6 +31,12 @@ function outcomeOf(result: Promise<AddResult>): Promise<number | string> {
   )
 }
 
+/** Uses its own connection, because that of `queue` waits for a delayed response. */
+async function untilAppended({ name }: Queue, count: number): Promise<void> {
+  const { queue } = openQueue(broker.clients.queue, name)
+  await expect.poll(async () => (await queue.counts()).ready).toBe(count)
+}
+
 const addAll = (queue: Queue, ...jobs: AddOptions[]) => Promise.all(jobs.map(job => outcomeOf(queue.add(0, job))))
 const [a, b, c] = [{ id: 'a' }, { id: 'b' }, { id: 'c' }]
 
@@ -85,6 +91,39 @@ describe('ids', () => {
     expect(await addAll(queue, c)).toEqual([3])
   })
 
+  test('a retry succeeds although the index is unavailable by then', async () => {
+    const queue = await open()
+    await addAll(queue, a, b, c)
+    await broker.faults.delay({ api: 'AddJobs', count: 1, ms: 600_000 })
+    await broker.faults.dropResponse({ api: 'AddJobs', count: 1 })
+    const adding = addAll(queue, { id: 'd' }, {})
+    await untilAppended(queue, 5)
+    await configure(broker.bootstrap, { type: 'topic', name: queue.name }, { 'streambus.job.id.count.max': '1' })
+    await broker.faults.clear()
+    expect(await adding).toEqual([3, 4])
+    expect(await addAll(queue, { id: 'e' }, { delay: '8d' })).toEqual(['POLICY_VIOLATION', 5])
+  })
+
+  test("the broker's limit spares small partitions, and idle partitions free their expired ids", async () => {
+    const limited = await startBroker({ memory: true, config: { 'job.id.count.max': 1000 } })
+    onTestFinished(() => limited.stop())
+    const large = openQueue({ ...limited.clients.queue, partitions: 1, deduplicationWindow: '1h' }).queue
+    const small = openQueue({ ...limited.clients.queue, partitions: 1 }).queue
+    await addAll(large, ...range(1000).map(n => ({ id: `${n}` })))
+    await expect(large.add(0, a)).rejects.toThrow("broker's job.id.count.max")
+    // The gauge jobIdUsage.
+    expect(await limited.registry.metrics()).toMatch(/^streambus_job_id_usage_ratio\S* 1$/m)
+    expect(await addAll(small, a, b, {})).toEqual([0, 'POLICY_VIOLATION', 1])
+    await limited.advanceTime('2h')
+    expect(await addAll(small, a, b)).toEqual(['=0', 2])
+  })
+
+  test('a fault selects AddJobs requests by topic', async () => {
+    const [failing, other] = [await open(), await open()]
+    await broker.faults.error({ api: 'AddJobs', topic: failing.name, error: 'POLICY_VIOLATION' })
+    expect([await addAll(failing, a), await addAll(other, a)]).toEqual([['POLICY_VIOLATION'], [0]])
+  })
+
   test("a handler can pass on its job's headers", async () => {
     const queue = await open()
     await queue.add(0, { headers: { [JOB_ID_HEADER]: 'a', [ADDED_HEADER]: '1', trace: 'x' } })
@@ -106,25 +145,51 @@ test('runAt may be past, near or months away', async () => {
   await expect.poll(() => ran).toEqual(['past', 'near', 'far'])
 })
 
+test("the topic's own timestamp limit, which a restore or `apply` may have stored, allows due times", async () => {
+  const queue = await open({ 'message.timestamp.after.max.ms': '3600000' })
+  expect(await addAll(queue, { ...a, delay: '2h' }, { delay: '400d' })).toEqual([0, 1])
+})
+
+test('a job is unconfirmed if its retry is denied after a lost response', async () => {
+  const queue = await open()
+  const delay = await broker.faults.delay({ api: 'Produce', count: 1, ms: 600_000 })
+  await broker.faults.dropResponse({ api: 'Produce', count: 1 })
+  const adding = addAll(queue, {})
+  await untilAppended(queue, 1)
+  await broker.faults.error({ api: 'Produce', error: 'TOPIC_AUTHORIZATION_FAILED' })
+  await delay.clear()
+  expect(await adding).toEqual(['ADD_UNCONFIRMED'])
+  expect(await addAll(queue, {})).toEqual(['TOPIC_AUTHORIZATION_FAILED'])
+})
+
 describe('an invalid job fails alone', () => {
+  test('and costs no producer id', async () => {
+    const clientId = 'invalid-jobs'
+    const queue = await open({ 'cleanup.policy': 'compact' }, { clientId })
+    for (const offset of range(3)) expect(await addAll(queue, {}, { key: 'k' })).toEqual(['INVALID_RECORD', offset])
+    expect(await broker.requests({ api: 'InitProducerId', clientId })).toHaveLength(1)
+  })
+
   test.each<[string, Record<string, string>, AddOptions]>([
     ['MESSAGE_TOO_LARGE', { 'max.message.bytes': '1000' }, { ...a, key: 'k'.repeat(2000) }],
     ['RECORD_LIST_TOO_LARGE', { 'segment.bytes': '1024' }, { key: 'k'.repeat(2000) }],
     ['INVALID_RECORD', { 'cleanup.policy': 'compact' }, {}],
     ['POLICY_VIOLATION', { 'cleanup.policy': 'compact' }, { ...a, key: 'k' }],
     ['POLICY_VIOLATION', { 'retention.ms': '3600000' }, a],
-    ['INVALID_TIMESTAMP', { 'message.timestamp.type': 'LogAppendTime' }, { delay: '8d' }],
-    ['INVALID_TIMESTAMP', { 'message.timestamp.after.max.ms': '60000' }, { delay: '8d' }]
+    ['INVALID_TIMESTAMP', { 'message.timestamp.type': 'LogAppendTime' }, { delay: '8d' }]
   ])('%s with %o', async (code, configs, job) => {
     const valid = { key: 'k' }
     expect(await addAll(await open(configs), valid, job, valid, job, valid)).toEqual([0, code, 1, code, 2])
   })
 
-  test('on a broker without AddJobs', async () => {
+  test.each([false, true])('on a broker without AddJobs (after a failover: %s)', async isFailover => {
     const queue = await open()
+    const supporting = new Set<Connection>()
+    await broker.faults.disconnect({ api: 'AddJobs' })
     const versionOf = Reflect.get(Connection.prototype, 'versionOf')
     const spy = vi.spyOn(Connection.prototype, 'versionOf').mockImplementation(function (this: Connection, api) {
-      return api === addJobsApi ? null : versionOf.call(this, api)
+      if (api === addJobsApi && isFailover && supporting.size === 0) supporting.add(this)
+      return api === addJobsApi && !supporting.has(this) ? null : versionOf.call(this, api)
     })
     onTestFinished(() => spy.mockRestore())
     expect(await addAll(queue, {}, a, { delay: '8d' }, { delay: '7d' })).toEqual([0, 'UNSUPPORTED', 'UNSUPPORTED', 1])
