@@ -1,7 +1,7 @@
 // The Queues dashboard: the backlog of share groups, their retries and their dead letters.
 import { catalogue as m } from '@streambus/metrics'
 import type { Board } from '../board.ts'
-import { increase, max, min, nonZero, perGroup, promql, rate, sum, topk } from '../expr.ts'
+import { gauge, increase, max, min, nonZero, perGroup, promql, rate, sum, topk } from '../expr.ts'
 import { section } from '../layout.ts'
 import { stat, timeseries } from '../panels.ts'
 import { shareGroup } from '../variables.ts'
@@ -72,6 +72,10 @@ const jobs = section('Backlog', [
     description: 'At 0, retention deletes unfinished jobs, delayed ones included. One year stands for never.',
     queries: [{ expr: promql(headroom)`clamp_max(${headroom}, ${YEAR})` }],
     isLogarithmic: true
+  }),
+  timeseries('Job ID Usage', {
+    description: 'The nearest limit on job ids, for all queues of a broker. At 100%, jobs with new ids are rejected.',
+    queries: [{ expr: gauge(m.jobIdUsage) }]
   }),
   timeseries('Partitions with Unknown Backlog', {
     description: 'Above 0, the other backlog panels omit the queue.',

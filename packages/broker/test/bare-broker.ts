@@ -28,7 +28,6 @@ export const TOPIC_DEFAULTS: TopicSettings = {
   messageTimestampType: 'CreateTime',
   messageTimestampBeforeMaxMs: Number.MAX_SAFE_INTEGER,
   messageTimestampAfterMaxMs: 3_600_000,
-  dueAheadMaxMs: 0,
   jobIds: { windowMs: 1000, countMax: 1 },
   minInsyncReplicas: 1,
   retentionDeletes: true,

@@ -191,7 +191,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const registry = createRegistry({
     shares,
     fetchSessions,
-    jobIds: new JobIds(clock, new SeededPrng(4)),
+    jobIds: new JobIds(clock, new SeededPrng(4), () => 1_000_000),
     leaderQueues: new LeaderQueues({ clock, shares, backlogs: lag.local, totals: () => NO_TOTALS }),
     fetchPositions: lag.local.fetchPositions,
     nodeId: 1,

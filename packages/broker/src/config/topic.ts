@@ -1,5 +1,5 @@
 // Checks the settings of a topic and converts them to the form that partitions use.
-import { type CodecName, DUE_AHEAD_MS_MAX, type TimestampType } from '@streambus/protocol/records'
+import { type CodecName, type TimestampType } from '@streambus/protocol/records'
 import { type LogConfig, segmentLimits } from '@streambus/storage-log'
 import { CLEANUP_PAUSE } from './cleanup-pause.ts'
 import type { ConfigValues } from './schema.ts'
@@ -30,8 +30,6 @@ export interface TopicSettings {
   readonly messageTimestampType: TimestampType
   readonly messageTimestampBeforeMaxMs: number
   readonly messageTimestampAfterMaxMs: number
-  /** How far ahead a job's due time may be. Only the topic's own message.timestamp.after.max.ms lowers it. */
-  readonly dueAheadMaxMs: number
   readonly jobIds: { readonly windowMs: number; readonly countMax: number }
   /** The configured min.insync.replicas, or null if unset. `effectiveMinInSync` gives the enforced value. */
   readonly minInsyncReplicas: number | null
@@ -175,7 +173,6 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     messageTimestampType: values['message.timestamp.type'],
     messageTimestampBeforeMaxMs: values['message.timestamp.before.max.ms'],
     messageTimestampAfterMaxMs: values['message.timestamp.after.max.ms'],
-    dueAheadMaxMs: dueAheadMaxMs(configs, values),
     jobIds: { windowMs: values['streambus.job.id.window.ms'], countMax: values['streambus.job.id.count.max'] },
     minInsyncReplicas: values['min.insync.replicas'],
     retentionDeletes,
@@ -183,12 +180,6 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     deletesRemote: !values['remote.storage.enable'] && values['remote.log.delete.on.disable'],
     schemaRules: schemaRules(values)
   }
-}
-
-function dueAheadMaxMs(configs: ReadonlyMap<string, string>, values: TopicValues): number {
-  const name = 'message.timestamp.after.max.ms'
-  // The inherited value is the allowance for the producer's clock skew.
-  return isOverridden(name, configs) ? values[name] : DUE_AHEAD_MS_MAX + values[name]
 }
 
 function schemaRules(values: TopicValues): SchemaRules | null {

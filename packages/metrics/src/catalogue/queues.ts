@@ -34,6 +34,10 @@ export const queueMetrics = {
       'streambus_queue_unknown_partitions',
       "Partitions of a share group that could not be measured. Above 0, the group's job and age series are absent.",
       group
+    ),
+    jobIdUsage: gauge(
+      'streambus_job_id_usage_ratio',
+      "Job ids on this broker as a fraction of the nearest limit, the broker's or a partition's. At 1, new ids are rejected."
     )
   }),
   ...ownedBy('queueEvents', {

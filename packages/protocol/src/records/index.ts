@@ -9,7 +9,7 @@ export {
 } from '../compression/codec.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
 export { BatchRefused, UNPACKED_BYTES_MAX, UnpacksTooLarge } from '../deprecated.ts'
-export { ADDED_HEADER, DELAY_HEADER, DUE_AHEAD_MS_MAX, ORIGIN_HEADER } from '../share.ts'
+export { ADDED_HEADER, DELAY_HEADER, ORIGIN_HEADER } from '../share.ts'
 export {
   type BatchOptions,
   buildEndMarker,

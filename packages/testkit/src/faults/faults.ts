@@ -1,7 +1,7 @@
 // Implements `faults` and `requests`: validates their arguments and activates the faults.
 import { inspect } from 'node:util'
 import { Errors } from '@streambus/protocol'
-import { hasTopicList } from '../agent/faults/api-shapes.ts'
+import { namesTopics } from '../agent/faults/api-shapes.ts'
 import { checkedInteger } from '../check-options.ts'
 import type { Rig } from '../rig/rig.ts'
 import { API_NAMES } from './api-names.ts'
@@ -77,7 +77,7 @@ function checkFilter({ api, topic, clientId }: RequestFilter): void {
   if (clientId !== undefined && clientId !== '') checkedString('clientId', clientId)
   if (topic === undefined) return
   checkedString('topic', topic)
-  if (api !== undefined && !hasTopicList(api)) throw new TypeError(`${api} requests cannot be selected by topic`)
+  if (api !== undefined && !namesTopics(api)) throw new TypeError(`${api} requests cannot be selected by topic`)
 }
 
 function checkName(field: string, value: unknown, names: readonly string[]): void {

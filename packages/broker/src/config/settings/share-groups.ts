@@ -3,7 +3,7 @@ import { boolean, boundSetting, dynamicSettings, int, string } from '../setting.
 
 const HOUR_MS = 3_600_000
 
-/** These have Kafka's names, defaults and ranges, except for two added limits on a partition leader's memory. */
+/** These have Kafka's names, defaults and ranges, except for three added limits on a partition leader's memory. */
 export const SHARE_GROUP_SETTINGS = dynamicSettings({
   'group.share.session.timeout.ms': int({
     default: 45_000,
@@ -93,6 +93,11 @@ export const SHARE_GROUP_SETTINGS = dynamicSettings({
     default: 2_000,
     min: 1,
     doc: 'Maximum number of share sessions on a broker. A member has one with each broker that it fetches from.'
+  }),
+  'job.id.count.max': int({
+    default: 10_000_000,
+    min: 1,
+    doc: 'Maximum number of job ids in all partitions that a broker leads. Each takes up to 64 bytes of memory. A partition with at most a thousandth of this number is exempt.'
   }),
   'errors.deadletterqueue.topic.name.prefix': string({
     default: 'dlq.',

@@ -144,6 +144,10 @@ const TOTAL_KEY_BY_OUTCOME = {
 const OUTCOMES = [...Object.keys(TOTAL_KEY_BY_OUTCOME), 'cancelled'] as RecordOutcome[]
 const RETRY_CAUSES: readonly RetryCause[] = ['released', 'lock_expired', 'session_closed']
 
+export function bindJobIds(metrics: BrokerMetrics, usageRatio: () => number): void {
+  metrics.beforeRender(() => metrics.cells.jobIdUsage.set(usageRatio()))
+}
+
 export interface QueueEventsOptions extends Telemetry {
   /** The maximum number of (group, topic) pairs with their own series. */
   readonly pairsMax: () => number

@@ -10,6 +10,7 @@ import { settingsServices } from '../../http/console/broker-settings.ts'
 import { JobIds } from '../../job-ids/job-ids.ts'
 import { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster.ts'
+import { bindJobIds } from '../../observability/metrics/queues.ts'
 import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
 import { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
 import { DelayedFetches } from '../../replica/fetch-watchers.ts'
@@ -94,12 +95,18 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     connector: new LocalConnector(),
     coordinators,
     ...createQueues({ ...context, ...localParts, clock: peers.clock, coordinators, data, configs, lag }),
-    jobIds: new JobIds(peers.clock, context.prng),
+    jobIds: createJobIds({ ...context, clock: peers.clock }),
     lag,
     timelines,
     peers,
     clusterView: context.cluster
   }
+}
+
+function createJobIds({ clock, prng, settings, metrics }: StorageContext): JobIds {
+  const jobIds = new JobIds(clock, prng, () => settings()['job.id.count.max'])
+  bindJobIds(metrics, () => jobIds.usageRatio())
+  return jobIds
 }
 
 function createFetchSessions({ config, clock, prng, metrics }: StorageContext): FetchSessions {

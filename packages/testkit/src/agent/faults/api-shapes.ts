@@ -11,6 +11,8 @@ export interface ApiShape {
   readonly topics?: readonly string[]
   /** The path of field names to the response's list of topics. Default: `topics`. */
   readonly results?: readonly string[]
+  /** Whether the request has one `topic` field instead of a list. */
+  readonly hasSingleTopic?: boolean
 }
 
 const TOPIC_RESOURCE = 2
@@ -83,7 +85,11 @@ const SHAPES: { readonly [Api in ApiName]?: ApiShape | ((version: number) => Api
   ShareAcknowledge: RESPONSES_SHAPE,
   DescribeShareGroupOffsets: { lists: { groups: 'groups', ...TOPICS_SHAPE.lists }, topics: ['groups', 'topics'] },
   AlterShareGroupOffsets: RESPONSES_SHAPE,
-  DeleteShareGroupOffsets: byTopic('topics', 'responses')
+  DeleteShareGroupOffsets: byTopic('topics', 'responses'),
+  AddJobs: { hasSingleTopic: true },
+  ControlJob: { hasSingleTopic: true },
+  CountJobs: { hasSingleTopic: true },
+  AlterSchedule: { hasSingleTopic: true }
 }
 
 const DEFAULT_SHAPE: ApiShape = {}
@@ -93,8 +99,9 @@ export function shapeOf(api: string, version: number): ApiShape {
   return typeof shape === 'function' ? shape(version) : shape
 }
 
-export function hasTopicList(api: ApiName): boolean {
-  return shapeOf(api, 0).topics !== undefined
+export function namesTopics(api: ApiName): boolean {
+  const { topics, hasSingleTopic = false } = shapeOf(api, 0)
+  return hasSingleTopic || topics !== undefined
 }
 
 /** Resolves a topic id; undefined if no topic has it. */

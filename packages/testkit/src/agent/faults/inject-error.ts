@@ -35,8 +35,8 @@ export function bodyOf(response: HandlerResponse<object>): Struct {
 async function responseOf(request: Struct, injection: Injection, serve: HandleRequest): Promise<Struct> {
   const { api, version, error, topic, names } = injection
   const failure = { ...injection, isPerTopic: topic !== undefined || isTopicError(api.name, error) }
-  const { topics: path = [], results = path } = shapeOf(api.name, version)
-  if (!failure.isPerTopic) return errorResponse(request, failure)
+  const { topics: path = [], results = path, hasSingleTopic } = shapeOf(api.name, version)
+  if (!failure.isPerTopic || hasSingleTopic) return errorResponse(request, { ...failure, isPerTopic: false })
   const isRejected = (entry: unknown): boolean => topic === undefined || topicOf(entry, names) === topic
   const rejection = errorResponse(filterAt(request, path, isRejected), failure)
   if (hasShareSession(api)) {

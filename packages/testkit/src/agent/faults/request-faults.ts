@@ -102,7 +102,8 @@ export class RequestFaults {
   #describe(api: ApiName, request: Struct, { apiVersion: version, clientId }: HookContext): Entry {
     const { nodeId, clock, names } = this.#options
     const topics: string[] = []
-    for (const entry of entriesAt(request, shapeOf(api, version).topics)) {
+    const shape = shapeOf(api, version)
+    for (const entry of shape.hasSingleTopic ? [request['topic']] : entriesAt(request, shape.topics)) {
       const topic = topicOf(entry, names)
       if (topic !== undefined) topics.push(topic)
     }
