@@ -48,8 +48,7 @@ function checkTiming(definition: ScheduleDefinition, nowMs: number): void {
   try {
     if (parseCron(definition)(nowMs) !== NEVER) return
   } catch (error) {
-    // Keeps only the innermost of croner's nested messages.
-    problem = (error as Error).message.replace(/^(.*Original error|Cron\w*): /, '')
+    problem = (error as Error).message.replace(/^Cron\w*: /, '')
   }
   const message = `the cron expression '${definition.cron}' in the time zone '${definition.timeZone}' is invalid`
   throw new CoordinatorError('INVALID_REQUEST', `${message}: ${problem}`.slice(0, 1_000))

@@ -18,28 +18,59 @@ test.each([
   expect(times.join(' ')).toBe(expected)
 })
 
-test('near a clock change, the occurrences do not depend on where the search starts', () => {
-  const changes = fc.constantFrom(
-    ['Europe/Berlin', '2027-03-28T01:00Z'],
-    ['Europe/Berlin', '2027-10-31T01:00Z'],
-    ['Australia/Lord_Howe', '2027-04-03T15:00Z'],
-    ['Australia/Lord_Howe', '2027-10-02T15:30Z'],
-    ['America/Santiago', '2027-04-04T03:00Z'],
-    ['America/Santiago', '2027-09-05T04:00Z']
-  )
-  const crons = fc.constantFrom('15 2 * * *', '0,15,45 0-3,23 * * *', '*/20 * * * *', '*/20 2 * * *', '0 */2 * * *')
-  fc.assert(
-    fc.property(changes, crons, fc.integer({ min: -7_200_000, max: 7_200_000 }), ([timeZone, at], cron, shiftMs) => {
-      const next = parseCron({ cron, timeZone })
-      const nowMs = Date.parse(at) + shiftMs
-      const firstMs = next(nowMs - 5 * 3_600_000)
-      let [lastMs, nextMs] = [firstMs, firstMs]
-      while (nextMs <= nowMs) [lastMs, nextMs] = [nextMs, next(nextMs)]
-      expect(next(nowMs)).toBe(nextMs)
-      expect(latestOccurrence(next, firstMs, nowMs)).toBe(lastMs)
-    }),
-    { numRuns: 100 }
-  )
+const QUARTER_MS = 900_000
+/** Each expression with the local times that it matches, and whether it is a fixed time. */
+const EXPRESSIONS = [
+  ['15 2 * * *', /02:15/, true],
+  ['30 23 * * *', /23:30/, true],
+  ['@daily', /00:00/, true],
+  ['0 0,15,45 0-3,23 * * *', /(0[0-3]|23):(00|15|45)/, true],
+  ['@hourly', /:00/, false],
+  ['*/15 2 * * *', /02:/, false],
+  ['0 0-23/2 * * *', /[02468]:00/, false]
+] as const
+
+test.each([
+  ['Europe/Berlin', '2027-03-28T01:00Z', 1, 2],
+  ['Europe/Berlin', '2027-10-31T01:00Z', 2, 1],
+  ['Australia/Lord_Howe', '2027-04-03T15:00Z', 11, 10.5],
+  ['Australia/Lord_Howe', '2027-10-02T15:30Z', 10.5, 11],
+  ['America/Santiago', '2025-04-06T03:00Z', -3, -4],
+  ['America/Santiago', '2025-09-07T04:00Z', -4, -3],
+  ['America/Nuuk', '2025-03-30T01:00Z', -2, -1],
+  ['Antarctica/Troll', '2025-10-26T01:00Z', 2, 0]
+])('in %s near %s, every search finds the occurrences of the daylight saving rule', (timeZone, at, ...hours) => {
+  const changeMs = Date.parse(at)
+  const localOf = (ms: number): number => ms + hours[ms < changeMs ? 0 : 1] * 3_600_000
+  for (const [cron, times, isFixed] of EXPRESSIONS) {
+    const matches = (localMs: number): boolean => times.test(new Date(localMs).toISOString().slice(11, 16))
+    const expected: number[] = []
+    const startMs = changeMs - 300 * QUARTER_MS
+    for (let ms = startMs, passedMs = localOf(ms); ms < changeMs + 300 * QUARTER_MS; ms += QUARTER_MS) {
+      let hasPassedMatch = false
+      for (; passedMs <= localOf(ms); passedMs += QUARTER_MS) hasPassedMatch ||= matches(passedMs)
+      if (isFixed ? hasPassedMatch : matches(localOf(ms))) expected.push(ms)
+    }
+    const next = parseCron({ cron, timeZone })
+    const quarters = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.integer({ min: -110, max: 110 }))
+    fc.assert(
+      fc.property(quarters, fc.integer({ min: -1, max: 1 }), (count, shiftMs) => {
+        const nowMs = changeMs + count * QUARTER_MS + shiftMs
+        expect(next(nowMs)).toBe(expected.find(ms => ms > nowMs))
+        expect(latestOccurrence(next, next(startMs), nowMs)).toBe(expected.findLast(ms => ms <= nowMs))
+      }),
+      { numRuns: 15 }
+    )
+  }
+})
+
+test.each([
+  ['* * 2 * 3 0L', NEVER],
+  ['30 2 * 3 0L', Date.parse('2027-03-28T01:00Z')],
+  ['30 2 * 10 0L', Date.parse('2027-10-31T00:30Z')],
+  ['0 1 29 2 +MON', Date.parse('2044-02-29T00:00Z')]
+])('a search for %s crosses clock changes, and ends', (cron, expected) => {
+  expect(parseCron({ cron, timeZone: 'Europe/Berlin' })(Date.parse('2027-01-01'))).toBe(expected)
 })
 
 test('any expression is rejected, matches no date, or advances', () => {
