@@ -6,13 +6,14 @@ import { purge, undelete } from '../../safety/deleted-topics.ts'
 import { retrying } from '../../safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'
+import { STORE_URL } from './tiered-topic.ts'
 
 const settings = { 'offsets.topic.num.partitions': '1' }
 const QUEUE = { groupId: 'jobs', topic: 'jobs' }
 const JOB = { key: null, value: Buffer.from('job'), headers: [] }
 
-async function openQueue(cluster: SimCluster, assignment: number[][]) {
-  const topic = await cluster.admin.createTopic({ name: 'jobs', assignment })
+async function openQueue(cluster: SimCluster, assignment: number[][], configs: Record<string, string> = {}) {
+  const topic = await cluster.admin.createTopic({ name: 'jobs', assignment, configs })
   const session = cluster.session()
   const alter = (name: string, definition: Parameters<typeof alterSchedule>[3]) =>
     retrying(session, () => alterSchedule(session.client, QUEUE, name, definition))
@@ -42,7 +43,7 @@ async function openQueue(cluster: SimCluster, assignment: number[][]) {
 const coordinatorId = ({ image }: SimCluster): number =>
   image.topicByName('__consumer_offsets')?.partitions[0]?.leader ?? -1
 const storeOf = (cluster: SimCluster) =>
-  cluster.machine(1).running?.coordinators.groups.runtime.shardOf('jobs')?.schedules
+  cluster.machine(coordinatorId(cluster)).running?.coordinators.groups.runtime.shardOf('jobs')?.schedules
 
 test('faults in the middle of an occurrence neither lose nor repeat it', () =>
   withSimCluster({ brokers: 5, settings, delayMsMax: 5, diskMsMax: 10 }, async cluster => {
@@ -68,9 +69,9 @@ test('faults in the middle of an occurrence neither lose nor repeat it', () =>
     await queue.expectComplete('keyed', keyed.changedMs)
   }))
 
-test('the leader appends once for concurrent and repeated requests, and once for each group', () =>
+test('the leader appends once per group for concurrent and repeated requests, also after the topic is renamed', () =>
   withSimCluster({ brokers: 1, settings }, async cluster => {
-    const { topic } = await openQueue(cluster, [[1]])
+    const { topic, session } = await openQueue(cluster, [[1]])
     const request = { ...JOB, groupId: 'jobs', topicId: topic.id, name: 's', partition: 0, fromOffset: 0, dueMs: [0] }
     const append = async (fields = {}) =>
       cluster.machine(1).running?.data.broker(1)('appendOccurrences', [{ ...request, ...fields }])
@@ -78,8 +79,12 @@ test('the leader appends once for concurrent and repeated requests, and once for
     await Promise.allSettled([append(), append()])
     expect(await append({ dueMs: [0, 1000] })).toMatchObject({ addedMs: [0, 1000] })
     for (const groupId of ['other', 'other']) await append({ groupId })
-    const { records } = await cluster.read({ topic, index: 0 })
-    expect(records.map(({ id }) => id)).toEqual(['s@1970-01-01T00:00:00.000Z', 's@1970-01-01T00:00:01.000Z', 'other'])
+    await cluster.admin.deleteTopic(topic)
+    expect(await undelete(session, topic, { newName: 'renamed' })).toBe('NONE')
+    await cluster.healed()
+    await append()
+    const { records } = await cluster.read({ topic: { ...topic, name: 'renamed' }, index: 0 })
+    expect(records.map(({ id }) => id)).toEqual([0, 1, 0].map(second => `s@1970-01-01T00:00:0${second}.000Z`))
   }))
 
 test('an offline partition delays only the schedules whose key belongs to it', () =>
@@ -117,6 +122,7 @@ test('a schedule follows its topic through an undeletion and a purge, and not to
     const { changedMs } = await declare('s')
     await cluster.admin.deleteTopic(topic)
     await cluster.sleep(3_000)
+    expect(cluster.machine(1).running?.scheduler.maxLagMs()).toBe(0)
     expect(await undelete(session, topic)).toBe('NONE')
     await expectComplete('s', changedMs)
     await declare('s')
@@ -151,5 +157,53 @@ test('a cluster below metadata.version 29 rejects schedules, with the remedy', (
       alterSchedule(client, QUEUE, 's', { ...JOB, cron: '@daily', timeZone: 'UTC' })
     )
     await expect(declaration).rejects.toThrow('feature set metadata.version=29')
+  })
+})
+
+test('after an unclean election of a shorter log, a schedule adds its pending occurrence once and continues', () =>
+  withSimCluster({ brokers: 5, settings }, async cluster => {
+    const queue = await openQueue(cluster, [[4, 5]], { 'min.insync.replicas': '1' })
+    const partition = { topic: queue.topic, index: 0 }
+    await cluster.produce(partition, ['first'])
+    await queue.list()
+    await cluster.healed()
+    await cluster.stop('graceful', 5)
+    await queue.declare('s')
+    await cluster.sleep(3_500 - (queue.session.clock.wallMs() % 1000))
+    const intent = () => storeOf(cluster)?.active({ groupId: 'jobs', topicId: queue.topic.id })[0]?.value
+    while (intent()?.partition !== 0) await cluster.sleep(1)
+    const [pendingMs = 0] = intent()?.dueMs ?? []
+    await cluster.stop('power', 4)
+    cluster.start(5)
+    await cluster.sleep(15_000)
+    expect(await cluster.admin.elect(partition, 'unclean')).toBe('NONE')
+    await cluster.sleep(5_000)
+    await queue.expectComplete('s', pendingMs - 1)
+  }))
+
+test('a schedule of a tiered topic survives the compaction of __consumer_offsets and a power loss', () => {
+  const maintenance = {
+    'log.cleaner.backoff.ms': '500',
+    'log.retention.check.interval.ms': '500',
+    'remote.backup.interval.ms': '1000',
+    'remote.storage.url': STORE_URL
+  }
+  return withSimCluster({ brokers: 1, settings: { ...settings, ...maintenance } }, async cluster => {
+    const configs = { 'remote.storage.enable': 'true', 'segment.bytes': '1024', 'local.retention.bytes': '1' }
+    const { topic, declare, expectComplete } = await openQueue(cluster, [[1]], configs)
+    const { changedMs } = await declare('s')
+    await cluster.admin.setConfig({ name: '__consumer_offsets', id: '' }, 'segment.bytes', '1024')
+    await cluster.sleep(30_000)
+    const logOf = (name: string) => cluster.machine(1).running?.partitions.find(name, 0)?.log
+    expect(logOf('jobs')?.logStartOffset).toBeGreaterThan(0)
+    expect(logOf('__consumer_offsets')?.sizeBytes).toBeLessThan(4096)
+    await cluster.stop('power', 1)
+    cluster.start(1)
+    await cluster.healed()
+    // A deposed coordinator repeats the first occurrence, which is now only in the object store.
+    const dueMs = [changedMs - (changedMs % 1000) + 1000]
+    const request = { ...JOB, groupId: 'jobs', topicId: topic.id, name: 's', partition: 0, fromOffset: 0, dueMs }
+    await cluster.machine(1).running?.data.broker(1)('appendOccurrences', [request])
+    await expectComplete('s', changedMs)
   })
 })

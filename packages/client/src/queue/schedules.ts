@@ -32,7 +32,9 @@ export async function declareSchedule<Data>(
     value: Buffer.from(context.codec.encode(data as Data)),
     headers: headersOf(headers)
   }
-  const { nextMs } = await request(context, cluster => alterSchedule(cluster, context, name, definition))
+  // The CLI and the alerts find a queue's topic through the group's offsets, which a producer's setup may not create.
+  const setup = context.setup.runWithGroup()
+  const { nextMs } = await request(context, cluster => alterSchedule(cluster, context, name, definition), setup)
   return { name, nextRunAt: new Date(nextMs) }
 }
 
@@ -67,10 +69,11 @@ function decode<Data>(codec: Codec<Data>, name: string, value: Buffer): Data {
 
 async function request<Data, T>(
   { client, setup }: ScheduleContext<Data>,
-  send: (cluster: ClusterClient) => Promise<T>
+  send: (cluster: ClusterClient) => Promise<T>,
+  ready: Promise<void> = setup.run()
 ): Promise<T> {
   try {
-    await setup.run()
+    await ready
     return await client.retry(() => send(client.cluster))
   } catch (cause) {
     if (cause instanceof BrokerError && cause.errorName === 'UNSUPPORTED_VERSION')

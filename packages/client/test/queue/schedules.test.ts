@@ -1,7 +1,8 @@
+import { nodeClock } from '@streambus/base/node'
 import { JOB_ID_HEADER } from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import { readPartition, withClient } from '../../src/index.ts'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { fetchShareOffsets, readPartition, withClient } from '../../src/index.ts'
 import type { QueueOptions } from '../../src/queue/index.ts'
 import { configure, openQueue, range } from './fixtures.ts'
 
@@ -21,8 +22,14 @@ const open = (options: QueueOptions = {}) =>
 const configureTopic = (values: Record<string, string>) =>
   configure(broker.bootstrap, { type: 'topic', name: 'jobs' }, values)
 
-function addedIds(): Promise<string[]> {
-  return withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, async cluster => {
+async function lagSeconds(): Promise<number> {
+  const { metrics } = broker.broker
+  await metrics.render()
+  return metrics.cells.queueScheduleLag.value
+}
+
+function addedIds({ bootstrap } = broker): Promise<string[]> {
+  return withClient({ bootstrap, clientId: 'test' }, async cluster => {
     const records = await readPartition(cluster, { topic: 'jobs', partition: 0, offset: 0 })
     return records.map(({ headers }) => String(headers.find(({ key }) => key === JOB_ID_HEADER)?.value))
   })
@@ -50,16 +57,18 @@ test('advanceTime adds each occurrence once, however many queues declare it, unt
   expect([await addedIds(), await queue.schedules()]).toEqual([ids, []])
 })
 
-test('a failing schedule shows its error, and catches up in batches that the topic accepts', async () => {
+test('a failing schedule shows its error and its lag, and catches up in batches that the topic accepts', async () => {
   const queue = open()
   const { nextRunAt } = await queue.schedule('large', { cron, data: 'x'.repeat(1000) })
   await configureTopic({ 'max.message.bytes': '500' })
   await broker.advanceTime('6 days')
   expect(await queue.schedules()).toMatchObject([{ nextRunAt, error: expect.stringContaining('MESSAGE_TOO_LARGE') }])
+  expect(await lagSeconds()).toBeGreaterThan(5 * 86_400)
   await configureTopic({ 'max.message.bytes': '2500' })
   await broker.advanceTime(1)
   expect(await addedIds()).toHaveLength(6)
   expect(await queue.schedules()).toMatchObject([{ error: null }])
+  expect(await lagSeconds()).toBe(0)
 })
 
 test('an invalid declaration is rejected', async () => {
@@ -81,4 +90,28 @@ test('an invalid declaration is rejected', async () => {
     await expect(queue.schedule('bad', { cron, key: 'k', ...options })).rejects.toThrow(message)
   await expect(queue.schedule('', { cron, key: 'k' })).rejects.toMatchObject({ code: 'INVALID_REQUEST' })
   expect(await queue.schedules()).toEqual([])
+})
+
+test('a schedule on an existing topic initializes its group, so that the CLI and the alerts see the queue', async () => {
+  await open({ group: 'other' }).ready()
+  await open().schedule('report', { cron })
+  const offsets = await withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, cluster =>
+    fetchShareOffsets(cluster, ['jobs'])
+  )
+  expect(offsets).toMatchObject([{ topic: 'jobs' }])
+})
+
+test('an occurrence that becomes due during reset() leaves no job in a topic of the start options', async () => {
+  // In the last millisecond of a second, the coordinator checks its schedules every millisecond.
+  let wallMs = Math.ceil(Date.now() / 1000) * 1000 - 1
+  const clock = { ...nodeClock, wallMs: () => wallMs }
+  const seeded = await startBroker({ clock, topics: ['jobs'] })
+  onTestFinished(() => seeded.stop())
+  for (const delayMs of [1, 1, 1, 2, 2, 3]) {
+    await open(seeded.clients.queue).schedule('tick', { cron: '* * * * * *' })
+    wallMs += 1000
+    await new Promise(resolve => setTimeout(resolve, delayMs))
+    await seeded.reset()
+    expect(await addedIds(seeded)).toEqual([])
+  }
 })

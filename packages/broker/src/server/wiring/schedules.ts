@@ -1,18 +1,19 @@
-// Creates the scheduler of repeating jobs, and logs its events.
+// Creates the scheduler of repeating jobs, with its log events and its metric.
 import { OccurrenceSender } from '../../coordinator/group/schedules/occurrence-sender.ts'
 import type { ScheduleKey } from '../../coordinator/group/schedules/schedule-store.ts'
 import { type ScheduleProbe, Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
 import { effectiveMinInSync } from '../../metadata/min-in-sync.ts'
+import { clientText } from '../../observability/logs/log.ts'
 import type { ContextWith } from './context.ts'
 
 export function createScheduler(
   context: ContextWith<'controller' | 'coordinators' | 'data' | 'peers' | 'settingsOf'>
 ): Scheduler {
-  const { controller, coordinators, data, peers, prng, settingsOf } = context
+  const { controller, coordinators, data, metrics, peers, prng, settingsOf } = context
   const { image } = controller
   const log = context.log.named('groups')
   const fieldsOf = ({ groupId, topicId, name }: ScheduleKey): Record<string, string> => {
-    return { group: groupId, topic: image.topicById(topicId)?.name ?? topicId, schedule: name }
+    return { group: clientText(groupId), topic: image.topicById(topicId)?.name ?? topicId, schedule: clientText(name) }
   }
   const probe: ScheduleProbe = {
     failed(key, err) {
@@ -35,5 +36,6 @@ export function createScheduler(
   })
   const scheduler = new Scheduler({ runtime: coordinators.groups.runtime, image, clock: peers.clock, sender, probe })
   coordinators.groups.onScheduleTick = store => scheduler.tick(store)
+  metrics.beforeRender(() => metrics.cells.queueScheduleLag.set(scheduler.maxLagMs() / 1000))
   return scheduler
 }

@@ -20,7 +20,7 @@ import { type Leadership, untilAllCommitted } from '../../../replica/leadership.
 import type { ReplicaManager } from '../../../replica/replica-manager.ts'
 import type { RpcRequest, RpcResponse } from '../../../rpc/table.ts'
 
-/** Distinguishes the schedules of the same name in two groups of one topic. Omitted for the topic's default group. */
+/** Distinguishes the schedules of the same name in two groups of one topic. */
 export const GROUP_HEADER = 'streambus.schedule.group'
 const COMMIT_WAIT_MS = 2_000
 /** A longer search continues in the next request, so that it cannot exceed the RPC timeout every time. */
@@ -80,7 +80,7 @@ export class OccurrenceAppender {
     const bytesMax = Math.min(settings.maxMessageBytes, settings.log.segmentBytes)
     const builder = new RecordBatchBuilder()
     for (const [index, ms] of missingMs.entries()) {
-      const record = occurrenceRecord({ ...request, topic }, ms, clock.wallMs())
+      const record = occurrenceRecord(request, ms, clock.wallMs())
       if (index > 0 && builder.sizeInBytes + builder.sizeOf(record) > bytesMax) break
       builder.append(record)
       added.add(ms)
@@ -109,7 +109,7 @@ export class OccurrenceAppender {
         if (readProducerId(batches, position) >= 0) return
         forEachRecord(batches.subarray(position, position + sizeBytes), {}, ({ headers }) => {
           const ms = timesById.get(textOf(headers, JOB_ID_HEADER) ?? '')
-          if (ms !== undefined && (textOf(headers, GROUP_HEADER) ?? topic) === groupId) added.add(ms)
+          if (ms !== undefined && textOf(headers, GROUP_HEADER) === groupId) added.add(ms)
         })
       })
       nextOffset = read.nextOffset
@@ -121,14 +121,14 @@ export class OccurrenceAppender {
 
 /** The job for the occurrence at `occurrenceMs`. */
 export function occurrenceRecord(
-  schedule: Pick<Request, 'groupId' | 'name' | 'key' | 'value' | 'headers'> & { readonly topic: string },
+  schedule: Pick<Request, 'groupId' | 'name' | 'key' | 'value' | 'headers'>,
   occurrenceMs: number,
   timestamp: number
 ): RecordInput {
-  const { groupId, topic, name, key, value } = schedule
+  const { groupId, name, key, value } = schedule
   const headers = schedule.headers.map(header => ({ key: header.key, value: asBuffer(header.value) }))
-  if (groupId !== topic) headers.push({ key: GROUP_HEADER, value: Buffer.from(groupId) })
   headers.push({ key: JOB_ID_HEADER, value: Buffer.from(occurrenceId(name, occurrenceMs)) })
+  headers.push({ key: GROUP_HEADER, value: Buffer.from(groupId) })
   return { key: key && asBuffer(key), value: asBuffer(value), headers, timestamp }
 }
 

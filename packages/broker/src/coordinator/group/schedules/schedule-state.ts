@@ -9,6 +9,7 @@ export const CATCH_UP_MS = 300_000
 /** Exceeds the occurrences in CATCH_UP_MS, so it mainly limits what one time skip of a test adds. */
 const DUE_MAX = 1_000
 export const NO_TARGET = { partition: -1, fromOffset: -1 }
+const NO_JOB = { key: null, value: Buffer.alloc(0), headers: [] }
 
 export interface Time {
   readonly wallMs: number
@@ -35,6 +36,16 @@ export function isDue(value: ScheduleValue, time: Time): boolean {
   return value.dueMs.length > 0 || value.nextMs <= nowOf(value, time)
 }
 
+/** The first occurrence that has not been added. */
+export function firstPendingMs(value: ScheduleValue): number {
+  return value.dueMs[0] ?? value.nextMs
+}
+
+/** How long the first pending occurrence has been due. Negative if it is not due yet. */
+export function lagMs(value: ScheduleValue, time: Time): number {
+  return nowOf(value, time) - firstPendingMs(value)
+}
+
 /** Whether a clock was set back so far that waiting for it would silence the schedule. */
 export function isAhead(value: ScheduleValue, time: Time): boolean {
   return value.collectedMs > nowOf(value, time) + CATCH_UP_MS
@@ -52,10 +63,23 @@ export function created(definition: ScheduleDefinition, { wallMs }: Time): Updat
 
 /** Replaces the definition, or removes the schedule. The occurrences of the old expression until now remain due. */
 export function changed(before: ScheduleValue, definition: ScheduleDefinition | null, time: Time): Update {
-  const update = collected(before, time)
+  const update = collectedBeforeChange(before, time)
   const changedMs = update.value.collectedMs
   const nextMs = definition === null ? NEVER : parseCron(definition)(changedMs)
-  return { ...update, value: { ...update.value, ...definition, isRemoved: definition === null, changedMs, nextMs } }
+  // The limits do not count removed schedules, so those keep their job only if they still need it.
+  const fields = definition ?? (update.value.dueMs.length === 0 ? NO_JOB : {})
+  return { ...update, value: { ...update.value, ...fields, isRemoved: definition === null, changedMs, nextMs } }
+}
+
+/** A broker with an older Node may not know the stored time zone. That must not prevent a correction or removal. */
+function collectedBeforeChange(value: ScheduleValue, time: Time): Update {
+  try {
+    return collected(value, time)
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    const collectedMs = Math.max(value.collectedMs, nowOf(value, time))
+    return { value: { ...value, collectedMs }, skippedFromMs: value.nextMs <= collectedMs ? value.nextMs : undefined }
+  }
 }
 
 /** Appends the occurrences until now to `dueMs`. Of those that are more than CATCH_UP_MS late, only the latest. */

@@ -15,7 +15,17 @@ import type { GroupShard } from '../group-shard.ts'
 import { groupRecord } from '../share/share-group.ts'
 import { declared } from './declarations.ts'
 import type { OccurrenceSender } from './occurrence-sender.ts'
-import { collected, isAhead, isDue, isExpired, NO_TARGET, type Time, type Transition } from './schedule-state.ts'
+import {
+  collected,
+  firstPendingMs,
+  isAhead,
+  isDue,
+  isExpired,
+  lagMs,
+  NO_TARGET,
+  type Time,
+  type Transition
+} from './schedule-state.ts'
 import type { QueueSchedules, ScheduleKey, ScheduleStore, StoredSchedule } from './schedule-store.ts'
 
 /** How many schedules of one queue add occurrences at once. A queue that is stuck thus delays no other. */
@@ -92,6 +102,20 @@ export class Scheduler {
       })
       return respondIfLeader(descriptions.sort((a, b) => (a.name < b.name ? -1 : 1)))
     })
+  }
+
+  /** How long the oldest occurrence that is not added has been due, or 0. Ignores the schedules of deleted topics. */
+  maxLagMs(): number {
+    const { runtime, image } = this.#options
+    const time = this.#time()
+    let maxMs = 0
+    for (const shard of runtime.shards()) {
+      for (const schedules of shard.schedules.queues()) {
+        for (const { key, value } of schedules.values())
+          if (image.topicById(key.topicId) !== undefined) maxMs = Math.max(maxMs, lagMs(value, time))
+      }
+    }
+    return maxMs
   }
 
   /** Starts the schedules of a shard that have work to do. */
@@ -220,5 +244,5 @@ export class Scheduler {
 
 function timesOf(value: ScheduleValue | null): ScheduleTimes {
   if (value === null || value.isRemoved) return { changedMs: value?.changedMs ?? -1, nextMs: -1 }
-  return { changedMs: value.changedMs, nextMs: value.dueMs[0] ?? value.nextMs }
+  return { changedMs: value.changedMs, nextMs: firstPendingMs(value) }
 }

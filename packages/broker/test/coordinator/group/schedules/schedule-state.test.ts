@@ -58,3 +58,15 @@ test.each([
   expect(declared(store, keyOf(0), hourly, at(0))?.value?.cron).toBe('@hourly')
   expect(() => declared(store, keyOf(count), hourly, at(0))).toThrow('a queue can have')
 })
+
+test('a removed schedule, which no limit counts, keeps its job only if an occurrence is due', () => {
+  const large = { ...minutely, value: Buffer.alloc(1000) }
+  expect([0, MINUTE].map(ms => changed(large, null, at(ms)).value.value.length)).toEqual([0, 1000])
+})
+
+test('a coordinator that does not know the stored time zone can still correct or remove the schedule', () => {
+  const stored = { ...minutely, timeZone: 'America/Added_Later' }
+  expect(changed(stored, null, at(0))).toMatchObject({ value: { isRemoved: true, dueMs: [] } })
+  const { value, skippedFromMs } = changed(stored, definition('@hourly'), at(MINUTE))
+  expect([skippedFromMs, value.nextMs]).toEqual([START + MINUTE, START + 60 * MINUTE])
+})
