@@ -1,13 +1,15 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { nodeClock } from '@streambus/base/node'
 import { produceApi } from '@streambus/protocol'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { printedJson } from '../printed.ts'
 import { expectJobs } from '../share-jobs.ts'
 import { type ClientView, readClientView } from './look.ts'
+import { expectReminders } from './reminders.ts'
 
 const GOLDEN = path.join(import.meta.dirname, 'golden')
 const NEVER = '2147483647'
@@ -24,6 +26,7 @@ const LAST_BATCH = 57
 
 const FIRST_WITH_SHARE_GROUPS = 6
 const FIRST_WITH_DELETED_TOPIC = 8
+const FIRST_WITH_REMINDERS = 8
 
 const written = fs
   .readdirSync(GOLDEN)
@@ -65,6 +68,27 @@ test.each(written.filter(hasStore))('the object store of format %s alone restore
   for (const name of ['orders-0', 'orders-1', 'latest-0', 'history-0'])
     expect(records[name]).toEqual(seen.records[name])
   expect(groups).toMatchObject(seen.groups)
+})
+
+const withReminders = written.filter(place => Number(path.dirname(place)) >= FIRST_WITH_REMINDERS)
+
+test.each([
+  ...withReminders.map(place => ['disk', place] as const),
+  ...withReminders.filter(place => place.endsWith('killed')).map(place => ['store', place] as const)
+])('the %s of format %s has its schedule, job ids, due times and cancellation', async (source, place) => {
+  const writtenMs = Number(fs.readFileSync(path.join(GOLDEN, place, 'written-ms.txt'), 'utf8'))
+  // Job ids and due times expire, so the clock is set to an hour after the fixture was written.
+  const shiftMs = writtenMs + 3_600_000 - Date.now()
+  const wallClock = vi.spyOn(nodeClock, 'wallMs').mockImplementation(() => Date.now() + shiftMs)
+  onTestFinished(() => wallClock.mockRestore())
+  const directory = tempDir('format')
+  onTestFinished(() => directory.remove())
+  if (source === 'disk') fs.cpSync(path.join(GOLDEN, place, 'disk'), directory.path, { recursive: true })
+  else await printedJson(['restore', storeFrom(place), '--log-dirs', directory.path])
+  const config = { ...SETTINGS, 'remote.storage.url': storeFrom(source === 'disk' ? place : null) }
+  const broker = await startBroker({ dataDir: directory.path, config })
+  onTestFinished(() => broker.stop())
+  await expectReminders(broker, writtenMs)
 })
 
 async function expectUndelete(bootstrap: string): Promise<void> {

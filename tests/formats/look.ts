@@ -1,6 +1,7 @@
 // Reads everything that clients see of a broker's data, to compare it between releases.
 import { printedJson } from '../printed.ts'
 import { SHARE_GROUPS } from '../share-jobs.ts'
+import { REMINDERS } from './reminders.ts'
 
 interface Topic {
   readonly name: string
@@ -31,6 +32,8 @@ export async function readClientView(bootstrap: string): Promise<ClientView> {
   const settings: Record<string, readonly unknown[]> = {}
   const records: Record<string, readonly unknown[]> = {}
   for (const { name } of names) {
+    // A schedule adds records to this topic, so its content depends on the date.
+    if (name === REMINDERS) continue
     const [[topic]] = await runCli<[[Topic]]>(`topic describe ${name}`)
     const partitions = topic.partitions.map(({ partition, firstOffset, nextOffset }) => {
       return { partition, firstOffset, nextOffset }
@@ -45,7 +48,7 @@ export async function readClientView(bootstrap: string): Promise<ClientView> {
   const groups = (await runCli<{ group: string; partitions: object[] }[][]>('group lag'))
     .flat()
     // The backlog of share groups depends on the time, so the test consumes their jobs instead.
-    .filter(({ group }) => !SHARE_GROUPS.includes(group))
+    .filter(({ group }) => !SHARE_GROUPS.includes(group) && group !== REMINDERS)
     .map(({ group, partitions }) => {
       return { group, partitions }
     })

@@ -13,6 +13,7 @@ import { eventually } from '../../tools/wait.ts'
 import { printed } from '../printed.ts'
 import { leaveJobs } from '../share-jobs.ts'
 import { readClientView } from './look.ts'
+import { leaveReminders } from './reminders.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const WRITTEN = Date.UTC(2026, 0, 1)
@@ -31,6 +32,8 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   fs.mkdirSync(store)
   const broker = await SpawnedBroker.start({ dataDir, config })
   await fill(broker)
+  const writtenMs = await leaveReminders(broker.bootstrap)
+  fs.writeFileSync(path.join(target, end, 'written-ms.txt'), `${writtenMs}\n`)
   await untilTieredAndBackedUp(dataDir, store)
   const worker = await leaveJobs(broker.bootstrap)
   const seen = await readClientView(broker.bootstrap)
