@@ -174,6 +174,9 @@ tests:
         alertname: QueueDeadLetterWritesFailing
         exp_alerts: []
       - eval_time: 2h
+        alertname: QueueScheduleLate
+        exp_alerts: []
+      - eval_time: 2h
         alertname: QueueRetentionRisk
         exp_alerts: []
       - eval_time: 2h

@@ -179,6 +179,30 @@ tests:
               runbook_url: "http://localhost:8080/runbooks/QueueDeadLetterWritesFailing"
               dashboard_url: "http://localhost:3000/d/streambus-queues?var-job=streambus&var-cluster=&var-namespace=&var-group=mailers"
 
+  # QueueScheduleLate counts its time across a coordinator failover
+  - interval: 1m
+    input_series:
+      - series: 'streambus_queue_schedule_lag_seconds{job="streambus",instance="b1:8080"}'
+        values: '0 60 120 0 0'
+      - series: 'streambus_queue_schedule_lag_seconds{job="streambus",instance="b2:8080"}'
+        values: '0 0 0 180 240'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: QueueScheduleLate
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: QueueScheduleLate
+        exp_alerts:
+          - exp_labels:
+              job: streambus
+              severity: warning
+              component: queues
+            exp_annotations:
+              summary: "A schedule is late in adding its job"
+              description: "A schedule has been due for 4m 0s without adding its job. First step: find the event schedule_failed in the brokers' logs."
+              runbook_url: "http://localhost:8080/runbooks/QueueScheduleLate"
+              dashboard_url: "http://localhost:3000/d/streambus-queues?var-job=streambus&var-cluster=&var-namespace="
+
   # QueueRetentionRisk also fires if all jobs are delayed, which the other alerts ignore
   - interval: 1m
     input_series:

@@ -103,6 +103,10 @@ const outcomes = section('Deliveries, retries and dead letters', [
       { expr: sum(rate(m.queueErrors, events)), legend: 'state or log errors' }
     ],
     unit: 'cps'
+  }),
+  timeseries('Schedule Lag', {
+    description: 'Longest time for which a schedule of any queue has been due without adding its job.',
+    queries: [{ expr: perGroup(m.queueScheduleLag), legend: 'lag' }]
   })
 ])
 

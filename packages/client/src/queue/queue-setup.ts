@@ -43,6 +43,7 @@ export class QueueSetup {
   readonly #options: QueueSetupOptions
   readonly #group: ConfigResource
   #setupPromise: Promise<void> | null = null
+  #groupPromise: Promise<void> | null = null
   /** The share.auto.offset.reset that this queue has stored, which a lagging broker may not show yet. */
   #storedResetPolicy: string | null = null
   #hasWarnedOfSkips = false
@@ -63,6 +64,17 @@ export class QueueSetup {
       throw error
     })
     return this.#setupPromise
+  }
+
+  /** Like `run`, and also initializes the group of a queue that would otherwise only produce. */
+  runWithGroup(): Promise<void> {
+    this.#groupPromise ??= this.run()
+      .then(async () => this.#initializeGroup(await this.#options.client.describe(this.#group)))
+      .catch(error => {
+        this.#groupPromise = null
+        throw error
+      })
+    return this.#groupPromise
   }
 
   /**

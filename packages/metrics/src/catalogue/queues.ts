@@ -34,6 +34,10 @@ export const queueMetrics = {
       'streambus_queue_unknown_partitions',
       "Partitions of a share group that could not be measured. Above 0, the group's job and age series are absent.",
       group
+    ),
+    queueScheduleLag: gauge(
+      'streambus_queue_schedule_lag_seconds',
+      'Longest time for which a schedule on this coordinator has been due without adding its job; 0 if none is due.'
     )
   }),
   ...ownedBy('queueEvents', {

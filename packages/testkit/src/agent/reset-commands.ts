@@ -42,6 +42,17 @@ export function resetCommands(context: AgentContext) {
       await Promise.all(deletions)
       return { cleared, total: topic.partitionCount }
     },
+    /** Deletes the schedules that this broker coordinates, and waits for the occurrences that are being added. */
+    async deleteSchedules(): Promise<ShardCount> {
+      const { runtime, topic } = parts().coordinators.groups
+      const shards = [...runtime.shards()]
+      for (const { groupId } of shards.flatMap(shard => [...shard.groups()])) {
+        while (runtime.shardOf(groupId)?.schedules.has(groupId))
+          await runtime.execute(groupId, shard => ({ records: shard.schedules.deletion(groupId), response: null }))
+      }
+      await parts().scheduler.catchUp()
+      return { cleared: shards.length, total: topic.partitionCount }
+    },
     /** Deletes the groups that this broker coordinates, with their members and offsets. */
     async deleteGroups(): Promise<ShardCount> {
       const { runtime, topic } = parts().coordinators.groups

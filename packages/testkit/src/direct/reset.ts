@@ -47,6 +47,8 @@ async function attemptReset(rig: Rig, baseline: Baseline): Promise<void> {
   if (liveBrokers < agents.length) throw new Error(`only ${liveBrokers} of ${agents.length} brokers are live`)
   // Delete transactions before the topics are re-created, so that no abort marker is written to a re-created topic.
   checkCleared('transaction', await Promise.all(agents.map(agent => agent.deleteTransactions())))
+  // An empty topic is not re-created, so no schedule may add a job to it from here on.
+  checkCleared('group', await Promise.all(agents.map(agent => agent.deleteSchedules())))
   await anyAgent.restore(baseline)
   // Delete groups last, because a running consumer could otherwise commit an offset from before the topics' reset.
   checkCleared('group', await Promise.all(agents.map(agent => agent.deleteGroups())))

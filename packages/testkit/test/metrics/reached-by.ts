@@ -49,6 +49,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'queueDeadLetterFailures',
     'queueErrors'
   ],
+  'client/test/queue/schedules.test.ts': ['queueScheduleLag'],
   'cli/test/cluster-lag.test.ts': ['consumerGroupLagUnknownPartitions'],
   'testkit/test/schemas/validation.test.ts': ['schemaIdFailures'],
   'broker/test/observability/metrics/state.test.ts': [

@@ -1,5 +1,6 @@
 // Acts that make the alerts of job queues fire: old jobs, failing jobs, and retention.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Queue } from '@streambus/client/queue'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { untilAborted } from '../../../../tools/drill/scenario.ts'
 import { createDeadLetterTopic, createQueue, DEAD_LETTER_TOPIC, enqueue, startWorker } from '../../queue-load.ts'
@@ -44,6 +45,19 @@ export const queueActs: readonly Act[] = [
       }
       for (const stop of stops) await stop()
       await createDeadLetterTopic(bootstrap, 'dlq.stuck')
+    }
+  },
+  {
+    name: 'a schedule whose job has become too large for its topic',
+    alerts: ['QueueScheduleLate'],
+    async perform(stage) {
+      const bootstrap = await startWithTopic(stage)
+      await using queue = new Queue(TOPIC, { bootstrap })
+      await queue.schedule('large', { cron: '* * * * * *', data: 'x'.repeat(1000) })
+      queue.work(() => {})
+      await mustRun(bootstrap, ['config', 'set', 'topic', TOPIC, 'max.message.bytes=500'])
+      await untilAborted(stage.signal)
+      await mustRun(bootstrap, ['config', 'set', 'topic', TOPIC, 'max.message.bytes=100000'])
     }
   },
   {
