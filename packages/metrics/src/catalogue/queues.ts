@@ -38,6 +38,10 @@ export const queueMetrics = {
     jobIdUsage: gauge(
       'streambus_job_id_usage_ratio',
       "Job ids on this broker as a fraction of the nearest limit, the broker's or a partition's. At 1, new ids are rejected."
+    ),
+    queueScheduleLag: gauge(
+      'streambus_queue_schedule_lag_seconds',
+      'Longest time for which a schedule on this coordinator has been due without adding its job; 0 if none is due.'
     )
   }),
   ...ownedBy('queueEvents', {
