@@ -1,6 +1,9 @@
-// Records what the workers of a share group send and receive, from the requests themselves.
+// Records what the workers of a share group send and receive, from the requests themselves, and defines
+// the events that handlers and applications record.
+import type { AddResult } from '@streambus/client/queue'
 import {
   type ApiSchema,
+  acquireJobPermitsApi,
   type ErrorName,
   type Input,
   type ShareAcknowledgeRequest,
@@ -12,6 +15,7 @@ import {
 import { isControl, readRecords, readSizeInBytes, walkBatches } from '@streambus/protocol/records'
 import { Connection, type SendOptions } from '@streambus/wire-client'
 import { errorName } from '../safety/session.ts'
+import type { Definition } from './schedule-oracle.ts'
 
 export interface Position {
   readonly partition: number
@@ -32,11 +36,18 @@ interface Request {
   readonly sentMs: number
 }
 
+export interface AcknowledgementContent {
+  readonly type: number
+  /** The handler's error, and the delay of a RetryError. */
+  readonly errorMessage?: string
+  readonly retryDelayMs?: number
+}
+
 /** Recorded before a request with acknowledgements, or one that closes its session, is sent. */
 export interface Sent extends Request {
   readonly kind: 'sent'
   readonly isClosing: boolean
-  readonly acknowledgements: readonly (Position & { readonly type: number })[]
+  readonly acknowledgements: readonly (Position & AcknowledgementContent)[]
 }
 
 export interface Received extends Request {
@@ -48,17 +59,60 @@ export interface Received extends Request {
   readonly acquired: readonly Acquired[]
 }
 
-/** A worker's handler has succeeded. */
-export interface Handled extends Position {
-  readonly kind: 'handled'
+/** A worker's handler has started or succeeded. */
+interface HandlerEvent extends Position {
+  readonly kind: 'started' | 'handled'
   readonly groupId: string
   readonly atMs: number
 }
 
-export type QueueEvent = Sent | Received | Handled
+/** A response to AcquireJobPermits without an error. */
+interface Permits {
+  readonly kind: 'permits'
+  readonly groupId: string
+  readonly sentMs: number
+  readonly receivedMs: number
+  readonly count: number
+}
+
+/** An application's call of a `Queue` method, including its retries. */
+export interface Call<Result> {
+  readonly groupId: string
+  readonly sentMs: number
+  /** If the call has failed, the time is Infinity, because a request may still be in flight, and the result is null. */
+  readonly receivedMs: number
+  readonly result: Result | null
+  readonly error: string | null
+}
+
+/** An `add` with a job id. Its value is unique, so the log shows which call wrote a record. */
+export interface AddCall extends Call<AddResult> {
+  readonly kind: 'add'
+  readonly id: string
+  readonly value: string
+}
+
+export interface CancelCall extends Call<boolean>, Position {
+  readonly kind: 'cancel'
+}
+
+/** A `getJob`. The result is the job's state, or 'finished'. */
+export interface LookupCall extends Call<string>, Position {
+  readonly kind: 'lookup'
+}
+
+/** A `schedule`, or an `unschedule` if the definition is null. */
+export interface ScheduleCall extends Call<unknown> {
+  readonly kind: 'schedule'
+  readonly name: string
+  readonly definition: Definition | null
+}
+
+export type QueueEvent = Sent | Received | HandlerEvent | Permits | AddCall | CancelCall | LookupCall | ScheduleCall
+export type Recorder = (event: QueueEvent) => void
 
 /** Records the share requests of all connections in this process, until the result is disposed. */
-export function recordShareRequests(wallMs: () => number, record: (event: QueueEvent) => void): Disposable {
+export function recordShareRequests(wallMs: () => number, record: Recorder): Disposable {
   const send = Reflect.get(Connection.prototype, 'send')
   let sequence = 0
   Connection.prototype.send = async function <Req, Res>(
@@ -67,6 +121,13 @@ export function recordShareRequests(wallMs: () => number, record: (event: QueueE
     options?: SendOptions
   ) {
     const sending = (): Promise<Res> => Reflect.apply(send, this, [api, body, options])
+    if (api.key === acquireJobPermitsApi.key) {
+      const [{ groupId }, sentMs] = [body as { groupId: string }, wallMs()]
+      const response = await sending()
+      const { errorCode, count } = response as { errorCode: number; count: number }
+      if (errorCode === 0) record({ kind: 'permits', groupId, sentMs, receivedMs: wallMs(), count })
+      return response
+    }
     if (api.key !== shareFetchApi.key && api.key !== shareAcknowledgeApi.key) return sending()
     const { groupId, memberId, shareSessionEpoch, topics } = body as ShareAcknowledgeRequest
     const request = { groupId: groupId ?? '', memberId: memberId ?? '', sequence: ++sequence, sentMs: wallMs() }
@@ -85,9 +146,16 @@ export function recordShareRequests(wallMs: () => number, record: (event: QueueE
 
 function* acknowledgementsIn(topics: ShareAcknowledgeRequest['topics']): Generator<Sent['acknowledgements'][number]> {
   for (const { partitionIndex: partition, acknowledgementBatches } of topics.flatMap(({ partitions }) => partitions)) {
-    for (const { firstOffset, lastOffset, acknowledgeTypes: types } of acknowledgementBatches) {
+    for (const {
+      firstOffset,
+      lastOffset,
+      acknowledgeTypes: types,
+      errorMessage,
+      retryDelayMs
+    } of acknowledgementBatches) {
+      const details = { ...(errorMessage && { errorMessage }), ...(retryDelayMs >= 0 && { retryDelayMs }) }
       for (let offset = firstOffset; offset <= lastOffset; offset++) {
-        yield { partition, offset, type: types[types.length === 1 ? 0 : offset - firstOffset] ?? -1 }
+        yield { partition, offset, type: types[types.length === 1 ? 0 : offset - firstOffset] ?? -1, ...details }
       }
     }
   }

@@ -1,6 +1,13 @@
 // The share groups of a campaign: their settings, their creation, and what the cluster holds for them at the end.
 import { check, coordinatorOf, readPartition } from '@streambus/client'
-import { DELAY_HEADER, describeShareGroupOffsetsApi, incrementalAlterConfigsApi } from '@streambus/protocol'
+import {
+  ADDED_HEADER,
+  DELAY_HEADER,
+  describeShareGroupOffsetsApi,
+  incrementalAlterConfigsApi,
+  JOB_ID_HEADER,
+  JOB_ID_WINDOW_SETTING
+} from '@streambus/protocol'
 import type { BatchRecord } from '@streambus/protocol/records'
 import { Admin } from '../safety/admin.ts'
 import { finalError, retrying, type Session, type TopicRef } from '../safety/session.ts'
@@ -23,6 +30,8 @@ export const BATCH_LIMIT = { 'max.message.bytes': '1000000' }
 
 export interface JobTopic extends TopicRef {
   readonly partitionCount: number
+  /** The deduplication window. */
+  readonly windowMs: number
 }
 
 export interface GroupSettings {
@@ -34,6 +43,10 @@ export interface GroupSettings {
   readonly isReadCommitted: boolean
   readonly hasDeadLetters: boolean
   readonly backoffMs: number
+  readonly keepsLocks: boolean
+  readonly usesRetryError: boolean
+  /** At most `max` jobs start in any period of `per` milliseconds. */
+  readonly rateLimit: { readonly max: number; readonly per: number } | null
 }
 
 export interface Group extends GroupSettings {
@@ -42,6 +55,8 @@ export interface Group extends GroupSettings {
 }
 
 export interface LoggedJob extends Position {
+  readonly id: string | null
+  readonly timestamp: number
   readonly key: string | null
   readonly value: string
   readonly isAborted: boolean
@@ -54,13 +69,21 @@ export interface DeadLetter extends Position {
   readonly value: string
   readonly deliveryCount: number
   readonly appendedMs: number
+  readonly errorMessage: string | null
+  readonly errorStack: string | null
 }
 
+export const DEFAULT_WINDOW_MS = 86_400_000
 export const BACKOFF_MS_MAX = 1_000
 
 /** Without dead letters, only a worker's reject may discard a job, so the limit is out of reach. */
 export function deliveryLimitOf({ hasDeadLetters }: GroupSettings): number {
   return hasDeadLetters ? 4 : 25
+}
+
+/** Leaves the default window unset, because an earlier release does not know the setting. */
+export function windowConfigOf(windowMs: number): Record<string, string> {
+  return windowMs === DEFAULT_WINDOW_MS ? {} : { [JOB_ID_WINDOW_SETTING]: String(windowMs) }
 }
 
 export function deadLetterTopicOf({ id }: Group): string {
@@ -86,7 +109,10 @@ export async function createGroup(
     'share.delay.enable': group.isDelayEnabled,
     'share.retry.backoff.ms': group.backoffMs,
     'share.retry.backoff.max.ms': BACKOFF_MS_MAX,
-    ...(topic && { 'errors.deadletterqueue.topic.name': name, 'errors.deadletterqueue.copy.record.enable': true })
+    ...(group.keepsLocks && { 'share.lock.retention.enable': true }),
+    // An empty name prevents the default dead-letter topic of a new queue.
+    'errors.deadletterqueue.topic.name': topic?.name ?? '',
+    ...(topic && { 'errors.deadletterqueue.copy.record.enable': true })
   }
   const configs = Object.entries(settings).map(([key, value]) => ({
     name: key,
@@ -127,9 +153,10 @@ export async function readJobs(session: Session, topic: JobTopic): Promise<Logge
     const committed = new Set((await readAll(session, topic.name, partition, true)).map(({ offset }) => offset))
     for (const record of await readAll(session, topic.name, partition, false)) {
       const { offset, timestamp } = record
-      const delay = headerOf(record, DELAY_HEADER)
+      const id = headerOf(record, JOB_ID_HEADER) ?? null
+      const delay = headerOf(record, ADDED_HEADER) === undefined ? headerOf(record, DELAY_HEADER) : '0'
       const dueMs = delay === undefined ? 0 : /^\d+$/.test(delay) ? timestamp + Number(delay) : null
-      jobs.push({ partition, offset, ...textOf(record), isAborted: !committed.has(offset), dueMs })
+      jobs.push({ partition, offset, id, timestamp, ...textOf(record), isAborted: !committed.has(offset), dueMs })
     }
   }
   return jobs
@@ -142,6 +169,8 @@ export async function readDeadLetters(session: Session, group: Group): Promise<D
     offset: Number(headerOf(record, '__dlq.errors.offset')),
     deliveryCount: Number(headerOf(record, '__dlq.errors.delivery.count')),
     appendedMs: record.timestamp,
+    errorMessage: headerOf(record, '__dlq.errors.exception.message') ?? null,
+    errorStack: headerOf(record, '__dlq.errors.exception.stacktrace') ?? null,
     ...textOf(record)
   }))
 }

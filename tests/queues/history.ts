@@ -1,7 +1,7 @@
 // Sorts the recorded events of one share group by job.
 import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
 import { holds } from '../sim/kit/violation.ts'
-import type { Position, QueueEvent, Received, Sent } from './events.ts'
+import type { AcknowledgementContent, CancelCall, LookupCall, Position, QueueEvent, Received, Sent } from './events.ts'
 import type { DeadLetter, LoggedJob } from './groups.ts'
 
 /** These errors prove that the broker has not applied an acknowledgement. After any other, it may have. */
@@ -24,8 +24,7 @@ export interface Delivery extends Exchange {
   readonly deliveryCount: number
 }
 
-export interface Acknowledgement extends Exchange {
-  readonly type: number
+export interface Acknowledgement extends Exchange, AcknowledgementContent {
   readonly result: 'confirmed' | 'failed' | 'unknown'
 }
 
@@ -33,6 +32,10 @@ export interface JobHistory extends LoggedJob {
   readonly deliveries: Delivery[]
   readonly acknowledgements: Acknowledgement[]
   readonly letters: DeadLetter[]
+  readonly cancellations: CancelCall[]
+  readonly lookups: LookupCall[]
+  /** When a handler last started or succeeded. */
+  lastRunningMs: number
   /** When a handler first succeeded. */
   handledMs: number
 }
@@ -56,7 +59,8 @@ export function historyOf(
 ): GroupHistory {
   const jobs = new Map<string, JobHistory>()
   for (const job of log) {
-    jobs.set(describeJob(job), { ...job, deliveries: [], acknowledgements: [], letters: [], handledMs: Infinity })
+    const lists = { deliveries: [], acknowledgements: [], letters: [], cancellations: [], lookups: [] }
+    jobs.set(describeJob(job), { ...job, ...lists, lastRunningMs: 0, handledMs: Infinity })
   }
   const jobAt = (position: Position & { readonly value?: string }): JobHistory => {
     const job = jobs.get(describeJob(position))
@@ -67,18 +71,23 @@ export function historyOf(
   const responses = new Map(events.flatMap(event => (event.kind === 'received' ? [[requestId(event), event]] : [])))
   const closedMs = new Map<string, number>()
   for (const event of events) {
-    if (event.kind === 'handled') jobAt(event).handledMs = Math.min(jobAt(event).handledMs, event.atMs)
+    if (event.kind === 'started' || event.kind === 'handled') {
+      const job = jobAt(event)
+      job.lastRunningMs = Math.max(job.lastRunningMs, event.atMs)
+      if (event.kind === 'handled') job.handledMs = Math.min(job.handledMs, event.atMs)
+    } else if (event.kind === 'cancel') jobAt(event).cancellations.push(event)
+    else if (event.kind === 'lookup') jobAt(event).lookups.push(event)
     else if (event.kind === 'received') {
       for (const each of event.acquired) {
         jobAt(each).deliveries.push({ ...exchangeOf(event, event), deliveryCount: each.deliveryCount })
       }
-    } else {
+    } else if (event.kind === 'sent') {
       const response = responses.get(requestId(event))
       if (event.isClosing && !closedMs.has(event.memberId)) closedMs.set(event.memberId, event.sentMs)
-      for (const { type, ...position } of event.acknowledgements) {
-        if (type === AcknowledgeType.gap) continue
-        const result = resultOf(response, position.partition)
-        jobAt(position).acknowledgements.push({ ...exchangeOf(event, response), type, result })
+      for (const { partition, offset, ...content } of event.acknowledgements) {
+        if (content.type === AcknowledgeType.gap) continue
+        const result = resultOf(response, partition)
+        jobAt({ partition, offset }).acknowledgements.push({ ...exchangeOf(event, response), ...content, result })
       }
     }
   }

@@ -7,6 +7,7 @@ import { initProducerId, produce } from '../safety/producers.ts'
 import { retrying, type Session } from '../safety/session.ts'
 import type { Random } from '../sim/kit/random.ts'
 import { holds } from '../sim/kit/violation.ts'
+import type { Position } from './events.ts'
 import type { GroupSettings, JobTopic } from './groups.ts'
 import type { AddedJob } from './oracle.ts'
 
@@ -25,8 +26,15 @@ export interface NewJob {
   readonly added: AddedJob
 }
 
+export type Outcome = 'accept' | 'release' | 'reject'
+
+/** The message of a handler's error. It differs between jobs, so that a dead letter with another job's text is found. */
+export function errorTextOf({ partition, offset }: Position): string {
+  return `job ${partition}:${offset} has failed`
+}
+
 /** What a worker does with a job. Without dead letters it rejects a poison job, which would otherwise be retried. */
-export function outcomeOf({ kind }: JobData, hasDeadLetters: boolean, random: Random): 'accept' | 'release' | 'reject' {
+export function outcomeOf({ kind }: JobData, hasDeadLetters: boolean, random: Random): Outcome {
   if (kind === 'invalid' || (kind === 'poison' && !hasDeadLetters)) return 'reject'
   return kind === 'poison' || (kind === 'flaky' && random.chance(hasDeadLetters ? 0.5 : 0.3)) ? 'release' : 'accept'
 }
@@ -47,9 +55,9 @@ export class JobSource {
     this.#keyCount = keyCount
   }
 
-  next(random: Random): NewJob {
+  next(random: Random, kind?: JobData['kind']): NewJob {
     const unusual = ['slow', 'flaky', 'flaky', 'flaky', 'flaky', 'poison', 'invalid', 'invalid'] as const
-    const data: JobData = { id: this.added.size, kind: random.chance(0.2) ? random.pick(unusual) : 'quick' }
+    const data: JobData = { id: this.added.size, kind: kind ?? (random.chance(0.2) ? random.pick(unusual) : 'quick') }
     const added = { isAcknowledged: false, commitMs: 0 }
     this.added.set(JSON.stringify(data), added)
     const key = random.chance(0.1) ? null : `k${random.below(this.#keyCount)}`

@@ -9,7 +9,10 @@ import { initProducerId } from '../safety/producers.ts'
 import { untilHealthy } from '../safety/real-cluster.ts'
 import { retrying, type Session } from '../safety/session.ts'
 import { Random } from '../sim/kit/random.ts'
-import { createGroup, type Group, type GroupSettings } from './groups.ts'
+import { Application } from './application.ts'
+import type { QueueEvent } from './events.ts'
+import { type Feature, limitedTo } from './features.ts'
+import { createGroup, DEFAULT_WINDOW_MS, type Group, type GroupSettings, windowConfigOf } from './groups.ts'
 import { type JobData, JobSource } from './jobs.ts'
 import { drain, verify } from './verify.ts'
 import { WorkerProcesses } from './worker-processes.ts'
@@ -17,6 +20,7 @@ import { WorkerProcesses } from './worker-processes.ts'
 export const BROKER_IDS = [1, 2, 3, 4, 5]
 export const LOCK_MS = 3_000
 const KEYS = 200
+const APPLICATIONS_PER_TOPIC = 2
 
 const PLAIN: GroupSettings = {
   lockMs: LOCK_MS,
@@ -25,10 +29,19 @@ const PLAIN: GroupSettings = {
   isDelayEnabled: false,
   isReadCommitted: false,
   hasDeadLetters: true,
-  backoffMs: 0
+  backoffMs: 0,
+  keepsLocks: false,
+  usesRetryError: true,
+  rateLimit: null
 }
 
-const TOPICS: readonly { readonly assignment: number[][]; readonly groups: readonly GroupSettings[] }[] = [
+interface TopicPlan {
+  readonly assignment: number[][]
+  readonly windowMs?: number
+  readonly groups: readonly GroupSettings[]
+}
+
+const TOPICS: readonly TopicPlan[] = [
   {
     assignment: [
       [1, 2, 3],
@@ -42,7 +55,11 @@ const TOPICS: readonly { readonly assignment: number[][]; readonly groups: reado
       [2, 4],
       [4, 1]
     ],
-    groups: [{ ...PLAIN, isKeyOrdered: true, hasDeadLetters: false }]
+    windowMs: 6_000,
+    groups: [
+      { ...PLAIN, isKeyOrdered: true, hasDeadLetters: false },
+      { ...PLAIN, keepsLocks: true, rateLimit: { max: 100, per: 1_000 } }
+    ]
   },
   { assignment: [[3]], groups: [{ ...PLAIN, isDelayEnabled: true, isReadCommitted: true, backoffMs: 100 }] }
 ]
@@ -53,6 +70,7 @@ export interface QueueLoadOptions {
   readonly seed: number
   /** Jobs per second and topic, besides those in transactions. */
   readonly rate: number
+  readonly features: readonly Feature[]
   readonly cleanup: Cleanup
   readonly log: (line: string) => void
 }
@@ -63,6 +81,9 @@ export class QueueLoad {
   readonly #session: Session
   readonly #sources: JobSource[] = []
   readonly #groups: Group[] = []
+  /** One of the applications of each topic. */
+  readonly #applications = new Map<JobSource, Application>()
+  readonly #calls: QueueEvent[] = []
   #producers: Promise<void>[] = []
 
   constructor(options: QueueLoadOptions) {
@@ -81,6 +102,9 @@ export class QueueLoad {
     await this.#create()
     for (const slot of slots) this.workers.start(slot)
     this.#producers = this.#sources.flatMap(source => [this.#add(source), source.transact(this.#session, 1_000)])
+    for (const source of this.#sources) {
+      for (let count = 0; count < APPLICATIONS_PER_TOPIC; count++) this.#startApplication(source)
+    }
   }
 
   /** Whether every group has completed a job after `sinceMs`. */
@@ -93,11 +117,12 @@ export class QueueLoad {
   async finish(): Promise<Map<string, number>> {
     for (const source of this.#sources) source.isStopped = true
     await Promise.all(this.#producers)
+    await Promise.all(this.#applications.values().map(application => application.unscheduleAll()))
     this.#options.log('the producers have stopped')
     await drain(this.#session, this.#groups)
     await this.healed()
     await this.workers.killAll()
-    return verify(this.#session, this.#groups, this.#sources, this.workers.events())
+    return verify(this.#session, this.#groups, this.#sources, [...this.workers.events(), ...this.#calls])
   }
 
   async healed(): Promise<void> {
@@ -108,21 +133,38 @@ export class QueueLoad {
 
   async #create(): Promise<void> {
     const session = this.#session
+    const { features } = this.#options
     await this.healed()
     await retrying(session, () => findCoordinator(session.client, 'setup'))
     await initProducerId(session, 'setup')
-    for (const [index, { assignment, groups }] of TOPICS.entries()) {
-      const created = await new Admin(session).createTopic({ name: `jobs-${index}`, assignment })
-      const topic = { ...created, partitionCount: assignment.length }
+    for (const [index, { assignment, groups, ...plan }] of TOPICS.entries()) {
+      const windowMs = (features.includes('ids') ? plan.windowMs : null) ?? DEFAULT_WINDOW_MS
+      const configs = windowConfigOf(windowMs)
+      const created = await new Admin(session).createTopic({ name: `jobs-${index}`, assignment, configs })
+      const topic = { ...created, partitionCount: assignment.length, windowMs }
       this.#sources.push(new JobSource(topic, KEYS))
       for (const settings of groups) {
         const number = this.#groups.length
-        const group = { ...settings, id: `group-${number}`, topic }
+        const group = { ...limitedTo(features, settings), id: `group-${number}`, topic }
         await createGroup(session, group, [...BROKER_IDS, ...BROKER_IDS].slice(number, number + 3))
         this.#groups.push(group)
       }
     }
     await this.healed()
+  }
+
+  #startApplication(source: JobSource): void {
+    const { cluster, features, cleanup, log } = this.#options
+    const onError = (error: Error): void => log(`${source.topic.name}: ${error.message}`)
+    const open = (group: Group): Queue<JobData> => {
+      const queue = new Queue<JobData>(group.topic.name, { bootstrap: cluster.bootstrap, group: group.id, onError })
+      cleanup.add('a queue', () => queue.close({ timeout: 0 }))
+      return queue
+    }
+    const record = (event: QueueEvent): void => void this.#calls.push(event)
+    const application = new Application({ ...this.#session, source, groups: this.#groups, open, features, record })
+    this.#applications.set(source, application)
+    this.#producers.push(application.run())
   }
 
   /** A job whose `add` fails may be in the queue or not. */

@@ -6,6 +6,7 @@ import type { Cleanup } from '../durability/cleanup.ts'
 import { runCampaign } from '../durability/run-campaign.ts'
 import { RealCluster } from '../safety/real-cluster.ts'
 import { Campaign } from './campaign.ts'
+import { FEATURES } from './features.ts'
 import { BROKER_SETTINGS } from './groups.ts'
 import { BROKER_IDS } from './load.ts'
 
@@ -32,6 +33,6 @@ async function run(directory: string, cleanup: Cleanup): Promise<void> {
   const cluster = await RealCluster.start(directory, output, { ids: BROKER_IDS, settings: BROKER_SETTINGS })
   cleanup.add('brokers', () => cluster.kill())
   const log = (line: string): void => console.log(`${new Date().toISOString()} ${line}`)
-  const counts = await new Campaign({ cluster, directory, seed, rate, cleanup, log }).run(kills)
+  const counts = await new Campaign({ cluster, directory, seed, rate, features: FEATURES, cleanup, log }).run(kills)
   console.log(`${kills} kills passed with --seed ${seed}: ${[...counts].map(([name, n]) => `${n} ${name}`).join(', ')}`)
 }

@@ -1,21 +1,25 @@
 import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import type { Violation } from '../sim/kit/violation.ts'
-import type { QueueEvent } from './events.ts'
+import type { AcknowledgementContent, QueueEvent } from './events.ts'
+import { call, loggedJob, verdictOf } from './fixtures.ts'
 import type { DeadLetter, Group, LoggedJob } from './groups.ts'
+import { errorTextOf } from './jobs.ts'
 import { checkGroup } from './oracle.ts'
 
 const { accept, release, reject, renew } = AcknowledgeType
 const GROUP: Group = {
   id: 'g',
-  topic: { name: 't', id: '', partitionCount: 1 },
+  topic: { name: 't', id: '', partitionCount: 1, windowMs: 0 },
   lockMs: 100,
   jobMsMax: 0,
   isKeyOrdered: true,
   isDelayEnabled: true,
   isReadCommitted: true,
   hasDeadLetters: true,
-  backoffMs: 20
+  backoffMs: 20,
+  keepsLocks: false,
+  usesRetryError: true,
+  rateLimit: null
 }
 
 /** Every request takes 2 ms, and its send time is its sequence number. */
@@ -31,14 +35,14 @@ function fetched(member: string, offset: number, atMs: number): QueueEvent[] {
 /** `result` is null if there was no response. */
 function acknowledged(
   member: string,
-  [offset, type]: [number, number],
+  [offset, type, details]: [number, number, Partial<AcknowledgementContent>?],
   atMs: number,
   result: ErrorName | null = 'NONE'
 ): QueueEvent[] {
   const position = { partition: 0, offset }
   const sent: QueueEvent[] = [
     { kind: 'handled', groupId: 'g', ...position, atMs },
-    { kind: 'sent', ...exchange(member, atMs), isClosing: false, acknowledgements: [{ ...position, type }] }
+    { kind: 'sent', ...exchange(member, atMs), isClosing: false, acknowledgements: [{ ...position, type, ...details }] }
   ]
   return result === null
     ? sent
@@ -50,27 +54,20 @@ function completed(member: string, offset: number, atMs: number): QueueEvent[] {
 }
 
 /** The log has two jobs with one key; `first` changes the first one. */
-function verdict(events: QueueEvent[][], first: Partial<LoggedJob> = {}, letters: DeadLetter[] = []): string {
-  const log = [0, 1].map(offset => ({
-    partition: 0,
-    offset,
-    key: 'k',
-    value: `job ${offset}`,
-    isAborted: false,
-    dueMs: 0,
-    ...(offset === 0 && first)
-  }))
+function verdict(
+  events: QueueEvent[][],
+  first: Partial<LoggedJob> = {},
+  letters: DeadLetter[] = [],
+  settings: Partial<Group> = {}
+): string {
+  const log = [loggedJob(0, first), loggedJob(1)]
   const added = new Map([['job 1', { isAcknowledged: true, commitMs: 50 }]])
-  try {
-    checkGroup({ group: GROUP, added, log, letters, events: events.flat() })
-    return 'passes'
-  } catch (error) {
-    return (error as Violation).invariant
-  }
+  return verdictOf(() => checkGroup({ group: { ...GROUP, ...settings }, added, log, letters, events: events.flat() }))
 }
 
 const FIRST = completed('a', 0, 10)
 const SECOND = completed('b', 1, 500)
+const LETTER: DeadLetter = { ...loggedJob(0), deliveryCount: 1, appendedMs: 30, errorMessage: null, errorStack: null }
 const TAKEN = fetched('a', 0, 10)
 
 test('a job must be accepted or dead-lettered, and an accept without a response may have been applied', () => {
@@ -82,13 +79,12 @@ test('a job must be accepted or dead-lettered, and an accept without a response 
 })
 
 test('a dead letter needs a cause and the content of its job, and holds back its key until it is written', () => {
-  const letter = { partition: 0, offset: 0, key: 'k', value: 'job 0', deliveryCount: 1, appendedMs: 30 }
   const rejected = [TAKEN, acknowledged('a', [0, reject], 20), SECOND]
-  expect(verdict(rejected, {}, [letter])).toBe('passes')
+  expect(verdict(rejected, {}, [LETTER])).toBe('passes')
   expect(verdict(rejected)).toBe('UNFINISHED')
-  expect(verdict(rejected, {}, [{ ...letter, appendedMs: 600 }])).toBe('KEY_ORDER')
-  expect(verdict(rejected, {}, [{ ...letter, value: 'other' }])).toBe('WRONG_RECORD')
-  expect(verdict([TAKEN, SECOND], {}, [letter])).toBe('DEAD_LETTER')
+  expect(verdict(rejected, {}, [{ ...LETTER, appendedMs: 600 }])).toBe('KEY_ORDER')
+  expect(verdict(rejected, {}, [{ ...LETTER, value: 'other' }])).toBe('WRONG_RECORD')
+  expect(verdict([TAKEN, SECOND], {}, [LETTER])).toBe('DEAD_LETTER')
 })
 
 test('only a fetch that was sent after the confirmation counts as a redelivery', () => {
@@ -116,4 +112,65 @@ test('delays, backoff and transactions hold a job back', () => {
   expect(verdict([SECOND], { isAborted: true })).toBe('passes')
   expect(verdict([FIRST, SECOND], { isAborted: true })).toBe('ABORTED')
   expect(verdict([FIRST, completed('b', 1, 30)])).toBe('ABORTED')
+})
+
+function cancelled(result: boolean | null, atMs: number): QueueEvent[] {
+  return [{ kind: 'cancel', partition: 0, offset: 0, ...call(result, atMs) }]
+}
+
+function started(atMs: number): QueueEvent[] {
+  return [{ kind: 'started', groupId: 'g', partition: 0, offset: 0, atMs }]
+}
+
+test('after a confirmed cancellation a job neither starts, nor is delivered or dead-lettered', () => {
+  expect(verdict([TAKEN, started(15), cancelled(true, 200), SECOND])).toBe('passes')
+  expect(verdict([TAKEN, cancelled(true, 200), started(300), SECOND])).toBe('CANCELLED')
+  expect(verdict([cancelled(true, 5), TAKEN, SECOND])).toBe('CANCELLED')
+  expect(verdict([cancelled(true, 5), SECOND], {}, [LETTER])).toBe('CANCELLED')
+})
+
+test('a cancellation finishes only its own job, and only if it may have succeeded', () => {
+  expect(verdict([cancelled(null, 5), SECOND])).toBe('passes')
+  expect(verdict([cancelled(null, 5), FIRST, SECOND])).toBe('passes')
+  expect(verdict([cancelled(false, 5), SECOND])).toBe('UNFINISHED')
+  expect(verdict([cancelled(true, 5)])).toBe('UNFINISHED')
+  expect(verdict([cancelled(true, 600), SECOND])).toBe('KEY_ORDER')
+})
+
+test('getJob finds each unfinished job, and no cancelled one', () => {
+  const found = (state: string, atMs: number): QueueEvent[] => [
+    { kind: 'lookup', partition: 0, offset: 0, ...call(state, atMs) }
+  ]
+  expect(verdict([found('ready', 5), FIRST, found('finished', 20), SECOND])).toBe('passes')
+  expect(verdict([found('finished', 5), FIRST, SECOND])).toBe('LOOKUP')
+  expect(verdict([cancelled(true, 5), found('ready', 20), SECOND])).toBe('CANCELLED')
+})
+
+test('a retry time replaces the backoff', () => {
+  const retried = (retryDelayMs: number): QueueEvent[] => acknowledged('a', [0, release, { retryDelayMs }], 20)
+  expect(verdict([TAKEN, retried(0), completed('c', 0, 25), SECOND])).toBe('passes')
+  expect(verdict([TAKEN, retried(200), completed('c', 0, 100), SECOND])).toBe('BACKOFF')
+})
+
+test("a dead letter has its own job's error", () => {
+  const errorMessage = errorTextOf(LETTER)
+  const rejected = [TAKEN, acknowledged('a', [0, reject, { errorMessage }], 20, null), SECOND]
+  expect(verdict(rejected, {}, [{ ...LETTER, errorMessage, errorStack: errorMessage }])).toBe('passes')
+  expect(verdict(rejected, {}, [{ ...LETTER, errorMessage: 'other', errorStack: 'other' }])).toBe('ERROR_TEXT')
+  expect(verdict(rejected, {}, [LETTER])).toBe('ERROR_TEXT')
+})
+
+test('with keepLocks a lock is exclusive without key order', () => {
+  const events = [TAKEN, completed('c', 0, 100), SECOND]
+  expect(verdict(events, {}, [], { isKeyOrdered: false })).toBe('passes')
+  expect(verdict(events, {}, [], { isKeyOrdered: false, keepsLocks: true })).toBe('TWO_LOCKS')
+})
+
+test('each start needs a permit, and no window has more permits than the rate limit', () => {
+  const permits = (count: number, atMs: number): QueueEvent[] => [{ kind: 'permits', ...exchange('a', atMs), count }]
+  const limited = (...events: QueueEvent[][]): string =>
+    verdict([FIRST, SECOND, ...events], {}, [], { rateLimit: { max: 2, per: 100 } })
+  expect(limited(permits(2, 10), started(12), permits(1, 108))).toBe('passes')
+  expect(limited(permits(2, 10), started(12), permits(1, 107))).toBe('RATE_LIMIT')
+  expect(limited(permits(1, 10), started(12), started(13))).toBe('RATE_LIMIT')
 })

@@ -5,8 +5,10 @@ import { holds } from '../sim/kit/violation.ts'
 import type { QueueEvent } from './events.ts'
 import { BACKOFF_MS_MAX, type DeadLetter, deliveryLimitOf, type Group, type LoggedJob } from './groups.ts'
 import { type Acknowledgement, describeJob, type GroupHistory, historyOf, type JobHistory } from './history.ts'
+import { errorTextOf } from './jobs.ts'
+import { checkRateLimit } from './rate-oracle.ts'
 
-const { accept, release, reject, renew, unstarted } = AcknowledgeType
+const { accept, release, reject, renew, unstarted, isolated } = AcknowledgeType
 
 /** What a producer knows about a job. */
 export interface AddedJob {
@@ -14,6 +16,8 @@ export interface AddedJob {
   isAcknowledged: boolean
   /** When its transaction's commit was requested; Infinity until then. 0 without a transaction. */
   commitMs: number
+  /** The `runAt` option of `add`. */
+  runAtMs?: number
 }
 
 export interface Observations {
@@ -30,37 +34,57 @@ export interface Observations {
 /** Throws the first Violation. Returns counts that show what the run has exercised. */
 export function checkGroup({ group, added, log, letters, events }: Observations): Record<string, number> {
   const committed = new Set(log.flatMap(({ value, isAborted }) => (isAborted ? [] : [value])))
-  const isUnique = new Set(log.map(({ value }) => value)).size === log.length
+  // The occurrences of a schedule have the same value and different ids.
+  const isUnique = new Set(log.map(({ id, value }) => `${id} ${value}`)).size === log.length
   holds(isUnique, 'DUPLICATE', () => `the log of ${group.topic.name} has a job twice`)
   for (const [value, { isAcknowledged }] of added) {
     holds(!isAcknowledged || committed.has(value), 'LOST', () => `the log of ${group.topic.name} lacks ${value}`)
   }
-  const history = historyOf(
-    log,
-    events.filter(({ groupId }) => groupId === group.id),
-    letters
-  )
+  const groupEvents = events.filter(({ groupId }) => groupId === group.id)
+  const history = historyOf(log, groupEvents, letters)
   const isVisible = ({ isAborted }: JobHistory): boolean => !(isAborted && group.isReadCommitted)
   for (const job of history.jobs) {
     const rules = new JobRules(group, job)
     if (group.isReadCommitted) rules.checkIsolation(added.get(job.value)?.commitMs ?? 0)
-    rules.checkDeliveries()
+    rules.checkCancellations()
+    rules.checkLookups()
+    rules.checkDeliveries(added.get(job.value)?.runAtMs ?? 0)
     rules.checkAcknowledgements()
     rules.checkDeadLetters()
+    rules.checkErrorTexts()
+    if (group.keepsLocks) checkLocks(group, [job], history.closedMs)
     if (isVisible(job)) rules.checkFinished()
   }
   const visible = history.jobs.filter(isVisible)
   const keyed = group.isKeyOrdered ? visible.filter(({ key }) => key !== null) : []
   for (const jobs of Map.groupBy(keyed, ({ partition, key }) => `${partition} ${key}`).values()) {
     checkKeyOrder(group, jobs)
-    checkKeyLocks(group, jobs, history.closedMs)
+    checkLocks(group, jobs, history.closedMs)
   }
+  return {
+    ...countsOf(group, visible),
+    ...checkRateLimit(group, groupEvents),
+    'key-ordered jobs': keyed.length,
+    'aborted jobs skipped': history.jobs.length - visible.length,
+    'jobs with runAt': visible.filter(({ value }) => group.isDelayEnabled && added.get(value)?.runAtMs).length
+  }
+}
+
+function countsOf(group: Group, visible: readonly JobHistory[]): Record<string, number> {
   const acknowledgements = visible.flatMap(job => job.acknowledgements)
+  const cancellations = visible.flatMap(job => job.cancellations)
+  const cancelled = visible.filter(job => job.cancellations.some(({ result }) => result === true))
   return {
     jobs: visible.length,
-    'key-ordered jobs': keyed.length,
+    'jobs with keepLocks': group.keepsLocks ? visible.length : 0,
+    'cancellations confirmed': cancelled.length,
+    'cancellations confirmed after a delivery': cancelled.filter(({ deliveries }) => deliveries.length > 0).length,
+    'cancellations rejected': cancellations.filter(({ result }) => result === false).length,
+    'dead letters with an error text': visible.filter(job => job.letters[0]?.errorMessage).length,
+    RetryErrors: acknowledgements.filter(each => each.retryDelayMs !== undefined && each.result === 'confirmed').length,
+    'suspects run alone': acknowledgements.filter(({ type, result }) => type === isolated && result === 'confirmed')
+      .length,
     'delayed jobs': group.isDelayEnabled ? visible.filter(({ dueMs }) => dueMs !== 0).length : 0,
-    'aborted jobs skipped': history.jobs.length - visible.length,
     'dead-lettered jobs': visible.filter(job => job.letters.length > 0).length,
     redeliveries: visible.reduce((sum, { deliveries }) => sum + Math.max(0, deliveries.length - 1), 0),
     'jobs given back': acknowledgements.filter(({ type, result }) => type === unstarted && result === 'confirmed')
@@ -87,11 +111,30 @@ class JobRules {
     this.#holds(isCommitted, 'ABORTED', 'was delivered while its transaction was open')
   }
 
-  checkDeliveries(): void {
+  checkCancellations(): void {
+    const { cancellations, deliveries, letters, lookups, lastRunningMs } = this.#job
+    for (const { receivedMs } of cancellations.filter(({ result }) => result === true)) {
+      this.#holds(lastRunningMs <= receivedMs, 'CANCELLED', 'ran after its cancellation was confirmed')
+      const sightings = [...deliveries, ...lookups.filter(({ result }) => result !== null && result !== 'finished')]
+      const isGone = letters.length === 0 && sightings.every(({ sentMs }) => sentMs <= receivedMs)
+      this.#holds(isGone, 'CANCELLED', 'was still in the queue after its cancellation was confirmed')
+    }
+  }
+
+  checkLookups(): void {
+    const { lookups, deliveries } = this.#job
+    for (const { receivedMs } of lookups.filter(({ result }) => result === 'finished')) {
+      const isFinished =
+        finishedMs(this.#group, this.#job) <= receivedMs && deliveries.every(({ sentMs }) => sentMs <= receivedMs)
+      this.#holds(isFinished, 'LOOKUP', 'was unfinished when getJob returned null')
+    }
+  }
+
+  checkDeliveries(runAtMs: number): void {
     const { isDelayEnabled, hasDeadLetters } = this.#group
     const { dueMs, deliveries } = this.#job
     for (const { receivedMs, deliveryCount } of deliveries) {
-      const isDue = dueMs === null ? !hasDeadLetters : receivedMs >= dueMs
+      const isDue = dueMs === null ? !hasDeadLetters : receivedMs >= Math.max(dueMs, runAtMs)
       this.#holds(isDue || !isDelayEnabled, 'EARLY', 'was delivered before the end of its delay')
       const isAllowed = deliveryCount >= 1 && deliveryCount <= deliveryLimitOf(this.#group)
       this.#holds(isAllowed, 'DELIVERY_COUNT', `had the delivery count ${deliveryCount}`)
@@ -103,10 +146,10 @@ class JobRules {
     for (const acknowledgement of acknowledgements) {
       const { type, result, sentMs, receivedMs } = acknowledgement
       this.#holds(type !== accept || handledMs <= sentMs, 'NOT_HANDLED', 'was accepted before a handler had succeeded')
-      if (result !== 'confirmed' || type === renew || type === unstarted) continue
+      if (result !== 'confirmed' || keepsLock(acknowledgement) || type === unstarted) continue
       const later = deliveries.filter(delivery => delivery.sentMs > receivedMs)
       if (type === release) {
-        const dueMs = sentMs + this.#shortestBackoffMs(acknowledgement)
+        const dueMs = sentMs + (acknowledgement.retryDelayMs ?? this.#shortestBackoffMs(acknowledgement))
         this.#holds(
           later.every(delivery => delivery.receivedMs >= dueMs),
           'BACKOFF',
@@ -127,14 +170,38 @@ class JobRules {
     }
   }
 
-  checkFinished(): void {
-    const isFinished = finishedMs(this.#group, this.#job) < Infinity
-    this.#holds(isFinished, 'UNFINISHED', 'has left the backlog, but is neither completed nor dead-lettered')
+  /** A dead letter has the text of the acknowledgement that ended its job, and never the text of another job. */
+  checkErrorTexts(): void {
+    const { letters, acknowledgements } = this.#job
+    const text = errorTextOf(this.#job)
+    const limit = deliveryLimitOf(this.#group)
+    const isFinal = (each: Acknowledgement): boolean =>
+      each.type === reject || (each.retryDelayMs === undefined && this.#attemptOf(each) >= limit)
+    const finals = acknowledgements.filter(each => each.errorMessage && each.result === 'confirmed' && isFinal(each))
+    const rejects = acknowledgements.filter(({ type }) => type === reject)
+    for (const { errorMessage, errorStack, deliveryCount, appendedMs } of letters) {
+      // A later confirmation proves nothing, because the broker confirms any acknowledgement below its start offset.
+      const isRequired =
+        finals.some(({ receivedMs }) => receivedMs < appendedMs) ||
+        (deliveryCount < limit && rejects.length > 0 && rejects.every(each => each.errorMessage))
+      const isRight = errorMessage === null ? !isRequired : errorMessage === text && errorStack?.includes(text) === true
+      this.#holds(isRight, 'ERROR_TEXT', "has a dead letter without its handler's error")
+    }
   }
 
-  #shortestBackoffMs({ memberId, sequence }: Acknowledgement): number {
-    const attempt = this.#job.deliveries.findLast(each => each.memberId === memberId && each.sequence < sequence)
-    return Math.min(BACKOFF_MS_MAX, this.#group.backoffMs * 2 ** ((attempt?.deliveryCount ?? 1) - 1)) / 2
+  checkFinished(): void {
+    const isFinished = finishedMs(this.#group, this.#job) < Infinity
+    this.#holds(isFinished, 'UNFINISHED', 'has left the backlog, but is not completed, dead-lettered or cancelled')
+  }
+
+  #attemptOf({ memberId, sequence }: Acknowledgement): number {
+    return (
+      this.#job.deliveries.findLast(each => each.memberId === memberId && each.sequence < sequence)?.deliveryCount ?? 1
+    )
+  }
+
+  #shortestBackoffMs(acknowledgement: Acknowledgement): number {
+    return Math.min(BACKOFF_MS_MAX, this.#group.backoffMs * 2 ** (this.#attemptOf(acknowledgement) - 1)) / 2
   }
 
   #holds(condition: boolean, invariant: string, what: string): void {
@@ -142,10 +209,20 @@ class JobRules {
   }
 }
 
+function keepsLock({ type }: Acknowledgement): boolean {
+  return type === renew || type === isolated
+}
+
 /** The earliest time at which the job can have finished; Infinity if it cannot have. */
 function finishedMs({ hasDeadLetters }: Group, job: JobHistory): number {
   const discardedMs = hasDeadLetters ? Infinity : firstSentMs(job, reject)
-  return Math.min(firstSentMs(job, accept), discardedMs, ...job.letters.map(({ appendedMs }) => appendedMs))
+  const cancelledMs = job.cancellations.find(({ result }) => result !== false)?.sentMs ?? Infinity
+  return Math.min(
+    firstSentMs(job, accept),
+    discardedMs,
+    cancelledMs,
+    ...job.letters.map(({ appendedMs }) => appendedMs)
+  )
 }
 
 function firstSentMs({ acknowledgements }: JobHistory, type: number): number {
@@ -183,14 +260,15 @@ interface LiveLock {
   readonly untilMs: number
 }
 
-function checkKeyLocks(group: Group, jobs: readonly JobHistory[], closedMs: GroupHistory['closedMs']): void {
+/** At most one member may hold a lock on one of `jobs` at any time. */
+function checkLocks(group: Group, jobs: readonly JobHistory[], closedMs: GroupHistory['closedMs']): void {
   const locks = jobs.flatMap(job => liveLocksOf(group, job, closedMs)).filter(lock => lock.fromMs < lock.untilMs)
   let live: LiveLock[] = []
   for (const lock of locks.toSorted((a, b) => a.fromMs - b.fromMs)) {
     live = live.filter(({ untilMs }) => untilMs > lock.fromMs)
     const other = live.find(({ job, memberId }) => job !== lock.job || memberId !== lock.memberId)
     holds(other === undefined, 'TWO_LOCKS', () => {
-      const what = `${lock.memberId} and ${other?.memberId} both hold key ${lock.job.key} at ${lock.fromMs}`
+      const what = `${lock.memberId} and ${other?.memberId} both hold a lock at ${lock.fromMs}`
       return report(group, what, ...new Set([other?.job ?? lock.job, lock.job]))
     })
     live.push(lock)
@@ -199,11 +277,11 @@ function checkKeyLocks(group: Group, jobs: readonly JobHistory[], closedMs: Grou
 
 /** Each delivery and each confirmed renewal promises a lock, until it expires or the member gives it up. */
 function liveLocksOf({ lockMs }: Group, job: JobHistory, closedMs: GroupHistory['closedMs']): LiveLock[] {
-  const renewals = job.acknowledgements.filter(({ type, result }) => type === renew && result === 'confirmed')
+  const renewals = job.acknowledgements.filter(each => keepsLock(each) && each.result === 'confirmed')
   return [...job.deliveries, ...renewals].map(({ memberId, sequence, sentMs, receivedMs }) => {
     // An earlier request without a response may still be in flight.
     const ends = job.acknowledgements
-      .filter(each => each.memberId === memberId && each.type !== renew && each.result !== 'failed')
+      .filter(each => each.memberId === memberId && !keepsLock(each) && each.result !== 'failed')
       .filter(each => each.sequence > sequence || each.receivedMs === Infinity)
     const untilMs = Math.min(sentMs + lockMs, closedMs.get(memberId) ?? Infinity, ...ends.map(each => each.sentMs))
     return { job, memberId, fromMs: receivedMs, untilMs }
@@ -211,10 +289,12 @@ function liveLocksOf({ lockMs }: Group, job: JobHistory, closedMs: GroupHistory[
 }
 
 function report({ id }: Group, what: string, ...jobs: readonly JobHistory[]): string {
-  const lines = jobs.flatMap(({ deliveries, acknowledgements, letters, ...job }) =>
-    [job, ...[...deliveries, ...acknowledgements].toSorted((a, b) => a.sentMs - b.sentMs), ...letters].map(
-      (each, index) => `${index === 0 ? '' : '  '}${JSON.stringify(each)}`
-    )
+  const lines = jobs.flatMap(({ deliveries, acknowledgements, letters, cancellations, lookups, ...job }) =>
+    [
+      job,
+      ...[...deliveries, ...acknowledgements, ...cancellations, ...lookups].toSorted((a, b) => a.sentMs - b.sentMs),
+      ...letters
+    ].map((each, index) => `${index === 0 ? '' : '  '}${JSON.stringify(each)}`)
   )
   return [`in group ${id}, ${what}`, ...lines].join('\n')
 }

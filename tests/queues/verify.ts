@@ -4,8 +4,10 @@ import type { Session } from '../safety/session.ts'
 import { holds } from '../sim/kit/violation.ts'
 import type { QueueEvent } from './events.ts'
 import { backlogProblem, type Group, readDeadLetters, readJobs } from './groups.ts'
+import { checkIds } from './id-oracle.ts'
 import type { JobSource } from './jobs.ts'
 import { checkGroup } from './oracle.ts'
+import { checkSchedules } from './schedule-oracle.ts'
 
 const POLL_MS = 250
 /** A backlog that does not change for this long is stuck. */
@@ -33,12 +35,23 @@ export async function verify(
   events: readonly QueueEvent[]
 ): Promise<Map<string, number>> {
   const totals = new Map<string, number>()
+  const count = (counts: Record<string, number>): void => {
+    for (const [name, times] of Object.entries(counts)) totals.set(name, (totals.get(name) ?? 0) + times)
+  }
   for (const { topic, added } of sources) {
     const log = await readJobs(session, topic)
-    for (const group of groups.filter(each => each.topic === topic)) {
-      const counts = checkGroup({ group, added, log, events, letters: await readDeadLetters(session, group) })
-      for (const [name, count] of Object.entries(counts)) totals.set(name, (totals.get(name) ?? 0) + count)
+    const topicGroups = groups.filter(group => group.topic === topic)
+    const topicEvents = events.filter(({ groupId }) => topicGroups.some(({ id }) => id === groupId))
+    const adds = topicEvents.filter(event => event.kind === 'add')
+    const declarations = topicEvents.filter(event => event.kind === 'schedule')
+    count(checkIds(adds, log, topic.windowMs))
+    count(checkSchedules(declarations, log))
+    for (const group of topicGroups) {
+      count(checkGroup({ group, added, log, events, letters: await readDeadLetters(session, group) }))
     }
+  }
+  for (const event of events) {
+    if ('result' in event && event.error !== null) count({ [`${event.kind} calls failed with ${event.error}`]: 1 })
   }
   return totals
 }

@@ -169,7 +169,7 @@ class Campaign {
     await enableTiering(this.#context.session)
     // Logs to a file, because errors are expected: a topic with one replica rejects jobs while its broker restarts.
     const log = (line: string): void => fs.appendFileSync(path.join(this.#context.directory, 'queues.log'), `${line}\n`)
-    this.#queues = new QueueLoad({ ...this.#context, log, rate: JOBS_PER_SECOND })
+    this.#queues = new QueueLoad({ ...this.#context, log, rate: JOBS_PER_SECOND, features: [] })
     await this.#queues.start([0, 1])
   }
 }

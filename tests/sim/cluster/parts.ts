@@ -1,4 +1,4 @@
-// The broker and CLI internals that the cluster simulation uses. Modules that brokers import lazily are preloaded here,
+// The package internals that the cluster simulation uses. Modules that brokers import lazily are preloaded here,
 // because a simulated event must not wait for real I/O.
 // oxlint-disable import/no-unassigned-import -- they are only preloaded
 import '../../../packages/broker/src/server/wiring/remote.ts'
@@ -59,3 +59,4 @@ export { clusterElect } from '../../../packages/cli/src/commands/cluster-elect.t
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
 export { KafkaStore } from '../../../packages/cli/src/redrive/kafka-store.ts'
 export { Sink } from '../../../packages/cli/src/sink.ts'
+export { RUNTIME } from '../../../packages/client/src/queue/queue-client.ts'

@@ -1,5 +1,6 @@
-// Picks a seed's random cluster, topics, share groups and kinds of faults.
-import { BROKER_SETTINGS, type GroupSettings } from '../../../queues/groups.ts'
+// Picks a seed's random cluster, topics, share groups, features and kinds of faults.
+import { FEATURES, type Feature, limitedTo } from '../../../queues/features.ts'
+import { BROKER_SETTINGS, DEFAULT_WINDOW_MS, type GroupSettings } from '../../../queues/groups.ts'
 import type { Random } from '../../kit/random.ts'
 
 export const BROKER_FAULTS = [
@@ -23,6 +24,8 @@ export interface TopicPlan {
   readonly partitions: number
   readonly replicationFactor: number
   readonly keys: number
+  readonly windowMs: number
+  readonly applications: number
   readonly hasTransactions: boolean
 }
 
@@ -43,6 +46,7 @@ export interface Plan {
   readonly hasTightLimits: boolean
   /** The log cleaner compacts the groups' state every second. */
   readonly compactsState: boolean
+  readonly features: readonly Feature[]
   readonly faults: readonly (BrokerFault | WorkerFault)[]
   readonly topics: readonly TopicPlan[]
   readonly groups: readonly GroupPlan[]
@@ -50,10 +54,13 @@ export interface Plan {
 
 export function drawPlan(random: Random): Plan {
   const brokers = random.pick([1, 2, 3, 3, 3, 4, 5, 5])
+  const features = FEATURES.filter(() => random.chance(0.5))
   const topics = Array.from({ length: random.between(1, 2) }, () => ({
     partitions: random.between(1, 3),
     replicationFactor: Math.min(brokers, random.pick([1, 2, 3, 3, 3, 5])),
     keys: random.pick([3, 10, 50]),
+    windowMs: random.pick([1_000, 5_000, DEFAULT_WINDOW_MS]),
+    applications: random.between(2, 3),
     hasTransactions: random.chance(0.4)
   }))
   const groups = Array.from({ length: random.between(topics.length, 3) }, (_, index) => ({
@@ -65,7 +72,10 @@ export function drawPlan(random: Random): Plan {
     isDelayEnabled: random.chance(0.5),
     isReadCommitted: random.chance(0.6),
     hasDeadLetters: random.chance(0.75),
-    backoffMs: random.pick([0, 0, 50, 400])
+    backoffMs: random.pick([0, 0, 50, 400]),
+    keepsLocks: random.chance(0.7),
+    usesRetryError: true,
+    rateLimit: random.pick([null, null, { max: 5, per: 100 }, { max: 150, per: 5_000 }])
   }))
   return {
     brokers,
@@ -76,8 +86,9 @@ export function drawPlan(random: Random): Plan {
     hasTightLimits: random.chance(0.3),
     compactsState: random.chance(0.4),
     faults: [...BROKER_FAULTS, ...WORKER_FAULTS].filter(() => random.chance(0.6)),
+    features,
     topics,
-    groups
+    groups: groups.map(group => limitedTo(features, group))
   }
 }
 

@@ -1,7 +1,8 @@
 // Runs one seed of the queue scenario: share groups work through faults, drain, and are checked by the queue oracle.
 import { findCoordinator } from '@streambus/client'
+import { Application } from '../../../queues/application.ts'
 import { type QueueEvent, recordShareRequests } from '../../../queues/events.ts'
-import { BATCH_LIMIT, createGroup, type Group } from '../../../queues/groups.ts'
+import { BATCH_LIMIT, createGroup, type Group, windowConfigOf } from '../../../queues/groups.ts'
 import { JobSource } from '../../../queues/jobs.ts'
 import { drain, verify } from '../../../queues/verify.ts'
 import { initProducerId } from '../../../safety/producers.ts'
@@ -13,7 +14,7 @@ import { Tasks } from '../safety/tasks.ts'
 import { SimCluster } from '../sim-cluster.ts'
 import { Faults } from './faults.ts'
 import { type BrokerFault, drawPlan, type Plan, settingsOf, type WorkerFault } from './plan.ts'
-import { Worker } from './workers.ts'
+import { queueOf, Worker } from './workers.ts'
 
 const FAULTS_MS = 12_000
 
@@ -51,6 +52,8 @@ class QueueRun {
   readonly #sources: JobSource[] = []
   readonly #groups: Group[] = []
   readonly #workers = new Map<Worker, Group>()
+  /** One of the applications of each topic. */
+  readonly #applications = new Map<JobSource, Application>()
   readonly #producers = new Tasks()
 
   constructor(cluster: SimCluster, plan: Plan, random: Random) {
@@ -62,7 +65,7 @@ class QueueRun {
 
   readonly record = (event: QueueEvent): void => {
     this.#events.push(event)
-    if (event.kind !== 'handled') this.#cluster.trace.add(JSON.stringify(event))
+    if (event.kind !== 'started' && event.kind !== 'handled') this.#cluster.trace.add(JSON.stringify(event))
   }
 
   async play(): Promise<void> {
@@ -73,6 +76,7 @@ class QueueRun {
     cluster.trace.add('HEALING')
     for (const source of this.#sources) source.isStopped = true
     await cluster.until(() => cluster.healthProblem({ isBusy: true }) ?? this.#producers.problem())
+    await Promise.all(this.#applications.values().map(application => application.unscheduleAll()))
     await drain(this.#session, this.#groups)
     const counts = await verify(this.#session, this.#groups, this.#sources, this.#events)
     for (const [name, count] of counts) this.counts.set(name, count)
@@ -89,10 +93,11 @@ class QueueRun {
       holds(error === 'NONE', 'REJECTED', () => `the settings of ${state.name} are rejected with ${error}`)
     }
     if (this.#plan.topics.some(({ hasTransactions }) => hasTransactions)) await initProducerId(session, 'setup')
-    for (const [index, { partitions, replicationFactor, keys }] of this.#plan.topics.entries()) {
+    for (const [index, { partitions, replicationFactor, keys, windowMs }] of this.#plan.topics.entries()) {
       const assignment = Array.from({ length: partitions }, () => replicas(replicationFactor))
-      const topic = await cluster.admin.createTopic({ name: `jobs-${index}`, assignment, configs: BATCH_LIMIT })
-      this.#sources.push(new JobSource({ ...topic, partitionCount: partitions }, keys))
+      const configs = { ...BATCH_LIMIT, ...windowConfigOf(windowMs) }
+      const topic = await cluster.admin.createTopic({ name: `jobs-${index}`, assignment, configs })
+      this.#sources.push(new JobSource({ ...topic, partitionCount: partitions, windowMs }, keys))
     }
     for (const [index, settings] of this.#plan.groups.entries()) {
       const group = {
@@ -115,10 +120,25 @@ class QueueRun {
       }
       if (topics[index]?.hasTransactions)
         this.#producers.start('a transaction', () => source.transact(session, pauseMsMax))
+      for (let count = 0; count < (topics[index]?.applications ?? 0); count++) this.#startApplication(source)
     }
     for (const [index, group] of this.#groups.entries()) {
       for (let count = 0; count < (groups[index]?.workers ?? 0); count++) this.#startWorker(group)
     }
+  }
+
+  #startApplication(source: JobSource): void {
+    const process = this.#cluster.session()
+    const application = new Application({
+      ...process,
+      source,
+      groups: this.#groups,
+      open: group => queueOf(this.#cluster, process, group),
+      features: this.#plan.features,
+      record: this.record
+    })
+    this.#applications.set(source, application)
+    this.#producers.start('an application', () => application.run())
   }
 
   #startWorker(group: Group): void {
