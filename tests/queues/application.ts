@@ -128,20 +128,25 @@ export class Application {
     const runAt = isDistant ? clock.wallMs() + MONTH_MS : this.#dueMs(0.3)
     const job = await this.#add(next, { id, runAt })
     if (job === null) return
-    await Promise.all((isDistant ? this.#queues : [random.pick(this.#queues)]).map(each => this.#cancel(each, job)))
+    const waitsForDelivery = !isDistant && random.chance(0.5)
+    await Promise.all((isDistant ? this.#queues : [random.pick(this.#queues)]).map(each => this.#cancel(each, job, waitsForDelivery)))
   }
 
   /** Tries until the job is cancelled or finished, so that requests arrive in each of the job's states. */
-  async #cancel(target: GroupQueue, job: AddedJob): Promise<void> {
+  async #cancel(target: GroupQueue, job: AddedJob, waitsForDelivery: boolean): Promise<void> {
     const { clock, random, record } = this.#options
     const position = { partition: job.partition, offset: job.offset }
+    let isWaiting = waitsForDelivery
     for (let pauseMsMax = random.pick([0, 50, 2_000]); ; pauseMsMax = Math.min(pauseMsMax + 100, 1_000)) {
       await sleep(clock, random.between(0, pauseMsMax))
+      if (!isWaiting) {
       const cancel = await this.#call(target, queue => queue.cancel(random.chance(0.5) ? job : job.id))
       record({ kind: 'cancel', ...cancel, ...position })
+}
       const lookup = await this.#call(target, async queue => (await queue.getJob(job))?.state ?? 'finished')
       record({ kind: 'lookup', ...lookup, ...position })
-      if (cancel.result === true || lookup.result === 'finished') return
+      if (lookup.result === 'finished') return
+ if (lookup.result === 'inFlight' || lookup.result === 'backingOff') isWaiting = false
     }
   }
 

@@ -10,7 +10,7 @@ export function loggedJob(offset: number, fields: Partial<LoggedJob> = {}): Logg
 
 /** A null result makes a failed call. */
 export function call<Result>(result: Result | null, sentMs: number, receivedMs = sentMs + 2): Call<Result> {
-  const end = result === null ? { receivedMs: Infinity, error: 'REQUEST_TIMED_OUT' } : { receivedMs, error: null }
+  const end = result === null ? { receivedMs: Infinity, error: 'CANCEL_UNCONFIRMED' } : { receivedMs, error: null }
   return { groupId: 'g', sentMs, result, ...end }
 }
 

@@ -216,7 +216,8 @@ function keepsLock({ type }: Acknowledgement): boolean {
 /** The earliest time at which the job can have finished; Infinity if it cannot have. */
 function finishedMs({ hasDeadLetters }: Group, job: JobHistory): number {
   const discardedMs = hasDeadLetters ? Infinity : firstSentMs(job, reject)
-  const cancelledMs = job.cancellations.find(({ result }) => result !== false)?.sentMs ?? Infinity
+  const cancellation = job.cancellations.find(({ result, error }) => result === true || error === 'CANCEL_UNCONFIRMED')
+  const cancelledMs = cancellation?.sentMs ?? Infinity
   return Math.min(
     firstSentMs(job, accept),
     discardedMs,
