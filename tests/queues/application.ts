@@ -11,7 +11,7 @@ import type { JobData, JobSource, NewJob } from './jobs.ts'
 import { cronOf, type Definition } from './schedule-oracle.ts'
 
 /** Each period of this length has one job id, so that applications race for it without coordination. */
-const ID_PERIOD_MS = 250
+const ID_PERIOD_MS = 500
 const SCHEDULE_NAMES = ['steady', 'changing'] as const
 const STEADY: Definition = { periodSeconds: 1, data: { id: -1, kind: 'quick' } }
 /** How long a healed cluster has to add the overdue occurrences, and one that is due at the final unschedule. */
@@ -50,7 +50,7 @@ export class Application {
   /** Resolves when the source has stopped and all calls have ended. The schedules remain. */
   async run(): Promise<void> {
     await Promise.all([
-      this.#repeat('ids', 2 * ID_PERIOD_MS, () => this.#addWithId()),
+      this.#repeat('ids', ID_PERIOD_MS, () => this.#addWithId()),
       this.#repeat('runAt', 2_000, () => this.#add(this.#nextJob(), { runAt: this.#dueMs(1) })),
       this.#repeat('cancellation', 1_000, () => this.#addAndCancel()),
       this.#repeat('schedules', 3_000, () => this.#changeSchedule())
@@ -101,7 +101,7 @@ export class Application {
   /** Uses the current id or one of the last ten seconds, which may be older than a failover or than the window. */
   #addWithId(): Promise<unknown> {
     const { clock, random } = this.#options
-    const number = Math.floor((clock.wallMs() - random.pick([0, 0, random.below(10_000)])) / ID_PERIOD_MS)
+    const number = Math.floor((clock.wallMs() - (random.chance(0.25) ? random.below(10_000) : 0)) / ID_PERIOD_MS)
     const key = number % 2 === 0 ? null : `k${number % 7}`
     const timeout = random.chance(0.1) ? random.between(1, 200) : undefined
     return this.#add({ ...this.#nextJob(), key }, { id: `id-${number}`, runAt: this.#dueMs(0.1), timeout })
@@ -128,25 +128,24 @@ export class Application {
     const runAt = isDistant ? clock.wallMs() + MONTH_MS : this.#dueMs(0.3)
     const job = await this.#add(next, { id, runAt })
     if (job === null) return
-    const waitsForDelivery = !isDistant && random.chance(0.5)
-    await Promise.all((isDistant ? this.#queues : [random.pick(this.#queues)]).map(each => this.#cancel(each, job, waitsForDelivery)))
+    await Promise.all((isDistant ? this.#queues : [random.pick(this.#queues)]).map(each => this.#cancel(each, job, isDistant)))
   }
 
   /** Tries until the job is cancelled or finished, so that requests arrive in each of the job's states. */
-  async #cancel(target: GroupQueue, job: AddedJob, waitsForDelivery: boolean): Promise<void> {
-    const { clock, random, record } = this.#options
+  async #cancel(target: GroupQueue, job: AddedJob, isDistant: boolean): Promise<void> {
+    const { clock, random, record, source } = this.#options
     const position = { partition: job.partition, offset: job.offset }
-    let isWaiting = waitsForDelivery
+    let waitsForDelivery = !isDistant && random.chance(0.5)
     for (let pauseMsMax = random.pick([0, 50, 2_000]); ; pauseMsMax = Math.min(pauseMsMax + 100, 1_000)) {
       await sleep(clock, random.between(0, pauseMsMax))
-      if (!isWaiting) {
+      if (!waitsForDelivery) {
       const cancel = await this.#call(target, queue => queue.cancel(random.chance(0.5) ? job : job.id))
       record({ kind: 'cancel', ...cancel, ...position })
 }
       const lookup = await this.#call(target, async queue => (await queue.getJob(job))?.state ?? 'finished')
       record({ kind: 'lookup', ...lookup, ...position })
-      if (lookup.result === 'finished') return
- if (lookup.result === 'inFlight' || lookup.result === 'backingOff') isWaiting = false
+      if (lookup.result === 'finished' || (source.isStopped && !isDistant)) return
+ if (lookup.result === 'inFlight' || lookup.result === 'backingOff') waitsForDelivery = false
     }
   }
 
