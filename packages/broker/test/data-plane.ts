@@ -177,6 +177,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       load: (_brokerId, request) => stateRpcs.loadShareState(request),
       write: (_brokerId, writes) => stateRpcs.writeShareStates(writes)
     }),
+    hasJobControl: () => true,
     deadLetters: {
       write: async (_queue, letters) => letters.map(() => new Error('the data plane has no dead letters'))
     },
@@ -194,6 +195,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     configs: currentConfigs({ config, image: controller.image }),
     partitions,
     groups: groups.coordinator,
+    scheduler: { alter: async () => ({ isChanged: false, changedMs: -1, nextMs: -1 }), list: async () => [] },
     offsetsTopic: groups.topic,
     reader: new LocalReader(partitions),
     transactions,
@@ -303,8 +305,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   }
 
   /** The plane starts at inter-broker protocol version 0. */
-  async function enableShareGroups(): Promise<void> {
-    const records = [{ type: 'protocol-version', version: SHARE_GROUP_VERSION }] as const
+  async function enableShareGroups(version = SHARE_GROUP_VERSION): Promise<void> {
+    const records = [{ type: 'protocol-version', version }] as const
     const raised = controller.execute<string | null>(
       'raise_version',
       () => ({ records, respond: () => null }),

@@ -206,14 +206,13 @@ export class Log {
     return this.#layout.producers.values()
   }
 
+  /** Whether `batch` is one of its producer's latest batches, so that `append` would only return its offsets. */
+  hasBatch(batch: BatchSummary): boolean {
+    return this.#layout.producers.isCached(batch)
+  }
+
   transactionOf(producerId: number): ProducerTransaction {
-    const entry = this.#layout.producers.get(producerId)
-    return {
-      firstOffset: entry?.txnFirstOffset ?? -1,
-      admission: entry?.markerOffset ?? -1,
-      producerEpoch: entry?.epoch ?? -1,
-      coordinatorEpoch: entry?.coordinatorEpoch ?? -1
-    }
+    return this.#layout.producers.transactionOf(producerId)
   }
 
   /** Producers with an open transaction, the oldest first. */

@@ -41,7 +41,14 @@ export const GROUP_CONFIGS = {
       default: 1_000,
       min: 0,
       max: 15_000,
-      doc: 'No effect: every member of a share group gets all partitions of its topics in its first heartbeat.'
+      doc: 'Minimum time between two assignment computations for a share group, and the time that an empty group waits for more members after one joins. A new member has one partition meanwhile.'
+    })
+  },
+  'share.assignor': {
+    setting: oneOf({
+      default: 'simple',
+      values: ['simple', 'all'],
+      doc: 'With simple, a share group divides its partitions among the members, as in Kafka. With all, every member gets all partitions, as streambus/queue workers always do.'
     })
   },
   'share.auto.offset.reset': {
@@ -50,7 +57,7 @@ export const GROUP_CONFIGS = {
   'share.delay.enable': {
     setting: boolean({
       default: false,
-      doc: 'Whether a record with the header streambus.delay.ms is held back for that many milliseconds after its timestamp.'
+      doc: 'Whether a record with the header streambus.delay.ms is held back for that many milliseconds after its timestamp, and one with streambus.added.ms until its timestamp.'
     })
   },
   'share.delivery.count.limit': {
@@ -70,6 +77,12 @@ export const GROUP_CONFIGS = {
     setting: boolean({
       default: false,
       doc: 'Whether a record is delivered only after all earlier records with its key in its partition are finished.'
+    })
+  },
+  'share.lock.retention.enable': {
+    setting: boolean({
+      default: false,
+      doc: "Whether a member keeps its locks through a disconnect or a failover, as it always does with key ordering. A crashed member's records then wait until their locks expire."
     })
   },
   'share.partition.max.record.locks': boundedSetting('group.share.partition.max.record.locks'),

@@ -1,4 +1,6 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
+
+import { JOB_ID_PARTITIONS_SETTING } from '@streambus/protocol'
 import { canonicalValue } from '../config/canonical.ts'
 import type { DescribedSetting } from '../config/describe.ts'
 import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
@@ -25,7 +27,9 @@ export function configChanges(
     if (value !== null && typeof value !== 'string') return value
     changes.set(name, value)
   }
-  if (isReplacement) for (const key of overrides.keys()) if (!changes.has(key)) changes.set(key, null)
+  // The broker stores the partition count for job ids itself, so a tool that omits it must not remove it.
+  const isOmitted = (key: string): boolean => !changes.has(key) && key !== JOB_ID_PARTITIONS_SETTING
+  if (isReplacement) for (const key of overrides.keys()) if (isOmitted(key)) changes.set(key, null)
   return validateChanges({ configs, resource }, overrides, changes)
 }
 
@@ -39,6 +43,7 @@ function resultOf(
   // Deleting an unknown setting succeeds: tools delete settings of other Kafka versions along with real changes.
   if (operation.do === 'delete') return null
   if (operation.do === 'set') return operation.value
+  if (operation.do === 'set-if-unset') return override ?? operation.value
   if (row === undefined) return invalidConfig(`${name} is not a setting of this resource`)
   if (row.type !== LIST_TYPE) return invalidConfig(`${name} is not a list; only set (0) and delete (1) can change it`)
   const currentItems = splitList(canonicalValue(name, override ?? row.value ?? ''))

@@ -9,6 +9,7 @@ type Requirements = readonly (Permission | readonly Permission[])[]
 /** Every API that the broker serves must have a row. */
 export const REQUIRED_ACLS = {
   Produce: ['WRITE TOPIC'],
+  AddJobs: ['WRITE TOPIC'],
   Fetch: ['READ TOPIC'],
   ListOffsets: ['DESCRIBE TOPIC'],
   Metadata: ['DESCRIBE TOPIC'],
@@ -63,6 +64,7 @@ export const REQUIRED_ACLS = {
   ConsumerGroupDescribe: ['DESCRIBE GROUP'],
   ListConfigResources: ['DESCRIBE_CONFIGS CLUSTER'],
   DescribeTopicPartitions: ['DESCRIBE TOPIC'],
+  AcquireJobPermits: ['READ GROUP'],
   ShareGroupHeartbeat: ['READ GROUP', 'DESCRIBE TOPIC'],
   ShareGroupDescribe: ['DESCRIBE GROUP'],
   ShareFetch: ['READ GROUP', 'READ TOPIC'],
@@ -77,6 +79,8 @@ export const REQUIRED_ACLS = {
   EndTopicRestore: ['CLUSTER_ACTION CLUSTER'],
   AppendBatches: ['CLUSTER_ACTION CLUSTER'],
   RestoreGroupOffsets: ['CLUSTER_ACTION CLUSTER', 'READ GROUP'],
+  AlterSchedule: ['READ GROUP', 'WRITE TOPIC'],
+  ListSchedules: ['DESCRIBE GROUP', 'READ TOPIC'],
   ListDeletedTopics: [],
   UndeleteTopic: [
     ['DELETE TOPIC', 'DELETE CLUSTER'],

@@ -8,6 +8,7 @@ import { DeletedTopics, type DeletedTopicsOptions } from '../../coordinator/dele
 import { LazyPatterns } from '../../coordinator/group/consumer/subscription-regex.ts'
 import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
 import type { GroupListener } from '../../coordinator/group/offsets/offset-store.ts'
+import { OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
@@ -25,7 +26,7 @@ import { partitionRpcHandlers } from '../../partition-access/peer-access.ts'
 import { Router } from '../../partition-access/router.ts'
 import { SILENT_PARTITION_PROBE } from '../../replica/partition-probe.ts'
 import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
-import type { RpcHandlers } from '../../rpc/table.ts'
+import { JOB_CONTROL_VERSION, type RpcHandlers } from '../../rpc/table.ts'
 import { DeadLetterWriter } from '../../share/dead-letter-writer.ts'
 import { SharePartitions } from '../../share/share-partitions.ts'
 import type { ShareProbe } from '../../share/share-probe.ts'
@@ -81,7 +82,9 @@ export function createDataAccess(
     partitions,
     produce: (topic, index, ...batch) => produceBatch(produceContext, { topic, index }, ...batch)
   })
+  const occurrences = new OccurrenceAppender({ image, partitions, reader: localReader, writer: localWriter })
   const handlers = {
+    appendOccurrences: occurrences.append.bind(occurrences),
     ...partitionRpcHandlers(localReader, localWriter),
     ...offsetResetHandlers(groups, image),
     ...shareStateHandlers(groups, image),
@@ -148,6 +151,7 @@ function createShares(context: QueuesContext, probe: ShareProbe): SharePartition
     deadLetters: new DeadLetterWriter({ controller, settings, clock, writer: data.writer }),
     probe,
     settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
+    hasJobControl: () => controller.image.protocolVersion >= JOB_CONTROL_VERSION,
     writeBytesMax() {
       const topicLimit = controller.image.configsOf('topic', coordinators.groups.topic.name).get('max.message.bytes')
       return Math.min(WRITE_BYTES_MAX, Number(topicLimit ?? settings()['message.max.bytes']) / 2)

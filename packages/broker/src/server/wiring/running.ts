@@ -11,9 +11,11 @@ import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import type { MetadataStore } from '../../controller/quorum/metadata-store.ts'
 import type { Coordinators } from '../../coordinator/coordinators.ts'
 import type { DeletedTopics } from '../../coordinator/deleted-topics.ts'
+import type { Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
+import type { JobIds } from '../../job-ids/job-ids.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import type { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import type { DataAccess } from '../../partition-access/cluster-access.ts'
@@ -42,8 +44,10 @@ export interface RunningSubsystems extends MetadataParts {
   /** Creates connections for Kafka requests that originate in this process. */
   readonly connector: LocalConnector
   readonly coordinators: Coordinators
+  readonly scheduler: Scheduler
   readonly deletedTopics: DeletedTopics
   readonly shares: SharePartitions
+  readonly jobIds: JobIds
   readonly queues: GroupQueues
   readonly lag: LagMonitor
   readonly clusterView: ClusterView
