@@ -52,6 +52,8 @@ export interface GroupSettings {
 export interface Group extends GroupSettings {
   readonly id: string
   readonly topic: JobTopic
+  /** The broker's message.max.bytes is so low that the share state may have no space for a dead job's error. */
+  readonly mayDropErrorTexts?: boolean
 }
 
 export interface LoggedJob extends Position {

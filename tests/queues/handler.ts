@@ -28,14 +28,19 @@ export async function attempt(
   return outcome
 }
 
+/** A real stack has the path of the checkout, which would change the sizes of requests and so the run of a seed. */
+function withFixedStack(error: Error): Error {
+  return Object.assign(error, { stack: `${error.name}: ${error.message}\n    at handle` })
+}
+
 /** Rejects with the worker's fatal error. */
 export function work(queue: Queue<JobData>, context: WorkerContext, concurrency: number): Promise<void> {
   const { clock, random, group } = context
   const handle = async (job: Job<JobData>): Promise<void> => {
     const outcome = await attempt(context, job, job.data)
     if (outcome === 'accept') return
-    if (outcome === 'reject') throw new RejectError(errorTextOf(job))
-    if (!group.usesRetryError || random.chance(0.7)) throw new Error(errorTextOf(job))
+    if (outcome === 'reject') throw withFixedStack(new RejectError(errorTextOf(job)))
+    if (!group.usesRetryError || random.chance(0.7)) throw withFixedStack(new Error(errorTextOf(job)))
     const delay = random.between(0, RETRY_DELAY_MS_MAX)
     throw new RetryError(random.chance(0.5) ? { delay } : { runAt: clock.wallMs() + delay })
   }

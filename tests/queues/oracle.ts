@@ -51,7 +51,7 @@ export function checkGroup({ group, added, log, letters, events }: Observations)
     rules.checkDeliveries(added.get(job.value)?.runAtMs ?? 0)
     rules.checkAcknowledgements()
     rules.checkDeadLetters()
-    rules.checkErrorTexts()
+    if (!group.mayDropErrorTexts) rules.checkErrorTexts()
     if (group.keepsLocks) checkLocks(group, [job], history.closedMs)
     if (isVisible(job)) rules.checkFinished()
   }

@@ -103,6 +103,7 @@ class QueueRun {
       const group = {
         ...settings,
         id: `group-${index}`,
+        mayDropErrorTexts: this.#plan.hasTightLimits,
         topic: (this.#sources[settings.topicIndex] as JobSource).topic
       }
       await createGroup(session, group, replicas(this.#random.pick([1, 3, 3])))
