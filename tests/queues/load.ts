@@ -58,7 +58,7 @@ const TOPICS: readonly TopicPlan[] = [
     windowMs: 6_000,
     groups: [
       { ...PLAIN, isKeyOrdered: true, hasDeadLetters: false },
-      { ...PLAIN, keepsLocks: true, rateLimit: { max: 100, per: 1_000 } }
+      { ...PLAIN, keepsLocks: true, rateLimit: { max: 12, per: 100 } }
     ]
   },
   { assignment: [[3]], groups: [{ ...PLAIN, isDelayEnabled: true, isReadCommitted: true, backoffMs: 100 }] }
