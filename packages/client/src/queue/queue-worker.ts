@@ -1,11 +1,13 @@
 // A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
 
 import { nodePrng } from '@streambus/base/node'
-import { DELAY_HEADER } from '@streambus/protocol'
+import { ADDED_HEADER, acquireJobPermitsApi, DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
 import { describeConfigs } from '../admin/configs.ts'
+import { coordinatorOf } from '../coordinators.ts'
 import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
+import { captureContext } from './async-context.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf, toQueueError } from './explain.ts'
 import { DELAY_SETTING } from './group-settings.ts'
@@ -13,7 +15,8 @@ import { JobRunner } from './job-runner.ts'
 import { checkNames, integerOf, invalidOption, millisecondsOf } from './options.ts'
 import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
-import type { CloseOptions, Codec, Handler, Job, Worker, WorkerOptions } from './types.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import type { CloseOptions, Codec, Handler, Job, RateLimit, Worker, WorkerOptions } from './types.ts'
 
 /** Errors that continue for this long count as an outage. The outage ends after this long without an error. */
 const OUTAGE_MS = 5000
@@ -38,7 +41,14 @@ export interface WorkerContext<Data> {
   readonly onClosed: (worker: Worker) => void
 }
 
-const OPTION_NAMES: readonly (keyof WorkerOptions)[] = ['concurrency', 'prefetch', 'onCompleted', 'onFailed']
+const OPTION_NAMES: readonly (keyof WorkerOptions)[] = [
+  'concurrency',
+  'prefetch',
+  'rateLimit',
+  'timeout',
+  'onCompleted',
+  'onFailed'
+]
 const CLOSE_TIMEOUT_MS = 30_000
 /** How long an aborted handler has to return before its job is released anyway. */
 const ABORT_GRACE_MS = 1000
@@ -53,6 +63,7 @@ export class QueueWorker<Data> implements Worker {
   readonly #closeResult = Promise.withResolvers<void>()
   readonly #deadline = new CloseDeadline()
   #consumer: ShareConsumer | null = null
+  #deliveryCountLimit: number | null = null
   #closing: Promise<void> | null = null
 
   /** Starts at once. Throws TypeError. */
@@ -64,8 +75,12 @@ export class QueueWorker<Data> implements Worker {
       const message = `job ${job.id} of queue ${topic} failed in attempt ${job.attempt}: ${messageOf(cause)}`
       onError(new QueueError('JOB_FAILED', message, { cause }))
     }
-    const { concurrency = 1, prefetch, onCompleted, onFailed = reportFailure } = options
-    this.#context = context
+    const { concurrency = 1, prefetch, rateLimit, timeout, onCompleted, onFailed = reportFailure } = options
+    const timeoutMs = timeout === undefined ? undefined : millisecondsOf('timeout', timeout, Number.POSITIVE_INFINITY)
+    if (timeoutMs === 0) throw invalidOption('timeout', timeout, 'a duration above 0; omit it for no time limit')
+    if (rateLimit !== undefined && prefetch) throw invalidOption('prefetch', prefetch, '0 with a rateLimit')
+    const inContext = captureContext()
+    this.#context = { ...context, onError: error => inContext(onError, error) }
     this.closed = this.#closeResult.promise
     this.#joinResult.promise.catch(() => {})
     this.#runner = new JobRunner({
@@ -75,11 +90,14 @@ export class QueueWorker<Data> implements Worker {
       handler,
       concurrency: integerOf('concurrency', concurrency, 1),
       prefetch: prefetch === undefined ? null : integerOf('prefetch', prefetch, 0),
-      onCompleted: onCompleted === undefined ? () => {} : withErrorReporting(onCompleted, onError),
+      limiter: rateLimit === undefined ? undefined : rateLimiterOf(this.#context, rateLimit),
+      timeoutMs,
+      deliveryCountLimit: () => this.#deliveryCountLimit,
+      onCompleted: onCompleted === undefined ? undefined : withErrorReporting(onCompleted, onError),
       onFailed: withErrorReporting(onFailed, onError),
       onError
     })
-    this.#start().catch(error => this.#fail(error))
+    this.#start(options).catch(error => this.#fail(error))
   }
 
   async ready(): Promise<void> {
@@ -97,9 +115,11 @@ export class QueueWorker<Data> implements Worker {
     return this.#closing
   }
 
-  async #start(): Promise<void> {
+  async #start({ onFailed, rateLimit }: WorkerOptions<Data>): Promise<void> {
     const { client, setup, topic, groupId, onError } = this.#context
     await setup.runForWorker()
+    if (rateLimit !== undefined) await checkRateLimitSupport(this.#context)
+    if (onFailed !== undefined) this.#deliveryCountLimit = await readDeliveryCountLimit(this.#context)
     if (this.#closing !== null) return
     const reportIfEarly = earlyJobReporter(this.#context)
     this.#consumer = new ShareConsumer({
@@ -107,6 +127,7 @@ export class QueueWorker<Data> implements Worker {
       prng: nodePrng,
       groupId,
       topic,
+      isolatesSuspects: true,
       capacity: () => this.#runner.capacity,
       onDelivery: delivery => {
         reportIfEarly(delivery)
@@ -144,6 +165,24 @@ export class QueueWorker<Data> implements Worker {
   }
 }
 
+function rateLimiterOf({ client, groupId, onError }: WorkerContext<unknown>, rateLimit: RateLimit): RateLimiter {
+  checkNames('rateLimit', rateLimit, ['max', 'per'])
+  const limit = integerOf('rateLimit.max', rateLimit.max, 1)
+  const windowMs = millisecondsOf('rateLimit.per', rateLimit.per, DELAY_MS_MAX)
+  if (windowMs === 0) throw invalidOption('rateLimit.per', rateLimit.per, 'a duration above 0')
+  const onRetry = outageReporter(onError)
+  return new RateLimiter({ cluster: client.cluster, prng: nodePrng, groupId, limit, windowMs, onRetry })
+}
+
+async function checkRateLimitSupport({ client, groupId }: WorkerContext<unknown>): Promise<void> {
+  const coordinator = await client.retry(() => coordinatorOf(client.cluster, groupId))
+  if (coordinator.versionOf(acquireJobPermitsApi) !== null) return
+  throw new QueueError(
+    'UNSUPPORTED',
+    'this broker has no rate limits; remove rateLimit, or use a current StreamBus broker'
+  )
+}
+
 export function closeTimeoutOf(options: CloseOptions): number {
   checkNames('close', options, ['timeout'])
   return millisecondsOf('timeout', options.timeout ?? CLOSE_TIMEOUT_MS, Number.POSITIVE_INFINITY)
@@ -159,11 +198,20 @@ export function withErrorReporting<Args extends unknown[]>(
   return (...args) => {
     try {
       const result = callback(...args)
-      if (result instanceof Promise) result.catch(report)
+      // Under Jest, Node's own promises fail `instanceof Promise`.
+      if (typeof result === 'object') Promise.resolve(result).catch(report)
     } catch (error) {
       report(error)
     }
   }
+}
+
+/** For `isFinal` on a broker that does not send the limit with each delivery. Null if the setting cannot be read. */
+async function readDeliveryCountLimit({ client, groupId }: WorkerContext<unknown>): Promise<number | null> {
+  const configs = await client
+    .retry(async () => describeConfigs(await client.cluster.any(), { type: 'group', name: groupId }))
+    .catch(() => null)
+  return Number(configs?.get('share.delivery.count.limit')?.value) || null
 }
 
 /** Reports retried errors during an outage, but not during a routine failover. */
@@ -201,13 +249,20 @@ function earlyJobReporter({ client, groupId, onError }: WorkerContext<unknown>):
     onError(new QueueError('DELAYS_DISABLED', `${message}; set the queue up with delays: true`))
   }
   return delivery => {
-    const header = delivery.headers.findLast(({ key }) => key === DELAY_HEADER)
-    if (header === undefined || CLOCK.monotonicMs() < nextCheckMs) return
-    const earlyMs = delivery.timestamp + Number(header.value?.toString()) - CLOCK.wallMs()
+    const dueMs = dueMsOf(delivery)
+    if (dueMs === null || CLOCK.monotonicMs() < nextCheckMs) return
+    const earlyMs = dueMs - CLOCK.wallMs()
     if (Number.isNaN(earlyMs) || earlyMs <= 0) return
     nextCheckMs = CLOCK.monotonicMs() + EARLY_JOB_CHECK_MS
     void check(delivery, earlyMs)
   }
+}
+
+/** Null for a job without a delay, and NaN for an invalid delay header. */
+function dueMsOf({ headers, timestamp }: Delivery): number | null {
+  if (headers.some(({ key }) => key === ADDED_HEADER)) return timestamp
+  const header = headers.findLast(({ key }) => key === DELAY_HEADER)
+  return header === undefined ? null : timestamp + Number(header.value?.toString())
 }
 
 /** The deadline of a `close`, which a later call can bring forward. */
