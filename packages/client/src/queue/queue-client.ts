@@ -1,6 +1,6 @@
-// A queue's connections to the cluster, with the real clock, and its retry policy.
-import type { Clock } from '@streambus/base'
-import { inNextTurn, nodeClock } from '@streambus/base/node'
+// A queue's connections to the cluster, its clock, and its retry policy.
+import type { Clock, Prng } from '@streambus/base'
+import { inNextTurn, nodeClock, nodePrng } from '@streambus/base/node'
 import {
   type Address,
   type ClientLogin,
@@ -14,37 +14,53 @@ import {
   WireError
 } from '@streambus/wire-client'
 import { type ConfigResource, type Configs, describeConfigs, setConfigs } from '../admin/configs.ts'
+import type { ClientOptions } from '../connect.ts'
 import { isFatal } from '../share/share-member.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf } from './explain.ts'
 import { checkNames, invalidOption, textOf } from './options.ts'
 import type { ConnectionOptions, SaslOptions } from './types.ts'
 
-export const CLOCK: Required<Omit<Clock, 'skips'>> = { ...nodeClock, nextTurn: inNextTurn }
+interface Runtime extends Pick<ClientOptions, 'dial'> {
+  readonly clock: Required<Omit<Clock, 'skips'>>
+  readonly prng: Prng
+}
+
+/** The key of an internal queue option, with which a simulation injects its clock, randomness and sockets. */
+export const RUNTIME: unique symbol = Symbol('runtime')
+const NODE_RUNTIME: Runtime = { clock: { ...nodeClock, nextTurn: inNextTurn }, prng: nodePrng }
 /** About half of the retry timeout, so that a request to a hung broker can be retried on another broker. */
 export const REQUEST_TIMEOUT_MS = DEFAULT_RETRY.totalMs / 2 - 1000
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
 
 export class QueueClient {
   readonly cluster: ClusterClient
+  readonly clock: Runtime['clock']
+  readonly prng: Prng
+  readonly #dial: Runtime['dial']
   readonly #clientId: string
   readonly #tls: ClientTls | null
   readonly #sasl: SaslOptions | null
   #isClosed = false
 
   /** Connects on first use. Throws TypeError. */
-  constructor({ bootstrap = '127.0.0.1:9092', clientId = 'streambus-queue', tls, sasl }: ConnectionOptions) {
+  constructor(options: ConnectionOptions & { readonly [RUNTIME]?: Runtime }) {
+    const { bootstrap = '127.0.0.1:9092', clientId = 'streambus-queue', tls, sasl } = options
+    const { clock, prng, dial } = options[RUNTIME] ?? NODE_RUNTIME
+    this.clock = clock
+    this.prng = prng
+    this.#dial = dial
     this.#clientId = textOf('clientId', clientId)
     this.#tls = tlsOf(tls)
     this.#sasl = sasl === undefined ? null : checkedSasl(sasl)
     const addresses = parseBootstrap(String(bootstrap))
-    this.cluster = new ClusterClient({ bootstrap: addresses, clock: CLOCK, open: address => this.#open(address) })
+    this.cluster = new ClusterClient({ bootstrap: addresses, clock, open: address => this.#open(address) })
   }
 
   /** Retries for 30 seconds, through failovers and broker restarts. */
   retry<T>(run: () => Promise<T>): Promise<T> {
     return retry(run, {
-      clock: CLOCK,
+      clock: this.clock,
       policy: DEFAULT_RETRY,
       isWorthRetrying: isTransient,
       onRetry: error => {
@@ -81,8 +97,9 @@ export class QueueClient {
   async #open(address: Address): Promise<Connection> {
     const security = { tls: this.#tls, login: this.#isClosed ? null : await this.#login(address) }
     if (this.#isClosed) throw new QueueError('CLOSED', 'the queue is closed')
-    const options = { address, clientId: this.#clientId, security, clock: CLOCK, requestTimeoutMs: REQUEST_TIMEOUT_MS }
-    return Connection.open(options).catch(error => {
+    const [clock, dial] = [this.clock, this.#dial]
+    const options = { address, clientId: this.#clientId, security, clock, requestTimeoutMs: REQUEST_TIMEOUT_MS }
+    return Connection.open({ ...options, ...(dial && { dial: () => dial(address) }) }).catch(error => {
       // Prefer other brokers for requests that any broker can serve. Otherwise each such request would first wait for
       // this broker's connect timeout.
       this.cluster.avoid(address)

@@ -21,7 +21,7 @@ import {
   RESET_SETTING,
   shouldApply
 } from './group-settings.ts'
-import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
+import { isTransient, type QueueClient } from './queue-client.ts'
 import { ACCEPT_DEAD_LETTERS, ensureDeadLetterTopic, ensureTopic, lacksOptIn, topicConfigs } from './queue-topics.ts'
 
 export interface QueueSetupOptions {
@@ -86,7 +86,7 @@ export class QueueSetup {
 
   /** Rejects unless the group honors delays. Resolves to the topic's retention, which is infinite if unknown. */
   async checkDelays(): Promise<number> {
-    const atMs = CLOCK.monotonicMs()
+    const atMs = this.#options.client.clock.monotonicMs()
     if (this.#delayCheck !== null && atMs - this.#delayCheck.atMs < DELAY_CHECK_MS) return this.#delayCheck.retentionMs
     const { client, groupId, topic } = this.#options
     const groupConfigs = await client.describe(this.#group)

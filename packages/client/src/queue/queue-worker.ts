@@ -1,6 +1,6 @@
 // A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
 
-import { nodePrng } from '@streambus/base/node'
+import type { Clock } from '@streambus/base'
 import { ADDED_HEADER, acquireJobPermitsApi, DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
 import { describeConfigs } from '../admin/configs.ts'
@@ -13,7 +13,7 @@ import { isDenied, messageOf, toQueueError } from './explain.ts'
 import { DELAY_SETTING } from './group-settings.ts'
 import { JobRunner } from './job-runner.ts'
 import { checkNames, integerOf, invalidOption, millisecondsOf } from './options.ts'
-import { CLOCK, isTransient, type QueueClient } from './queue-client.ts'
+import { isTransient, type QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { CloseOptions, Codec, Handler, Job, RateLimit, Worker, WorkerOptions } from './types.ts'
@@ -61,7 +61,7 @@ export class QueueWorker<Data> implements Worker {
   readonly #runner: JobRunner<Data>
   readonly #joinResult = Promise.withResolvers<void>()
   readonly #closeResult = Promise.withResolvers<void>()
-  readonly #deadline = new CloseDeadline()
+  readonly #deadline: CloseDeadline
   #consumer: ShareConsumer | null = null
   #deliveryCountLimit: number | null = null
   #closing: Promise<void> | null = null
@@ -82,9 +82,10 @@ export class QueueWorker<Data> implements Worker {
     const inContext = captureContext()
     this.#context = { ...context, onError: error => inContext(onError, error) }
     this.closed = this.#closeResult.promise
+    this.#deadline = new CloseDeadline(context.client.clock)
     this.#joinResult.promise.catch(() => {})
     this.#runner = new JobRunner({
-      clock: CLOCK,
+      clock: context.client.clock,
       queue: topic,
       codec,
       handler,
@@ -124,7 +125,7 @@ export class QueueWorker<Data> implements Worker {
     const reportIfEarly = earlyJobReporter(this.#context)
     this.#consumer = new ShareConsumer({
       cluster: client.cluster,
-      prng: nodePrng,
+      prng: client.prng,
       groupId,
       topic,
       isolatesSuspects: true,
@@ -135,7 +136,7 @@ export class QueueWorker<Data> implements Worker {
       },
       onLockLost: (delivery, error) => this.#runner.onLockLost(delivery, error),
       onAssignment: () => this.#joinResult.resolve(),
-      onRetry: outageReporter(onError),
+      onRetry: outageReporter(client.clock, onError),
       onFatal: error => this.#fail(error)
     })
   }
@@ -170,8 +171,8 @@ function rateLimiterOf({ client, groupId, onError }: WorkerContext<unknown>, rat
   const limit = integerOf('rateLimit.max', rateLimit.max, 1)
   const windowMs = millisecondsOf('rateLimit.per', rateLimit.per, DELAY_MS_MAX)
   if (windowMs === 0) throw invalidOption('rateLimit.per', rateLimit.per, 'a duration above 0')
-  const onRetry = outageReporter(onError)
-  return new RateLimiter({ cluster: client.cluster, prng: nodePrng, groupId, limit, windowMs, onRetry })
+  const onRetry = outageReporter(client.clock, onError)
+  return new RateLimiter({ cluster: client.cluster, prng: client.prng, groupId, limit, windowMs, onRetry })
 }
 
 async function checkRateLimitSupport({ client, groupId }: WorkerContext<unknown>): Promise<void> {
@@ -215,13 +216,13 @@ async function readDeliveryCountLimit({ client, groupId }: WorkerContext<unknown
 }
 
 /** Reports retried errors during an outage, but not during a routine failover. */
-function outageReporter(report: (error: Error) => void): (error: unknown) => void {
+function outageReporter(clock: Clock, report: (error: Error) => void): (error: unknown) => void {
   let firstErrorMs = 0
   let lastErrorMs = Number.NEGATIVE_INFINITY
   let reportedMs = Number.NEGATIVE_INFINITY
   return error => {
     if (!isTransient(error)) return report(toQueueError(error))
-    const nowMs = CLOCK.monotonicMs()
+    const nowMs = clock.monotonicMs()
     if (nowMs - lastErrorMs > OUTAGE_MS) firstErrorMs = nowMs
     lastErrorMs = nowMs
     const isTimeout = error instanceof WireError && error.failure.endsWith('timeout')
@@ -250,10 +251,10 @@ function earlyJobReporter({ client, groupId, onError }: WorkerContext<unknown>):
   }
   return delivery => {
     const dueMs = dueMsOf(delivery)
-    if (dueMs === null || CLOCK.monotonicMs() < nextCheckMs) return
-    const earlyMs = dueMs - CLOCK.wallMs()
+    if (dueMs === null || client.clock.monotonicMs() < nextCheckMs) return
+    const earlyMs = dueMs - client.clock.wallMs()
     if (Number.isNaN(earlyMs) || earlyMs <= 0) return
-    nextCheckMs = CLOCK.monotonicMs() + EARLY_JOB_CHECK_MS
+    nextCheckMs = client.clock.monotonicMs() + EARLY_JOB_CHECK_MS
     void check(delivery, earlyMs)
   }
 }
@@ -267,12 +268,17 @@ function dueMsOf({ headers, timestamp }: Delivery): number | null {
 
 /** The deadline of a `close`, which a later call can bring forward. */
 export class CloseDeadline {
+  readonly #clock: Clock
   #atMs = Number.POSITIVE_INFINITY
   #restartTimer: (() => void) | null = null
 
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
   /** Moves the deadline to `timeoutMs` from now, unless it is already earlier. */
   limit(timeoutMs: number): void {
-    this.#atMs = Math.min(this.#atMs, CLOCK.monotonicMs() + timeoutMs)
+    this.#atMs = Math.min(this.#atMs, this.#clock.monotonicMs() + timeoutMs)
     this.#restartTimer?.()
   }
 
@@ -280,8 +286,8 @@ export class CloseDeadline {
   async wait(work: Promise<void> | undefined, marginMs: number): Promise<void> {
     const timeout = Promise.withResolvers<void>()
     const startTimer = () => {
-      const remainingMs = this.#atMs + marginMs - CLOCK.monotonicMs()
-      return CLOCK.after(Math.min(Math.max(0, Math.ceil(remainingMs)), TIMER_MS_MAX), timeout.resolve)
+      const remainingMs = this.#atMs + marginMs - this.#clock.monotonicMs()
+      return this.#clock.after(Math.min(Math.max(0, Math.ceil(remainingMs)), TIMER_MS_MAX), timeout.resolve)
     }
     let timer = startTimer()
     this.#restartTimer = () => {

@@ -51,7 +51,7 @@ export class Queue<Data = unknown> {
   readonly #writer: JobWriter
   readonly #control: QueueControl<Data>
   readonly #workers = new Set<Worker>()
-  readonly #deadline = new CloseDeadline()
+  readonly #deadline: CloseDeadline
   #closing: Promise<void> | null = null
   #acceptsJobs = true
 
@@ -81,7 +81,8 @@ export class Queue<Data = unknown> {
     this.name = name
     this.#context = { client, setup, topic: name, groupId, codec: codecOf(options.codec), onError, onClosed }
     this.#control = new QueueControl(this.#context)
-    this.#writer = new JobWriter(client, setup, name)
+    this.#writer = new JobWriter(client, setup, name, client.prng)
+    this.#deadline = new CloseDeadline(client.clock)
   }
 
   /** Connects and sets the queue up now, instead of on first use. */
