@@ -4,11 +4,11 @@ import { type AddedJob, type AddOptions, type Queue, QueueError } from '@streamb
 import { sleep } from '@streambus/wire-client'
 import type { Session } from '../safety/session.ts'
 import { holds } from '../sim/kit/violation.ts'
-import type { Call, Recorder } from './events.ts'
+import type { Call, Definition, Recorder } from './events.ts'
 import type { Feature } from './features.ts'
 import type { Group } from './groups.ts'
 import type { JobData, JobSource, NewJob } from './jobs.ts'
-import { cronOf, type Definition } from './schedule-oracle.ts'
+import { cronOf } from './schedule-oracle.ts'
 
 /** Each period of this length has one job id, so that applications race for it without coordination. */
 const ID_PERIOD_MS = 500
@@ -128,7 +128,9 @@ export class Application {
     const runAt = isDistant ? clock.wallMs() + MONTH_MS : this.#dueMs(0.3)
     const job = await this.#add(next, { id, runAt })
     if (job === null) return
-    await Promise.all((isDistant ? this.#queues : [random.pick(this.#queues)]).map(each => this.#cancel(each, job, isDistant)))
+    await Promise.all(
+      (isDistant ? this.#queues : [random.pick(this.#queues)]).map(each => this.#cancel(each, job, isDistant))
+    )
   }
 
   /** Tries until the job is cancelled or finished, so that requests arrive in each of the job's states. */
@@ -139,13 +141,13 @@ export class Application {
     for (let pauseMsMax = random.pick([0, 50, 2_000]); ; pauseMsMax = Math.min(pauseMsMax + 100, 1_000)) {
       await sleep(clock, random.between(0, pauseMsMax))
       if (!waitsForDelivery) {
-      const cancel = await this.#call(target, queue => queue.cancel(random.chance(0.5) ? job : job.id))
-      record({ kind: 'cancel', ...cancel, ...position })
-}
+        const cancel = await this.#call(target, queue => queue.cancel(random.chance(0.5) ? job : job.id))
+        record({ kind: 'cancel', ...cancel, ...position })
+      }
       const lookup = await this.#call(target, async queue => (await queue.getJob(job))?.state ?? 'finished')
       record({ kind: 'lookup', ...lookup, ...position })
       if (lookup.result === 'finished' || (source.isStopped && !isDistant)) return
- if (lookup.result === 'inFlight' || lookup.result === 'backingOff') waitsForDelivery = false
+      if (lookup.result === 'inFlight' || lookup.result === 'backingOff') waitsForDelivery = false
     }
   }
 

@@ -15,7 +15,6 @@ import {
 import { isControl, readRecords, readSizeInBytes, walkBatches } from '@streambus/protocol/records'
 import { Connection, type SendOptions } from '@streambus/wire-client'
 import { errorName } from '../safety/session.ts'
-import type { Definition } from './schedule-oracle.ts'
 
 export interface Position {
   readonly partition: number
@@ -99,6 +98,12 @@ export interface CancelCall extends Call<boolean>, Position {
 /** A `getJob`. The result is the job's state, or 'finished'. */
 export interface LookupCall extends Call<string>, Position {
   readonly kind: 'lookup'
+}
+
+/** A schedule. Its period divides a minute, so the oracle can compute the occurrences without a cron library. */
+export interface Definition {
+  readonly periodSeconds: number
+  readonly data: { readonly id: number; readonly kind: 'quick' }
 }
 
 /** A `schedule`, or an `unschedule` if the definition is null. */

@@ -9,7 +9,6 @@ import type { Random } from '../sim/kit/random.ts'
 import { holds } from '../sim/kit/violation.ts'
 import type { Position } from './events.ts'
 import type { GroupSettings, JobTopic } from './groups.ts'
-import type { AddedJob } from './oracle.ts'
 
 const DELAY_MS_MAX = 4_000
 
@@ -17,6 +16,16 @@ const DELAY_MS_MAX = 4_000
 export interface JobData {
   readonly id: number
   readonly kind: 'quick' | 'slow' | 'flaky' | 'poison' | 'invalid'
+}
+
+/** What a producer knows about a job. */
+export interface AddedJob {
+  /** The broker has acknowledged the record and, in a transaction, the commit. */
+  isAcknowledged: boolean
+  /** When its transaction's commit was requested; Infinity until then. 0 without a transaction. */
+  commitMs: number
+  /** The `runAt` option of `add`. */
+  runAtMs?: number
 }
 
 export interface NewJob {

@@ -117,7 +117,7 @@ export class QueueLoad {
   async finish(): Promise<Map<string, number>> {
     for (const source of this.#sources) source.isStopped = true
     await Promise.all(this.#producers)
-    await Promise.all(this.#applications.values().map(application => application.unscheduleAll()))
+    await Promise.all([...this.#applications.values()].map(application => application.unscheduleAll()))
     this.#options.log('the producers have stopped')
     await drain(this.#session, this.#groups)
     await this.healed()

@@ -5,20 +5,10 @@ import { holds } from '../sim/kit/violation.ts'
 import type { QueueEvent } from './events.ts'
 import { BACKOFF_MS_MAX, type DeadLetter, deliveryLimitOf, type Group, type LoggedJob } from './groups.ts'
 import { type Acknowledgement, describeJob, type GroupHistory, historyOf, type JobHistory } from './history.ts'
-import { errorTextOf } from './jobs.ts'
+import { type AddedJob, errorTextOf } from './jobs.ts'
 import { checkRateLimit } from './rate-oracle.ts'
 
 const { accept, release, reject, renew, unstarted, isolated } = AcknowledgeType
-
-/** What a producer knows about a job. */
-export interface AddedJob {
-  /** The broker has acknowledged the record and, in a transaction, the commit. */
-  isAcknowledged: boolean
-  /** When its transaction's commit was requested; Infinity until then. 0 without a transaction. */
-  commitMs: number
-  /** The `runAt` option of `add`. */
-  runAtMs?: number
-}
 
 export interface Observations {
   readonly group: Group

@@ -1,15 +1,8 @@
 // The guarantees of schedules, checked against the log and the calls that have changed them. No outage of a run is as
 // long as the catch-up limit, so each occurrence must be added, even if its schedule is changed or removed afterwards.
 import { holds } from '../sim/kit/violation.ts'
-import type { ScheduleCall } from './events.ts'
+import type { Definition, ScheduleCall } from './events.ts'
 import type { LoggedJob } from './groups.ts'
-import type { JobData } from './jobs.ts'
-
-/** The period divides a minute, so the oracle can compute the occurrences without the product's cron library. */
-export interface Definition {
-  readonly periodSeconds: number
-  readonly data: JobData
-}
 
 export function cronOf({ periodSeconds }: Definition): string {
   return `*/${periodSeconds} * * * * *`

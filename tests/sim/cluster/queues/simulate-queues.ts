@@ -76,7 +76,7 @@ class QueueRun {
     cluster.trace.add('HEALING')
     for (const source of this.#sources) source.isStopped = true
     await cluster.until(() => cluster.healthProblem({ isBusy: true }) ?? this.#producers.problem())
-    await Promise.all(this.#applications.values().map(application => application.unscheduleAll()))
+    await Promise.all([...this.#applications.values()].map(application => application.unscheduleAll()))
     await drain(this.#session, this.#groups)
     const counts = await verify(this.#session, this.#groups, this.#sources, this.#events)
     for (const [name, count] of counts) this.counts.set(name, count)
