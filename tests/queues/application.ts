@@ -25,6 +25,8 @@ export interface ApplicationOptions extends Pick<Session, 'clock' | 'random'> {
   readonly groups: readonly Group[]
   readonly open: (group: Group) => Queue<JobData>
   readonly features: readonly Feature[]
+  /** The share of slow jobs among those to cancel. They occupy workers, but are the ones that outlive their locks. */
+  readonly slowShare: number
   readonly record: Recorder
 }
 
@@ -121,8 +123,8 @@ export class Application {
 
   /** A job that is due in a month blocks its key and the drain, unless every group succeeds in cancelling it. */
   async #addAndCancel(): Promise<void> {
-    const { clock, random, source } = this.#options
-    const next = source.next(random, random.chance(0.05) ? 'slow' : random.pick(['quick', 'flaky', 'poison'] as const))
+    const { clock, random, source, slowShare } = this.#options
+    const next = source.next(random, random.chance(slowShare) ? 'slow' : random.pick(['quick', 'flaky', 'poison'] as const))
     const isDistant = this.#main.group.isDelayEnabled && random.chance(0.1)
     const id = random.chance(0.5) ? `cancel-${next.data.id}` : undefined
     const runAt = isDistant ? clock.wallMs() + MONTH_MS : this.#dueMs(0.3)

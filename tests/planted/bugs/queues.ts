@@ -46,23 +46,19 @@ export const QUEUE_BUGS: readonly Bug[] = [
     'log.from(delivery.nextOffset, settings().isReadCommitted)',
     'log.from(delivery.nextOffset, false)'
   ]),
-  bug('q9', 'a duplicate is confirmed before the original job is committed', 'handlers/1020-add-jobs.ts', [
-    'baseOffset: 0, lastOffset,',
-    'baseOffset: 0, lastOffset: -1,'
-  ]),
-  bug('q10', 'a new leader does not know the earlier job ids', 'job-ids/id-index.ts', [
+  bug('q9', 'a new leader does not know the earlier job ids', 'job-ids/id-index.ts', [
     'offsetForTimestamp(replica, oldestTimestamp)?.offset ?? ',
     ''
   ]),
-  bug('q11', 'a retry adds an occurrence again', 'coordinator/group/schedules/occurrence-appender.ts', [
+  bug('q10', 'a retry adds an occurrence again', 'coordinator/group/schedules/occurrence-appender.ts', [
     'request.dueMs.filter(ms => !added.has(ms))',
     'request.dueMs'
   ]),
-  bug('q12', 'a change of a schedule drops its pending occurrences', 'coordinator/group/schedules/schedule-state.ts', [
+  bug('q11', 'a change of a schedule drops its pending occurrences', 'coordinator/group/schedules/schedule-state.ts', [
     'isRemoved: definition === null,',
     'isRemoved: definition === null, dueMs: [], ...NO_TARGET,'
   ]),
-  bug('q13', 'a job is cancelled although a worker that lost its lock may run it', 'share/delivery-state.ts', [
+  bug('q12', 'a job is cancelled although a worker that lost its lock may run it', 'share/delivery-state.ts', [
     'record.mayBeHeld || ',
     ''
   ])

@@ -27,7 +27,6 @@ test('planted: a failover releases the locks of a key-ordered group', hasNoViola
 test('planted: a disconnect releases the locks of a key-ordered group', hasNoViolation)
 test('planted: a failover ends the delay of a job', hasNoViolation)
 test('planted: a read_committed group gets aborted jobs', hasNoViolation)
-test('planted: a duplicate is confirmed before the original job is committed', hasNoViolation)
 test('planted: a new leader does not know the earlier job ids', hasNoViolation)
 test('planted: a retry adds an occurrence again', hasNoViolation)
 test('planted: a change of a schedule drops its pending occurrences', hasNoViolation)

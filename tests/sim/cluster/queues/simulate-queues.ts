@@ -136,6 +136,7 @@ class QueueRun {
       groups: this.#groups,
       open: group => queueOf(this.#cluster, process, group),
       features: this.#plan.features,
+      slowShare: 0.3,
       record: this.record
     })
     this.#applications.set(source, application)
