@@ -124,7 +124,10 @@ export class Application {
   /** A job that is due in a month blocks its key and the drain, unless every group succeeds in cancelling it. */
   async #addAndCancel(): Promise<void> {
     const { clock, random, source, slowShare } = this.#options
-    const next = source.next(random, random.chance(slowShare) ? 'slow' : random.pick(['quick', 'flaky', 'poison'] as const))
+    const next = source.next(
+      random,
+      random.chance(slowShare) ? 'slow' : random.pick(['quick', 'flaky', 'poison'] as const)
+    )
     const isDistant = this.#main.group.isDelayEnabled && random.chance(0.1)
     const id = random.chance(0.5) ? `cancel-${next.data.id}` : undefined
     const runAt = isDistant ? clock.wallMs() + MONTH_MS : this.#dueMs(0.3)

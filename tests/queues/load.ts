@@ -162,7 +162,15 @@ export class QueueLoad {
       return queue
     }
     const record = (event: QueueEvent): void => void this.#calls.push(event)
-    const application = new Application({ ...this.#session, source, groups: this.#groups, open, features, slowShare: 0.05, record })
+    const application = new Application({
+      ...this.#session,
+      source,
+      groups: this.#groups,
+      open,
+      features,
+      slowShare: 0.05,
+      record
+    })
     this.#applications.set(source, application)
     this.#producers.push(application.run())
   }
