@@ -56,7 +56,8 @@ test('what was bundled does as the sources, until one changes', () => {
 })
 
 test('npm pack in a fresh clone installs the dependencies, and fails if it still cannot build', () => {
-  write('tools/package/build.mjs', fs.readFileSync(path.join(ROOT, 'tools/package/build.mjs'), 'utf8'))
+  for (const file of ['build', 'bundle-queue', 'node-check'].map(name => `tools/package/${name}.mjs`))
+    write(file, fs.readFileSync(path.join(ROOT, file), 'utf8'))
   write('tools/setup.mjs', "console.error('installing')")
   const prepare = (command: string) =>
     spawnSync(process.execPath, [fs.realpathSync(path.join(clone.path, 'tools/package/build.mjs'))], {

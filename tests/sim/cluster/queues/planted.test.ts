@@ -3,7 +3,7 @@ import { runSimulation } from '../simulated.ts'
 
 // Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
 // timing lets a bug survive, plant it and find another seed with `npm run test:long queues-sim`.
-const SEEDS = [1, 4, 6, 7, 8, 10, 21, 30]
+const SEEDS = [10, 18, 22, 29, 34, 401]
 let output: string | undefined
 
 function simulate(): string {
@@ -27,3 +27,7 @@ test('planted: a failover releases the locks of a key-ordered group', hasNoViola
 test('planted: a disconnect releases the locks of a key-ordered group', hasNoViolation)
 test('planted: a failover ends the delay of a job', hasNoViolation)
 test('planted: a read_committed group gets aborted jobs', hasNoViolation)
+test('planted: a new leader does not know the earlier job ids', hasNoViolation)
+test('planted: a retry adds an occurrence again', hasNoViolation)
+test('planted: a change of a schedule drops its pending occurrences', hasNoViolation)
+test('planted: a job is cancelled although a worker that lost its lock may run it', hasNoViolation)

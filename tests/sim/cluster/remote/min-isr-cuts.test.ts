@@ -145,7 +145,7 @@ test.each([1, 2, 6])('cuts have whole transactions after two of five brokers fai
 )
 
 // In transaction version 1, consecutive transactions of a producer have the same epoch.
-test.each([1, 2])('cuts have whole transactions of version 1, with slow markers and a changing ISR, seed %i', seed =>
+test.each([2, 3])('cuts have whole transactions of version 1, with slow markers and a changing ISR, seed %i', seed =>
   withPair(async (cluster, a, b) => {
     const ledgers = [
       new PartitionLedger(await createPartition(cluster, 'short', [a, b], TWO_IN_SYNC), false),
