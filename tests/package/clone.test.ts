@@ -58,6 +58,7 @@ test('what was bundled does as the sources, until one changes', () => {
 test('npm pack in a fresh clone installs the dependencies, and fails if it still cannot build', () => {
   for (const file of ['build', 'bundle-queue', 'node-check'].map(name => `tools/package/${name}.mjs`))
     write(file, fs.readFileSync(path.join(ROOT, file), 'utf8'))
+  write('package.json', fs.readFileSync(path.join(ROOT, 'package.json'), 'utf8'))
   write('tools/setup.mjs', "console.error('installing')")
   const prepare = (command: string) =>
     spawnSync(process.execPath, [fs.realpathSync(path.join(clone.path, 'tools/package/build.mjs'))], {

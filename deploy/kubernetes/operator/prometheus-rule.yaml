@@ -991,6 +991,19 @@ spec:
             runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueDeadLetterWritesFailing"
             dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
+        # Fires before the five minutes after which a schedule skips occurrences.
+        - alert: QueueScheduleLate
+          expr: max without (instance, pod) (streambus_queue_schedule_lag_seconds) > 60
+          for: 2m
+          labels:
+            severity: warning
+            component: queues
+          annotations:
+            summary: "A schedule is late in adding its job"
+            description: "A schedule has been due for {{ $value | humanizeDuration }} without adding its job. First step: find the event schedule_failed in the brokers' logs."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueScheduleLate"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
         # A short retention alone is no risk while the workers keep up and no job is delayed.
         - alert: QueueRetentionRisk
           expr: (min without (instance, pod) (streambus_queue_retention_headroom_seconds) or min without (instance, pod) (last_over_time(streambus_queue_retention_headroom_seconds[2m]))) < 3600 unless on (job, cluster, namespace, group) (streambus_queue_oldest_job_age_seconds < 30 and on (job, cluster, namespace, group) streambus_queue_jobs{state="delayed"} == 0)
