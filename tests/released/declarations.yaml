@@ -6,19 +6,26 @@ exports:
     .Queue: typeof Queue
     .QueueError: typeof QueueError
     .RejectError: typeof RejectError
+    .RetryError: typeof RetryError
     type AddOptions: AddOptions
+    type AddResult: AddResult
     type AddedJob: AddedJob
     type CloseOptions: CloseOptions
     type Codec: Codec<Data>
     type Codec<0>: unknown
     type ConnectionOptions: ConnectionOptions
+    type DeclaredSchedule: DeclaredSchedule
     type Duration: Duration
+    type Failure: Failure
     type Handler: Handler<Data>
     type Handler<0>=: unknown
     type Handler<0>?: unknown
     type Job: Job<Data>
     type Job<0>=: unknown
     type Job<0>?: unknown
+    type JobCounts: JobCounts
+    type JobReference: JobReference
+    type JobState: JobState
     type LockLostError: LockLostError
     type Queue: Queue<Data>
     type Queue<0>=: unknown
@@ -27,9 +34,21 @@ exports:
     type QueueOptions: QueueOptions<Data>
     type QueueOptions<0>=: unknown
     type QueueOptions<0>?: unknown
+    type RateLimit: RateLimit
     type RejectError: RejectError
+    type RetryError: RetryError
+    type RetryOptions: RetryOptions
     type SaslOptions: SaslOptions
+    type Schedule: Schedule<Data>
+    type Schedule<0>=: unknown
+    type Schedule<0>?: unknown
+    type ScheduleOptions: ScheduleOptions<Data>
+    type ScheduleOptions<0>=: unknown
+    type ScheduleOptions<0>?: unknown
     type TlsOptions: TlsOptions
+    type UnfinishedJob: UnfinishedJob<Data>
+    type UnfinishedJob<0>=: unknown
+    type UnfinishedJob<0>?: unknown
     type Worker: Worker
     type WorkerOptions: WorkerOptions<Data>
     type WorkerOptions<0>=: unknown
@@ -59,7 +78,7 @@ exports:
         extends: library Promise
       (0)?: [ undefined, number ]
       (1)?: [ undefined, ClusterOptions ]
-    type ApiName: [ '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+    type ApiName: [ '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
     type ChaosError: ChaosError
     type ChaosFault: ChaosFault
     type ChaosOptions: ChaosOptions<Target>
@@ -176,7 +195,21 @@ types:
       - "[0]": string
         "[1]": string
         extends: library ReadonlyMap
+    .id?: [ undefined, string ]
     .key?: [ undefined, "null", string ]
+    .runAt?:
+      - undefined
+      - number
+      - extends: library Date
+    .signal?:
+      - undefined
+      - extends: library AbortSignal
+    .timeout?: [ undefined, string, number ]
+  AddResult:
+    .id: string
+    .isDuplicate?: [ undefined, "false", "true" ]
+    .offset: number
+    .partition: number
   AddedJob:
     .id: string
     .offset: number
@@ -454,15 +487,21 @@ types:
     .mechanism: [ '"PLAIN"', '"SCRAM-SHA-256"', '"SCRAM-SHA-512"' ]
     .password: string
     .username: string
+  DeclaredSchedule:
+    .name: string
+    .nextRunAt:
+      extends: library Date
   Duration: [ string, number ]
   ErrorName: [ '"BROKER_ID_NOT_REGISTERED"', '"BROKER_NOT_AVAILABLE"', '"CLUSTER_AUTHORIZATION_FAILED"', '"CONCURRENT_TRANSACTIONS"', '"CONTROLLER_ID_NOT_REGISTERED"', '"COORDINATOR_LOAD_IN_PROGRESS"', '"COORDINATOR_NOT_AVAILABLE"', '"CORRUPT_MESSAGE"', '"DELEGATION_TOKEN_AUTHORIZATION_FAILED"', '"DELEGATION_TOKEN_AUTH_DISABLED"', '"DELEGATION_TOKEN_EXPIRED"', '"DELEGATION_TOKEN_NOT_FOUND"', '"DELEGATION_TOKEN_OWNER_MISMATCH"', '"DELEGATION_TOKEN_REQUEST_NOT_ALLOWED"', '"DUPLICATE_BROKER_REGISTRATION"', '"DUPLICATE_RESOURCE"', '"DUPLICATE_SEQUENCE_NUMBER"', '"DUPLICATE_VOTER"', '"ELECTION_NOT_NEEDED"', '"ELIGIBLE_LEADERS_NOT_AVAILABLE"', '"FEATURE_UPDATE_FAILED"', '"FENCED_INSTANCE_ID"', '"FENCED_LEADER_EPOCH"', '"FENCED_MEMBER_EPOCH"', '"FENCED_STATE_EPOCH"', '"FETCH_SESSION_ID_NOT_FOUND"', '"FETCH_SESSION_TOPIC_ID_ERROR"', '"GROUP_AUTHORIZATION_FAILED"', '"GROUP_DELETION_FAILED"', '"GROUP_ID_NOT_FOUND"', '"GROUP_MAX_SIZE_REACHED"', '"GROUP_SUBSCRIBED_TO_TOPIC"', '"ILLEGAL_GENERATION"', '"ILLEGAL_SASL_STATE"', '"INCONSISTENT_CLUSTER_ID"', '"INCONSISTENT_GROUP_PROTOCOL"', '"INCONSISTENT_TOPIC_ID"', '"INCONSISTENT_VOTER_SET"', '"INELIGIBLE_REPLICA"', '"INVALID_COMMIT_OFFSET_SIZE"', '"INVALID_CONFIG"', '"INVALID_FETCH_SESSION_EPOCH"', '"INVALID_FETCH_SIZE"', '"INVALID_GROUP_ID"', '"INVALID_PARTITIONS"', '"INVALID_PRINCIPAL_TYPE"', '"INVALID_PRODUCER_EPOCH"', '"INVALID_PRODUCER_ID_MAPPING"', '"INVALID_RECORD"', '"INVALID_RECORD_STATE"', '"INVALID_REGISTRATION"', '"INVALID_REGULAR_EXPRESSION"', '"INVALID_REPLICATION_FACTOR"', '"INVALID_REPLICA_ASSIGNMENT"', '"INVALID_REQUEST"', '"INVALID_REQUIRED_ACKS"', '"INVALID_SESSION_TIMEOUT"', '"INVALID_SHARE_SESSION_EPOCH"', '"INVALID_TIMESTAMP"', '"INVALID_TOPIC_EXCEPTION"', '"INVALID_TRANSACTION_TIMEOUT"', '"INVALID_TXN_STATE"', '"INVALID_UPDATE_VERSION"', '"INVALID_VOTER_KEY"', '"KAFKA_STORAGE_ERROR"', '"LEADER_NOT_AVAILABLE"', '"LISTENER_NOT_FOUND"', '"LOG_DIR_NOT_FOUND"', '"MEMBER_ID_REQUIRED"', '"MESSAGE_TOO_LARGE"', '"MISMATCHED_ENDPOINT_TYPE"', '"NETWORK_EXCEPTION"', '"NEW_LEADER_ELECTED"', '"NON_EMPTY_GROUP"', '"NOT_CONTROLLER"', '"NOT_COORDINATOR"', '"NOT_ENOUGH_REPLICAS"', '"NOT_ENOUGH_REPLICAS_AFTER_APPEND"', '"NOT_LEADER_OR_FOLLOWER"', '"NO_REASSIGNMENT_IN_PROGRESS"', '"OFFSET_METADATA_TOO_LARGE"', '"OFFSET_MOVED_TO_TIERED_STORAGE"', '"OFFSET_NOT_AVAILABLE"', '"OFFSET_OUT_OF_RANGE"', '"OPERATION_NOT_ATTEMPTED"', '"OUT_OF_ORDER_SEQUENCE_NUMBER"', '"POLICY_VIOLATION"', '"POSITION_OUT_OF_RANGE"', '"PREFERRED_LEADER_NOT_AVAILABLE"', '"PRINCIPAL_DESERIALIZATION_FAILURE"', '"PRODUCER_FENCED"', '"REASSIGNMENT_IN_PROGRESS"', '"REBALANCE_IN_PROGRESS"', '"REBOOTSTRAP_REQUIRED"', '"RECORD_LIST_TOO_LARGE"', '"REPLICA_NOT_AVAILABLE"', '"REQUEST_TIMED_OUT"', '"RESOURCE_NOT_FOUND"', '"SASL_AUTHENTICATION_FAILED"', '"SECURITY_DISABLED"', '"SHARE_SESSION_LIMIT_REACHED"', '"SHARE_SESSION_NOT_FOUND"', '"SNAPSHOT_NOT_FOUND"', '"STALE_BROKER_EPOCH"', '"STALE_CONTROLLER_EPOCH"', '"STALE_MEMBER_EPOCH"', '"STREAMS_INVALID_TOPOLOGY"', '"STREAMS_INVALID_TOPOLOGY_EPOCH"', '"STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED"', '"STREAMS_TOPOLOGY_FENCED"', '"TELEMETRY_TOO_LARGE"', '"THROTTLING_QUOTA_EXCEEDED"', '"TOPIC_ALREADY_EXISTS"', '"TOPIC_AUTHORIZATION_FAILED"', '"TOPIC_DELETION_DISABLED"', '"TRANSACTIONAL_ID_AUTHORIZATION_FAILED"', '"TRANSACTIONAL_ID_NOT_FOUND"', '"TRANSACTION_ABORTABLE"', '"TRANSACTION_COORDINATOR_FENCED"', '"UNACCEPTABLE_CREDENTIAL"', '"UNKNOWN_CONTROLLER_ID"', '"UNKNOWN_LEADER_EPOCH"', '"UNKNOWN_MEMBER_ID"', '"UNKNOWN_PRODUCER_ID"', '"UNKNOWN_SERVER_ERROR"', '"UNKNOWN_SUBSCRIPTION_ID"', '"UNKNOWN_TOPIC_ID"', '"UNKNOWN_TOPIC_OR_PARTITION"', '"UNRELEASED_INSTANCE_ID"', '"UNSTABLE_OFFSET_COMMIT"', '"UNSUPPORTED_ASSIGNOR"', '"UNSUPPORTED_COMPRESSION_TYPE"', '"UNSUPPORTED_ENDPOINT_TYPE"', '"UNSUPPORTED_FOR_MESSAGE_FORMAT"', '"UNSUPPORTED_SASL_MECHANISM"', '"UNSUPPORTED_VERSION"', '"VOTER_NOT_FOUND"' ]
+  Failure:
+    .isFinal: [ "null", "false", "true" ]
   FaultHandle:
     .clear:
       ():
         "[0]": void
         extends: library Promise
   FaultScope:
-    .api?: [ undefined, '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+    .api?: [ undefined, '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
     .clientId?: [ undefined, string ]
     .count?: [ undefined, number ]
     .topic?: [ undefined, string ]
@@ -476,7 +515,7 @@ types:
         "[0]": RequestFaultHandle
         extends: library Promise
       (0):
-        .api?: [ undefined, '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+        .api?: [ undefined, '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
         .clientId?: [ undefined, string ]
         .count?: [ undefined, number ]
         .ms: number
@@ -496,7 +535,7 @@ types:
         "[0]": RequestFaultHandle
         extends: library Promise
       (0):
-        .api: [ '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+        .api: [ '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
         .clientId?: [ undefined, string ]
         .count?: [ undefined, number ]
         .error: ErrorName
@@ -544,7 +583,7 @@ types:
         "[0]": RequestFaultHandle
         extends: library Promise
       (0):
-        .api?: [ undefined, '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+        .api?: [ undefined, '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
         .clientId?: [ undefined, string ]
         .count?: [ undefined, number ]
         .ms: number
@@ -588,11 +627,25 @@ types:
     .signal:
       extends: library AbortSignal
     .timestamp: number
+  JobCounts:
+    .backingOff: number
+    .blocked: number
+    .deadLetterPending: number
+    .delayed: number
+    .inFlight: number
+    .ready: number
+    .unclassified: number
+  JobReference:
+    - string
+    - .id?: [ undefined, string ]
+      .offset: number
+      .partition: number
+  JobState: [ '"backingOff"', '"blocked"', '"deadLetterPending"', '"delayed"', '"inFlight"', '"ready"' ]
   LockLostError:
     .name: '"LockLostError"'
     extends: library Error
   LoggedRequest:
-    .api: [ '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+    .api: [ '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
     .clientId: string
     .faults:
       "[0]": RequestFaultKind
@@ -644,20 +697,51 @@ types:
         extends: library Promise
     .add:
       ():
-        "[0]": AddedJob
+        "[0]": AddResult
         extends: library Promise
       (0): type parameter
       (1)?: [ undefined, AddOptions ]
+    .cancel:
+      ():
+        "[0]": [ "false", "true" ]
+        extends: library Promise
+      (0): JobReference
     .close:
       ():
         "[0]": void
         extends: library Promise
       (0)?: [ undefined, CloseOptions ]
+    .counts:
+      ():
+        "[0]": JobCounts
+        extends: library Promise
+    .getJob:
+      ():
+        "[0]": [ "null", UnfinishedJob<Data> ]
+        extends: library Promise
+      (0): JobReference
     .name: string
     .ready:
       ():
         "[0]": void
         extends: library Promise
+    .schedule:
+      ():
+        "[0]": DeclaredSchedule
+        extends: library Promise
+      (0): string
+      (1): ScheduleOptions<Data>
+    .schedules:
+      ():
+        "[0]":
+          "[0]": Schedule<Data>
+          extends: library Array
+        extends: library Promise
+    .unschedule:
+      ():
+        "[0]": [ "false", "true" ]
+        extends: library Promise
+      (0): string
     .work:
       (): Worker
       (0): Handler<Data>
@@ -678,8 +762,10 @@ types:
     .clientId?: [ undefined, string ]
     .codec?: [ undefined, '"bytes"', '"json"', Codec<Data> ]
     .deadLetter?: [ undefined, string, "false", "true" ]
+    .deduplicationWindow?: [ undefined, string, number ]
     .delays?: [ undefined, "false", "true" ]
     .group?: [ undefined, string ]
+    .keepLocks?: [ undefined, "false", "true" ]
     .lockDuration?: [ undefined, string, number ]
     .onError?:
       - undefined
@@ -702,6 +788,9 @@ types:
               - "[0]": string
                 extends: library Promise
     .tls?: [ undefined, "false", "true", TlsOptions ]
+  RateLimit:
+    .max: number
+    .per: Duration
   RecordToProduce:
     .headers?:
       - undefined
@@ -740,7 +829,7 @@ types:
     .hits: number
   RequestFaultKind: [ '"delay"', '"disconnect"', '"dropResponse"', '"error"', '"throttle"' ]
   RequestFilter:
-    .api?: [ undefined, '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+    .api?: [ undefined, '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
     .clientId?: [ undefined, string ]
     .topic?: [ undefined, string ]
   RequestLog:
@@ -751,6 +840,18 @@ types:
     "[0]": LoggedRequest
     "[number]": LoggedRequest
     extends: library Array
+  RetryError:
+    .delay: [ "null", number ]
+    .name: '"RetryError"'
+    .runAt: [ "null", number ]
+    extends: library Error
+  RetryOptions:
+    - .delay?: undefined
+      .runAt:
+        - number
+        - extends: library Date
+    - .delay: Duration
+      .runAt?: undefined
   SaslOptions:
     - .mechanism: [ '"PLAIN"', '"SCRAM-SHA-256"', '"SCRAM-SHA-512"' ]
       .password: string
@@ -762,6 +863,28 @@ types:
             - string
             - "[0]": string
               extends: library Promise
+  Schedule<Data>:
+    .cron: string
+    .data: type parameter
+    .error: [ "null", string ]
+    .headers:
+      "[string]": string
+    .key: [ "null", string ]
+    .name: string
+    .nextRunAt:
+      extends: library Date
+    .timeZone: string
+  ScheduleOptions<Data>:
+    .cron: string
+    .data?: [ undefined, type parameter ]
+    .headers?:
+      - undefined
+      - "[string]": string
+      - "[0]": string
+        "[1]": string
+        extends: library ReadonlyMap
+    .key?: [ undefined, "null", string ]
+    .timeZone?: [ undefined, string ]
   SetupOptions:
     .apply?: [ undefined, string ]
     .config?:
@@ -1286,6 +1409,18 @@ types:
     - "[string]": TopicOptions
     - "[0]": string
       extends: library ReadonlyArray
+  UnfinishedJob<Data>:
+    .attempts: number
+    .data: type parameter
+    .headers:
+      "[string]": string
+    .id: string
+    .key: [ "null", string ]
+    .offset: number
+    .partition: number
+    .runAt: [ "null", number ]
+    .state: JobState
+    .timestamp: number
   Use<TestBroker>:
     ():
       "[0]": void
@@ -1335,9 +1470,12 @@ types:
     .onFailed?:
       - undefined
       - (): unknown
+        (...2)?: Failure
         (0): Job<Data>
         (1): unknown
     .prefetch?: [ undefined, number ]
+    .rateLimit?: [ undefined, RateLimit ]
+    .timeout?: [ undefined, string, number ]
   typeof ChaosError:
     extends: library Error
   typeof LockLostError:
@@ -1372,6 +1510,10 @@ types:
       new(1)?:
         - undefined
         - extends: library ErrorOptions
+  typeof RetryError:
+    extends: library Error
+    new(): RetryError
+    new(0): RetryOptions
   typeof SpawnedBroker:
     .start:
       ():
