@@ -985,7 +985,7 @@ groups:
 
       # Fires before the five minutes after which a schedule skips occurrences.
       - alert: QueueScheduleLate
-        expr: max without (instance, pod) (streambus_queue_schedule_lag_seconds) > 60
+        expr: max without (instance, pod) (streambus_schedule_lag_seconds) > 60
         for: 2m
         labels:
           severity: warning

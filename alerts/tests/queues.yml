@@ -182,9 +182,9 @@ tests:
   # QueueScheduleLate counts its time across a coordinator failover
   - interval: 1m
     input_series:
-      - series: 'streambus_queue_schedule_lag_seconds{job="streambus",instance="b1:8080"}'
+      - series: 'streambus_schedule_lag_seconds{job="streambus",instance="b1:8080"}'
         values: '0 60 120 0 0'
-      - series: 'streambus_queue_schedule_lag_seconds{job="streambus",instance="b2:8080"}'
+      - series: 'streambus_schedule_lag_seconds{job="streambus",instance="b2:8080"}'
         values: '0 0 0 180 240'
     alert_rule_test:
       - eval_time: 3m

@@ -40,7 +40,7 @@ export const queueMetrics = {
       "Job ids on this broker as a fraction of the nearest limit, the broker's or a partition's. At 1, new ids are rejected."
     ),
     queueScheduleLag: gauge(
-      'streambus_queue_schedule_lag_seconds',
+      'streambus_schedule_lag_seconds',
       'Longest time for which a schedule on this coordinator has been due without adding its job; 0 if none is due.'
     )
   }),

@@ -308,3 +308,7 @@ function removeCounters(cells: Cells, labels: GroupTopicSeries['labels']): void 
   for (const family of [queueDeliveries, queueInvalidDelays, queueDeadLetterFailures, queueErrors])
     family.remove(...labels)
 }
+
+export function bindScheduleLag(metrics: BrokerMetrics, lagMs: () => number): void {
+  metrics.beforeRender(() => metrics.cells.queueScheduleLag.set(lagMs() / 1000))
+}

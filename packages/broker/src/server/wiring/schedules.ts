@@ -1,9 +1,11 @@
 // Creates the scheduler of repeating jobs, with its log events and its metric.
+
 import { OccurrenceSender } from '../../coordinator/group/schedules/occurrence-sender.ts'
 import type { ScheduleKey } from '../../coordinator/group/schedules/schedule-store.ts'
 import { type ScheduleProbe, Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
 import { effectiveMinInSync } from '../../metadata/min-in-sync.ts'
 import { clientText } from '../../observability/logs/log.ts'
+import { bindScheduleLag } from '../../observability/metrics/queues.ts'
 import type { ContextWith } from './context.ts'
 
 export function createScheduler(
@@ -36,6 +38,6 @@ export function createScheduler(
   })
   const scheduler = new Scheduler({ runtime: coordinators.groups.runtime, image, clock: peers.clock, sender, probe })
   coordinators.groups.onScheduleTick = store => scheduler.tick(store)
-  metrics.beforeRender(() => metrics.cells.queueScheduleLag.set(scheduler.maxLagMs() / 1000))
+  bindScheduleLag(metrics, () => scheduler.maxLagMs())
   return scheduler
 }
