@@ -3,7 +3,7 @@ import { runSimulation } from '../simulated.ts'
 
 // Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
 // timing lets a bug survive, plant it and find another seed with `npm run test:long queues-sim`.
-const SEEDS = [10, 18, 22, 29, 34, 401]
+const SEEDS = [1, 5, 10, 34, 36]
 let output: string | undefined
 
 function simulate(): string {
