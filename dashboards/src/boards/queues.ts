@@ -110,7 +110,7 @@ const outcomes = section('Deliveries, retries and dead letters', [
   }),
   timeseries('Schedule Lag', {
     description: 'Longest time for which a schedule of any queue has been due without adding its job.',
-    queries: [{ expr: perGroup(m.queueScheduleLag), legend: 'lag' }]
+    queries: [{ expr: gauge(m.queueScheduleLag) }]
   })
 ])
 
