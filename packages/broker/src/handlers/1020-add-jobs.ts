@@ -1,4 +1,5 @@
 // Handles AddJobs v0: appends a batch of jobs as Produce does with acks=all, unless it has a job id that is known.
+
 import { type AddJobsResponse, addJobsApi, Errors, JOB_ID_PARTITIONS_SETTING } from '@streambus/protocol'
 import { InvalidRecordError } from '@streambus/protocol/records'
 import type { IdIndex } from '../job-ids/id-index.ts'
@@ -7,12 +8,11 @@ import type { JobIds } from '../job-ids/job-ids.ts'
 import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { AppendedBatch, Leadership } from '../replica/leadership.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
-import { JOB_CONTROL_VERSION, metadataLevelOf } from '../rpc/table.ts'
+import { JOB_CONTROL_VERSION } from '../rpc/table.ts'
+import { jobControlError } from '../share/acknowledge.ts'
 import { type ProduceServices, produceWith } from './00-produce.ts'
 import { type HandlerOf, pipelinedHandler } from './handler.ts'
 import type { Services } from './services.ts'
-
-const RAISE_COMMAND = `streambus feature set metadata.version=${metadataLevelOf(JOB_CONTROL_VERSION)}`
 
 interface AddJobsServices extends ProduceServices, Services<'image' | 'controller'> {
   readonly jobIds: JobIds
@@ -46,7 +46,7 @@ class AddJobsCall {
     const { image, schemas, jobIds } = this.#services
     const { topic, settings, log } = leader.replica
     if (image.protocolVersion < JOB_CONTROL_VERSION) {
-      const message = `job ids and delays above 7 days are not enabled; upgrade all brokers, then run ${RAISE_COMMAND}`
+      const { message } = jobControlError('a job id or a delay above 7 days')
       throw new InvalidRecordError(Errors.UNSUPPORTED_VERSION, message)
     }
     const batch = new JobBatch(leader, bytes)

@@ -1,4 +1,5 @@
 // Handles AlterSchedule and ListSchedules v0, on the coordinator of the share group.
+
 import {
   ADDED_HEADER,
   alterScheduleApi,
@@ -13,7 +14,8 @@ import { withOwnBuffers } from '../coordinator/group/schedules/schedule-store.ts
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
-import { JOB_CONTROL_VERSION, metadataLevelOf } from '../rpc/table.ts'
+import { JOB_CONTROL_VERSION } from '../rpc/table.ts'
+import { jobControlError } from '../share/acknowledge.ts'
 import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
@@ -22,10 +24,6 @@ type ScheduleServices = Services<'image' | 'settings' | 'schemas' | 'isUpToDate'
 
 /** These headers describe a single job, from which a client may have copied them. */
 const DROPPED_HEADERS: ReadonlySet<string> = new Set([JOB_ID_HEADER, ADDED_HEADER, GROUP_HEADER])
-const REQUIRED_LEVEL = metadataLevelOf(JOB_CONTROL_VERSION)
-const VERSION_TOO_LOW =
-  `Schedules need metadata.version ${REQUIRED_LEVEL}. ` +
-  `Upgrade every broker, then run: streambus feature set metadata.version=${REQUIRED_LEVEL}`
 
 export function alterScheduleHandler(services: ScheduleServices): HandlerOf<typeof alterScheduleApi> {
   return handler(alterScheduleApi, async (request, { access }) => {
@@ -71,7 +69,8 @@ async function topicOf(
   // With stale metadata, the schedule could be stored for a deleted topic of the same name.
   if ((await isUpToDate?.()) === false)
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'the coordinator cannot reach the active controller')
-  if (image.protocolVersion < JOB_CONTROL_VERSION) throw new CoordinatorError('UNSUPPORTED_VERSION', VERSION_TOO_LOW)
+  if (image.protocolVersion < JOB_CONTROL_VERSION)
+    throw new CoordinatorError('UNSUPPORTED_VERSION', jobControlError('a schedule').message)
   const topic = image.topicByName(name)
   if (topic === undefined) throw new CoordinatorError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
   return topic

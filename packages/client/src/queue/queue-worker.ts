@@ -218,9 +218,7 @@ export function withErrorReporting<Args extends unknown[]>(
 
 /** For `isFinal` on a broker that does not send the limit with each delivery. Null if the setting cannot be read. */
 async function readDeliveryCountLimit({ client, groupId }: WorkerContext<unknown>): Promise<number | null> {
-  const configs = await client
-    .retry(async () => describeConfigs(await client.cluster.any(), { type: 'group', name: groupId }))
-    .catch(() => null)
+  const configs = await client.describe({ type: 'group', name: groupId }).catch(() => null)
   return Number(configs?.get('share.delivery.count.limit')?.value) || null
 }
 
