@@ -40,8 +40,12 @@ export const REMOTE_STORAGE_VERSION = 3
 export const TOPIC_RECOVERY_VERSION = 4
 /** Version 4: job ids, due times, cancellation and schedules, whose state an older broker would not load or honor. */
 export const JOB_CONTROL_VERSION = 4
+/** Version 5: a leader pushes batches to its followers. */
+export const PUSH_VERSION = 5
+/** Version 5: the controller balances replicas, and the metadata records which assignments are explicit. */
+export const BALANCING_VERSION = 5
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
-export const LATEST_VERSION = 4
+export const LATEST_VERSION = 5
 
 /** Kafka clients and tools see the cluster's version as the level of the feature `metadata.version`. */
 export function metadataLevelOf(version: number): number {
