@@ -415,6 +415,46 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     replacement: 'false'
   },
   {
+    id: 'push1',
+    name: 'a follower acknowledges pushed records before their fsync',
+    file: 'replica/replication/push-subscription.ts',
+    within: 'acknowledge',
+    text: 'this.#fetchState.durableEndOffset',
+    replacement: 'this.#fetchState.replica.log.logEndOffset'
+  },
+  {
+    id: 'push2',
+    name: 'a follower continues a push stream after a batch that it has not appended',
+    file: 'replica/replication/push-subscription.ts',
+    within: 'receive',
+    text: "this.end(step === 'later')",
+    replacement: ';'
+  },
+  {
+    id: 'push3',
+    name: 'a follower with batches in flight counts as lagging',
+    file: 'replica/replication/push-stream.ts',
+    within: 'acknowledge',
+    text: 'this.#milestone.ms',
+    replacement: '0'
+  },
+  {
+    id: 'push4',
+    name: 'a push stream outlives the next fetch',
+    file: 'replica/replication/follower-session.ts',
+    within: 'onRequest',
+    text: 'this.#stream?.end()',
+    replacement: ';'
+  },
+  {
+    id: 'push5',
+    name: 'a push stream hides a new log start',
+    file: 'replica/replication/push-stream.ts',
+    within: '#message',
+    text: 'requested.logStartOffset < replica.sharedLogStart',
+    replacement: 'false'
+  },
+  {
     id: 'f17',
     name: 'a leader without partition 0 deletes the records of a compacted topic',
     file: 'handlers/index.ts',

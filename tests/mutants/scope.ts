@@ -77,13 +77,13 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   },
   'replica/watermark.ts': {},
   'replica/replication/fetcher.ts': {
-    reporting: ['#onResponse: byteCount > 0'],
+    reporting: ['#apply: byteCount > 0'],
     efficiency: ['durable: this.#isSendScheduled', '#maybeSend: this.#inFlight < IN_FLIGHT_MAX']
   },
   'replica/replication/follower-session.ts': {
     reporting: [
       'appended: this.#appendedMs < 0',
-      '#evaluate: this.#appendedMs >= 0 && fetchOffset >= this.#appendedOffset',
+      '#acknowledge: this.#appendedMs >= 0 && offset >= this.#appendedOffset',
       '#respond: partition.leadership?.inSync?.isAdding(this.brokerId) === true'
     ],
     efficiency: [
@@ -94,6 +94,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     narrowing: [
       '#checkLogStart: this.#requested === null',
       'read: requested === null',
+      'subscribe: requested === null',
       '#hasRecords: this.#requested !== null',
       '#divergence: requested === null'
     ]
@@ -102,6 +103,10 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   'replica/replication/follower-fetch-state.ts': {
     reporting: ["#append: error.errorName === 'CORRUPT_MESSAGE'", '#restart: logStartOffset < logEndOffset']
   },
+  'replica/replication/push-stream.ts': {
+    reporting: ['appended: leadership.inSync?.isAdding(session.brokerId) === true']
+  },
+  'replica/replication/push-subscription.ts': {},
   'replica/replication/replica-repair.ts': {
     reporting: ['#report', 'tick: replica !== null']
   },

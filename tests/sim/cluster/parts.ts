@@ -51,6 +51,8 @@ export type {
   LeaderResponse
 } from '../../../packages/broker/src/replica/replication/follower-fetch-state.ts'
 export { TcpLeaderLink } from '../../../packages/broker/src/replica/replication/leader-links.ts'
+export type { PushConnection } from '../../../packages/broker/src/replica/replication/push-connection.ts'
+export type { PushMessage, SubscribeMessage } from '../../../packages/broker/src/replica/replication/push-messages.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export { LATEST_VERSION, metadataLevelOf, TOPIC_RECOVERY_VERSION } from '../../../packages/broker/src/rpc/table.ts'
 export type { RunningSubsystems } from '../../../packages/broker/src/server/wiring/running.ts'

@@ -1,6 +1,6 @@
 // Connects a broker to its peers over the inter-broker listener: quorum traffic, RPCs, membership and replication.
 
-import type { BufferPool, Clock, ReadInto } from '@streambus/base'
+import { type BufferPool, type Clock, microtask, type ReadInto } from '@streambus/base'
 import { sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { Socket } from '@streambus/raft/network'
 import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
@@ -28,7 +28,7 @@ import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { Services } from '../rpc/other-brokers.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { type RpcCall, type RpcResponse, sendRpc, serveRpc } from '../rpc/rpc.ts'
-import { PORT_RELEASED_RESPONSE, RELEASE_PORT_REQUEST, type RpcName } from '../rpc/table.ts'
+import { PORT_RELEASED_RESPONSE, PUSH_SERVICE, RELEASE_PORT_REQUEST, type RpcName } from '../rpc/table.ts'
 import { AlterPartitionBatcher } from './alter-partition-batcher.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { ClusterClock } from './cluster-clock.ts'
@@ -37,7 +37,7 @@ import type { Connections, Peers, RoutedCluster, RoutedCommands } from './peers.
 import { StartupWaits } from './startup-waits.ts'
 
 export interface NetworkPeersOptions
-  extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onKafkaConnection' | 'onPeerExited'>,
+  extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onConnection' | 'onPeerExited'>,
     Pick<MembershipOptions, 'nodeId' | 'sessionTimeoutMs' | 'balance' | 'onQuorumLost'>,
     Pick<ReplicationOptions, 'limits' | 'events'> {
   readonly pool: BufferPool
@@ -66,6 +66,8 @@ export interface NetworkPeersOptions
   readonly onClockSkew: (aheadMs: number) => void
   /** Makes a connected socket read into the caller's buffers. */
   readonly readInto: (socket: Socket, into: ReadInto) => Socket
+  /** Like `readInto`, but also for TLS. The caller must process the bytes synchronously. */
+  readonly readAllInto: (socket: Socket, into: ReadInto) => Socket
 }
 
 interface Components {
@@ -134,7 +136,7 @@ export class NetworkPeers implements Peers, LogReportSource {
       onHandshake: request =>
         request === RELEASE_PORT_REQUEST ? this.#releasePort() : (this.#components?.apis.handshake(request) ?? ''),
       handle: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
-      onKafkaConnection: (brokerId, socket) => this.#connections.take(socket, brokerId),
+      onConnection: (brokerId, socket, service) => this.#onConnection(brokerId, socket, service),
       onPeerExited: () => void this.#components?.membership.reconcile(),
       onSecondCluster: problem => this.#onSecondCluster(problem)
     })
@@ -150,6 +152,11 @@ export class NetworkPeers implements Peers, LogReportSource {
       cluster: {
         brokerEpoch: () => broker(nodeId)?.epoch ?? -1,
         link: brokerId => new TcpLeaderLink({ ...options, dial: into => this.#connectToLeader(brokerId, into) }),
+        push: {
+          pool: options.pool,
+          readInto: options.readAllInto,
+          dial: async brokerId => this.network.connect(this.#memberOf(brokerId), PUSH_SERVICE)
+        },
         isEligible: (brokerId, brokerEpoch) => {
           const { epoch, isFenced = true, isStopping = true } = broker(brokerId) ?? {}
           return epoch === brokerEpoch && !isFenced && !isStopping
@@ -495,6 +502,12 @@ export class NetworkPeers implements Peers, LogReportSource {
     this.#components?.client.stop()
     this.replication.stop()
     this.network.close()
+  }
+
+  #onConnection(brokerId: number, socket: Socket, service: string | undefined): void {
+    // The socket's handle cannot be taken over while the read of the handshake is on the stack.
+    if (service === PUSH_SERVICE) microtask(() => this.replication.acceptPushConnection(brokerId, socket))
+    else this.#connections.take(socket, brokerId)
   }
 
   async #connectToLeader(brokerId: number, into: ReadInto): Promise<Socket> {

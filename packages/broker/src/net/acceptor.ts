@@ -34,6 +34,23 @@ export function readInto(socket: net.Socket, target: ReadInto): net.Socket {
   return adopt(socket, { buffer: () => target.buffer(), callback: count => target.callback(count) })
 }
 
+/** Like `readInto`, but copies the 'data' events of other sockets. `target` must process its bytes synchronously. */
+export function readAllInto(socket: net.Socket, target: ReadInto): net.Socket {
+  return socket.constructor === net.Socket ? readInto(socket, target) : copyInto(socket, target)
+}
+
+function copyInto(socket: net.Socket, read: ReadInto): net.Socket {
+  return socket.on('data', (chunk: Buffer) => {
+    for (let position = 0; position < chunk.length; ) {
+      const target = read.buffer()
+      const count = Math.min(target.length, chunk.length - position)
+      target.set(chunk.subarray(position, position + count))
+      position += count
+      if (!read.callback(count)) socket.pause()
+    }
+  })
+}
+
 /** Detaches the handle and destroys the socket object, leaving the connection open. Null if it was already closed. */
 export function takeHandle(tcpSocket: net.Socket): object | null {
   const internals = tcpSocket as unknown as { _handle: object | null }
@@ -49,15 +66,7 @@ export function takeHandle(tcpSocket: net.Socket): object | null {
  */
 export const handoffAcceptor: Acceptor = {
   open(socket: net.Socket, read: ReadInto, listener: HandshakeListener): net.Socket {
-    socket.on('data', (chunk: Buffer) => {
-      for (let position = 0; position < chunk.length; ) {
-        const target = read.buffer()
-        const count = Math.min(target.length, chunk.length - position)
-        target.set(chunk.subarray(position, position + count))
-        position += count
-        if (!read.callback(count)) socket.pause()
-      }
-    })
+    copyInto(socket, read)
     listener.accepted(null)
     return socket
   }

@@ -294,6 +294,12 @@ export class IsrTracker {
     return true
   }
 
+  /** Records that the follower has acknowledged the log end as of `asOfMs`. */
+  markCaughtUp(brokerId: number, asOfMs: number): void {
+    const follower = this.#followers.find(each => each.brokerId === brokerId)
+    if (follower !== undefined) follower.caughtUpMs = Math.max(follower.caughtUpMs, asOfMs)
+  }
+
   /** Called when the follower has not appended the records sent to it, or has stopped fetching this partition. */
   markStuck(brokerId: number): void {
     const follower = this.#followers.find(each => each.brokerId === brokerId)

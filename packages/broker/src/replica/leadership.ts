@@ -50,8 +50,8 @@ export interface AppendedBatch {
 
 /** Observes the log end for followers. Consumers see only committed records. */
 export interface LogEndWatcher {
-  /** The log has grown. */
-  appended(): void
+  /** The log has grown by `batch`, which is valid only during the call; null after an import. */
+  appended(batch: Buffer | null): void
   /** The high watermark or the log start has risen. */
   committed(): void
   /** Called a few times a second. */
@@ -284,7 +284,7 @@ export class Leadership {
     const isDuplicate = result.kind === 'duplicate'
     if (isDuplicate) probe.duplicated()
     else {
-      this.#notifyFollowers()
+      this.#notifyFollowers(bytes)
       probe.produced(summary.recordCount, batch.length, codec)
       if (bytes !== batch) probe.recompressed()
       this.replica.recordProduce(result.lastOffset + 1, rules.nowMs)
@@ -333,7 +333,7 @@ export class Leadership {
       ...(admission !== undefined && { admission })
     }
     const result = log.append(batch, 0, batch.length, summaryOfBuilt(batch), options)
-    this.#notifyFollowers()
+    this.#notifyFollowers(batch)
     if (settings.flushPolicy === 'os') this.#onWritten(false)
     const { baseOffset, lastOffset, logAppendTimeMs } = result
     return { isDuplicate: false, baseOffset, lastOffset, logAppendTimeMs }
@@ -350,7 +350,7 @@ export class Leadership {
     try {
       this.replica.appendAsFollower(newBatches, this.epoch)
     } finally {
-      this.#notifyFollowers()
+      this.#notifyFollowers(null)
       if (settings.flushPolicy === 'os') this.#onWritten(false)
       else log.requestSync()
     }
@@ -469,8 +469,8 @@ export class Leadership {
     if (!this.#pendingDeletions.isEmpty) this.#pendingDeletions.advance(isr.lowWatermark, 0, this.#onLatency)
   }
 
-  #notifyFollowers(): void {
-    for (const watcher of this.#logEndWatchers) watcher.appended()
+  #notifyFollowers(batch: Buffer | null): void {
+    for (const watcher of this.#logEndWatchers) watcher.appended(batch)
   }
 
   /** With `flush.policy=os`, a write can advance the high watermark without an fsync. */

@@ -47,6 +47,9 @@ export const BALANCING_VERSION = 5
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
 export const LATEST_VERSION = 5
 
+/** Marks the handshake of a push connection. Other application connections carry Kafka requests. */
+export const PUSH_SERVICE = 'push'
+
 /** Kafka clients and tools see the cluster's version as the level of the feature `metadata.version`. */
 export function metadataLevelOf(version: number): number {
   return 25 + version

@@ -22,6 +22,8 @@ export interface HandshakeRequest {
   readonly to: NodeId | null
   /** If true, the connection is passed to the host application after the handshake, and carries no Raft messages. */
   readonly isForProgram?: boolean
+  /** Tells the host application what such a connection carries. */
+  readonly service?: string
   /** A request for the receiver's host application, which responds in `greeting`. */
   readonly question?: string
   /** Identifies the sender's process, like `HandshakeResponse.incarnation`. Older versions omit it. */
@@ -121,7 +123,7 @@ export function parseHandshakeRequest(bytes: Buffer): HandshakeRequest | null {
     typeof value['from'] === 'string' &&
     typeof value['address'] === 'string' &&
     (value['to'] === null || typeof value['to'] === 'string') &&
-    ['question', 'incarnation'].every(name => value[name] === undefined || typeof value[name] === 'string')
+    ['service', 'question', 'incarnation'].every(name => value[name] === undefined || typeof value[name] === 'string')
   return isValid ? (value as unknown as HandshakeRequest) : null
 }
 

@@ -49,7 +49,7 @@ export interface TcpTransportOptions extends LinkListener {
   /** Receives a message that a peer sent with `sendToApplication`. */
   told?(from: NodeId, bytes: Uint8Array): void
   /** Receives a connection that a peer opened with `connectToApplication`. Default: the connection is closed. */
-  visited?(from: NodeId, socket: Socket): void
+  visited?(from: NodeId, socket: Socket, service?: string): void
   /** Whether the operator has removed a node from the quorum as permanently lost. Its connections are rejected. */
   isLost?(id: NodeId): boolean
   /** Called when a peer connects to this address but expects a different node or cluster. */
@@ -147,11 +147,11 @@ export class TcpTransport {
     return [...this.#inboundPeers.values()].findLast(peer => peer.id === id && isRemote(peer.address))?.address ?? null
   }
 
-  /** Opens a connection to a peer's host application, which receives it in `visited`. Does not retry. */
-  async connectToApplication(to: NodeId): Promise<Socket> {
+  /** Opens a connection to a peer's host application, which gets it and `service` in `visited`. Does not retry. */
+  async connectToApplication(to: NodeId, service?: string): Promise<Socket> {
     const address = this.#links.get(to)?.address
     if (address === undefined) throw new Error(`node ${to} is unknown`)
-    const request = { ...this.#handshakeRequest(to), isForProgram: true }
+    const request = { ...this.#handshakeRequest(to), isForProgram: true, ...(service !== undefined && { service }) }
     const { socket } = await connectToPeer(address, request, this.#options.sockets)
     return socket
   }
@@ -218,7 +218,7 @@ export class TcpTransport {
           socket.off('data', onData).off('close', onClose).setTimeout(0)
           this.#inboundSockets.delete(socket)
           const { visited = () => socket.destroy() } = this.#options
-          visited(from, socket)
+          visited(from, socket, request.service)
           return
         }
       } catch (error) {

@@ -1,4 +1,4 @@
-// Injects the network faults of the features `partitions`, `connections` and `bandwidth`.
+// Injects the network faults of the features `partitions`, `connections`, `bandwidth` and `push`.
 import { nameOf } from '../machine.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
@@ -46,8 +46,21 @@ export function networkSteps(scene: Scene): Step[] {
     [1, 'connections', () => restartBehindFirewall(scene), 'lasting'],
     [2, 'connections', () => stallReconnection(scene)],
     [2, 'connections', () => cluster.reconnect()],
-    [4, 'bandwidth', () => fallBehindOnSlowLink(scene)]
+    [4, 'bandwidth', () => fallBehindOnSlowLink(scene)],
+    [1, 'push', () => writeSteadily(scene, 1_500)],
+    [4, 'push', () => void writeSteadily(scene, 150)],
+    [2, 'push', fault('stalled connections', onConnection('stall'))],
+    [1, 'push', fault('reset connections', onConnection('reset'))]
   ]
+}
+
+/** Writes faster than the followers acknowledge, so that each push stream has several batches in flight. */
+async function writeSteadily({ cluster, plan, workload, ledger, count }: Scene, durationMs: number): Promise<void> {
+  count('steady writes')
+  for (const endMs = cluster.nowMs + durationMs; cluster.nowMs < endMs; ) {
+    workload.append(ledger, 1)
+    await cluster.sleep(plan.diskMsMax > 5 ? 4 : 8)
+  }
 }
 
 /** The followers crash and cannot reconnect to their leader, which then resigns in favor of unverified logs. */

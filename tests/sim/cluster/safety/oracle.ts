@@ -40,7 +40,7 @@ export class Oracle {
   /** Disables the checks when the cluster is replaced by a restored one. */
   isStopped = false
   /** Counts the followers' fetches, and those that failed or began a session. */
-  readonly traffic = { fetches: 0, restarts: 0 }
+  readonly traffic = { fetches: 0, pushes: 0, restarts: 0 }
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster

@@ -9,6 +9,7 @@ export const FEATURES = [
   'partitions',
   'connections',
   'bandwidth',
+  'push',
   'damage',
   'metadata-damage',
   'rollback',
@@ -73,6 +74,8 @@ export interface Plan {
   readonly version: number | null
   /** Whether topics may use `flush.policy=os`. Such a seed has no power losses, which that policy does not cover. */
   readonly mayLoseUnflushed: boolean
+  /** Whether `replica.push.enable` is off. Few records are fetched otherwise. */
+  readonly isFetchOnly: boolean
   /** Overrides the size limit of a follower's fetch, unless null. */
   readonly fetchBytesMax: number | null
   /** `log.cleaner.replica.wait.max.ms` */
@@ -113,6 +116,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
     mayLoseUnflushed: !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : 0.04),
     fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
+    isFetchOnly: !has('push') && new Random(seed).fork('push').chance(0.35),
     purgeWaitMsMax: random.pick([-1, 700]),
     hasSingleOffsetsReplica: has('undelete') && !has('damage', 'metadata-damage', 'rollback') && random.chance(0.3)
   }
@@ -123,6 +127,7 @@ export function settingsOf({
   staticMinIsr,
   checkpointMs,
   lagMsMax,
+  isFetchOnly,
   purgeWaitMsMax,
   hasSingleOffsetsReplica
 }: Plan): Record<string, string> {
@@ -137,6 +142,7 @@ export function settingsOf({
     'offsets.topic.num.partitions': '1',
     'transaction.state.log.num.partitions': '1',
     'replica.lag.time.max.ms': String(lagMsMax),
+    'replica.push.enable': String(!isFetchOnly),
     ...(hasSingleOffsetsReplica && { 'offsets.topic.replication.factor': '1' }),
     ...(staticMinIsr !== null && { 'min.insync.replicas': String(staticMinIsr) }),
     ...(features.includes('damage') && { 'log.scrub.interval.ms': '3000' }),

@@ -52,11 +52,17 @@ async function writeProblem({ cluster, model, oracle, plan }: Context, workload:
   const [{ restarts }, epochs] = [traffic, partitions.map(ledger => cluster.partition(ledger)?.partitionEpoch).join()]
   // A new segment takes several fsyncs, and a small response carries one partition.
   const limitMs = 5 + 3 * plan.diskMsMax + (1 + 2 * partitions.length) * plan.delayMsMax
-  for (const written of [partitions.slice(0, 1), partitions.slice(0, 1), partitions]) {
+  for (const [round, written] of [partitions.slice(0, 1), partitions.slice(0, 1), partitions].entries()) {
     const pending = new Set(written)
+    const { pushes } = traffic
     for (const ledger of written) workload.append(ledger, 1, () => pending.delete(ledger))
     await cluster.sleep(limitMs)
     if (pending.size > 0) return `a write to ${[...pending].map(labelOf).join()} takes more than ${limitMs} ms`
+    // The first write starts the push streams.
+    if (round !== 1 || plan.version !== null) continue
+    const followers = written.flatMap(ledger => oracle.historyOf(ledger).image.replicas.slice(1))
+    if (plan.isFetchOnly ? traffic.pushes > 0 : traffic.pushes - pushes < followers.length)
+      return `a batch is ${plan.isFetchOnly ? 'pushed' : 'not pushed to each follower'}`
   }
   await cluster.sleep(15 + 2 * plan.delayMsMax)
   for (const history of partitions.map(ledger => oracle.historyOf(ledger))) {

@@ -76,6 +76,10 @@ export const SERVER_SETTINGS = {
     doc: 'How long a broker may be unresponsive before the controller fences it and its partitions fail over. A process exit is detected immediately.'
   }),
   // An idle follower fetches twice a second, so a lower minimum would remove healthy followers from the ISR.
+  'replica.push.enable': boolean({
+    default: true,
+    doc: 'Whether leaders send each batch to their in-sync followers without waiting for a fetch, which lowers the commit latency. It needs metadata.version 30, and must be true on both brokers.'
+  }),
   'replica.lag.time.max.ms': long({
     default: 30_000,
     min: 1_000,

@@ -42,8 +42,8 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'handle'> {
   readonly clusterCreatedMs?: number | null
   /** Called when another cluster expects its member at this address, but this broker keeps running on its own data. */
   readonly onForeignCaller?: (problem: string) => void
-  /** Another broker has opened a connection for Kafka requests. */
-  readonly onKafkaConnection: (brokerId: number, socket: Socket) => void
+  /** Another broker has opened a connection with `connect`. */
+  readonly onConnection: (brokerId: number, socket: Socket, service?: string) => void
   /** The peer's process has exited. */
   readonly onPeerExited: (id: PeerId) => void
 }
@@ -101,7 +101,7 @@ export class QuorumNetwork {
       told: (from, bytes) => {
         if (!isLost(options.lostVoters, from)) this.calls.receive(from, bytes)
       },
-      visited: (from, socket) => options.onKafkaConnection(Number.parseInt(from, 10), socket),
+      visited: (from, socket, service) => options.onConnection(Number.parseInt(from, 10), socket, service),
       connected: id => {
         this.#lastContact.set(id, clock.monotonicMs())
         this.#disconnectedSinceMs.delete(id)
@@ -200,9 +200,9 @@ export class QuorumNetwork {
     this.follow(this.#members)
   }
 
-  /** Opens a connection for Kafka requests to another broker. Rejects if it is unreachable. */
-  connect(id: PeerId): Promise<Socket> {
-    return this.#transport.connectToApplication(id)
+  /** Opens a connection to another broker, by default for Kafka requests. Rejects if it is unreachable. */
+  connect(id: PeerId, service?: string): Promise<Socket> {
+    return this.#transport.connectToApplication(id, service)
   }
 
   /** The monotonic time of the last contact with a member, `gone` if it has exited since, or null if there was none. */

@@ -1,9 +1,12 @@
 // Fetches from one leader broker for all partitions that follow it.
 import { type Clock, mark, microtask, type Timer } from '@streambus/base'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
-import { isUnreadable } from '@streambus/storage-log'
+import { tryRead } from '../log-dirs/disk-failure.ts'
 import type { FollowerFetchState, FollowStep, LeaderResponse } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
+import type { PushConnection } from './push-connection.ts'
+import { PUSH_BYTES_MAX } from './push-messages.ts'
+import { PushSubscription } from './push-subscription.ts'
 import { CatchUpLimit, type ReassignmentThrottle } from './reassignment-throttle.ts'
 
 /** How long the leader may delay a response when it has no new records. */
@@ -38,6 +41,8 @@ export interface FetcherOptions {
   readonly clock: Clock
   /** Creates a connection to the leader. Called again after a timeout. */
   readonly link: () => LeaderLink
+  /** The open push connection to the leader, or null. Default: all records are fetched. */
+  readonly pushConnection?: () => PushConnection | null
   readonly nodeId: number
   readonly brokerEpoch: () => number
   /** The size limits of a response (replica.fetch.response.max.bytes) and a partition (replica.fetch.max.bytes). */
@@ -62,6 +67,8 @@ export class Fetcher {
   readonly #duePartitions = new Set<FollowerFetchState>()
   /** Partitions that are waiting for their fsync. */
   readonly #awaitingFsync = new Set<FollowerFetchState>()
+  /** Partitions whose records the leader pushes. */
+  readonly #subscriptions = new Map<FollowerFetchState, PushSubscription>()
   readonly #catchUpLimit = new CatchUpLimit()
   #forgottenPartitions: FollowerFetchState[] = []
   #sessionId = 0
@@ -98,14 +105,16 @@ export class Fetcher {
     const { topicId, index } = fetchState.replica
     if (this.#followed.get(topicId, index) !== fetchState) return
     this.#followed.delete(topicId, index)
+    this.#unsubscribe(fetchState)
     this.#duePartitions.delete(fetchState)
     this.#awaitingFsync.delete(fetchState)
     this.#forgottenPartitions.push(fetchState)
     this.#maybeSend()
   }
 
-  /** Called when the fetched records of `fetchState` are fsynced. One request reports all partitions of that fsync. */
+  /** Called after each fsync of `fetchState`. One request reports all partitions of that fsync. */
   durable(fetchState: FollowerFetchState): void {
+    this.#subscriptions.get(fetchState)?.acknowledge()
     if (!fetchState.isDurable || !this.#awaitingFsync.delete(fetchState)) return
     this.#enqueue(fetchState)
     if (this.#isSendScheduled) return
@@ -118,12 +127,14 @@ export class Fetcher {
 
   close(): void {
     this.#isClosed = true
+    for (const fetchState of this.#subscriptions.keys()) this.#unsubscribe(fetchState)
     this.#timer?.cancel()
     this.#timeoutTimer?.cancel()
     this.#link.close()
   }
 
   #requestWhenDurable(fetchState: FollowerFetchState): void {
+    this.#unsubscribe(fetchState)
     if (fetchState.isDurable) this.#enqueue(fetchState)
     else this.#awaitingFsync.add(fetchState)
     this.#maybeSend()
@@ -195,6 +206,8 @@ export class Fetcher {
   #buildRequest(requestNumber: number): Input<FetchRequest> {
     const { nodeId, brokerEpoch, bytesMax, partitionBytesMax } = this.#options
     const topics = new Map<string, ReturnType<FollowerFetchState['request']>[]>()
+    const isFullFetch = this.#sessionId === 0
+    const sessionEpoch = isFullFetch ? 0 : ++this.#sessionEpoch
     let catchUpBytes: number | undefined
     for (const fetchState of this.#duePartitions) {
       // A queued partition can have unsynced records if its topic had `flush.policy=os` when it was queued.
@@ -210,13 +223,13 @@ export class Fetcher {
         fetchState.request(isBeingAdded(fetchState) ? (catchUpBytes ??= this.#catchUpBytes()) : partitionBytesMax())
       )
       fetchState.lastRequestNumber = requestNumber
+      fetchState.lastSessionEpoch = sessionEpoch
     }
     this.#duePartitions.clear()
     const forgottenPartitions = this.#forgottenPartitions.filter(
       ({ replica }) => this.#followed.get(replica.topicId, replica.index) === undefined
     )
     this.#forgottenPartitions = []
-    const isFullFetch = this.#sessionId === 0
     return {
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
       // The next request needs the session id from the response to a full fetch, so the leader must not delay it.
@@ -224,7 +237,7 @@ export class Fetcher {
       minBytes: 1,
       maxBytes: bytesMax(),
       sessionId: this.#sessionId,
-      sessionEpoch: isFullFetch ? 0 : ++this.#sessionEpoch,
+      sessionEpoch,
       topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
       forgottenTopicsData: isFullFetch
         ? []
@@ -255,26 +268,65 @@ export class Fetcher {
         const fetchState = this.#followed.get(topicId, partition.partitionIndex)
         // The response is for a partition that was removed, or for an earlier leader epoch.
         if (fetchState === undefined || fetchState.lastRequestNumber > requestNumber) continue
-        // Dequeue the partition: a backoff timer from an earlier session may have queued it, but only this response
-        // decides when it is fetched again.
-        this.#duePartitions.delete(fetchState)
-        const byteCount = partition.records?.length ?? 0
-        if (byteCount > 0) this.#options.onRecords(fetchState, byteCount)
-        if (fetchState.replica.isAdding) this.#options.throttle.spend(byteCount)
-        const step = applyResponse(fetchState, partition)
-        const { log } = fetchState.replica
-        this.#catchUpLimit.count(byteCount, isBeingAdded(fetchState) && log.logEndOffset < partition.highWatermark)
-        if (step === 'fetch') this.#enqueue(fetchState)
-        else if (step === 'sync') this.#awaitingFsync.add(fetchState)
-        if (step === 'later') this.#requestAfterBackoff(fetchState)
-        else fetchState.backoffMs = 0
+        this.#onPartitionResponse(fetchState, partition)
       }
     }
     this.#catchUpLimit.adjust(sentMs, this.#lastContactMs)
     this.#maybeSend()
   }
 
+  #onPartitionResponse(fetchState: FollowerFetchState, response: LeaderResponse): void {
+    // Dequeue the partition: a backoff timer from an earlier session may have queued it, but only this response decides
+    // when it is fetched again.
+    this.#duePartitions.delete(fetchState)
+    const { replica } = fetchState
+    const { truncationCount } = replica
+    const fetchOffset = replica.log.logEndOffset
+    const step = this.#apply(fetchState, response)
+    const { logEndOffset } = replica.log
+    const byteCount = response.records?.length ?? 0
+    this.#catchUpLimit.count(byteCount, isBeingAdded(fetchState) && logEndOffset < response.highWatermark)
+    if (step === 'later') return this.#requestAfterBackoff(fetchState)
+    fetchState.backoffMs = 0
+    const isAppended = logEndOffset > fetchOffset && replica.truncationCount === truncationCount
+    if (isAppended && replica.isInIsr && byteCount <= PUSH_BYTES_MAX && this.#subscribe(fetchState, fetchOffset)) return
+    if (step === 'fetch') this.#enqueue(fetchState)
+    else if (step === 'sync') this.#awaitingFsync.add(fetchState)
+  }
+
+  /** Applies a partition's response. A read error during truncation may be transient, so the fetch is retried. */
+  #apply(fetchState: FollowerFetchState, response: LeaderResponse): FollowStep {
+    const byteCount = response.records?.length ?? 0
+    if (byteCount > 0) this.#options.onRecords(fetchState, byteCount)
+    if (fetchState.replica.isAdding) this.#options.throttle.spend(byteCount)
+    return tryRead(() => fetchState.accept(response)) ?? 'later'
+  }
+
+  /**
+   * Asks the leader to push the records that follow. After a response with records, no other Fetch response lists the
+   * partition until its next request, so the two connections never carry the same partition at once.
+   */
+  #subscribe(fetchState: FollowerFetchState, fetchOffset: number): boolean {
+    const connection = this.#options.pushConnection?.() ?? null
+    if (connection === null) return false
+    const subscription = new PushSubscription(connection, fetchState, {
+      sessionId: this.#sessionId,
+      fetchOffset,
+      apply: response => this.#apply(fetchState, response),
+      onEnd: hasFailed => (hasFailed ? this.#requestAfterBackoff(fetchState) : this.#requestWhenDurable(fetchState))
+    })
+    this.#subscriptions.set(fetchState, subscription)
+    this.#awaitingFsync.delete(fetchState)
+    return true
+  }
+
+  #unsubscribe(fetchState: FollowerFetchState): void {
+    this.#subscriptions.get(fetchState)?.close()
+    this.#subscriptions.delete(fetchState)
+  }
+
   #requestAfterBackoff(fetchState: FollowerFetchState): void {
+    this.#unsubscribe(fetchState)
     fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs)
     this.#requestAfter(fetchState, fetchState.backoffMs)
   }
@@ -294,6 +346,7 @@ export class Fetcher {
     this.#inFlight = 0
     this.#forgottenPartitions = []
     for (const fetchState of this.#followed.values()) {
+      this.#unsubscribe(fetchState)
       fetchState.onSessionLost()
       if (fetchState.isDurable) this.#duePartitions.add(fetchState)
       else this.#awaitingFsync.add(fetchState)
@@ -320,16 +373,6 @@ export class Fetcher {
 /** Only a replica that a reassignment is adding may be throttled: an ISR member would delay every write. */
 function isBeingAdded({ replica }: FollowerFetchState): boolean {
   return replica.isAdding && !replica.isInIsr
-}
-
-/** Applies a partition's response. A read error during truncation may be transient, so the fetch is retried. */
-function applyResponse(fetchState: FollowerFetchState, partition: LeaderResponse): FollowStep {
-  try {
-    return fetchState.accept(partition)
-  } catch (error) {
-    if (!isUnreadable(error)) throw error
-    return 'later'
-  }
 }
 
 function nextBackoffMs(backoffMs: number): number {

@@ -8,7 +8,10 @@ import { gapEnd, lastGapEnd } from '../log-gaps.ts'
 import type { Replica } from '../replica.ts'
 
 export type FollowedPartition = FetchRequest['topics'][number]['partitions'][number]
-export type LeaderResponse = FetchResponse['responses'][number]['partitions'][number]
+export type LeaderResponse = Pick<
+  FetchResponse['responses'][number]['partitions'][number],
+  'errorCode' | 'highWatermark' | 'logStartOffset' | 'divergingEpoch' | 'compaction' | 'records'
+>
 
 /**
  * The follower's next action: `fetch` from a new offset; fsync first (`sync`); `wait` for the leader to send more for
@@ -44,6 +47,8 @@ export class FollowerFetchState {
   readonly leaderEpoch: number
   /** The number of the last request that listed this partition. Responses to earlier requests are ignored. */
   lastRequestNumber = Number.POSITIVE_INFINITY
+  /** The session epoch of that request. */
+  lastSessionEpoch = 0
   /** The backoff after the last error. */
   backoffMs = 0
   /** The log is corrupt, so the follower reports an empty log until it is reset. */
@@ -63,7 +68,7 @@ export class FollowerFetchState {
   #refetchedGapOffset = -1
   #quarantineCopy: DiscardedRecords | null = null
 
-  /** `onDurable` is called when a `sync` step has finished. */
+  /** `onDurable` is called after each fsync. */
   constructor(
     replica: Replica,
     options: {
@@ -79,9 +84,7 @@ export class FollowerFetchState {
     this.leader = options.leader
     this.leaderEpoch = options.leaderEpoch
     this.#events = options.events
-    this.#onDurable = () => {
-      if (this.isDurable) options.onDurable(this)
-    }
+    this.#onDurable = () => options.onDurable(this)
     this.#isUnmatched = !replica.isInIsr
     if (this.#hasStaleProducers) replica.truncateFullyAndStartAt(replica.log.logEndOffset)
     replica.log.removeEmptyEpochs()
@@ -100,10 +103,14 @@ export class FollowerFetchState {
     return log.firstUndecidedOffset >= 0 || (producer !== undefined && log.latestEpoch < uncleanEpoch)
   }
 
-  /** All fetched records are fsynced, or the topic has `flush.policy=os`. */
-  get isDurable(): boolean {
+  /** The offset that the follower may acknowledge: what is fsynced, or with `flush.policy=os` what is written. */
+  get durableEndOffset(): number {
     const { log, settings } = this.replica
-    return settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset
+    return settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset
+  }
+
+  get isDurable(): boolean {
+    return this.durableEndOffset >= this.replica.log.logEndOffset
   }
 
   /**

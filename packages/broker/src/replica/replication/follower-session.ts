@@ -12,13 +12,13 @@ import type { ReplicaManager } from '../replica-manager.ts'
 import type { ReplicationProbe } from '../replication-probe.ts'
 import type { FollowedPartition } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
+import { HIGH_WATERMARK_DELAY_MS, type PushConnection } from './push-connection.ts'
+import type { SubscribeMessage } from './push-messages.ts'
+import { NO_RECORDS, PushStream, purgeStateOf } from './push-stream.ts'
 
-/** The delay of a response that carries only a new high watermark, to avoid an extra response for every batch. */
-const HIGH_WATERMARK_DELAY_MS = 10
 const WAIT_MS_MAX = 30_000
 /** A follower sends no request while a response arrives. Its link is assumed to carry at least this rate. */
 const BYTES_PER_MS_MIN = 16
-const NO_RECORDS = Buffer.alloc(0)
 
 type Response = Input<FetchResponse>
 type PartitionResponse = Response['responses'][number]['partitions'][number]
@@ -91,7 +91,7 @@ export class FollowerSession implements FollowerContact {
       for (const index of partitions) this.#removePartition(topicId, index)
     }
     for (const { topicId, partitions } of request.topics) {
-      for (const requested of partitions) this.#updatePartition(topicId, requested)
+      for (const requested of partitions) this.#updatePartition(topicId, requested, request.sessionEpoch)
     }
     if (this.#readyPartitions.size > 0 || request.maxWaitMs <= 0) return this.#respond(request, context)
     return new Promise(resolve => {
@@ -99,6 +99,13 @@ export class FollowerSession implements FollowerContact {
       const timer = this.#host.clock.after(waitMs, () => this.#completeDelayedFetch())
       this.#delayedFetch = { request, context, timer, resolve }
     })
+  }
+
+  /** Starts a push stream. Returns false if the follower has listed the partition in a newer request. */
+  subscribe(connection: PushConnection, message: SubscribeMessage): boolean {
+    const partition = this.#partitions.get(message.topicId, message.index)
+    if (message.sessionId !== this.id || partition?.sessionEpoch !== message.sessionEpoch) return false
+    return partition.subscribe(connection, message, this.#host.probe)
   }
 
   /** The follower has started a new session, or this broker is shutting down. */
@@ -152,13 +159,14 @@ export class FollowerSession implements FollowerContact {
     this.#stalePartitions.clear()
   }
 
-  #updatePartition(topicId: string, requested: FollowedPartition): void {
+  #updatePartition(topicId: string, requested: FollowedPartition, sessionEpoch: number): void {
     let partition = this.#partitions.get(topicId, requested.partition)
     if (partition === undefined) {
       partition = new SessionPartition(this, topicId, requested.partition)
       this.#partitions.set(topicId, requested.partition, partition)
     }
     this.#readyPartitions.delete(partition)
+    partition.sessionEpoch = sessionEpoch
     const leader = this.#host.partitions.leaderById(topicId, requested.partition, requested.currentLeaderEpoch)
     if (partition.onRequest(requested, leader)) this.#readyPartitions.add(partition)
     else if (partition.hasUpdates) this.committed(partition)
@@ -233,14 +241,6 @@ function gapEndBeforeLoss({ log }: Replica, offset: number): number {
   return Math.min(gapEnd(log, offset), Math.max(offset, lostRange?.fromOffset ?? log.logEndOffset))
 }
 
-/** The compaction field of a response. Null for partitions that were never compacted. Throws DiskError. */
-function purgeStateOf(replica: Replica): Pick<PartitionResponse, 'compaction'> | null {
-  const { settings, replicatedOffset, purgedOffset } = replica
-  return settings.isCompacted || purgedOffset > 0
-    ? { compaction: { purgeLimit: replicatedOffset, purgedOffset } }
-    : null
-}
-
 /** One partition of a fetch session, with the follower's latest request for it. */
 class SessionPartition implements LogEndWatcher {
   readonly topicId: string
@@ -249,13 +249,19 @@ class SessionPartition implements LogEndWatcher {
   leadership: Leadership | null = null
   /** The size of the last response, until the follower requests more. */
   sentBytes = 0
+  /** The session epoch of the last request that listed this partition. */
+  sessionEpoch = 0
   readonly #session: FollowerSession
+  /** The push stream that has continued the last response. It stays here after its end, until the next request. */
+  #stream: PushStream | null = null
   #requested: FollowedPartition | null = null
   #error: ErrorName = 'NONE'
   /** The follower has requested this partition and has not received records since. */
   #isRequested = false
   /** The fetch offset of the last response, if that had records; otherwise −1. */
   #sentOffset = -1
+  /** The offset after those records. */
+  #sentEndOffset = -1
   #sentHighWatermark = -1
   #sentLogStart = -1
   /** The append time and end offset of the first batch that the follower lacks. The time is −1 if it is caught up. */
@@ -270,6 +276,8 @@ class SessionPartition implements LogEndWatcher {
 
   /** Handles the follower's request for this partition. Returns true if there is something to send immediately. */
   onRequest(requested: FollowedPartition, leader: Leadership | ErrorName): boolean {
+    this.#stream?.end()
+    this.#stream = null
     this.#requested = requested
     this.#isRequested = true
     if (requested.fetchOffset === this.#sentOffset) {
@@ -292,13 +300,29 @@ class SessionPartition implements LogEndWatcher {
     return this.#error !== 'NONE' || this.#hasRecords || this.#divergence() !== null
   }
 
+  /** Returns false unless the follower has appended exactly the last response, and this broker still leads. */
+  subscribe(connection: PushConnection, message: SubscribeMessage, probe: SessionHost['probe']): boolean {
+    const [leadership, session, requested] = [this.leadership, this.#session, this.#requested]
+    if (leadership?.endedBy !== null || requested === null) return false
+    if (this.#sentOffset < 0 || message.logEndOffset !== this.#sentEndOffset) return false
+    const onAcknowledged = (offset: number): void => {
+      session.lastContactMs = session.nowMs
+      this.#acknowledge(leadership, offset, requested.logStartOffset)
+    }
+    this.#sentOffset = -1
+    this.sentBytes = 0
+    this.#stream = new PushStream(connection, message, { leadership, session, requested, probe, onAcknowledged })
+    return true
+  }
+
   get hasUpdates(): boolean {
     if (!this.#isRequested || this.leadership === null) return false
     const { highWatermark, sharedLogStart } = this.leadership.replica
     return highWatermark > this.#sentHighWatermark || sharedLogStart > this.#sentLogStart
   }
 
-  appended(): void {
+  appended(batch: Buffer | null): void {
+    this.#stream?.appended(batch)
     if (this.#appendedMs < 0) {
       this.#appendedMs = this.#session.nowMs
       this.#appendedOffset = this.leadership?.replica.log.logEndOffset ?? 0
@@ -307,6 +331,7 @@ class SessionPartition implements LogEndWatcher {
   }
 
   committed(): void {
+    this.#stream?.committed()
     if (this.#isRequested) this.#session.committed(this)
   }
 
@@ -320,11 +345,12 @@ class SessionPartition implements LogEndWatcher {
    * ISR has confirmed the same records, so that slow disks on all followers do not make writes fail.
    */
   #checkUnconfirmed(): void {
-    if (this.#sentOffset < 0 || this.leadership?.inSync == null) return
+    const sentOffset = this.#stream?.unconfirmedOffset ?? this.#sentOffset
+    if (sentOffset < 0 || this.leadership?.inSync == null) return
     const { inSync, minInSync, replica } = this.leadership
     // Until the leader's own fsync completes, a smaller ISR would commit nothing sooner.
-    if (replica.settings.flushPolicy !== 'os' && replica.log.durableEndOffset <= this.#sentOffset) return
-    const ahead = inSync.members.filter(brokerId => inSync.followerEndOffset(brokerId) > this.#sentOffset)
+    if (replica.settings.flushPolicy !== 'os' && replica.log.durableEndOffset <= sentOffset) return
+    const ahead = inSync.members.filter(brokerId => inSync.followerEndOffset(brokerId) > sentOffset)
     if (ahead.length + 1 >= minInSync) inSync.markStuck(this.#session.brokerId)
   }
 
@@ -342,11 +368,13 @@ class SessionPartition implements LogEndWatcher {
   }
 
   ended(): void {
+    this.#stream?.end()
     this.#error = this.leadership?.endedBy ?? 'NOT_LEADER_OR_FOLLOWER'
     if (this.#isRequested) this.#session.ready(this)
   }
 
   end(): void {
+    this.#stream?.end()
     this.leadership?.unwatchLogEnd(this)
     this.leadership = null
   }
@@ -360,11 +388,12 @@ class SessionPartition implements LogEndWatcher {
     }
     const divergingEpoch = this.#divergence()
     if (divergingEpoch !== null) {
-      const compaction = { divergingGapEnd: gapEndBeforeLoss(leadership.replica, divergingEpoch.endOffset) }
+      const gap = { divergingGapEnd: gapEndBeforeLoss(leadership.replica, divergingEpoch.endOffset) }
       this.#isRequested = false
-      return { response: { ...this.#respond('NONE', NO_RECORDS), divergingEpoch, compaction }, read: null }
+      return { response: { ...this.#respond('NONE', NO_RECORDS), divergingEpoch, compaction: gap }, read: null }
     }
-    const purgeState = purgeStateOf(leadership.replica)
+    const compaction = purgeStateOf(leadership.replica)
+    const purgeState = compaction && { compaction }
     if (!this.#hasRecords) return { response: Object.assign(this.#respond('NONE', NO_RECORDS), purgeState), read: null }
     const { replica } = leadership
     // The records were deleted while they waited for space in a response.
@@ -379,6 +408,7 @@ class SessionPartition implements LogEndWatcher {
     })
     if (read.buffer === null) return null
     this.#sentOffset = requested.fetchOffset
+    this.#sentEndOffset = read.nextOffset
     this.sentBytes = read.bytes
     this.#isRequested = false
     return { response: Object.assign(this.#respond('NONE', read.late ?? read.buffer), purgeState), read }
@@ -405,13 +435,17 @@ class SessionPartition implements LogEndWatcher {
       const { brokerId, brokerEpoch } = this.#session
       if (leader.inSync?.isUnconfirmed(brokerId, brokerEpoch, fetchOffset < highWatermark)) return 'OFFSET_OUT_OF_RANGE'
     }
-    if (!leader.onFollowerFetch(this.#session, fetchOffset, requested.logStartOffset))
-      return 'UNKNOWN_TOPIC_OR_PARTITION'
-    if (this.#appendedMs >= 0 && fetchOffset >= this.#appendedOffset) {
+    return this.#acknowledge(leader, fetchOffset, requested.logStartOffset) ? 'NONE' : 'UNKNOWN_TOPIC_OR_PARTITION'
+  }
+
+  /** Records that the follower has fsynced all records below `offset`. Returns false if it is not a replica. */
+  #acknowledge(leader: Leadership, offset: number, logStartOffset: number): boolean {
+    if (!leader.onFollowerFetch(this.#session, offset, logStartOffset)) return false
+    if (this.#appendedMs >= 0 && offset >= this.#appendedOffset) {
       this.#session.replicated(this.#appendedMs)
       this.#appendedMs = -1
     }
-    return 'NONE'
+    return true
   }
 
   /**

@@ -2,6 +2,8 @@
 import { isFaultAt, mark } from '@streambus/base'
 import { Errors, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { FollowerSession, type ResponseContext, type SessionHost } from './follower-session.ts'
+import type { PushConnection } from './push-connection.ts'
+import type { SubscribeMessage } from './push-messages.ts'
 
 const SESSION_ID_MAX = 2 ** 31 - 1
 
@@ -41,6 +43,16 @@ export class FollowerSessions {
     if (existing.nextEpoch !== request.sessionEpoch) return errorResponse('INVALID_FETCH_SESSION_EPOCH')
     existing.nextEpoch = existing.nextEpoch === SESSION_ID_MAX ? 1 : existing.nextEpoch + 1
     return existing.request(request, context)
+  }
+
+  /** See FollowerSession.subscribe. */
+  subscribe(connection: PushConnection, message: SubscribeMessage): boolean {
+    return this.#byBroker.get(connection.peerId)?.subscribe(connection, message) === true
+  }
+
+  /** The brokers that have been in contact since `sinceMs`. */
+  followersSince(sinceMs: number): number[] {
+    return [...this.#byBroker.values()].filter(each => each.lastContactMs >= sinceMs).map(each => each.brokerId)
   }
 
   /** Whether the broker has sent a request since `sinceMs`, or may still have been receiving a response then. */

@@ -3,8 +3,9 @@
 import type { Clock, Timer } from '@streambus/base'
 import { PauseDetector } from '@streambus/base/scheduling'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import type { Socket } from '@streambus/raft/network'
 import type { LogReport } from '../../rpc/log-report.ts'
-import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION } from '../../rpc/table.ts'
+import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION, PUSH_VERSION } from '../../rpc/table.ts'
 import type { IsrHost, IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
 import type { ReplicaManager, ReplicationHost } from '../replica-manager.ts'
@@ -14,6 +15,9 @@ import { Fetcher, type LeaderLink } from './fetcher.ts'
 import { type FollowerEvents, FollowerFetchState } from './follower-fetch-state.ts'
 import type { ResponseContext } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
+import type { PushConnection } from './push-connection.ts'
+import { PushConnections, type PushNetwork } from './push-connections.ts'
+import type { SubscribeMessage } from './push-messages.ts'
 import { ReassignmentThrottle } from './reassignment-throttle.ts'
 import { ReplicaRepair } from './replica-repair.ts'
 import { Scrub } from './scrub.ts'
@@ -31,6 +35,8 @@ export interface ReplicationCluster extends Pick<IsrHost, 'isEligible' | 'alterI
   brokerEpoch(): number
   /** A connection for fetching from broker `brokerId`. It connects on the first fetch. */
   link(brokerId: number): LeaderLink
+  /** Opens push connections. Default: followers fetch all records. */
+  readonly push?: PushNetwork
   /** Whether a broker is registered, unfenced and not shutting down. Without this, a leader never steps down. */
   isLive?(brokerId: number): boolean
   /** The cluster's inter-broker protocol version. Default: 0. */
@@ -74,6 +80,8 @@ export interface ReplicationLimits {
   readonly purgeWaitMsMax?: number
   /** The time within which every replica should be verified (log.scrub.interval.ms). Default: no limit. */
   readonly scrubPassMs?: number
+  /** Whether leaders push batches (replica.push.enable). Default: true. */
+  readonly isPushEnabled?: boolean
 }
 
 /** Pass this to the ReplicaManager's constructor, and then the ReplicaManager to `start`. */
@@ -89,6 +97,7 @@ export class Replication implements ReplicationHost {
   readonly #fetchStates = new Map<Replica, FollowerFetchState>()
   readonly #throttle: ReassignmentThrottle
   readonly #pauseDetector: PauseDetector
+  readonly #pushConnections: PushConnections | undefined
   #sessions: FollowerSessions | null = null
   #scrub: Scrub | null = null
   #timer: Timer | null = null
@@ -102,6 +111,19 @@ export class Replication implements ReplicationHost {
     const reassignmentBytesPerSecond = (): number =>
       options.limits().reassignmentBytesPerSecond ?? Number.POSITIVE_INFINITY
     this.#throttle = new ReassignmentThrottle(options.clock, reassignmentBytesPerSecond)
+    const { cluster, clock, nodeId, limits } = options
+    this.#pushConnections =
+      cluster.push &&
+      new PushConnections({
+        ...cluster.push,
+        clock,
+        nodeId,
+        isEnabled: () =>
+          this.#sessions !== null &&
+          (cluster.protocolVersion?.() ?? 0) >= PUSH_VERSION &&
+          limits().isPushEnabled !== false,
+        onSubscribe: (connection, message) => this.handleSubscribe(connection, message)
+      })
     this.#events = {
       ...options.events,
       truncated(replica, fromOffset, toOffset) {
@@ -147,6 +169,8 @@ export class Replication implements ReplicationHost {
         leadership.checkFollowers()
         stuckLeaders.check(leadership)
       }
+      const followerIds = this.#sessions?.followersSince(clock.monotonicMs() - this.sessionTimeoutMs()) ?? []
+      this.#pushConnections?.tick([...this.#fetchers.keys(), ...followerIds])
       repair.tick()
       diskFullReporter?.tick()
       this.#scrub?.tick()
@@ -170,6 +194,17 @@ export class Replication implements ReplicationHost {
     this.#fetchers.clear()
     for (const fetchState of this.#fetchStates.values()) fetchState.end()
     this.#fetchStates.clear()
+    this.#pushConnections?.closeAll()
+  }
+
+  /** Takes over a push connection from a broker whose identity the caller has verified. */
+  acceptPushConnection(brokerId: number, socket: Socket): void {
+    this.#pushConnections?.add(brokerId, socket)
+  }
+
+  /** Starts a push stream for a follower. Returns false if the follower must fetch instead. */
+  handleSubscribe(connection: PushConnection, message: SubscribeMessage): boolean {
+    return this.#sessions?.subscribe(connection, message) === true
   }
 
   /** Serves a follower whose identity the caller has verified. Returns null if this broker is shutting down. */
@@ -283,6 +318,7 @@ export class Replication implements ReplicationHost {
     const fetcher = new Fetcher({
       clock,
       link: () => cluster.link(leader),
+      pushConnection: () => this.#pushConnections?.get(leader) ?? null,
       nodeId,
       brokerEpoch: () => cluster.brokerEpoch(),
       bytesMax: () => limits().responseBytesMax,

@@ -22,7 +22,7 @@ import { internalTopics, topicDefaults } from '../../controller/topic-defaults.t
 import { deletedRetentionMs, retentionAt } from '../../controller/topic-deletion.ts'
 import type { TopicImage } from '../../metadata/image.ts'
 import { MIN_IN_SYNC } from '../../metadata/min-in-sync.ts'
-import { readInto } from '../../net/acceptor.ts'
+import { readAllInto, readInto } from '../../net/acceptor.ts'
 import { membershipLines } from '../../observability/logs/lifecycle.ts'
 import {
   peerLines,
@@ -60,6 +60,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
     ...context,
     sockets: context.testHooks?.sockets(sockets) ?? sockets,
     readInto,
+    readAllInto,
     listen,
     isDefaultPort: listener.isPreset,
     // Port 0 is replaced by the actual port once the listener is bound.
@@ -78,6 +79,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
       responseBytesMax: RESPONSE_BYTES_MAX,
       partitionBytesMax: PARTITION_BYTES_MAX,
       purgeWaitMsMax: settings()['log.cleaner.replica.wait.max.ms'],
+      isPushEnabled: settings()['replica.push.enable'],
       scrubPassMs: settings()['log.scrub.interval.ms'],
       reassignmentBytesPerSecond: settings()['follower.replication.throttled.rate']
     }),

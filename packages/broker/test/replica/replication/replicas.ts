@@ -18,6 +18,8 @@ import { FollowerSessions } from '../../../src/replica/replication/follower-sess
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 import { SILENT_REPLICATION_PROBE } from './silent-probe.ts'
 
+type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
+
 export const TOPIC_ID = 'topicAAAAAAAAAAAAAAAAA'
 export const NO_EVENTS: FollowerEvents = { truncated() {}, committedDivergence() {}, invalidBatch() {} }
 
@@ -185,7 +187,7 @@ export async function sendFetch(
 }
 
 /** A partition's response without records or changes. */
-export const EMPTY_RESPONSE: LeaderResponse = {
+export const EMPTY_RESPONSE: PartitionResponse = {
   partitionIndex: 0,
   errorCode: 0,
   highWatermark: 0,

@@ -4,6 +4,7 @@ import { errorName } from '../../../../safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { FollowedPartition, PartitionName } from '../../parts.ts'
+import type { WatchedStream } from './push-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 type Response = Input<FetchResponse>
@@ -18,6 +19,8 @@ export interface SessionPartition {
   /** The follower had been sent the records at this offset before, and has not appended them. */
   readonly isRepeated: boolean
   hasRecords: boolean
+  /** The push stream that has continued those records. */
+  stream?: WatchedStream
   highWatermark: number
   logStartOffset: number
 }
@@ -40,8 +43,8 @@ export class FetchRules {
     const random = cluster.random.fork(`forgeries ${broker.machine.id} ${cluster.nowMs}`)
     this.#broker = broker
     intercept(replication, 'handleFetch', (respond, sent, context) => {
-      // Lowers `maxBytes`, because a simulation never writes enough to reach the broker's own limit.
-      const request = { ...sent, maxBytes: plan.fetchBytesMax ?? sent.maxBytes }
+      // Lowers the size limits, because a simulation never writes enough to reach the broker's own.
+      const request = plan.fetchBytesMax === null ? sent : withBytesMax(sent, plan.fetchBytesMax)
       const { replicaId } = request.replicaState
       const number = ++this.#requestCount
       if (request.sessionId !== 0 && random.chance(FORGERY_CHANCE))
@@ -88,9 +91,12 @@ export class FetchRules {
     for (const { topicId, partitions } of topics) {
       for (const requested of partitions) {
         const { partition: index, fetchOffset, currentLeaderEpoch, highWatermark, logStartOffset } = requested
-        const { hasRecords = false, requested: last } = this.partitionOf(replicaId, { topicId, index }) ?? {}
+        const { hasRecords = false, requested: last, stream } = this.partitionOf(replicaId, { topicId, index }) ?? {}
         const isRepeated =
-          hasRecords && last?.fetchOffset === fetchOffset && last.currentLeaderEpoch === currentLeaderEpoch
+          hasRecords &&
+          stream === undefined &&
+          last?.fetchOffset === fetchOffset &&
+          last.currentLeaderEpoch === currentLeaderEpoch
         const sent = { hasRecords: false, highWatermark, logStartOffset }
         session.partitions.set(keyOf({ topicId, index }), {
           requested,
@@ -165,6 +171,17 @@ export class FetchRules {
       () => `as the leader of ${nameOf(followerId)}, ${nameOf(this.#broker.machine.id)} ${what}`
     )
   }
+}
+
+function withBytesMax(request: FetchRequest, maxBytes: number): FetchRequest {
+  const topics = request.topics.map(topic => ({
+    ...topic,
+    partitions: topic.partitions.map(each => ({
+      ...each,
+      partitionMaxBytes: Math.min(each.partitionMaxBytes, maxBytes)
+    }))
+  }))
+  return { ...request, maxBytes, topics }
 }
 
 function forgeriesOf(request: FetchRequest): FetchRequest[] {

@@ -52,7 +52,10 @@ export class LeaderRules {
       const advancedMs = known?.offset === offset ? known.advancedMs : nowMs
       const leaderEnd = leadership.replica.log.logEndOffset
       const almostCaughtUpUntilMs = offset >= (known?.leaderEnd ?? leaderEnd) ? nowMs + JOIN_WAIT_MS + SLACK_MS : 0
-      const caughtUpMs = offset >= leaderEnd ? nowMs : (known?.caughtUpMs ?? this.#startMs)
+      const stream = fetches.partitionOf(contact.brokerId, leadership.replica)?.stream
+      stream?.acknowledged(offset, nowMs)
+      const caughtUpMs =
+        offset >= leaderEnd ? nowMs : Math.max(known?.caughtUpMs ?? this.#startMs, stream?.caughtUpMs ?? 0)
       this.#reports.set(contact.brokerId, {
         offset,
         logStartOffset,

@@ -94,17 +94,22 @@ export class StuckRules {
   /** A follower must be marked as stuck exactly if the other replicas could commit its next records without it. */
   #checkFollower({ members }: IsrTracker, id: number, offsetOf: (id: number) => number): void {
     const { replica, epoch, minInSync } = this.#leadership
-    const { requested, hasRecords, isRepeated } = this.#fetches.partitionOf(id, replica) ?? {}
+    const { requested, hasRecords, isRepeated, stream } = this.#fetches.partitionOf(id, replica) ?? {}
     if (requested?.currentLeaderEpoch !== epoch) return
-    const { fetchOffset: offset } = requested
+    const offset = stream === undefined ? requested.fetchOffset : offsetOf(id)
+    const isUnconfirmed = stream === undefined ? hasRecords === true : offset < stream.sentOffset
     const hasLeader = replica.settings.flushPolicy === 'os' || replica.log.durableEndOffset > offset
     const confirmed = members.filter(member => offsetOf(member) > offset)
-    const isBlocking = hasRecords === true && hasLeader && confirmed.length + 1 >= minInSync
+    const isBlocking = isUnconfirmed && hasLeader && confirmed.length + 1 >= minInSync
     this.#rule(
       this.#markedStuck.has(id) === isBlocking,
       `${isBlocking ? 'waits for' : 'blames'} ${nameOf(id)} at ${offset}`
     )
-    if ((isBlocking || isRepeated) && offsetOf(id) === offset && !this.#stuck.has(id))
+    if (
+      (isBlocking || (isRepeated && offset === requested.fetchOffset)) &&
+      offsetOf(id) === offset &&
+      !this.#stuck.has(id)
+    )
       this.#stuck.set(id, { offset, sinceMs: this.#nowMs })
   }
 

@@ -9,6 +9,7 @@ import { FetchRules } from './fetch-rules.ts'
 import { FetcherRules } from './fetcher-rules.ts'
 import { FollowerRules } from './follower-rules.ts'
 import { LeaderRules } from './leader-rules.ts'
+import { watchPushes } from './push-rules.ts'
 import { watchLostRanges } from './read-rules.ts'
 import { watchWaits } from './wait-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
@@ -46,6 +47,7 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   watchLostRanges(broker)
   watchFollowers(broker)
   const fetches = new FetchRules(broker)
+  watchPushes(broker, fetches)
   const leaders = new Map<string, LeaderRules>()
   onLeadership.set(replication, leadership => {
     const key = keyOf(leadership.replica)

@@ -1,0 +1,93 @@
+// The rules for a leader's push streams: which subscriptions it accepts, what it sends, and when it may end a stream.
+import { holds } from '../../../kit/violation.ts'
+import { nameOf } from '../../machine.ts'
+import type { PushConnection, PushMessage, SubscribeMessage } from '../../parts.ts'
+import type { FetchRules, SessionPartition } from './fetch-rules.ts'
+import { intercept, type WatchedBroker } from './watched-broker.ts'
+
+/** The probability that a subscription is preceded by forged copies, as a delayed message would look. */
+const FORGERY_CHANCE = 0.2
+/** A follower that acknowledges each batch within this time keeps up. */
+const PROMPT_MS = 100
+
+/** What the leader has sent on one stream, and what the follower has acknowledged. */
+export class WatchedStream {
+  sentOffset: number
+  /** The follower was caught up at this time or later. */
+  caughtUpMs = 0
+  unacked: { readonly endOffset: number; readonly bytes: number; readonly sentMs: number }[] = []
+  #promptSinceMs: number
+
+  constructor(sentOffset: number, nowMs: number) {
+    this.sentOffset = sentOffset
+    this.#promptSinceMs = nowMs
+  }
+
+  acknowledged(offset: number, nowMs: number): void {
+    const [oldest] = this.unacked
+    if (oldest === undefined || nowMs - oldest.sentMs > PROMPT_MS) this.#promptSinceMs = nowMs
+    else if (nowMs - this.#promptSinceMs > 4 * PROMPT_MS) this.caughtUpMs = nowMs - 2 * PROMPT_MS
+    this.unacked = this.unacked.filter(({ endOffset }) => endOffset > offset)
+  }
+}
+
+interface Subscription {
+  readonly message: SubscribeMessage
+  readonly partition: SessionPartition
+  readonly stream: WatchedStream
+}
+
+export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
+  const { replication, cluster, machine, check, oracle } = broker
+  const random = cluster.random.fork(`push forgeries ${machine.id} ${cluster.nowMs}`)
+  const byConnection = new WeakMap<PushConnection, Map<number, Subscription>>()
+  const rule = (condition: boolean, { peerId }: PushConnection, what: string): void =>
+    check(() => holds(condition, 'PUSH', () => `as the leader of ${nameOf(peerId)}, ${nameOf(machine.id)} ${what}`))
+
+  const onSent = (connection: PushConnection, sent: PushMessage): void => {
+    if (sent.kind === 'end') byConnection.get(connection)?.delete(sent.streamId)
+    if (sent.kind !== 'records') return
+    const subscription = byConnection.get(connection)?.get(sent.streamId)
+    if (subscription === undefined) return rule(false, connection, 'pushes after the end of a stream')
+    const { message, partition, stream } = subscription
+    const { endOffset, records } = sent
+    rule(endOffset > stream.sentOffset === records.length > 0, connection, 'pushes a wrong end offset')
+    if (records.length === 0) return
+    oracle.traffic.pushes++
+    stream.sentOffset = endOffset
+    stream.unacked.push({ endOffset, bytes: records.length, sentMs: replication.clock.monotonicMs() })
+    const unackedBytes = stream.unacked.reduce((sum, { bytes }) => sum + bytes, 0)
+    rule(unackedBytes <= partition.requested.partitionMaxBytes, connection, 'exceeds the window of a stream')
+    rule(fetches.partitionOf(connection.peerId, message) === partition, connection, 'pushes for an earlier request')
+  }
+  const watch = (connection: PushConnection): Map<number, Subscription> => {
+    const subscriptions = new Map<number, Subscription>()
+    byConnection.set(connection, subscriptions)
+    for (const method of ['send', 'sendLater'] as const)
+      intercept(connection, method, (send, message) => {
+        onSent(connection, message)
+        send(message)
+      })
+    return subscriptions
+  }
+
+  intercept(replication, 'handleSubscribe', (subscribe, connection, message) => {
+    const subscriptions = byConnection.get(connection) ?? watch(connection)
+    if (random.chance(FORGERY_CHANCE))
+      for (const field of ['sessionId', 'sessionEpoch', 'logEndOffset'])
+        rule(!subscribe(connection, { ...message, [field]: -2 }), connection, `accepts a wrong ${field}`)
+    const partition = fetches.partitionOf(connection.peerId, message)
+    const stream = new WatchedStream(message.logEndOffset, replication.clock.monotonicMs())
+    if (partition !== undefined) subscriptions.set(message.streamId, { message, partition, stream })
+    if (!subscribe(connection, message)) return false
+    rule(partition?.hasRecords === true, connection, 'accepts a subscription that follows no records')
+    if (partition !== undefined) partition.stream = stream
+    rule(!subscribe(connection, message), connection, 'accepts a subscription twice')
+    const leadership = machine.running?.partitions.leaderById(message.topicId, message.index)
+    if (leadership === undefined || !subscriptions.has(message.streamId)) return true
+    const isLeader = typeof leadership === 'object' && leadership.epoch === partition?.requested.currentLeaderEpoch
+    const isInSync = isLeader && leadership.inSync?.members.includes(connection.peerId) === true
+    rule(isInSync, connection, 'opens a stream outside its epoch or its ISR')
+    return true
+  })
+}
