@@ -67,7 +67,8 @@ function isOpen(address: Address | undefined): Promise<boolean> {
   // An ephemeral port cannot be probed.
   if (address === undefined || address.port === 0) return Promise.resolve(true)
   const { promise, resolve } = Promise.withResolvers<boolean>()
-  const socket = net.connect({ ...connectAddress(address), timeout: PROBE_TIMEOUT_MS }, () => resolve(true))
+  const socket = net.connect({ ...connectAddress(address), timeout: PROBE_TIMEOUT_MS, noDelay: true })
+  socket.on('connect', () => resolve(true))
   for (const event of ['error', 'timeout']) socket.once(event, () => resolve(false))
   return promise.finally(() => socket.destroy())
 }

@@ -188,7 +188,7 @@ async function portIsOpen(args: string[]): Promise<number> {
   const [host = '', port = ''] = positionals
   if (values.z !== true || !/^\d+$/.test(port)) throwUnsupported('forms other than -z HOST PORT')
   const signal = AbortSignal.timeout(Number(values.w) * 1_000 || TIMEOUT_MS)
-  const socket = net.connect({ host, port: Number(port) })
+  const socket = net.connect({ host, port: Number(port), noDelay: true })
   try {
     await once(socket, 'connect', { signal })
     return ExitCode.ok

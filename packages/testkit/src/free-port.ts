@@ -27,7 +27,7 @@ export async function freePort(extraOffsets: readonly number[] = []): Promise<nu
 
 /** Rejects if the port is in use. */
 async function probe(port: number): Promise<void> {
-  const server = net.createServer().listen(port, '127.0.0.1')
+  const server = net.createServer({ noDelay: true }).listen(port, '127.0.0.1')
   await once(server, 'listening')
   server.close()
   await once(server, 'close')

@@ -222,7 +222,7 @@ export function speaksTls(
 ): Promise<boolean> {
   return new Promise(resolve => {
     // No data is exchanged, so the certificate need not be trusted.
-    const socket = tls.connect({ host, port, rejectUnauthorized: false })
+    const socket = tls.connect({ host, port, rejectUnauthorized: false }).setNoDelay(true)
     const finish = (isTls: boolean): void => {
       timer.cancel()
       socket.destroy()

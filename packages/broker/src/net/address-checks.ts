@@ -11,7 +11,7 @@ const CONNECT_TIMEOUT_MS = 2_000
  */
 export function connectionProblem(address: { host: string; port: number }, clock: Clock): Promise<string | null> {
   const { promise, resolve } = Promise.withResolvers<string | null>()
-  const socket = net.connect(address)
+  const socket = net.connect(address).setNoDelay(true)
   const timer = clock.after(CONNECT_TIMEOUT_MS, () => resolve(`no response within ${CONNECT_TIMEOUT_MS} ms`))
   socket.once('connect', () => resolve(null))
   socket.once('error', error => resolve((error as NodeJS.ErrnoException).code ?? error.message))
@@ -23,7 +23,7 @@ export function connectionProblem(address: { host: string; port: number }, clock
 
 /** Binds the port and closes it again, or rejects with the system's error. An empty host means all interfaces. */
 export async function tryBind({ host, port }: { readonly host: string; readonly port: number }): Promise<void> {
-  const server = net.createServer(socket => socket.destroy())
+  const server = net.createServer({ noDelay: true }, socket => socket.destroy())
   await once(server.listen({ host, port }), 'listening')
   await once(server.close(), 'close')
 }

@@ -105,7 +105,6 @@ export class Link {
     const socket = sockets.dial(this.address)
     const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     this.#socket = socket
-    socket.setNoDelay(true)
     this.#lastReceivedMs = this.#options.clock.monotonicMs()
     this.#closeWhenIdle(socket)
     socket.write(frame(Buffer.from(JSON.stringify(request))))

@@ -11,7 +11,7 @@ export interface ListeningServer {
   close(): void
 }
 
-/** A factory for client and server sockets. Addresses are `host:port`. */
+/** A factory for client and server sockets, all with TCP_NODELAY. Addresses are `host:port`. */
 export interface Sockets {
   dial(address: string): Socket
   /** An address without a host listens on all interfaces. */
@@ -29,8 +29,8 @@ export interface TlsFiles {
 
 export function plainSockets(): Sockets {
   return {
-    dial: address => net.connect(parseRemoteEndpoint(address)),
-    listen: (address, accept) => listen(net.createServer(accept), address)
+    dial: address => net.connect(parseRemoteEndpoint(address)).setNoDelay(true),
+    listen: (address, accept) => listen(net.createServer({ noDelay: true }, accept), address)
   }
 }
 
@@ -60,7 +60,8 @@ export function tlsSockets(credentials: TlsFiles | (() => TlsFiles), onTlsError:
       const clientCredentials = getCredentials()
       // `isMember` replaces host name verification.
       const skipHostnameCheck = clientCredentials.isMember !== undefined && { checkServerIdentity: () => undefined }
-      const socket = tls.connect({ ...clientCredentials, ...skipHostnameCheck, ...parseRemoteEndpoint(address) })
+      const options = { ...clientCredentials, ...skipHostnameCheck, ...parseRemoteEndpoint(address) }
+      const socket = tls.connect(options).setNoDelay(true)
       socket.on('error', (error: NodeJS.ErrnoException) => {
         if (TLS_ERROR_CODES.test(error.code ?? '')) onTlsError(address, error)
       })
@@ -68,7 +69,8 @@ export function tlsSockets(credentials: TlsFiles | (() => TlsFiles), onTlsError:
     },
     listen(address, accept) {
       let activeCredentials = getCredentials()
-      const server = tls.createServer({ ...activeCredentials, requestCert: true, rejectUnauthorized: true }, socket => {
+      const mutualTls = { requestCert: true, rejectUnauthorized: true }
+      const server = tls.createServer({ ...activeCredentials, ...mutualTls, noDelay: true }, socket => {
         if (!rejectNonMember(socket, socket.remoteAddress ?? '')) accept(socket)
       })
       // A socket no longer has its remote address after a failed TLS handshake, so remember the latest one.

@@ -194,7 +194,6 @@ export class TcpTransport {
     const reader = new FrameReader(HANDSHAKE_BYTES_MAX)
     let from: NodeId | null = null
     this.#inboundSockets.add(socket)
-    socket.setNoDelay(true)
     socket.on('error', () => {})
     const onClose = (): void => {
       this.#inboundSockets.delete(socket)
