@@ -13,8 +13,8 @@ import type { ReplicationProbe } from '../replication-probe.ts'
 import type { FollowedPartition } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
 import { HIGH_WATERMARK_DELAY_MS, type PushConnection } from './push-connection.ts'
-import type { SubscribeMessage } from './push-messages.ts'
-import { NO_RECORDS, PushStream, purgeStateOf } from './push-stream.ts'
+import { NO_RECORDS, type SubscribeMessage } from './push-messages.ts'
+import { PushStream, purgeStateOf } from './push-stream.ts'
 
 const WAIT_MS_MAX = 30_000
 /** A follower sends no request while a response arrives. Its link is assumed to carry at least this rate. */

@@ -1,7 +1,9 @@
 // The messages of push replication and their wire format: a length, a kind, a stream id, and the kind's fields.
+import { DecodeError, readInt64, writeInt64 } from '@streambus/protocol'
 
 /** The most record bytes in one message. Larger batches are fetched, because they would delay other partitions. */
 export const PUSH_BYTES_MAX = 256 * 1024
+export const NO_RECORDS = Buffer.alloc(0)
 
 /** The follower asks the leader to continue after the records that a Fetch response had for this partition. */
 export interface SubscribeMessage {
@@ -38,7 +40,7 @@ export type PushMessage =
 
 const KINDS = ['keepalive', 'subscribe', 'records', 'ack', 'end'] as const
 const LENGTH_BYTES = 4
-/** The size of each kind without its length, topic id and records. Every number is a big-endian float64. */
+/** The size of each kind without its length, topic id and records. Every number is an int64. */
 const FIXED_BYTES = { keepalive: 9, subscribe: 41, records: 41, ack: 17, end: 9 }
 export const MESSAGE_BYTES_MAX = FIXED_BYTES.records + PUSH_BYTES_MAX
 
@@ -51,41 +53,61 @@ export function encodedBytes(message: PushMessage): number {
 /** Writes the message with its length at `start`, and returns the position after it. */
 export function encodeMessage(message: PushMessage, target: Buffer, start: number): number {
   let position = target.writeUInt8(KINDS.indexOf(message.kind), start + LENGTH_BYTES)
-  position = target.writeDoubleBE(message.streamId, position)
-  if (message.kind === 'ack') position = target.writeDoubleBE(message.offset, position)
+  position = put(target, position, message.streamId)
+  if (message.kind === 'ack') position = put(target, position, message.offset)
   else if (message.kind === 'records') {
-    position = target.writeDoubleBE(message.endOffset, position)
-    position = target.writeDoubleBE(message.highWatermark, position)
-    position = target.writeDoubleBE(message.purgeLimit, position)
-    position = target.writeDoubleBE(message.purgedOffset, position)
+    position = put(target, position, message.endOffset)
+    position = put(target, position, message.highWatermark)
+    position = put(target, position, message.purgeLimit)
+    position = put(target, position, message.purgedOffset)
     target.set(message.records, position)
     position += message.records.length
   } else if (message.kind === 'subscribe') {
     for (const value of [message.sessionId, message.sessionEpoch, message.index, message.logEndOffset])
-      position = target.writeDoubleBE(value, position)
+      position = put(target, position, value)
     position += target.write(message.topicId, position, 'latin1')
   }
   target.writeInt32BE(position - start - LENGTH_BYTES, start)
   return position
 }
 
+function put(target: Buffer, position: number, value: number): number {
+  writeInt64(target, position, value)
+  return position + 8
+}
+
 /** Decodes the bytes after the length, or returns null if they are invalid. Records remain a view of `body`. */
 export function decodeMessage(body: Buffer): PushMessage | null {
   const kind = KINDS[body[0] ?? -1]
-  if (kind === undefined || body.length < FIXED_BYTES[kind]) return null
-  const fixedBytes = FIXED_BYTES[kind]
-  const numbers: number[] = []
-  for (let position = 1; position < fixedBytes; position += 8) numbers.push(body.readDoubleBE(position))
-  if (!numbers.every(Number.isSafeInteger)) return null
-  if (kind === 'records') {
-    const [streamId = 0, endOffset = 0, highWatermark = 0, purgeLimit = 0, purgedOffset = 0] = numbers
-    return { kind, streamId, endOffset, highWatermark, purgeLimit, purgedOffset, records: body.subarray(fixedBytes) }
+  try {
+    return kind === undefined || body.length < FIXED_BYTES[kind] ? null : decodeFields(kind, body)
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
   }
-  if (kind === 'subscribe') {
-    const [streamId = 0, sessionId = 0, sessionEpoch = 0, index = 0, logEndOffset = 0] = numbers
-    const topicId = body.toString('latin1', fixedBytes)
-    return { kind, streamId, sessionId, sessionEpoch, index, logEndOffset, topicId }
+}
+
+function decodeFields(kind: PushMessage['kind'], body: Buffer): PushMessage {
+  const streamId = readInt64(body, 1)
+  if (kind === 'ack') return { kind, streamId, offset: readInt64(body, 9) }
+  if (kind === 'records')
+    return {
+      kind,
+      streamId,
+      endOffset: readInt64(body, 9),
+      highWatermark: readInt64(body, 17),
+      purgeLimit: readInt64(body, 25),
+      purgedOffset: readInt64(body, 33),
+      records: body.length === FIXED_BYTES.records ? NO_RECORDS : body.subarray(FIXED_BYTES.records)
+    }
+  if (kind !== 'subscribe') return { kind, streamId }
+  return {
+    kind,
+    streamId,
+    sessionId: readInt64(body, 9),
+    sessionEpoch: readInt64(body, 17),
+    index: readInt64(body, 25),
+    logEndOffset: readInt64(body, 33),
+    topicId: body.toString('latin1', FIXED_BYTES.subscribe)
   }
-  const [streamId = 0, offset = 0] = numbers
-  return kind === 'ack' ? { kind, streamId, offset } : { kind, streamId }
 }

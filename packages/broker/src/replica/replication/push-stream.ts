@@ -7,9 +7,7 @@ import type { Replica } from '../replica.ts'
 import type { ReplicationProbe } from '../replication-probe.ts'
 import type { FollowedPartition } from './follower-fetch-state.ts'
 import type { PushConnection } from './push-connection.ts'
-import { PUSH_BYTES_MAX, type RecordsMessage, type SubscribeMessage } from './push-messages.ts'
-
-export const NO_RECORDS = Buffer.alloc(0)
+import { NO_RECORDS, PUSH_BYTES_MAX, type RecordsMessage, type SubscribeMessage } from './push-messages.ts'
 
 export interface PushStreamOptions {
   readonly leadership: Leadership

@@ -39,7 +39,7 @@ function connect() {
   return { connection, socket, writes, clock, pool, received, end }
 }
 
-const NUMBERS = '3ff00000000000004000000000000000400800000000000040100000000000004014000000000000'
+const NUMBERS = '00000000000000010000000000000002000000000000000300000000000000040000000000000005'
 test.each<[PushMessage, string]>([
   [{ kind: 'keepalive', streamId: 0 }, '00000009000000000000000000'],
   [
@@ -47,8 +47,8 @@ test.each<[PushMessage, string]>([
     `0000002a01${NUMBERS}61`
   ],
   [recordsOf(Buffer.from('a')), `0000002a02${NUMBERS}61`],
-  [ACK, '00000011033ff00000000000004000000000000000'],
-  [{ kind: 'end', streamId: 1 }, '00000009043ff0000000000000']
+  [ACK, '000000110300000000000000010000000000000002'],
+  [{ kind: 'end', streamId: 1 }, '00000009040000000000000001']
 ])('a message has its released bytes: %o', (message, hex) => {
   expect(encode(message).toString('hex')).toBe(hex)
   expect(decodeMessage(Buffer.from(hex, 'hex').subarray(4))).toEqual(message)

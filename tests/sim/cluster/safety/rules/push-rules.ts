@@ -49,7 +49,7 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
     if (sent.kind !== 'records') return
     const subscription = byConnection.get(connection)?.get(sent.streamId)
     if (subscription === undefined) return rule(false, connection, 'pushes after the end of a stream')
-    const { message, partition, stream } = subscription
+    const { partition, stream } = subscription
     const { endOffset, records } = sent
     rule(endOffset > stream.sentOffset === records.length > 0, connection, 'pushes a wrong end offset')
     if (records.length === 0) return
@@ -58,7 +58,6 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
     stream.unacked.push({ endOffset, bytes: records.length, sentMs: replication.clock.monotonicMs() })
     const unackedBytes = stream.unacked.reduce((sum, { bytes }) => sum + bytes, 0)
     rule(unackedBytes <= partition.requested.partitionMaxBytes, connection, 'exceeds the window of a stream')
-    rule(fetches.partitionOf(connection.peerId, message) === partition, connection, 'pushes for an earlier request')
   }
   const watch = (connection: PushConnection): Map<number, Subscription> => {
     const subscriptions = new Map<number, Subscription>()
@@ -73,6 +72,10 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
 
   intercept(replication, 'handleSubscribe', (subscribe, connection, message) => {
     const subscriptions = byConnection.get(connection) ?? watch(connection)
+    for (const open of subscriptions.values()) {
+      const isCurrent = fetches.partitionOf(connection.peerId, open.message) === open.partition
+      rule(isCurrent, connection, 'keeps the stream of an earlier request')
+    }
     if (random.chance(FORGERY_CHANCE))
       for (const field of ['sessionId', 'sessionEpoch', 'logEndOffset'])
         rule(!subscribe(connection, { ...message, [field]: -2 }), connection, `accepts a wrong ${field}`)
