@@ -18,7 +18,8 @@ const MAIN = fileURLToPath(new URL('../packages/cli/src/main.ts', import.meta.ur
 export interface BrokerProcessOptions {
   /** Options of node itself, such as --cpu-prof. */
   readonly nodeArguments?: readonly string[]
-  readonly environment?: Readonly<Record<string, string>>
+  /** A value of undefined removes the variable. */
+  readonly environment?: Readonly<NodeJS.ProcessEnv>
   /** The listener address, if `environment` sets it. Default: a free port. */
   readonly address?: Address
   /** The entry script. Default: the unbundled sources, whose file names appear in CPU profiles. */
@@ -35,7 +36,7 @@ export class BrokerProcess {
   readonly adminAddress: Address
   readonly directory: string
   /** The `environment` option, kept for starting a replacement broker. */
-  readonly environment: Readonly<Record<string, string>>
+  readonly environment: Readonly<NodeJS.ProcessEnv>
   /** The time from spawn to the first successful ApiVersions response. */
   readonly readyMs: number
   readonly #child: ChildProcess

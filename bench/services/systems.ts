@@ -28,7 +28,13 @@ function threeFreePorts(): Promise<number[]> {
 export async function startStreamBus(name: string, checkout?: string): Promise<System> {
   const main = bundledCommand(checkout)
   const inspectorPorts = await threeFreePorts()
-  const brokers = await startBrokers(id => ({ main, nodeArguments: [`--inspect-port=${inspectorPorts[id - 1]}`] }))
+  // Earlier releases reject this setting, and the workload deletes no topic on these brokers.
+  const environment = { STREAMBUS_DELETE_TOPIC_RETENTION_MS: undefined }
+  const brokers = await startBrokers(id => ({
+    main,
+    environment,
+    nodeArguments: [`--inspect-port=${inspectorPorts[id - 1]}`]
+  }))
   const pids = brokers.map(({ pid }) => pid)
   return { name, bootstrap: bootstrapOf(brokers), pids, inspectorPorts, close: () => discardBrokers(brokers) }
 }
