@@ -15,12 +15,16 @@ export interface Run extends Shape {
   readonly bootstrap: string
   readonly topic: string
   readonly seconds: number
+  /** If set, the run stops as soon as its p99 can no longer be under this limit. */
+  readonly p99LimitMs?: number
 }
 
 /** Starts measuring, and resolves to a function that stops and returns the totals by name. */
 export type Meter = (consumerPid: number) => Promise<() => Promise<Record<string, number>>>
 
 export interface Result {
+  /** When each record was scheduled to be sent, on the monotonic clock. */
+  readonly sentAtMs: readonly number[]
   readonly latenciesMs: readonly number[]
   /** The meter's totals, divided by the record count. */
   readonly perRecord: Readonly<Record<string, number>>
@@ -28,14 +32,6 @@ export interface Result {
 
 /** A run fails if it takes this much longer than its load. */
 const OVERTIME_MS_MAX = 90_000
-
-/** Latency counts from the send call, so it does not show a producer that could not keep its rate. */
-function warnIfBehind({ bootstrap, seconds }: Run, sendingMs: number): void {
-  if (sendingMs <= seconds * 1100) return
-  console.error(
-    `WARNING: the producer for ${bootstrap} took ${(sendingMs / 1000).toFixed(1)} s instead of ${seconds} s`
-  )
-}
 
 /** A child process that is controlled by lines on stdin and stdout. */
 export class LineProcess {
@@ -72,10 +68,15 @@ export class LineProcess {
 
 /**
  * The processes outlive a run, so that a JVM stays warm. Each reads the command
- * `produce|consume BOOTSTRAP TOPIC PARTITIONS RATE RECORD_BYTES LEAD_IN COUNT`, and after each step prints a line and
- * waits for one. The steps are: find the log end offsets (consumer only); transfer LEAD_IN records, which opens the
- * connections; transfer COUNT records; close. A value starts with its send time on the monotonic clock, and the
- * consumer's line lists the latencies in nanoseconds.
+ * `produce|consume BOOTSTRAP TOPIC PARTITIONS RATE RECORD_BYTES LEAD_IN COUNT LIMIT_MS`, and after each step prints a
+ * line and waits for one. The steps are: find the log end offsets (consumer only); transfer LEAD_IN records, which
+ * opens the connections; transfer COUNT records; close.
+ *
+ * A value starts with its scheduled send time on the monotonic clock, so the latency includes the delay of a producer
+ * that cannot keep the rate. The consumer's line lists each record's send time and latency, in nanoseconds.
+ *
+ * Unless LIMIT_MS is 0, the consumer stops when more than 1 % of COUNT records have reached that latency. The producer
+ * stops when its next line arrives early.
  */
 export class Client {
   readonly name: string
@@ -87,11 +88,11 @@ export class Client {
     this.#command = command
   }
 
-  /** Throws unless every record arrives. */
+  /** Throws unless every record arrives or the run exceeds `p99LimitMs`. */
   async run(run: Run, meter: Meter): Promise<Result> {
-    const { bootstrap, topic, partitions, rate, recordBytes, seconds } = run
+    const { bootstrap, topic, partitions, rate, recordBytes, seconds, p99LimitMs = 0 } = run
     const count = rate * seconds
-    const command = [bootstrap, topic, partitions, rate, recordBytes, rate, count].join(' ')
+    const command = [bootstrap, topic, partitions, rate, recordBytes, rate, count, p99LimitMs].join(' ')
     this.#processes ??= [new LineProcess(this.#command), new LineProcess(this.#command)]
     const [producer, consumer] = this.#processes
     const timeout = setTimeout(() => void this.close(), seconds * 1000 + OVERTIME_MS_MAX)
@@ -99,17 +100,20 @@ export class Client {
       await consumer.request(`consume ${command}`)
       await Promise.all([consumer.request(), producer.request(`produce ${command}`)])
       const stop = await meter(consumer.pid)
-      const startMs = performance.now()
-      const transfer = Promise.all([consumer.request(), producer.request()])
+      const [received, sent] = [consumer.request(), producer.request()]
+      // Waits for the consumer, unless the producer exits first.
+      const transfer = Promise.race([received, sent.then(() => received)])
       await Promise.allSettled([transfer])
-      const tookMs = performance.now() - startMs
       const totals = Object.entries(await stop())
-      const [latencies] = await transfer
+      const timesMs = (await transfer).split(' ').map(ns => Number(ns) / 1e6)
       await Promise.all([consumer.request(), producer.request()])
-      const latenciesMs = latencies.split(' ').map(ns => Number(ns) / 1e6)
-      if (latenciesMs.length !== count) throw new Error(`${latenciesMs.length} records arrived instead of ${count}`)
-      warnIfBehind(run, tookMs - latenciesMs.reduce((a, b) => Math.max(a, b)))
-      return { latenciesMs, perRecord: Object.fromEntries(totals.map(([name, total]) => [name, total / count])) }
+      const sentAtMs = timesMs.filter((_, index) => index % 2 === 0)
+      const latenciesMs = timesMs.filter((_, index) => index % 2 === 1)
+      const { length } = latenciesMs
+      const isOverLimit = p99LimitMs > 0 && latenciesMs.filter(ms => ms >= p99LimitMs).length > count / 100
+      if (length !== count && !isOverLimit) throw new Error(`${length} records arrived instead of ${count}`)
+      const perRecord = Object.fromEntries(totals.map(([name, total]) => [name, total / length]))
+      return { sentAtMs, latenciesMs, perRecord }
     } catch (error) {
       await this.close()
       throw error

@@ -3,16 +3,21 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type net from 'node:net'
 import { createInterface } from 'node:readline'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import type { Shape } from './client.ts'
 import { connect, frameEnd, LENGTH_BYTES, onAcknowledged, onFrames } from './floor-frames.ts'
 
 const LINGER_MS = 5
-const input = createInterface(process.stdin)[Symbol.asyncIterator]()
+const lines = createInterface(process.stdin)
+const input = lines[Symbol.asyncIterator]()
 
 async function checkpoint(report = 'ok'): Promise<void> {
   console.log(report)
   await input.next()
+}
+
+function nowNs(): number {
+  return Number(process.hrtime.bigint())
 }
 
 /** Like the Java producer, sends all batches for a leader when the oldest has lingered. */
@@ -57,12 +62,17 @@ async function produce(sockets: readonly net.Socket[], shape: Shape, phases: rea
   const leaders = sockets.map(socket => new Accumulator(socket))
   const padding = randomBytes(shape.recordBytes)
   for (const records of phases) {
-    const startMs = performance.now()
-    for (let index = 0; index < records; index++) {
-      const waitMs = startMs + (index * 1000) / shape.rate - performance.now()
+    const stop = new AbortController()
+    lines.once('line', () => stop.abort())
+    const startNs = nowNs()
+    for (let index = 0; index < records && !stop.signal.aborted; index++) {
+      const dueNs = startNs + Math.round((index * 1e9) / shape.rate)
+      const waitMs = (dueNs - nowNs()) / 1e6
       if (waitMs > 0.5) await sleep(waitMs)
+      // A producer that is behind its schedule must still send its batches.
+      else if (index % 100 === 0) await nextTurn()
       const record = Buffer.from(padding)
-      record.writeBigInt64BE(process.hrtime.bigint())
+      record.writeDoubleBE(Math.min(dueNs, nowNs()))
       const partition = Math.floor(Math.random() * shape.partitions)
       leaders[partition % leaders.length]?.append(partition, record)
     }
@@ -71,32 +81,44 @@ async function produce(sockets: readonly net.Socket[], shape: Shape, phases: rea
   }
 }
 
-async function consume(sockets: readonly net.Socket[], shape: Shape, phases: readonly number[]): Promise<void> {
-  const latencies: bigint[] = []
+async function consume(
+  sockets: readonly net.Socket[],
+  shape: Shape,
+  phases: readonly number[],
+  limitMs: number
+): Promise<void> {
+  const times: number[] = []
+  let limitNs = 0
+  let late = 0
   const receive = (frames: Buffer): void => {
-    const now = process.hrtime.bigint()
+    const now = nowNs()
     for (let start = 0; start < frames.length; start = frameEnd(frames, start)) {
       const end = frameEnd(frames, start)
       for (let at = start + LENGTH_BYTES; at < end; at += shape.recordBytes) {
-        latencies.push(now - frames.readBigInt64BE(at))
+        const sent = frames.readDoubleBE(at)
+        times.push(sent, now - sent)
+        if (limitNs > 0 && now - sent >= limitNs) late++
       }
     }
   }
   for (const socket of sockets) onFrames(socket, receive)
   await checkpoint()
   for (const records of phases) {
-    while (latencies.length < records) await sleep(20)
-    await checkpoint(latencies.splice(0).join(' '))
+    const isDone = (): boolean => times.length >= 2 * records || late > records / 100
+    while (!isDone()) await sleep(20)
+    // The limit applies after the lead-in.
+    limitNs = limitMs * 1e6
+    await checkpoint(times.splice(0).join(' '))
   }
 }
 
 for (let line = await input.next(); line.done !== true; line = await input.next()) {
   const [role, bootstrap = '', _topic, ...numbers] = line.value.split(' ')
-  const [partitions = 0, rate = 0, recordBytes = 0, ...phases] = numbers.map(Number)
+  const [partitions = 0, rate = 0, recordBytes = 0, leadIn = 0, count = 0, limitMs = 0] = numbers.map(Number)
   const isProducer = role === 'produce'
   const sockets = bootstrap.split(',').map(ports => connect(Number(ports.split(':')[isProducer ? 0 : 1])))
   await Promise.all(sockets.map(socket => once(socket, 'connect')))
-  await (isProducer ? produce : consume)(sockets, { partitions, rate, recordBytes }, phases)
+  await (isProducer ? produce : consume)(sockets, { partitions, rate, recordBytes }, [leadIn, count], limitMs)
   for (const socket of sockets) socket.destroy()
   console.log('closed')
 }

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import type { HeapProfiler } from 'node:inspector'
 import { text } from 'node:stream/consumers'
-import { eventually } from '../../tools/wait.ts'
 import { cpuMsOf } from '../broker-process.ts'
 import type { Meter } from './client.ts'
+import { openInspector } from './inspector.ts'
 import type { System } from './systems.ts'
 
 /** Stops counting and returns the count. */
@@ -71,23 +71,13 @@ export function perfCounts(output: string): number[] {
 /** V8's estimate for the main thread's heap, including collected objects. Excludes the contents of Buffers. */
 async function sampleAllocations(port: number, pid: number | undefined): Promise<Stop> {
   if (pid === undefined || process.platform === 'win32') return async () => Number.NaN
-  process.kill(pid, 'SIGUSR1')
-  let url = ''
-  await eventually(async () => {
-    const targets = await fetch(`http://127.0.0.1:${port}/json/list`)
-    url = ((await targets.json()) as [{ webSocketDebuggerUrl: string }])[0].webSocketDebuggerUrl
-  })
-  const socket = new WebSocket(url)
-  await once(socket, 'open')
-  const call = async (method: string, params = {}): Promise<{ profile?: HeapProfiler.SamplingHeapProfile }> => {
-    socket.send(JSON.stringify({ id: 1, method, params }))
-    const [{ data }] = await once(socket, 'message', { signal: AbortSignal.timeout(60_000) })
-    return JSON.parse(data).result ?? {}
-  }
+  const inspector = await openInspector(pid, port)
   const collected = { includeObjectsCollectedByMajorGC: true, includeObjectsCollectedByMinorGC: true }
-  await call('HeapProfiler.startSampling', collected)
+  await inspector.call('HeapProfiler.startSampling', collected)
   return async () => {
-    const { profile } = await call('HeapProfiler.stopSampling').finally(() => socket.close())
+    const { profile } = await inspector
+      .call<HeapProfiler.StopSamplingReturnType>('HeapProfiler.stopSampling')
+      .finally(() => inspector.close())
     const bytesOf = ({ selfSize, children }: HeapProfiler.SamplingHeapProfileNode): number =>
       sum([selfSize, ...children.map(bytesOf)])
     return profile === undefined ? Number.NaN : bytesOf(profile.head)

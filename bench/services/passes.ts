@@ -1,20 +1,33 @@
 // The passes of the service benchmark. Each interleaves its runs on all systems and records their figures.
+import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createTopic, deleteTopic, LATEST, listOffsets, withClient } from '@streambus/client'
 import { quantile } from '../../tools/quantile.ts'
 import { type Figures, record } from '../figures.ts'
 import { BARE, KAFKA } from '../kafka/aims.ts'
-import { Client, type Meter, type Result, type Shape } from './client.ts'
+import { formatCauses, recordEvents } from './causes.ts'
+import { Client, type Meter, type Result, type Run, type Shape } from './client.ts'
 import { countingMeter, cpuMeter, peakResidentMb, wireMeter } from './meters.ts'
+import { bisect, descend, interleave, type RateSearch } from './rate-search.ts'
 import { FLOOR_CLIENT, type System } from './systems.ts'
-import { figureName, IDLE_SHAPE, PEAK_MEMORY, shapeOf } from './targets.ts'
+import { figureName, IDLE_SHAPE, P99_LIMIT_MS, PEAK_MEMORY, rateName, shapeOf } from './targets.ts'
 
 export interface Plan {
   readonly shapes: readonly Shape[]
   readonly seconds: number
   readonly repeats: number
   readonly warmUpSeconds: number
+  /** The length of a run that must include a checkpoint. */
+  readonly longSeconds: number
+  /** The partition counts of the rate pass. */
+  readonly partitions: readonly number[]
+  /** The rates of the rate pass, in ascending order. */
+  readonly rates: readonly number[]
+  /** The names of the systems whose rates are confirmed with long runs. */
+  readonly confirmed: readonly string[]
 }
+
+type Pair = readonly [System, Client]
 
 const WARM_UP_SHAPE = shapeOf('30x2000')
 /** The baseline in floor-server.ts has little code to compile, so its warm-up is shorter. */
@@ -43,14 +56,16 @@ export class Passes {
 
   /** Creates all topics first, so that every shape runs beside the same idle partitions. */
   async warmUp(): Promise<void> {
-    const { shapes, warmUpSeconds } = this.#plan
-    for (const system of this.#systems) for (const shape of shapes) await this.#topicOn(system, shape)
+    const { shapes, partitions, warmUpSeconds } = this.#plan
+    for (const count of [...shapes.map(shape => shape.partitions), ...partitions]) {
+      for (const system of this.#systems) await this.#topicOn(system, count)
+    }
     if (warmUpSeconds === 0) return
     for (const [system, client] of this.#pairs()) {
       const total = system.name === BARE ? Math.min(warmUpSeconds, FLOOR_WARM_UP_SECONDS_MAX) : warmUpSeconds
       const seconds = Math.ceil(total / Math.max(1, this.#clients.length))
       console.error(`warming up ${system.name} with ${client.name} for ${seconds} s`)
-      await this.#run([system, client], WARM_UP_SHAPE, cpuMeter(system), seconds)
+      await this.#run([system, client], WARM_UP_SHAPE, cpuMeter(system), { seconds })
     }
   }
 
@@ -73,6 +88,30 @@ export class Passes {
     }
   }
 
+  async rate(): Promise<void> {
+    const { rates, confirmed } = this.#plan
+    for (const partitions of this.#plan.partitions) {
+      const searches = this.#pairs().map(pair => [pair, bisect(rates)] as const)
+      const confirmations = (await this.#search(searches, partitions, 'short runs'))
+        .filter(([[system], rate]) => confirmed.includes(system.name) && !Number.isNaN(rate))
+        .map(([pair, rate]) => [pair, descend(rates, rate)] as const)
+      await this.#search(confirmations, partitions, 'confirmed')
+    }
+  }
+
+  /** Prints a table for each run. The probe knows only the files of StreamBus. */
+  async causes(): Promise<void> {
+    for (const shape of this.#plan.shapes) {
+      for (const [system, client] of this.#pairs().filter(([{ name }]) => name !== KAFKA && name !== BARE)) {
+        const stop = await recordEvents(system)
+        const result = await this.#run([system, client], shape, cpuMeter(system), { seconds: this.#plan.longSeconds })
+        const events = await stop()
+        const title = figureName(client.name, shape, system.name)
+        if (result !== null) console.log(`\n${formatCauses(title, result, events)}`)
+      }
+    }
+  }
+
   async counts(): Promise<void> {
     for (const shape of this.#plan.shapes) {
       for (const pair of this.#pairs()) {
@@ -85,7 +124,7 @@ export class Passes {
   /** Replication does not change the consumer's traffic, so the topic has one replica. */
   async wire(): Promise<void> {
     for (const pair of this.#pairs().filter(([, client]) => client.name === 'java')) {
-      await this.#topicOn(pair[0], IDLE_SHAPE, 1)
+      await this.#topicOn(pair[0], IDLE_SHAPE.partitions, 1)
       const result = await this.#run(pair, IDLE_SHAPE, wireMeter)
       this.#record(pair, IDLE_SHAPE, 'per record', { 'consumer bytes': Number.NaN, ...result?.perRecord })
     }
@@ -101,7 +140,31 @@ export class Passes {
     }
   }
 
-  #pairs(): (readonly [System, Client])[] {
+  /** Runs the searches, and records and returns their results. */
+  async #search(
+    searches: readonly (readonly [Pair, RateSearch])[],
+    partitions: number,
+    runs: 'short runs' | 'confirmed'
+  ): Promise<[Pair, number][]> {
+    const seconds = runs === 'confirmed' ? this.#plan.longSeconds : this.#plan.seconds
+    const passes = async ([system, client]: Pair, rate: number): Promise<boolean | null> => {
+      const shape = shapeOf(`${partitions}x${rate}`)
+      const result = await this.#run([system, client], shape, cpuMeter(system), { seconds, p99LimitMs: P99_LIMIT_MS })
+      if (result === null) return null
+      const p99 = quantile(result.latenciesMs, 0.99)
+      const progress = `${(result.latenciesMs.length / rate).toFixed(1)} of ${seconds} s`
+      console.error(`${figureName(client.name, shape, system.name)}: p99 ${p99.toFixed(2)} after ${progress}`)
+      return p99 < P99_LIMIT_MS
+    }
+    const results: [Pair, number][] = []
+    for await (const [pair, rate] of interleave(searches, passes)) {
+      this.#recordFigure(pair, client => rateName(client, partitions, runs), 'records/s', rate)
+      results.push([pair, rate])
+    }
+    return results
+  }
+
+  #pairs(): Pair[] {
     const brokers = this.#systems.filter(({ name }) => name !== BARE)
     const floors = this.#systems.filter(({ name }) => name === BARE)
     return [
@@ -112,15 +175,18 @@ export class Passes {
 
   /** A failed run returns null and does not stop the others. */
   async #run(
-    [system, client]: readonly [System, Client],
+    [system, client]: Pair,
     shape: Shape,
     meter: Meter,
-    seconds = this.#plan.seconds
+    limits: Pick<Run, 'seconds' | 'p99LimitMs'> = { seconds: this.#plan.seconds }
   ): Promise<Result | null> {
     try {
-      const topic = await this.#topicOn(system, shape)
+      const topic = await this.#topicOn(system, shape.partitions)
       if (this.#isClosed) throw new Error('interrupted')
-      return await client.run({ ...shape, bootstrap: system.bootstrap, topic, seconds }, meter)
+      const result = await client.run({ ...shape, ...limits, bootstrap: system.bootstrap, topic }, meter)
+      // Kafka does not fsync, so the kernel would write its records during the run of another system.
+      if (system.name === KAFKA) execFileSync('sync')
+      return result
     } catch (error) {
       if (this.#isClosed) throw error
       this.failures++
@@ -129,20 +195,22 @@ export class Passes {
     }
   }
 
-  /** Records the results. The bare Node baseline has its own client, so its results go into every client's rows. */
-  #record([system, client]: readonly [System, Client], shape: Shape, unit: string, values: Result['perRecord']): void {
+  /** The bare Node baseline has its own client, so its results go into every client's rows. */
+  #recordFigure([system, client]: Pair, nameOf: (client: string) => string, unit: string, value: number): void {
     const rows = client === this.#floorClient && this.#clients.length > 0 ? this.#clients : [client]
+    for (const { name } of rows) record(this.figures, { name: nameOf(name), system: system.name, unit }, value)
+  }
+
+  #record([system, client]: Pair, shape: Shape, unit: string, values: Result['perRecord']): void {
     for (const [quantity, value] of Object.entries(values)) {
-      for (const { name } of rows) {
-        record(this.figures, { name: figureName(name, shape, quantity), system: system.name, unit }, value)
-      }
+      this.#recordFigure([system, client], name => figureName(name, shape, quantity), unit, value)
     }
     const line = Object.entries(values).map(([quantity, value]) => `${quantity} ${value.toFixed(2)}`)
     console.error(`${figureName(client.name, shape, system.name)}: ${line.join(', ').replaceAll('NaN', 'unknown')}`)
   }
 
   /** Creates the topic on first use. */
-  async #topicOn(system: System, { partitions }: Shape, replicationFactor = 3): Promise<string> {
+  async #topicOn(system: System, partitions: number, replicationFactor = 3): Promise<string> {
     const name = `${this.#prefix}-${partitions}`
     const created = this.#topics.get(system) ?? new Set()
     if (system.name === BARE || created.has(name)) return name

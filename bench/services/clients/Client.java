@@ -2,13 +2,13 @@
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.StringJoiner;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -28,7 +28,7 @@ public class Client {
       int[] numbers = Arrays.stream(words).skip(3).mapToInt(Integer::parseInt).toArray();
       int[] phases = {numbers[3], numbers[4]};
       if (words[0].equals("produce")) produce(config, words[2], numbers[1], numbers[2], phases);
-      else consume(config, words[2], numbers[0], phases);
+      else consume(config, words[2], numbers[0], phases, numbers[5]);
     }
   }
 
@@ -45,9 +45,11 @@ public class Client {
       for (int records : phases) {
         long start = System.nanoTime();
         for (int index = 0; index < records; index++) {
-          long wait = start + index * 1_000_000_000L / rate - System.nanoTime();
+          if (index % 100 == 0 && INPUT.ready()) break;
+          long due = start + index * 1_000_000_000L / rate;
+          long wait = due - System.nanoTime();
           if (wait > 500_000) LockSupport.parkNanos(wait);
-          byte[] value = ByteBuffer.wrap(padding.clone()).putLong(System.nanoTime()).array();
+          byte[] value = ByteBuffer.wrap(padding.clone()).putLong(Math.min(due, System.nanoTime())).array();
           producer.send(new ProducerRecord<>(topic, Integer.toString(index).getBytes(), value));
         }
         producer.flush();
@@ -56,23 +58,35 @@ public class Client {
     }
   }
 
-  static void consume(Map<String, Object> config, String topic, int count, int[] phases) throws IOException {
+  static void consume(Map<String, Object> config, String topic, int count, int[] phases, int limitMs)
+      throws IOException {
     List<TopicPartition> partitions = IntStream.range(0, count).mapToObj(i -> new TopicPartition(topic, i)).toList();
     try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       consumer.assign(partitions);
       consumer.seekToEnd(partitions);
       partitions.forEach(consumer::position);
       checkpoint("ok");
-      for (int records : phases) {
-        StringJoiner latencies = new StringJoiner(" ");
-        for (int received = 0; received < records; ) {
-          for (var record : consumer.poll(Duration.ofSeconds(1))) {
-            latencies.add(Long.toString(System.nanoTime() - ByteBuffer.wrap(record.value()).getLong()));
-            received++;
-          }
-        }
-        checkpoint(latencies.toString());
+      receive(consumer, phases[0], 0);
+      receive(consumer, phases[1], limitMs * 1_000_000L);
+    }
+  }
+
+  static void receive(KafkaConsumer<byte[], byte[]> consumer, int records, long limit) throws IOException {
+    long[] times = new long[2 * records];
+    int length = 0;
+    for (int late = 0; length < times.length && late <= records / 100; ) {
+      for (var record : consumer.poll(Duration.ofSeconds(1))) {
+        long sent = ByteBuffer.wrap(record.value()).getLong();
+        long latency = System.nanoTime() - sent;
+        times[length++] = sent;
+        times[length++] = latency;
+        if (limit > 0 && latency >= limit) late++;
       }
     }
+    // The line of a long run is too large to build on the heap.
+    var line = new PrintWriter(System.out);
+    for (int index = 0; index < length; index++) line.append(index == 0 ? "" : " ").print(times[index]);
+    line.flush();
+    checkpoint("");
   }
 }

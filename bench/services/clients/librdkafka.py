@@ -1,10 +1,11 @@
 # The librdkafka producer and consumer of the service workload. ../client.ts describes the commands.
 import os
+import select
 import struct
 import sys
 import time
 
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import OFFSET_END, Consumer, Producer, TopicPartition
 
 STAMP = struct.Struct(">q")
 
@@ -14,37 +15,47 @@ def checkpoint(report="ok"):
     sys.stdin.readline()
 
 
-def produce(bootstrap, topic, _partitions, rate, record_bytes, lead_in, count):
-    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "log_level": 3})
+def produce(bootstrap, topic, _partitions, rate, record_bytes, lead_in, count, _limit_ms):
+    # An overload must show as latency, not as an error of a full queue.
+    unbounded = {"queue.buffering.max.messages": 0}
+    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "log_level": 3, **unbounded})
     producer.list_topics(topic)
     padding = os.urandom(record_bytes - STAMP.size)
     for records in (lead_in, count):
-        start = time.monotonic()
+        start = time.monotonic_ns()
         for index in range(records):
-            wait = start + index / rate - time.monotonic()
-            if wait > 0.0005:
+            if index % 100 == 0:
                 producer.poll(0)
-                time.sleep(wait)
-            producer.produce(topic, STAMP.pack(time.monotonic_ns()) + padding, b"%d" % index)
+                if select.select([sys.stdin], [], [], 0)[0]:
+                    break
+            due = start + index * 1_000_000_000 // rate
+            wait = due - time.monotonic_ns()
+            if wait > 500_000:
+                time.sleep(wait / 1e9)
+            producer.produce(topic, STAMP.pack(min(due, time.monotonic_ns())) + padding, b"%d" % index)
         producer.flush()
         checkpoint()
 
 
-def consume(bootstrap, topic, partitions, _rate, _record_bytes, lead_in, count):
+def consume(bootstrap, topic, partitions, _rate, _record_bytes, lead_in, count, limit_ms):
     # The binding requires a group id, but the consumer never joins the group.
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "-", "enable.auto.commit": False, "log_level": 3})
-    ends = [consumer.get_watermark_offsets(TopicPartition(topic, index))[1] for index in range(partitions)]
-    consumer.assign([TopicPartition(topic, index, end) for index, end in enumerate(ends)])
+    ends = [TopicPartition(topic, index, OFFSET_END) for index in range(partitions)]
+    consumer.assign(consumer.offsets_for_times(ends))
     checkpoint()
-    for records in (lead_in, count):
-        latencies = []
-        while len(latencies) < records:
+    for records, limit in ((lead_in, 0), (count, limit_ms * 1_000_000)):
+        times = []
+        late = 0
+        while len(times) < 2 * records and late <= records // 100:
             record = consumer.poll()
             if record.error():
                 print(record.error(), file=sys.stderr)
-            else:
-                latencies.append(time.monotonic_ns() - STAMP.unpack_from(record.value())[0])
-        checkpoint(" ".join(map(str, latencies)))
+                continue
+            (sent,) = STAMP.unpack_from(record.value())
+            latency = time.monotonic_ns() - sent
+            times += (sent, latency)
+            late += 0 < limit <= latency
+        checkpoint(" ".join(map(str, times)))
     consumer.close()
 
 
