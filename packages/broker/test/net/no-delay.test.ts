@@ -68,7 +68,7 @@ test.each([false, true])('Raft, replication, client and HTTP connections have TC
   const { hostname: host, port } = new URL(`kafka://${cluster.bootstrap.split(',')[0]}`)
   const security = ca === undefined ? null : { tls: { ca, checksHostName: true, checksCertificate: true }, login: null }
   const client = await Connection.open({ address: { host, port: Number(port) }, clientId: 'test', security })
-  client.close()
+  await client.close()
   expect(new Set(connections)).toEqual(new Set(['opened with TCP_NODELAY', 'accepted with TCP_NODELAY']))
 })
 
