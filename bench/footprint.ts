@@ -22,7 +22,7 @@ const NAMES = [
   'resident memory idle, bundled'
 ]
 
-/** Builds the bundled CLI, which installations and repeated `npm start` runs use, and returns its entry script. */
+/** Builds the bundled CLI, which installations and `npm start` use, and returns its entry script. */
 export function bundledCommand(checkout = path.dirname(import.meta.dirname)): string {
   execFileSync(process.execPath, [path.join(checkout, 'tools/package/for-clone.mjs')], { stdio: 'ignore' })
   return path.join(checkout, 'packages/cli/bin/streambus.js')

@@ -4,8 +4,8 @@
 //
 // `(node tools/setup.mjs) && exec node …` is valid in both sh and cmd.exe. The parentheses keep sh from caching the
 // location of the old Node. Without `exec`, dash stays between npm and the broker, and does not forward signals.
-import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -99,32 +99,17 @@ export function findNode(root, own = process.execPath) {
   return own
 }
 
-/** Changes with each commit that is made, pulled or checked out; '' outside of Git. */
-function stateOf(root) {
-  const { size, mtimeMs } = statSync(join(root, '.git/logs/HEAD'), { throwIfNoEntry: false }) ?? {}
-  return size === undefined ? '' : `${size} ${mtimeMs}`
+/** Bundles the sources if they have changed. A broker that runs from its sources needs much more memory. */
+async function ensureBundle(root, node) {
+  const { bundleOf } = await import('./package/in-clone.mjs')
+  if (bundleOf('cli/src/main.ts') !== null) return
+  const bundler = 'tools/package/for-clone.mjs'
+  const { status } = spawnSync(node, [join(root, bundler)], { stdio: 'ignore', windowsHide: true })
+  if (status !== 0)
+    say([`bundling failed, so the broker runs from its sources and uses more memory; "node ${bundler}" shows why`])
 }
 
-/** Bundles the sources in the background, once per commit, for faster starts. Edited sources run unbundled. */
-export function bundleOnce(root, node) {
-  const folder = join(root, 'node_modules', '.cache')
-  const note = join(folder, 'streambus-bundled')
-  const state = stateOf(root)
-  try {
-    if (existsSync(note) && readFileSync(note, 'utf8') === state) return
-    mkdirSync(folder, { recursive: true })
-    writeFileSync(note, state)
-  } catch {
-    // A read-only clone only starts more slowly.
-    return
-  }
-  const bundler = join(root, 'tools/package/for-clone.mjs')
-  spawn(node, [bundler], { stdio: 'ignore', detached: true, windowsHide: true })
-    .on('error', () => {})
-    .unref()
-}
-
-function main(root) {
+async function main(root) {
   if (!isInstalled(root) && !install(root)) return 1
   const node = findNode(root)
   if (node === undefined) {
@@ -134,11 +119,11 @@ function main(root) {
     ])
     return 1
   }
-  if (process.argv.includes('--bundle')) bundleOnce(root, node)
+  if (process.argv.includes('--bundle')) await ensureBundle(root, node)
   if (isWindows) provideExec(root)
   if (!process.argv.includes('--quiet')) process.stdout.write(`${node}\n`)
   return 0
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
-  process.exitCode = main(fileURLToPath(new URL('..', import.meta.url)))
+  process.exitCode = await main(fileURLToPath(new URL('..', import.meta.url)))

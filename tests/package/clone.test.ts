@@ -4,12 +4,13 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type TempDir, tempDir } from '@streambus/testkit'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 const COMMAND = 'packages/cli/bin/streambus.js'
 const CHILD = 'packages/testkit/src/agent/child-main.js'
-const COPIED = [COMMAND, CHILD, 'tools/package/bundle.mjs', 'tools/package/for-clone.mjs', 'tools/package/in-clone.mjs']
+const TOOLS = ['setup', 'package/bundle', 'package/for-clone', 'package/in-clone']
+const COPIED = [COMMAND, CHILD, ...TOOLS.map(name => `tools/${name}.mjs`)]
 const MAIN = `
 export async function main(): Promise<void> {
   const { word } = await import('./word.ts')
@@ -35,7 +36,8 @@ beforeEach(() => {
   write('packages/cli/src/main.ts', MAIN)
   write('packages/testkit/src/agent/child.ts', "export { main as runChild } from '../../../cli/src/main.ts'")
   write('packages/cli/src/word.ts', "export const word: string = 'one'")
-  fs.mkdirSync(path.join(clone.path, 'node_modules'))
+  for (const file of ['package-lock.json', 'node_modules/.package-lock.json']) write(file, '{}')
+  fs.mkdirSync(path.join(clone.path, 'node_modules/.bin'))
   fs.symlinkSync(path.join(ROOT, 'node_modules/rolldown'), path.join(clone.path, 'node_modules/rolldown'), 'junction')
 })
 
@@ -53,6 +55,38 @@ test('what was bundled does as the sources, until one changes', () => {
   expect(run(COMMAND)).toBe(`bundle two ${place}`)
   fs.rmSync(path.join(clone.path, 'packages/cli/src/word.ts'))
   expect(() => run(COMMAND)).toThrow('word.ts')
+})
+
+/** Runs the two commands of `npm start`, and returns the output of both. */
+function npmStart(): string {
+  const setup = path.join(fs.realpathSync(clone.path), 'tools/setup.mjs')
+  const { status, stderr } = spawnSync(process.execPath, [setup, '--quiet', '--bundle'], { encoding: 'utf8' })
+  expect(status).toBe(0)
+  return stderr + run(COMMAND)
+}
+
+test('npm start runs a bundle on the first start and after an edit, and otherwise reuses it', () => {
+  expect(npmStart()).toMatch(/^bundle one/)
+  write('packages/cli/src/word.ts', "export const word: string = 'two'")
+  const tomorrow = new Date(Date.now() + 86_400_000)
+  fs.utimesSync(path.join(clone.path, 'packages/cli/src/word.ts'), tomorrow, tomorrow)
+  expect(npmStart()).toMatch(/^bundle two/)
+  write('tools/package/for-clone.mjs', 'process.exit(1)')
+  expect(npmStart()).toMatch(/^bundle two/)
+  write('node_modules/.package-lock.json', '{ "packages": {} }')
+  expect(npmStart(), 'after an installation').toMatch(/^setup: bundling failed.*\nsources two/)
+})
+
+test.skipIf(process.platform === 'win32')("npm start bundles a read-only clone into the user's cache", () => {
+  // A file in place of the folder also stops root, which file modes would not.
+  write('node_modules/.cache', '')
+  write('node_modules/library/index.js', "exports.word = 'library'")
+  write('packages/cli/src/word.ts', "export { word } from 'library'")
+  const home = tempDir('home')
+  onTestFinished(() => home.remove())
+  vi.stubEnv('XDG_CACHE_HOME', path.join(home.path, '.cache'))
+  const place = pathToFileURL(path.join(fs.realpathSync(clone.path), 'packages/cli/x')).pathname
+  expect(npmStart()).toBe(`bundle library ${place}`)
 })
 
 test('npm pack in a fresh clone installs the dependencies, and fails if it still cannot build', () => {

@@ -24,6 +24,10 @@ function relativePath(from, to) {
   return path.relative(from, to).replaceAll(path.sep, '/')
 }
 
+function urlPath(file) {
+  return file.split('/').map(encodeURIComponent).join('/')
+}
+
 /** 'cli/src/main.ts' → 'cli/src/main.js': where a source would be if each had a file of its own. */
 function placeOf(id) {
   return relativePath(PACKAGES, id).replace(/\.ts$/, '.js')
@@ -66,7 +70,7 @@ function places(folder, home, sources) {
       const from = target => relativePath(path.dirname(path.join(folder, fileName)), path.join(home, target))
       return code
         .replaceAll(/^import (?:(\w+),? ?)?(?:\{([^}]*)\} )?from "(node:[\w/]+)";/gm, withoutImport)
-        .replaceAll(/PLACE_OF\("([^"]*)"\)/g, (_, place) => `new URL("${from(place)}", import.meta.url).href`)
+        .replaceAll(/PLACE_OF\("([^"]*)"\)/g, (_, place) => `new URL("${urlPath(from(place))}", import.meta.url).href`)
         .replaceAll(/FOLDER_OF\("([^"]*)"\)/g, (_, place) => `(import.meta.dirname + "/${from(place)}")`)
         .replaceAll(/[^\0-\x7f]/g, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
     }
@@ -107,9 +111,9 @@ export async function bundle(sources, folder, home = folder) {
       !isResolved && importer.startsWith(PACKAGES) && !OURS.test(id) && !path.isAbsolute(id) && !CARRIED.test(id),
     plugins: [places(folder, home, sources), levelBinaries(folder, folder === home)]
   })
-  // A clone gets new files beside those that its brokers run from.
+  // A clone gets new files beside those that its brokers run from. for-clone.mjs writes them.
   const ending = folder === home ? '.js' : '-[hash].js'
-  const { output } = await parts.write({
+  const { output } = await parts[folder === home ? 'write' : 'generate']({
     dir: folder,
     entryFileNames: `[name]${ending}`,
     chunkFileNames: part => `parts/${nameOf(part)}${ending}`,

@@ -1,33 +1,57 @@
-// Bundles the sources of a clone for its own starts, which then take half the time. `npm start` runs this once per
-// commit, and `npm test` on every run; in-clone.mjs uses the result until a source changes.
-import { globSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { constants, setPriority } from 'node:os'
+// Bundles the sources of a clone for its own starts, which then take less time and memory. `npm start` runs this when a
+// source has changed, and `npm test` on every run; in-clone.mjs loads the result.
+import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.mjs'
+import { bundleFolders } from './in-clone.mjs'
 
 const PACKAGES = fileURLToPath(new URL('../../packages/', import.meta.url))
-/** `npm ci` deletes it: the libraries inside are always those that are installed. */
-const FOLDER = fileURLToPath(new URL('../../node_modules/.cache/streambus/', import.meta.url))
-/** A broker loads some parts when it first needs them. */
+const LIBRARIES = path.join(PACKAGES, '../node_modules')
+/** Earlier bundles are kept this long, because a running broker loads some parts only when it first needs them. */
 const KEPT_MS = 30 * 24 * 3_600_000
 
-// With `npm start`, a broker is starting at the same time.
-if (!process.argv.includes('--foreground')) setPriority(constants.priority.PRIORITY_LOW)
-const startedMs = Date.now()
-for (const file of globSync('**/*.js', { cwd: FOLDER }).map(name => path.join(FOLDER, name))) {
-  if (statSync(file).mtimeMs < startedMs - KEPT_MS) rmSync(file)
+function writableFolder() {
+  const [inClone, inUserCache] = bundleFolders()
+  try {
+    fs.mkdirSync(inClone, { recursive: true })
+    fs.accessSync(inClone, fs.constants.W_OK)
+    return inClone
+  } catch (error) {
+    if (inUserCache === undefined) throw error
+    // The bundle imports the libraries that it does not contain through this link.
+    const link = path.join(inUserCache, '../node_modules')
+    writeAtomically(path.join(inUserCache, 'package.json'), '{ "type": "module" }')
+    if (!fs.existsSync(link)) fs.symlinkSync(LIBRARIES, link)
+    return fs.realpathSync(inUserCache)
+  }
 }
-const output = await bundle(['cli/src/main.ts', 'testkit/src/agent/child.ts'], FOLDER, PACKAGES)
+
+/** Brokers that start together bundle concurrently, and must not load a partly written file. */
+function writeAtomically(file, text) {
+  fs.mkdirSync(path.dirname(file), { recursive: true })
+  fs.writeFileSync(`${file}.${process.pid}`, text)
+  fs.renameSync(`${file}.${process.pid}`, file)
+}
+
+const folder = writableFolder()
+const startedMs = Date.now()
+for (const file of fs.globSync('**/*.js', { cwd: folder }).map(name => path.join(folder, name))) {
+  if (fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs < startedMs - KEPT_MS) fs.rmSync(file, { force: true })
+}
+const output = await bundle(['cli/src/main.ts', 'testkit/src/agent/child.ts'], folder, PACKAGES)
+for (const { fileName, code } of output) writeAtomically(path.join(folder, fileName), code)
 const sources = new Set(output.flatMap(({ moduleIds = [] }) => moduleIds).filter(id => id.startsWith(PACKAGES)))
+// npm rewrites this file whenever it installs libraries, some of which the bundle contains.
+const installed = path.join(LIBRARIES, '.package-lock.json')
+if (fs.existsSync(installed)) sources.add(installed)
 const files = Array.from(sources, file => {
-  const { size, mtimeMs } = statSync(file)
-  // What has changed since may have been read before.
-  return [path.relative(PACKAGES, file), size, mtimeMs < startedMs ? mtimeMs : null]
+  const { size, mtimeMs } = fs.statSync(file)
+  // A file that changed during bundling may have been read before the change.
+  const hasChanged = mtimeMs >= startedMs && mtimeMs < Date.now() + 1
+  return [path.relative(PACKAGES, file), size, hasChanged ? null : mtimeMs]
 })
 const entries = Object.fromEntries(
   output.filter(({ isEntry }) => isEntry).map(part => [`${part.name}.ts`, part.fileName])
 )
-const list = path.join(FOLDER, 'sources.json')
-writeFileSync(`${list}.new`, JSON.stringify({ entries, files }))
-renameSync(`${list}.new`, list)
+writeAtomically(path.join(folder, 'sources.json'), JSON.stringify({ entries, files }))

@@ -1,7 +1,13 @@
 // Loads an entry point quickly in a clone: from the bundle of for-clone.mjs if it is current, else from the sources.
 import module from 'node:module'
+import path from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+
+// An import of node:fs would also load its streams and promises.
+const { readFileSync, statSync } = module.createRequire(import.meta.url)('node:fs')
 
 const HOME = new URL('../../packages/', import.meta.url).href
+const SOURCES = fileURLToPath(HOME)
 
 /** `source`: a path below packages/. */
 export function importInClone(source) {
@@ -10,21 +16,30 @@ export function importInClone(source) {
   return import(bundle ?? new URL(source, HOME).href)
 }
 
-/** Null if there is no bundle, or a source has changed since. */
-function bundleOf(source) {
-  const { readFileSync, statSync } = process.getBuiltinModule('node:fs')
-  const sources = process.getBuiltinModule('node:url').fileURLToPath(HOME)
-  const folder = new URL('../node_modules/.cache/streambus/', HOME)
+/** The folders that may hold the bundle: one in the clone, and for a read-only clone one in the user's cache. */
+export function bundleFolders() {
+  const { XDG_CACHE_HOME, HOME: userHome } = process.env
+  const cache = XDG_CACHE_HOME || (userHome && path.join(userHome, '.cache'))
+  const inClone = path.join(SOURCES, '../node_modules/.cache/streambus')
+  // The bundle finds the clone by relative paths, which cannot cross drives on Windows.
+  return cache && process.platform !== 'win32' ? [inClone, path.join(cache, 'streambus', SOURCES)] : [inClone]
+}
+
+/** The URL of a bundled entry point. Null if there is no bundle, or a source has changed since. */
+export function bundleOf(source) {
   const isSame = ([file, size, changedMs]) => {
-    const found = statSync(sources + file)
+    const found = statSync(SOURCES + file)
     return found.size === size && found.mtimeMs === changedMs
   }
-  try {
-    const { entries, files } = JSON.parse(readFileSync(new URL('sources.json', folder), 'utf8'))
-    return source in entries && files.every(isSame) ? new URL(entries[source], folder).href : null
-  } catch {
-    return null
+  for (const folder of bundleFolders()) {
+    try {
+      const { entries, files } = JSON.parse(readFileSync(path.join(folder, 'sources.json'), 'utf8'))
+      if (source in entries && files.every(isSame)) return pathToFileURL(path.join(folder, entries[source])).href
+    } catch {
+      // This folder has no bundle, or a source was deleted.
+    }
   }
+  return null
 }
 
 /**

@@ -9,13 +9,12 @@ interface Setup {
   isInstalled(root: string): boolean
   findNode(root: string, own?: string): string | undefined
   pathWithoutLocalBin(path: string): string
-  bundleOnce(root: string, node: string): void
   provideExec(root: string): void
 }
 
 // Imported through a variable, so that TypeScript does not look for types of this JavaScript file.
 const file = pathToFileURL(path.resolve(import.meta.dirname, '../setup.mjs')).href
-const { bundleOnce, findNode, isInstalled, pathWithoutLocalBin, provideExec } = (await import(file)) as Setup
+const { findNode, isInstalled, pathWithoutLocalBin, provideExec } = (await import(file)) as Setup
 
 let root: string
 
@@ -49,21 +48,6 @@ test('npm ci does not run on the Node that it deletes', () => {
   expect(pathWithoutLocalBin(['/x/node_modules/.bin', '/usr/bin', '/y/node_modules/.bin/'].join(separator))).toBe(
     '/usr/bin'
   )
-})
-
-test.skipIf(process.platform === 'win32')('the sources are bundled once for each commit', async () => {
-  const log = path.join(root, 'said')
-  const node = path.join(root, 'node')
-  fs.writeFileSync(node, `#!/bin/sh\necho "$1" >> ${log}\n`, { mode: 0o755 })
-  fs.mkdirSync(path.join(root, '.git/logs'), { recursive: true })
-  const bundled = (): number => (fs.existsSync(log) ? fs.readFileSync(log, 'utf8').trim().split('\n').length : 0)
-  for (const [index, commits] of ['a', 'ab'].entries()) {
-    fs.writeFileSync(path.join(root, '.git/logs/HEAD'), commits)
-    bundleOnce(root, node)
-    bundleOnce(root, node)
-    await expect.poll(bundled, { timeout: 20_000 }).toBe(index + 1)
-  }
-  expect(fs.readFileSync(log, 'utf8')).toContain(path.join(root, 'tools/package/for-clone.mjs'))
 })
 
 describe.skipIf(process.platform === 'win32')('the Node that runs the commands', () => {
