@@ -28,7 +28,7 @@ import { bindLogLines } from './observability/metrics/broker.ts'
 import { diskFailure } from './replica/log-dirs/disk-failure.ts'
 import { logDirPaths } from './replica/log-dirs/paths.ts'
 import { CheckThreads } from './replica/log-dirs/recovery/worker-threads.ts'
-import { tuneGc } from './server/startup/gc-flags.ts'
+import { releaseStartupMemory, tuneGc } from './server/startup/gc-flags.ts'
 import { identified } from './server/startup/identity.ts'
 import { revisionIn } from './server/startup/revision.ts'
 import { StartCancelled, startFailure } from './server/startup/start-failure.ts'
@@ -115,6 +115,7 @@ async function serve(
         throw error
       })
     }
+    releaseStartupMemory()
     output.write(`${readyLine(addresses)}\n`)
     if (disk === undefined) warnOfNoDirectoryFsync(addresses, log)
   } catch (error) {

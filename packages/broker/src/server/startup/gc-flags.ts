@@ -2,14 +2,17 @@
 // close to its live size.
 import { availableParallelism } from 'node:os'
 import { PerformanceObserver } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 
 /** Up to this many cores, a single scavenger thread is faster than parallel ones that wait for a core. */
 const SERIAL_SCAVENGE_CORES_MAX = 2
-/** Under load V8 would grow the young generation to four times this size permanently, without saving CPU time. */
-const YOUNG_BYTES_MAX = 8 * 1024 * 1024
+/** Both semi-spaces together. Under load V8 would grow them much further, without saving CPU time. */
+const YOUNG_BYTES_MAX = 16 * 1024 * 1024
 /** With much RAM, V8 would let the old generation reach four times its live size between two major GCs. */
 const HEAP_GROWTH_PERCENT = 50
+/** A full GC of a larger heap would pause the broker too long for the memory that it releases. */
+const COMPACTED_HEAP_BYTES_MAX = 40 * 1024 * 1024
 
 /** Sets the GC flags of a broker process. Explicit values in Node's options take precedence. */
 export function tuneGc(nodeOptions: string): void {
@@ -18,13 +21,35 @@ export function tuneGc(nodeOptions: string): void {
   if (!/heap[-_]growing/.test(nodeOptions)) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
 }
 
-/** Caps the young generation by setting its growth factor to 1, because V8 reads the maximum size only at startup. */
+/**
+ * Returns the heap pages that loading the modules has used to the operating system. After an ordinary GC, V8 keeps them
+ * in a pool, where they are an eighth of an idle broker's memory.
+ */
+export function releaseStartupMemory(): void {
+  if (getHeapStatistics().used_heap_size > COMPACTED_HEAP_BYTES_MAX) return
+  const gc = globalThis.gc ?? exposeGc()
+  gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })
+}
+
+/** V8 defines `gc` only in a context that is created while the flag is set. */
+function exposeGc(): NodeJS.GCFunction {
+  setFlagsFromString('--expose-gc')
+  const gc = runInNewContext('gc') as NodeJS.GCFunction
+  setFlagsFromString('--no-expose-gc')
+  return gc
+}
+
+/**
+ * Caps the young generation through its growth factor, because V8 reads the maximum size only at startup. V8 shrinks
+ * the young generation of an idle process, so the factor is restored whenever the size is below the cap.
+ */
 function limitYoungGeneration(): void {
-  const observer = new PerformanceObserver(() => {
+  let isCapped = false
+  new PerformanceObserver(() => {
     const newSpace = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')
-    if (newSpace === undefined || newSpace.space_size < YOUNG_BYTES_MAX) return
-    setFlagsFromString('--semi-space-growth-factor=1')
-    observer.disconnect()
-  })
-  observer.observe({ entryTypes: ['gc'] })
+    // Each growth doubles the size.
+    const isAtCap = 2 * (newSpace?.space_size ?? 0) > YOUNG_BYTES_MAX
+    if (isAtCap !== isCapped) setFlagsFromString(`--semi-space-growth-factor=${isAtCap ? 1 : 2}`)
+    isCapped = isAtCap
+  }).observe({ entryTypes: ['gc'] })
 }

@@ -3,24 +3,39 @@ import { expect, test } from 'vitest'
 
 const MODULE = new URL('../../../src/server/startup/gc-flags.ts', import.meta.url)
 
-/** The size in MiB of the young generation after many short-lived allocations. */
-function youngMib(nodeOptions: string): number {
+/** Runs the steps in a new process, and returns the size in MiB of the young generation after each one. */
+function youngMib(nodeOptions: string, steps: readonly ('allocate' | 'releaseStartupMemory')[]): number[] {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
-    import { tuneGc } from '${MODULE.href}'
+    import { releaseStartupMemory, tuneGc } from '${MODULE.href}'
     tuneGc('${nodeOptions}')
-    const living = []
-    for (let turn = 0; turn < 400; turn++) {
-      for (let i = 0; i < 5_000; i++) living[(turn * 5_000 + i) % 50_000] = { turn, i, of: [i] }
-      await new Promise(setImmediate)
+    async function allocate() {
+      const living = []
+      for (let turn = 0; turn < 400; turn++) {
+        for (let i = 0; i < 5_000; i++) living[(turn * 5_000 + i) % 50_000] = { turn, i, of: [i] }
+        await new Promise(setImmediate)
+      }
     }
-    const young = getHeapSpaceStatistics().find(space => space.space_name === 'new_space')
-    console.log(young.space_size / 2 ** 20)
-    process.exit()`
-  return Number(execFileSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' }))
+    const sizes = []
+    for (const step of [${steps.join()}]) {
+      // Keeps the heap below the size from which releaseStartupMemory does nothing.
+      if (step === releaseStartupMemory) gc()
+      await step()
+      sizes.push(getHeapSpaceStatistics().find(space => space.space_name === 'new_space').space_size / 2 ** 20)
+    }
+    console.log(JSON.stringify(sizes))`
+  const args = ['--expose-gc', '--input-type=module', '-e', program]
+  return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' })) as number[]
 }
 
-test('the young generation stays small under load, unless a Node option sets its size', () => {
-  expect(youngMib('')).toBeLessThanOrEqual(32)
-  expect(youngMib('--max-semi-space-size=64')).toBeGreaterThan(32)
+test('the young generation stays small under load, and grows again after it has shrunk', () => {
+  const [loaded, released, reloaded] = youngMib('', ['allocate', 'releaseStartupMemory', 'allocate'])
+  expect(loaded).toBeLessThanOrEqual(32)
+  expect(released).toBeLessThanOrEqual(2)
+  expect(reloaded).toBeGreaterThanOrEqual(8)
+  expect(reloaded).toBeLessThanOrEqual(32)
+})
+
+test('a Node option that sets the size of the young generation removes the cap', () => {
+  expect(youngMib('--max-semi-space-size=64', ['allocate'])[0]).toBeGreaterThan(32)
 })
