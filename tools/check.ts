@@ -44,7 +44,7 @@ async function runStaticChecks(): Promise<string> {
 async function runTests(): Promise<void> {
   process.stdout.write(heading('tests', 'test:unit'))
   // Tests start hundreds of broker and CLI processes, which start faster from the bundle than from the sources.
-  spawnSync(process.execPath, [path.join(import.meta.dirname, 'package/for-clone.mjs'), '--foreground'], {
+  spawnSync(process.execPath, [path.join(import.meta.dirname, 'package/for-clone.mjs')], {
     stdio: 'inherit'
   })
   const args = [values.full ? '--project=!quick*' : '--project=quick*']

@@ -7,6 +7,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'dashboards/test': 'queries',
   'packages/base/test/node': 'lock-file',
   'packages/broker/test/http': 'diagnostics',
+  'packages/broker/test/net': 'no-delay',
   'packages/broker/test/cluster': 'clock-skew duplicate-broker joining three-brokers',
   'packages/broker/test/controller/exhaustive': 'log-election reassignment',
   'packages/broker/test/handlers': 'group-expiry limits repetitions required-acls',

@@ -69,6 +69,8 @@ export class S3Http {
     const agent = attempt.index === 0 ? this.#pool : this.#retryAgent
     const options = { ...this.#sign(target, request), method, agent, signal: attempt.signal }
     const outgoing = this.#transport.request(target.endpoint, options)
+    // Older versions of Node do not set TCP_NODELAY for HTTPS.
+    outgoing.setNoDelay(true)
     const incoming = await new Promise<http.IncomingMessage>((resolve, reject) => {
       outgoing.on('response', resolve).on('error', reject)
       writeBody(outgoing, body, setSliceDeadline).catch(reject)
