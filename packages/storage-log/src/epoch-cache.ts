@@ -1,6 +1,7 @@
 // Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log keeps a backup of
 // that file (compacted-epochs), because its batches no longer show where each epoch began.
-import { assert, type Disk, type DiskWork, readWhole, syncedFile, withFile } from '@streambus/base'
+import { assert, type Disk, type DiskWork, readWhole, withFile } from '@streambus/base'
+import { BackgroundWriter } from './background-writer.ts'
 import { checkpointBytes, parseCheckpoint, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
 
@@ -25,6 +26,7 @@ const UNDEFINED_EPOCH_END: EpochEnd = { epoch: -1, endOffset: -1 }
 export class EpochCache {
   readonly #disk: Disk
   readonly #path: string
+  readonly #writer: BackgroundWriter
   #epochs: readonly number[] = []
   #startOffsets: readonly number[] = []
   /** The latest epoch in the checkpoint file. */
@@ -32,6 +34,7 @@ export class EpochCache {
   /** The latest epoch known to have a batch in the log. */
   #writtenEpoch = -1
   #hasFile: boolean
+  /** Whether `save` has created the file without an fsync. */
   #needsSync = false
   /** Whether the file was present and valid. If not, the cache must be rebuilt from the batches. */
   readonly wasIntact: boolean
@@ -41,6 +44,7 @@ export class EpochCache {
   constructor(disk: Disk, path: string) {
     this.#disk = disk
     this.#path = path
+    this.#writer = new BackgroundWriter(disk)
     const bytes = disk.exists(path) ? readWhole(disk, path) : Buffer.alloc(0)
     this.#hasFile = !isBlank(bytes)
     const { rows, problem } = this.#hasFile ? parseCheckpoint(bytes, 2) : { rows: [], problem: null }
@@ -93,6 +97,7 @@ export class EpochCache {
    * is either complete, or empty or zero-filled and treated as missing.
    */
   save(): void {
+    this.#writer.settle()
     if (this.#writtenEpoch <= this.#savedEpoch) return
     if (this.#hasFile) return this.#persist(this.#epochs, this.#startOffsets)
     withFile(this.#disk, this.#path, { create: true }, file => {
@@ -103,11 +108,32 @@ export class EpochCache {
     this.#markSaved()
   }
 
-  /** Fsyncs the file if `save` has created it. The caller fsyncs the directory. */
-  *syncNewFile(): DiskWork {
-    if (!this.#needsSync) return
-    yield () => syncedFile(this.#disk, this.#path)
-    this.#needsSync = false
+  /** The asynchronous form of `save`. */
+  *store(): DiskWork {
+    if (!this.#hasFile) this.save()
+    else if (this.#writtenEpoch > this.#savedEpoch) yield* this.storeDurably()
+  }
+
+  /** Like `save`, but a new file is fsynced too. */
+  saveDurably(): void {
+    if (!this.#isDurable) this.#persist(this.#epochs, this.#startOffsets)
+  }
+
+  /** The asynchronous form of `saveDurably`. A concurrent write of the file may cancel it. */
+  *storeDurably(): DiskWork {
+    if (this.#isDurable) return
+    // Create the file first, so that `unsavedOffset` holds the recovery point below an epoch that begins meanwhile.
+    if (!this.#hasFile) this.save()
+    const { latestEpoch } = this
+    yield* this.#writer.replace(this.#path, checkpointBytes(rowsOf(this.#epochs, this.#startOffsets)), () => {
+      this.#needsSync = false
+      this.#savedEpoch = latestEpoch
+      this.#writtenEpoch = Math.max(this.#writtenEpoch, latestEpoch)
+    })
+  }
+
+  get #isDurable(): boolean {
+    return this.#writtenEpoch <= this.#savedEpoch && !this.#needsSync
   }
 
   /** The leader epoch that wrote `offset`, or −1 if the offset is before the first cached epoch. */
@@ -161,6 +187,7 @@ export class EpochCache {
   removeEmpty(endOffset: number): void {
     const retainedCount = this.#countBelow(endOffset)
     if (retainedCount === this.#startOffsets.length) return
+    this.#writer.settle()
     if ((this.#epochs[retainedCount] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
     this.#epochs = this.#epochs.slice(0, retainedCount)
     this.#startOffsets = this.#startOffsets.slice(0, retainedCount)
@@ -218,7 +245,9 @@ export class EpochCache {
 
   /** Updates memory only after the write, so that a change that failed on a full disk is retried. */
   #persist(epochs: readonly number[], startOffsets: readonly number[]): void {
+    this.#writer.settle()
     writeCheckpoint(this.#disk, this.#path, rowsOf(epochs, startOffsets))
+    this.#needsSync = false
     this.#epochs = epochs
     this.#startOffsets = startOffsets
     this.#markSaved()

@@ -1,3 +1,4 @@
+export { BackgroundWriter } from './background-writer.ts'
 export { bytesToRecover, type CheckedLog, checkLog } from './check-log.ts'
 export type { CompactionStats } from './compaction/batch-filter.ts'
 export { hasHorizonPassed } from './compaction/batch-filter.ts'

@@ -34,7 +34,7 @@ export interface LogLayoutOptions {
 
 /**
  * A log's files, and all changes to them except appends. Each change is durable when it returns, and a crash during it
- * leaves the old or the new state. Methods throw DiskError.
+ * leaves the old or the new state. The methods named `store…` fsync asynchronously. Methods throw DiskError.
  */
 export class LogLayout {
   readonly segments: SegmentList
@@ -84,7 +84,17 @@ export class LogLayout {
   saveCaches(): void {
     this.active.saveIndexes(false)
     this.epochs.save()
-    if (Math.abs(this.segments.sizeBytes - this.#sizeAtSnapshot) > REPLAY_BYTES_MAX) this.saveSnapshot()
+    if (this.#isSnapshotDue) this.saveSnapshot()
+  }
+
+  *storeCaches(): DiskWork {
+    this.active.saveIndexes(false)
+    yield* this.epochs.store()
+    if (this.#isSnapshotDue) yield* this.storeSnapshot()
+  }
+
+  get #isSnapshotDue(): boolean {
+    return Math.abs(this.segments.sizeBytes - this.#sizeAtSnapshot) > REPLAY_BYTES_MAX
   }
 
   /**
@@ -95,6 +105,8 @@ export class LogLayout {
   saveForShutdown(): void {
     const { baseOffset, sizeBytes } = this.active
     this.active.dropReserve()
+    this.snapshots.settle()
+    this.#logStart.settle()
     const hasBaseSnapshot = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
     if (!hasBaseSnapshot || sizeBytes - this.#snapshotBytes > CLEAN_REPLAY_BYTES_MAX) this.saveSnapshot()
     this.active.saveIndexes(true)
@@ -105,6 +117,15 @@ export class LogLayout {
     this.snapshots.save(this.active.endOffset, this.producers, this.active.baseOffset)
     this.#sizeAtSnapshot = this.segments.sizeBytes
     this.#snapshotBytes = this.active.sizeBytes
+  }
+
+  *storeSnapshot(): DiskWork {
+    const { baseOffset, endOffset, sizeBytes } = this.active
+    const logBytes = this.segments.sizeBytes
+    yield* this.snapshots.store(endOffset, this.producers, baseOffset, () => {
+      this.#sizeAtSnapshot = logBytes
+      this.#snapshotBytes = sizeBytes
+    })
   }
 
   /**
@@ -122,17 +143,25 @@ export class LogLayout {
     oldSegment.seal()
   }
 
-  /**
-   * Stores a log start offset asynchronously, so that `moveLogStart(offset)` need not block. It also stores the leader
-   * epochs: if the log loses its batches, an election needs them to find a replica that extends it. Throws DiskError.
-   */
-  *storeLogStart(offset: number): DiskWork {
-    this.epochs.save()
-    yield* this.#logStart.store(offset)
-    yield* this.epochs.syncNewFile()
+  /** Does the disk work of `moveLogStart(offset)` in advance, and with `hasCopy` that of `copyLogStart`. */
+  *storeLogStart(offset: number, hasCopy: boolean): DiskWork {
+    const { resetCount } = this.#logStart
+    yield* this.epochs.storeDurably()
+    if (resetCount === this.#logStart.resetCount) yield* this.#logStart.store(offset)
+    if (hasCopy) yield* this.#logStart.storeCopy()
   }
 
+  /** The log start offset without the oldest `count` segments. The active segment always stays. */
+  startWithout(count: number): number {
+    return Math.max(this.logStartOffset, (this.segments.all[count] ?? this.active).baseOffset)
+  }
+
+  /**
+   * Raises the log start offset. The leader epochs are made durable first: if the log loses its batches, an election
+   * needs them to find a replica that extends it.
+   */
   moveLogStart(offset: number): void {
+    this.epochs.saveDurably()
     this.#logStart.raise(offset)
     this.epochs.truncateFromStart(offset)
     this.lost.truncateFromStart(offset)
@@ -142,11 +171,6 @@ export class LogLayout {
     this.#logStart.saveCopy()
   }
 
-  /** Cancels pending writes of the log start offset file, so that no file is renamed after the log is closed. */
-  close(): void {
-    this.#logStart.abandon()
-  }
-
   /** Whether the oldest segment is inactive and entirely below the log start offset. */
   get isFirstDeleted(): boolean {
     return this.segments.count > 1 && this.segments.first.endOffset <= this.logStartOffset
@@ -154,13 +178,12 @@ export class LogLayout {
 
   /**
    * Deletes the oldest segment, which must be below the log start offset, and returns its size. That offset is already
-   * durable, so recovery deletes any file that a crash leaves.
+   * durable, so the deletion needs no fsync: recovery deletes any file that a crash leaves.
    */
   deleteFirst(): number {
     assert(this.isFirstDeleted, 'a segment goes when the log starts behind it')
-    const { first, all } = this.segments
+    const { first } = this.segments
     this.#delete(first)
-    if ((all[1] as Segment).endOffset > this.logStartOffset) this.#syncDirectory()
     this.segments.removeFirst()
     return first.sizeBytes
   }
@@ -308,10 +331,10 @@ export class LogLayout {
 
   #finishTruncation(nowMs: number): void {
     const { endOffset } = this.active
-    this.#snapshotBytes = 0
     this.epochs.truncateFromEnd(endOffset)
     this.#compactionGaps.truncateFromEnd(endOffset)
     this.snapshots.dropAbove(endOffset)
+    this.#snapshotBytes = 0
     const replay = this.#replayOptions(nowMs)
     this.producers = loadProducerState(replay, endOffset)
     if (this.active.aborted === null) this.loadAborted(this.active, nowMs)
@@ -338,7 +361,7 @@ export class LogLayout {
   #deleteNewestFirst(segments: readonly Segment[]): void {
     for (const segment of segments.toReversed()) {
       this.#delete(segment)
-      this.#syncDirectory()
+      this.#context.disk.syncDirectory(this.#context.directory)
     }
   }
 
@@ -346,9 +369,5 @@ export class LogLayout {
   #delete(segment: Segment): void {
     this.#tornFileNames ??= listTornFiles(this.#context)
     deleteSegment(this.#context, segment, this.#tornFileNames)
-  }
-
-  #syncDirectory(): void {
-    this.#context.disk.syncDirectory(this.#context.directory)
   }
 }

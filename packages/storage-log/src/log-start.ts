@@ -1,5 +1,6 @@
 // Persists a partition's log start offset in its `log-start-offset` file.
 import { type Disk, type DiskWork, syncedDirectory, syncedFile, withFile } from '@streambus/base'
+import { BackgroundWriter } from './background-writer.ts'
 import { checkpointBytes, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { LOG_START_COPY, LOG_START_FILE } from './file-names.ts'
 
@@ -42,10 +43,16 @@ export class LogStart {
   #storeCount = 0
   /** Incremented to cancel all `store` calls in flight. */
   #resetCount = 0
+  /** The temporary files of the `store` calls in flight. */
+  #temporaryPaths: readonly string[] = []
+  readonly #copyWriter: BackgroundWriter
+  /** The offset that this object has written to the backup copy, or −1. */
+  #copiedOffset = -1
 
   constructor(disk: Disk, directory: string, offset: number) {
     this.#disk = disk
     this.#directory = directory
+    this.#copyWriter = new BackgroundWriter(disk)
     this.#offset = offset
     this.#storedOffset = offset
     this.#durableOffset = offset
@@ -60,13 +67,19 @@ export class LogStart {
     return this.#storedOffset
   }
 
+  get resetCount(): number {
+    return this.#resetCount
+  }
+
   /** Durably raises the stored offset to at least `offset`, with asynchronous fsyncs. Throws DiskError. */
   *store(offset: number): DiskWork {
     if (offset <= this.#durableOffset) return
     const resetCount = this.#resetCount
     if (offset > this.#storedOffset) {
       const temporaryPath = this.#writeTemporary(offset)
+      this.#temporaryPaths = [...this.#temporaryPaths, temporaryPath]
       yield () => syncedFile(this.#disk, temporaryPath)
+      this.#temporaryPaths = this.#temporaryPaths.filter(path => path !== temporaryPath)
       if (resetCount !== this.#resetCount || offset <= this.#storedOffset) {
         if (this.#disk.exists(temporaryPath)) this.#disk.unlink(temporaryPath)
       } else {
@@ -93,21 +106,42 @@ export class LogStart {
 
   /** Durably writes a backup copy of the log start offset file, which recovery falls back on. Throws DiskError. */
   saveCopy(): void {
-    writeCheckpoint(this.#disk, `${this.#directory}/${LOG_START_COPY}`, [String(this.#offset)])
+    if (this.#copiedOffset >= this.#offset) return
+    this.#copyWriter.settle()
+    writeCheckpoint(this.#disk, this.#copyPath, [String(this.#offset)])
+    this.#copiedOffset = this.#offset
+  }
+
+  /** Copies the offset that `store` has made durable, so that `saveCopy` need not block. Throws DiskError. */
+  *storeCopy(): DiskWork {
+    const offset = this.#durableOffset
+    if (this.#copiedOffset >= offset) return
+    yield* this.#copyWriter.replace(this.#copyPath, checkpointBytes([String(offset)]), () => {
+      this.#copiedOffset = offset
+    })
   }
 
   /** Sets the offset, higher or lower, after a truncation. Durable when it returns. Throws DiskError. */
   reset(offset: number): void {
-    this.abandon()
-    const copyPath = `${this.#directory}/${LOG_START_COPY}`
-    if (offset < this.#offset && this.#disk.exists(copyPath)) this.#disk.unlink(copyPath)
+    this.#resetCount++
+    this.#copyWriter.settle()
+    if (offset < Math.max(this.#offset, this.#copiedOffset)) {
+      if (this.#disk.exists(this.#copyPath)) this.#disk.unlink(this.#copyPath)
+      this.#copiedOffset = -1
+    }
     if (offset < this.#storedOffset || offset > this.#durableOffset) this.#write(offset)
     this.#offset = offset
   }
 
-  /** Cancels the `store` calls in flight. */
-  abandon(): void {
-    this.#resetCount++
+  /** Ends the writes in flight for a clean shutdown, after which they must not be resumed. Throws DiskError. */
+  settle(): void {
+    this.#copyWriter.settle()
+    for (const path of this.#temporaryPaths) if (this.#disk.exists(path)) this.#disk.unlink(path)
+    if (this.#storedOffset > this.#durableOffset) this.#disk.syncDirectory(this.#directory)
+  }
+
+  get #copyPath(): string {
+    return `${this.#directory}/${LOG_START_COPY}`
   }
 
   #writeTemporary(offset: number): string {

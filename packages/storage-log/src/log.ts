@@ -8,6 +8,7 @@ import type { LogConfig } from './config.ts'
 import type { EpochEnd } from './epoch-cache.ts'
 import { isResourceExhausted, LogCorrupt, OffsetOutOfRange } from './errors.ts'
 import type { Flusher } from './flush/flusher.ts'
+import { LogBackground } from './log-background.ts'
 import { LogLayout } from './log-layout.ts'
 import type {
   AppendOptions,
@@ -37,9 +38,9 @@ import type { IndexFiles } from './segment/segment-list.ts'
 const OPEN_FILES_DEFAULT = 64
 
 /**
- * One partition's log on disk. Everything except the group commit is synchronous, so a call is a critical section.
- * Offsets below `logEndOffset` are written, below `durableEndOffset` survive a power loss; the caller maintains the
- * high watermark.
+ * One partition's log on disk. Everything except the group commit and `background` is synchronous, so a call is a
+ * critical section. Offsets below `logEndOffset` are written, below `durableEndOffset` survive a power loss; the caller
+ * maintains the high watermark.
  */
 export class Log {
   readonly directory: string
@@ -51,6 +52,7 @@ export class Log {
   readonly isEndVerified: boolean
   /** Whether segments may come from a backup: `open` found lost offsets, or a compacted segment that was replaced. */
   readonly mayHaveRestoredSegments: boolean
+  readonly background: LogBackground
   readonly #clock: Clock
   readonly #probe: LogProbe
   readonly #layout: LogLayout
@@ -126,6 +128,7 @@ export class Log {
     this.#reader = new LogReader(this.#layout.segments, options)
     this.#tail = new LogTail(options, this.#layout, recoveredLog.durableEndOffset)
     this.#flusher = this.#tail.flusher
+    this.background = new LogBackground(this.#layout, this.#tail)
     this.#purgedOffset = new PurgedOffset(disk, directory)
     probe.opened(options.clock.monotonicMs() - openedMs + (options.checkedMs ?? 0), directory)
   }
@@ -420,14 +423,14 @@ export class Log {
    * `deleteRecordsBefore(offset)` does not block. From then on, crash recovery may delete the records. Does nothing on
    * a full disk.
    */
-  *prepareDeletion(offset: number): DiskWork {
-    if (!this.#tail.isOpen || offset <= this.logStartOffset || offset > this.logEndOffset) return
-    try {
-      yield* this.#layout.storeLogStart(offset)
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      if (this.#tail.isOpen && !isResourceExhausted(error)) this.#tail.fail(error)
-    }
+  prepareDeletion(offset: number): DiskWork {
+    return this.background.storeLogStart(offset, false)
+  }
+
+  /** The log start offset after the next `retainStep`, unless that step has to roll the active segment. */
+  retainedOffset(nowMs: number, highWatermark: number, limits: RetentionLimits): number {
+    if (!this.#tail.isOpen || this.#layout.isFirstDeleted) return this.logStartOffset
+    return this.#layout.startWithout(this.#countExpired(this.#layout.segments.all, nowMs, highWatermark, limits))
   }
 
   /** Deletes all segments that exceed the retention limits, and returns their number. */
@@ -495,10 +498,7 @@ export class Log {
     return count
   }
 
-  /**
-   * Writes a producer snapshot at the log end, so that crash recovery replays less; to be called every ten minutes.
-   * Durable when it returns.
-   */
+  /** Writes a producer snapshot at the log end, so that crash recovery replays less. Durable when it returns. */
   snapshotProducers(): void {
     if (this.#tail.isOpen) this.#tail.guarded(() => this.#layout.saveSnapshot())
   }
@@ -533,21 +533,17 @@ export class Log {
   /** Closes the files without an fsync. Unsynced writes may be lost. */
   closeUnclean(): void {
     this.#tail.close()
-    this.#layout.close()
     for (const segment of this.#layout.segments.all) segment.closeFile()
   }
 
   /** Advances the log start offset past the expired segments. Returns false if none has expired. */
   #advanceLogStart(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
     const { all: segments } = this.#layout.segments
-    const { logStartOffset } = this
     const count = this.#countExpired(segments, nowMs, highWatermark, limits)
     if (count === 0) return false
     // Roll only after all inactive segments are deleted, because that frees the space for the new segment.
     if (segments.length === 1) this.#tail.withReserve(() => this.#tail.roll(nowMs))
-    const firstRetained = segments[Math.min(count, segments.length - 1)] as Segment
-    if (firstRetained.baseOffset > logStartOffset)
-      this.#tail.withReserve(() => this.#layout.moveLogStart(firstRetained.baseOffset))
+    this.deleteRecordsBefore(this.#layout.startWithout(count))
     return true
   }
 

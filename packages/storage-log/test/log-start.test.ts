@@ -66,7 +66,7 @@ test('a prepared deletion waits for nothing, and a log that was closed meanwhile
   for (let i = 0; i < 3; i++) append(log)
   log.activeSegment.syncNow()
   const prepared = done(log.prepareDeletion(2))
-  for (let i = 0; i < 3; i++) {
+  while (disk.pendingSyncs > 0) {
     disk.completeSyncs()
     await settled()
   }

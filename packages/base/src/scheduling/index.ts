@@ -6,6 +6,7 @@ export {
   BackgroundTasks,
   runInLockstep,
   runSliced,
+  type SteppedWork,
   slicedResult,
   slicedResultOrSync,
   timeSlicer

@@ -1,7 +1,14 @@
 // Time slicing: splits long work, such as opening thousands of partitions, over several turns of the event loop. Use
 // `runSliced` and its variants when a caller waits for the work, and `BackgroundTasks` for background tasks.
 import type { Clock, Timer } from '../clock.ts'
-import type { DiskWork } from '../disk.ts'
+
+/**
+ * Work in steps. A step may yield a function that starts a wait, such as the fsync of a `DiskWork`. The work resumes
+ * when the wait ends, and a failed wait throws at its `yield`.
+ */
+export type SteppedWork = Generator<void | (() => Promise<void>), void, void>
+
+const NO_WAIT = (): Promise<void> => Promise.resolve()
 
 /** The time budget per event loop turn, which suffices to create a typical topic in one turn. */
 const BUDGET_MS = 20
@@ -50,14 +57,14 @@ export function timeSlicer(clock: Clock, budgetMs: number): () => Promise<void> 
  * Runs all `tasks` in rounds: each task runs up to its next fsync, and then those fsyncs run concurrently. A long round
  * is spread over several event loop turns. Rejects if any task fails.
  */
-export async function runInLockstep(clock: Clock, tasks: Iterable<DiskWork>): Promise<void> {
+export async function runInLockstep(clock: Clock, tasks: Iterable<SteppedWork>): Promise<void> {
   const pause = timeSlicer(clock, STEP_MS)
-  let unfinishedWork: PendingSync[] = Array.from(tasks, work => ({ work, wait: () => Promise.resolve(), error: null }))
+  let unfinishedWork: PendingSync[] = Array.from(tasks, work => ({ work, wait: NO_WAIT, error: null }))
   while (unfinishedWork.length > 0) {
     const pendingSyncs: PendingSync[] = []
     for (const { work, error } of unfinishedWork) {
       const step = error === null ? work.next() : work.throw(error)
-      if (step.done !== true) pendingSyncs.push({ work, wait: step.value, error: null })
+      if (step.done !== true) pendingSyncs.push({ work, wait: step.value ?? NO_WAIT, error: null })
       const nextTurn = pause()
       if (nextTurn !== null) await nextTurn
     }
@@ -71,7 +78,7 @@ export async function runInLockstep(clock: Clock, tasks: Iterable<DiskWork>): Pr
 }
 
 interface PendingSync {
-  readonly work: DiskWork
+  readonly work: SteppedWork
   readonly wait: () => Promise<void>
   /** The error of the fsync, or null. */
   error: unknown
@@ -123,10 +130,17 @@ export interface BackgroundTasksOptions {
   readonly onError: (error: unknown) => void
 }
 
-/** A queue of background tasks that run one at a time, with pauses for client requests. Each task is a generator. */
+interface Task {
+  readonly work: SteppedWork
+  isWaiting: boolean
+  /** The error of the last wait, or null. */
+  error: unknown
+}
+
+/** A queue of background tasks that run in order, with pauses for client requests. A waiting task lets others run. */
 export class BackgroundTasks {
   readonly #options: BackgroundTasksOptions
-  readonly #queue = new Map<string, Generator<void, void>>()
+  readonly #queue = new Map<string, Task>()
   #timer: Timer | null = null
 
   constructor(options: BackgroundTasksOptions) {
@@ -134,9 +148,9 @@ export class BackgroundTasks {
   }
 
   /** Queues `work` unless a task with the same `key` is unfinished. No step runs before this returns. */
-  add(key: string, work: Generator<void, void>): void {
+  add(key: string, work: SteppedWork): void {
     if (this.#queue.has(key)) return
-    this.#queue.set(key, work)
+    this.#queue.set(key, { work, isWaiting: false, error: null })
     if (this.#timer === null) this.#schedule(0)
   }
 
@@ -151,24 +165,40 @@ export class BackgroundTasks {
     this.#timer = this.#options.clock.after(delayMs, () => {
       this.#timer = null
       this.#runSlice()
-      if (this.#queue.size > 0 && this.#timer === null) this.#schedule(BACKGROUND_PAUSE_MS)
+      const hasSteps = [...this.#queue.values()].some(({ isWaiting }) => !isWaiting)
+      if (hasSteps && this.#timer === null) this.#schedule(BACKGROUND_PAUSE_MS)
     })
   }
 
   #runSlice(): void {
     const { clock } = this.#options
     const deadlineMs = clock.monotonicMs() + BACKGROUND_BUDGET_MS
-    for (const [key, work] of this.#queue) {
-      while (this.#runStep(work)) if (clock.monotonicMs() >= deadlineMs) return
+    for (const [key, task] of this.#queue) {
+      while (!task.isWaiting && this.#runStep(task)) if (clock.monotonicMs() >= deadlineMs) return
+      if (task.isWaiting) continue
       this.#queue.delete(key)
       if (clock.monotonicMs() >= deadlineMs) return
     }
   }
 
+  #resumeAfter(task: Task, wait: Promise<void>): void {
+    const resume = (error: unknown): void => {
+      task.isWaiting = false
+      task.error = error
+      if (this.#queue.size > 0 && this.#timer === null) this.#schedule(0)
+    }
+    task.isWaiting = true
+    wait.then(() => resume(null), resume)
+  }
+
   /** Runs one step of a task. Returns true if the task has more steps. */
-  #runStep(work: Generator<void, void>): boolean {
+  #runStep(task: Task): boolean {
+    const { work, error: waitError } = task
+    task.error = null
     try {
-      return work.next().done !== true
+      const step = waitError === null ? work.next() : work.throw(waitError)
+      if (typeof step.value === 'function') this.#resumeAfter(task, step.value())
+      return step.done !== true
     } catch (error) {
       this.#options.onError(error)
       return false

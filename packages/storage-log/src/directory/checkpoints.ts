@@ -1,6 +1,7 @@
 // Reads and writes checkpoint files in Kafka's format, with a checksum added.
 
-import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { crc32c, type Disk, type DiskWork, readWhole, replaceWhole } from '@streambus/base'
+import { BackgroundWriter } from '../background-writer.ts'
 import { partitionDirectoryName } from '../file-names.ts'
 import type { Ballast } from './ballast.ts'
 
@@ -84,8 +85,11 @@ export function readOffsetCheckpoint(
 
 /** Atomically replaces the checkpoint file and fsyncs it. Throws DiskError. */
 export function writeOffsetCheckpoint(disk: Disk, path: string, entries: readonly OffsetEntry[]): void {
-  const rows = entries.map(entry => `${entry.topic} ${entry.partition} ${entry.offset}`)
-  writeCheckpoint(disk, path, rows)
+  writeCheckpoint(disk, path, entries.map(rowOf))
+}
+
+function rowOf({ topic, partition, offset }: OffsetEntry): string {
+  return `${topic} ${partition} ${offset}`
 }
 
 /** An offset checkpoint file and its entries in memory. Changes are durable when they return, and throw DiskError. */
@@ -93,13 +97,23 @@ export class OffsetCheckpoint {
   /** Why the file was ignored at open; null if it was intact or missing. */
   readonly problem: string | null
   readonly #write: (entries: readonly OffsetEntry[]) => void
-  #entries: ReadonlyMap<string, OffsetEntry>
+  readonly #path: string
+  readonly #writer: BackgroundWriter
+  #durableEntries: ReadonlyMap<string, OffsetEntry>
 
   constructor(disk: Disk, path: string, ballast: Ballast) {
     const { entries, problem } = readOffsetCheckpoint(disk, path)
     this.problem = problem
-    this.#entries = byPartition(entries)
+    this.#path = path
+    this.#writer = new BackgroundWriter(disk)
+    this.#durableEntries = byPartition(entries)
     this.#write = newEntries => ballast.withReserve(() => writeOffsetCheckpoint(disk, path, newEntries))
+  }
+
+  /** Ends a `store` in flight, which could otherwise write an offset that the caller is about to invalidate. */
+  get #entries(): ReadonlyMap<string, OffsetEntry> {
+    this.#writer.settle()
+    return this.#durableEntries
   }
 
   get size(): number {
@@ -121,13 +135,21 @@ export class OffsetCheckpoint {
   }
 
   replace(entries: readonly OffsetEntry[]): void {
+    this.#writer.settle()
     this.#save(byPartition(entries))
+  }
+
+  /** The asynchronous form of `replace`. Any other call during its first fsync cancels it. */
+  store(entries: readonly OffsetEntry[]): DiskWork {
+    return this.#writer.replace(this.#path, checkpointBytes(entries.map(rowOf)), () => {
+      this.#durableEntries = byPartition(entries)
+    })
   }
 
   /** Updates memory only after the write succeeds, so that a change that failed on a full disk can be retried. */
   #save(entries: ReadonlyMap<string, OffsetEntry>): void {
     this.#write([...entries.values()])
-    this.#entries = entries
+    this.#durableEntries = entries
   }
 }
 

@@ -1,5 +1,5 @@
 // One log directory: its lock, clean-shutdown marker, checkpoints and partitions.
-import { type Disk, makeDurableDirectory } from '@streambus/base'
+import { type Disk, type DiskWork, makeDurableDirectory } from '@streambus/base'
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../file-names.ts'
 import { Journal } from '../journal/journal.ts'
 import { hasJournal, removeJournal, replayJournal } from '../journal/replay-journal.ts'
@@ -218,21 +218,31 @@ export class LogDirectory {
     this.#additionalLogs.push(getOffsets)
   }
 
-  /** Writes the checkpoints durably. Call it about once a minute, and before `markClean` at a clean shutdown. */
+  /** Writes the checkpoints durably. Call it before `markClean` at a clean shutdown. */
   saveCheckpoints(logs: Iterable<CheckpointedLog>): void {
-    const recoveryPoints: OffsetEntry[] = []
-    const logStartOffsets: OffsetEntry[] = []
-    const highWatermarks: OffsetEntry[] = []
-    const allLogs = [...logs, ...this.#additionalLogs.map(getOffsets => getOffsets())]
-    for (const { topic, partition, recoveryPoint, logStartOffset, highWatermark } of allLogs) {
-      recoveryPoints.push({ topic, partition, offset: recoveryPoint })
-      if (highWatermark !== undefined) highWatermarks.push({ topic, partition, offset: highWatermark })
-      if (logStartOffset > 0) logStartOffsets.push({ topic, partition, offset: logStartOffset })
-    }
-    this.#recoveryPoints.replace(recoveryPoints)
-    this.#logStarts.replace(logStartOffsets)
+    const allLogs = [...logs]
+    for (const [checkpoint, entries] of this.#checkpointContents(() => allLogs)) checkpoint.replace(entries)
+  }
+
+  /**
+   * The asynchronous form of `saveCheckpoints`, to be called about once a minute. A file keeps its old offsets if a log
+   * is truncated or opened during its fsync. Throws DiskError, without using the reserve file.
+   */
+  *storeCheckpoints(getLogs: () => Iterable<CheckpointedLog>): DiskWork {
+    for (const [checkpoint, entries] of this.#checkpointContents(getLogs)) yield* checkpoint.store(entries)
+  }
+
+  /** Collects each file's offsets just before it is written, because a truncation makes earlier ones too high. */
+  *#checkpointContents(getLogs: () => Iterable<CheckpointedLog>): Generator<[OffsetCheckpoint, OffsetEntry[]], void> {
+    const collect = (field: 'recoveryPoint' | 'logStartOffset' | 'highWatermark'): OffsetEntry[] =>
+      [...getLogs(), ...this.#additionalLogs.map(getOffsets => getOffsets())].flatMap(
+        ({ topic, partition, [field]: offset }) => (offset === undefined ? [] : { topic, partition, offset })
+      )
+    yield [this.#recoveryPoints, collect('recoveryPoint')]
+    yield [this.#logStarts, collect('logStartOffset').filter(({ offset }) => offset > 0)]
+    const highWatermarks = collect('highWatermark')
     // Skip the high watermark checkpoint and its fsync if no partition is replicated.
-    if (highWatermarks.length + this.#highWatermarks.size > 0) this.#highWatermarks.replace(highWatermarks)
+    if (highWatermarks.length + this.#highWatermarks.size > 0) yield [this.#highWatermarks, highWatermarks]
   }
 
   /** Writes the clean shutdown marker, as the last write. Skips it if the next startup must replay the journal. */

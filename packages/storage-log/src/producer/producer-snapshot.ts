@@ -1,5 +1,6 @@
 // Reads and writes `.snapshot` files, which hold the state of idempotent and transactional producers.
-import { crc32c, type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { crc32c, type Disk, type DiskWork, readWhole, replaceWhole } from '@streambus/base'
+import { BackgroundWriter } from '../background-writer.ts'
 import { logFileName } from '../file-names.ts'
 import { ProducerState } from './producer-state.ts'
 
@@ -82,11 +83,13 @@ export interface SnapshotRestore {
 export class SnapshotFiles {
   readonly #disk: Disk
   readonly #directory: string
+  readonly #writer: BackgroundWriter
   #offsets: readonly number[]
 
   constructor(disk: Disk, directory: string, offsets: readonly number[]) {
     this.#disk = disk
     this.#directory = directory
+    this.#writer = new BackgroundWriter(disk)
     this.#offsets = offsets
   }
 
@@ -100,9 +103,28 @@ export class SnapshotFiles {
    * `activeBaseOffset`, so that the active segment can be replayed without reading older segments.
    */
   save(offset: number, producers: ProducerState, activeBaseOffset: number): void {
+    this.settle()
     if (this.#offsets[0] === offset) return
     replaceWhole(this.#disk, this.#path(offset), encodeSnapshot(producers))
-    const allOffsets = [offset, ...this.#offsets]
+    this.#add(offset, activeBaseOffset)
+  }
+
+  /** The asynchronous form of `save`. `onDurable` is not called if a concurrent change cancels the snapshot. */
+  *store(offset: number, producers: ProducerState, activeBaseOffset: number, onDurable: () => void): DiskWork {
+    if (this.#offsets[0] === offset) return onDurable()
+    yield* this.#writer.replace(this.#path(offset), encodeSnapshot(producers), () => {
+      this.#add(offset, activeBaseOffset)
+      onDurable()
+    })
+  }
+
+  /** Completes or cancels a `store` in flight. */
+  settle(): void {
+    this.#writer.settle()
+  }
+
+  #add(offset: number, activeBaseOffset: number): void {
+    const allOffsets = [...new Set([offset, ...this.#offsets])]
     const retainedOffsets = allOffsets.filter(
       (snapshotOffset, i) => i < RETAINED_SNAPSHOTS || snapshotOffset === activeBaseOffset
     )
@@ -116,6 +138,7 @@ export class SnapshotFiles {
    * has grown past their offsets again.
    */
   dropAbove(endOffset: number): void {
+    this.settle()
     const retainedOffsets = this.#offsets.filter(offset => offset <= endOffset)
     if (retainedOffsets.length === this.#offsets.length) return
     for (const offset of this.#offsets) if (offset > endOffset) this.#disk.unlink(this.#path(offset))

@@ -78,12 +78,13 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const recoveryPoint = options.recoveryPoint > deletableOffset ? options.recoveryPoint : 0
   const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletableOffset })
   if (plan.quarantined !== null) throw stillQuarantinedError(directory, plan.quarantined)
+  const epochs = new EpochCache(disk, `${directory}/${EPOCH_CHECKPOINT}`)
+  if (mayHaveUnsyncedRename(options, start, epochs)) disk.syncDirectory(directory)
   for (const name of plan.deletions) disk.unlink(`${directory}/${name}`)
 
   const segments = plan.segments.map((baseOffset, i) =>
     openSegment(context, { baseOffset, nextBaseOffset: plan.segments[i + 1] ?? -1, nowMs })
   )
-  const epochs = new EpochCache(disk, `${directory}/${EPOCH_CHECKPOINT}`)
   const snapshots = new SnapshotFiles(disk, directory, plan.snapshots)
   const lost = new LostRanges(disk, directory, { names, isStored: options.storesLostRanges ?? true })
   const files = { epochs, snapshots, lost, gaps: new CompactionGaps(disk, directory, names) }
@@ -119,6 +120,16 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   if (start.problem !== null) writeLogStart(disk, directory, startOffset)
   const durableEndOffset = isSynced ? endOffset : Math.min(plan.recoveryPoint, endOffset)
   return { ...files, segments, durableEndOffset, producers, logStartOffset, isTailUntouched, mayHaveRestoredSegments }
+}
+
+/**
+ * Whether a killed process may have replaced the log start offset or leader epoch file without the directory fsync. The
+ * log directory's checkpoints reflect either file only after that fsync, so most logs need none at startup.
+ */
+function mayHaveUnsyncedRename(options: RecoverOptions, start: StoredLogStart, epochs: EpochCache): boolean {
+  if (options.cleanStart) return false
+  const latestEpochStart = epochs.entries.at(-1)?.startOffset ?? 0
+  return start.offset !== options.logStartOffset || latestEpochStart >= Math.max(1, options.recoveryPoint)
 }
 
 interface StoredLogStart {

@@ -1,0 +1,71 @@
+// Replaces a small file atomically, with its fsyncs off the event loop.
+import { type Disk, DiskError, type DiskWork, parentOf, syncedDirectory, syncedFile, withFile } from '@streambus/base'
+
+/** Differs from the suffix of `replaceWhole`, because Windows may not reuse the name of a file that is still open. */
+const TEMPORARY_SUFFIX = '.part.tmp'
+
+interface PendingWrite {
+  readonly path: string
+  readonly onDurable: () => void
+  isRenamed: boolean
+}
+
+/**
+ * The asynchronous form of `replaceWhole`, for one write at a time. The owner of the file calls `settle` before it
+ * changes the file itself or relies on its contents, so that a write in flight cannot store outdated contents later.
+ */
+export class BackgroundWriter {
+  readonly #disk: Disk
+  #pendingWrite: PendingWrite | null = null
+  #isRunning = false
+
+  constructor(disk: Disk) {
+    this.#disk = disk
+  }
+
+  /**
+   * Writes the file, and calls `onDurable` once it survives a power loss. Does neither if another write is in flight,
+   * or if `settle` cancels this one. Throws DiskError.
+   */
+  *replace(path: string, bytes: Uint8Array, onDurable: () => void = () => {}): DiskWork {
+    if (this.#isRunning) return
+    this.settle()
+    const disk = this.#disk
+    const temporaryPath = `${path}${TEMPORARY_SUFFIX}`
+    const write: PendingWrite = { path, onDurable, isRenamed: false }
+    this.#pendingWrite = write
+    this.#isRunning = true
+    try {
+      if (disk.exists(temporaryPath)) disk.unlink(temporaryPath)
+      withFile(disk, temporaryPath, { create: true }, file => file.write([bytes], 0))
+      yield () => syncedFile(disk, temporaryPath)
+      if (this.#pendingWrite !== write) return
+      disk.rename(temporaryPath, path)
+      write.isRenamed = true
+      yield () => syncedDirectory(disk, parentOf(path))
+      if (this.#pendingWrite !== write) return
+      this.#pendingWrite = null
+      onDurable()
+    } catch (error) {
+      // `settle` may have deleted the temporary file before its fsync began.
+      const isCancelled = this.#pendingWrite !== write && error instanceof DiskError && error.code === 'ENOENT'
+      if (!isCancelled) throw error
+    } finally {
+      this.#isRunning = false
+    }
+  }
+
+  /**
+   * Ends an unfinished write: cancels it before its rename, and completes it with a blocking fsync after its rename.
+   * Throws DiskError.
+   */
+  settle(): void {
+    const write = this.#pendingWrite
+    if (write === null) return
+    const temporaryPath = `${write.path}${TEMPORARY_SUFFIX}`
+    if (write.isRenamed) this.#disk.syncDirectory(parentOf(write.path))
+    else if (this.#disk.exists(temporaryPath)) this.#disk.unlink(temporaryPath)
+    this.#pendingWrite = null
+    if (write.isRenamed) write.onDurable()
+  }
+}

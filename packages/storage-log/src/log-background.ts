@@ -1,0 +1,51 @@
+// The periodic file writes of a log, with their fsyncs off the event loop.
+import { DiskError, type DiskWork } from '@streambus/base'
+import type { LogLayout } from './log-layout.ts'
+import type { LogTail } from './log-tail.ts'
+
+/** The log stays usable during this work: it may be appended to, rolled, truncated or closed during any fsync. */
+export class LogBackground {
+  readonly #layout: LogLayout
+  readonly #tail: LogTail
+
+  constructor(layout: LogLayout, tail: LogTail) {
+    this.#layout = layout
+    this.#tail = tail
+  }
+
+  /** The asynchronous form of `Log.saveCaches`. Throws DiskError. */
+  saveCaches(): DiskWork {
+    return this.#whileOpen(this.#layout.storeCaches())
+  }
+
+  /** The asynchronous form of `Log.snapshotProducers`. Throws DiskError. */
+  snapshotProducers(): DiskWork {
+    return this.#whileOpen(this.#layout.storeSnapshot())
+  }
+
+  /** Implements `Log.prepareDeletion`. With `hasCopy`, it also does the disk work of `Log.copyLogStart`. */
+  *storeLogStart(offset: number, hasCopy: boolean): DiskWork {
+    if (offset <= this.#layout.logStartOffset || offset > this.#tail.endOffset) return
+    try {
+      yield* this.#whileOpen(this.#layout.storeLogStart(offset, hasCopy))
+    } catch (error) {
+      // On a full disk, the deletion repeats the write with the reserved space. Any other error has failed the log.
+      if (!(error instanceof DiskError)) throw error
+    }
+  }
+
+  /** Abandons `work` once the log is closed, because its directory may then be gone or belong to another log. */
+  *#whileOpen(work: DiskWork): DiskWork {
+    let resume = (): ReturnType<DiskWork['next']> => work.next()
+    while (this.#tail.isOpen) {
+      const step = this.#tail.guarded(resume)
+      if (step.done === true) return
+      try {
+        yield step.value
+        resume = () => work.next()
+      } catch (error) {
+        resume = () => work.throw(error)
+      }
+    }
+  }
+}

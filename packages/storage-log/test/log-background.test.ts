@@ -1,0 +1,173 @@
+// Interleaves a log's background writes with every other change, and checks the log after each restart.
+import type { DiskWork } from '@streambus/base'
+import { expect, test } from 'vitest'
+import { SeededPrng } from '../../testkit/src/seeded-prng.ts'
+import { EpochCache } from '../src/epoch-cache.ts'
+import { type Log, LogDirectory } from '../src/index.ts'
+import { append, DIRECTORY, newDisk, openLog, SMALL } from './helpers.ts'
+
+class World {
+  readonly disk = newDisk()
+  readonly random: SeededPrng
+  directory!: LogDirectory
+  log!: Log
+  /** The leader epoch of each offset. It is also the id of the record's producer. */
+  epochs: number[] = []
+  epoch = 0
+  /** The highest log start offset that was requested. */
+  startOffset = 0
+  tasks: { work: DiskWork; fsync: () => Promise<void> }[] = []
+
+  constructor(seed: number) {
+    this.random = new SeededPrng(seed)
+    this.#open()
+  }
+
+  get offsets() {
+    const { recoveryPoint, logStartOffset, durableEndOffset: highWatermark } = this.log
+    return [{ topic: 'orders', partition: 0, recoveryPoint, logStartOffset, highWatermark }]
+  }
+
+  append(): void {
+    const { epoch, epochs, log } = this
+    const baseSequence = epochs.filter(each => each === epoch).length
+    append(log, { producerId: epoch, producerEpoch: 0, baseSequence }, { leaderEpoch: epoch, origin: 'client' })
+    epochs.push(epoch)
+    log.requestSync()
+  }
+
+  truncate(): void {
+    this.log.truncateTo(Math.max(this.startOffset + 1, this.log.logEndOffset - 1 - this.random.below(3)))
+    this.epochs.length = this.log.logEndOffset
+    this.epoch++
+  }
+
+  *deleteRecords(): DiskWork {
+    const offset = Math.max(0, this.log.durableEndOffset - 4)
+    this.startOffset = Math.max(this.startOffset, offset)
+    yield* this.log.background.storeLogStart(offset, true)
+    this.log.deleteRecordsBefore(offset)
+    this.log.applyRetention(0)
+  }
+
+  /** Runs `work` up to its next fsync, which begins only in `completeFsync`. */
+  resume(work: DiskWork, error?: unknown): void {
+    const step = error === undefined ? work.next() : work.throw(error)
+    if (step.done !== true) this.tasks.push({ work, fsync: step.value })
+  }
+
+  async completeFsync(): Promise<void> {
+    const [task] = this.tasks.splice(this.random.below(Math.max(1, this.tasks.length)), 1)
+    if (task !== undefined) this.resume(task.work, await task.fsync().catch((error: unknown) => error))
+  }
+
+  restart(how: 'clean' | 'kill' | 'power loss'): void {
+    const { disk } = this
+    const { durableEndOffset, logStartOffset } = this.log
+    if (how === 'clean') {
+      this.log.closeClean()
+      this.directory.saveCheckpoints(this.offsets)
+      this.directory.markClean(1)
+      expect(disk.list(DIRECTORY).filter(({ name }) => name.endsWith('.tmp'))).toEqual([])
+    }
+    if (how === 'power loss') disk.crash()
+    else disk.kill()
+    this.#open()
+    expect(this.log.logEndOffset).toBeGreaterThanOrEqual(durableEndOffset)
+    expect(this.log.logStartOffset).toBeGreaterThanOrEqual(logStartOffset)
+    this.#check()
+  }
+
+  #check(): void {
+    const { log } = this
+    const epochs = this.epochs.slice(log.logStartOffset)
+    expect(log.lostRanges).toEqual([])
+    expect(this.directory.highWatermarkOf('orders', 0)).toBeLessThanOrEqual(log.logEndOffset)
+    expect(epochs.map((_, i) => log.epochOf(log.logStartOffset + i))).toEqual(epochs)
+    const lastOffsets = new Map(
+      Array.from(log.activeProducers(), each => [each.producerId, each.lastOffsetOf(each.batchCount - 1)])
+    )
+    expect(epochs.map(id => lastOffsets.get(id))).toEqual(epochs.map(id => this.epochs.lastIndexOf(id)))
+  }
+
+  #open(): void {
+    const directory = LogDirectory.open(this.disk, '/data')
+    this.directory = directory
+    this.log = openLog(this.disk, {
+      ...directory.checkpointOf('orders', 0),
+      config: { ...SMALL, segmentBytes: 800 },
+      cleanStart: directory.cleanStart,
+      lowerRecoveryPoint: offset => directory.lowerCheckpoints('orders', 0, offset)
+    }).log
+    this.epochs.length = this.log.logEndOffset
+    this.epoch++
+    this.tasks = []
+  }
+}
+
+const ACTIONS: readonly ((world: World) => unknown)[] = [
+  world => world.append(),
+  world => world.append(),
+  world => world.append(),
+  world => world.epoch++,
+  world => world.truncate(),
+  world => world.resume(world.log.background.saveCaches()),
+  world => world.resume(world.log.background.snapshotProducers()),
+  world => world.resume(world.directory.storeCheckpoints(() => world.offsets)),
+  world => world.resume(world.deleteRecords()),
+  world => world.restart(world.random.pick(['clean', 'kill', 'kill', 'power loss', 'power loss']))
+]
+
+test('background writes never store outdated offsets, leader epochs or producer state', async () => {
+  for (let seed = 0; seed < 120; seed++) {
+    const world = new World(seed)
+    for (let step = 0; step < 120; step++) {
+      await world.random.pick(ACTIONS)(world)
+      while (world.random.chance(0.45)) await world.completeFsync()
+    }
+    expect(world.log.isFailed).toBe(false)
+  }
+})
+
+test('leader epochs that a killed process has renamed are durable before the recovery point passes them', async () => {
+  const world = new World(0)
+  const appendEpoch = (): void => {
+    world.epoch++
+    for (let i = 0; i < 2; i++) world.append()
+  }
+  appendEpoch()
+  world.log.deleteRecordsBefore(1)
+  appendEpoch()
+  world.resume(world.log.background.saveCaches())
+  await world.completeFsync()
+  world.restart('kill')
+  world.disk.crash()
+  expect(new EpochCache(world.disk, `${DIRECTORY}/leader-epoch-checkpoint`).latestEpoch).toBe(world.epochs.at(-1))
+})
+
+test('the leader epochs are durable once the log start has moved, also without prepareDeletion', () => {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  append(log, {}, { leaderEpoch: 7, origin: 'client' })
+  log.deleteRecordsBefore(1)
+  disk.crash()
+  expect(openLog(disk).log.latestEpoch).toBe(7)
+})
+
+test('a log that is closed and removed during an fsync does not fail', async () => {
+  const world = new World(0)
+  world.append()
+  world.resume(world.log.background.snapshotProducers())
+  world.log.closeUnclean()
+  world.disk.removeDirectory(DIRECTORY)
+  await world.completeFsync()
+  expect([world.tasks, world.log.isFailed]).toEqual([[], false])
+})
+
+test('a failed background fsync fails the log', async () => {
+  const world = new World(0)
+  world.resume(world.log.background.snapshotProducers())
+  world.disk.failNext('sync', { code: 'EIO', path: '.snapshot' })
+  await expect(world.completeFsync()).rejects.toThrow('EIO')
+  expect(world.log.isFailed).toBe(true)
+})
