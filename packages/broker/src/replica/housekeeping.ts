@@ -1,10 +1,17 @@
 // Runs the periodic work of all partitions: request timeouts, flush.ms, retention, snapshots and checkpoints.
-import { type Clock, type Disk, DiskError, type Timer } from '@streambus/base'
-import { BackgroundTasks, runSliced } from '@streambus/base/scheduling'
-import { isResourceExhausted, type LogDirectory } from '@streambus/storage-log'
+import { type Clock, type Disk, DiskError, type DiskWork, type Timer } from '@streambus/base'
+import { BackgroundTasks, runInLockstep, Sleeper, type SteppedWork } from '@streambus/base/scheduling'
+import {
+  BackgroundWriter,
+  type CheckpointedLog,
+  isDiskFull,
+  isResourceExhausted,
+  type Log,
+  type LogDirectory
+} from '@streambus/storage-log'
 import type { Replica } from './replica.ts'
 import type { ReplicaManager } from './replica-manager.ts'
-import { type RetentionClock, writeTrustedTime } from './retention-clock.ts'
+import { type RetentionClock, storeTrustedTime, writeTrustedTime } from './retention-clock.ts'
 
 /** The resolution of acks=all timeouts. */
 const TIMEOUT_CHECK_MS = 250
@@ -16,6 +23,8 @@ const CLOCK_CHECK_MS = 10_000
 const RETRY_MS = 5_000
 /** The interval of producer snapshots, which bounds how much of a log a restart reads to rebuild producer state. */
 const SNAPSHOT_INTERVAL_MS = 600_000
+/** The longest pause between two logs of a checkpoint or snapshot round, which leaves the disk to the producers. */
+const LOG_PAUSE_MS_MAX = 20
 
 export interface HousekeepingOptions {
   readonly clock: Clock
@@ -26,7 +35,7 @@ export interface HousekeepingOptions {
   readonly retentionClock: RetentionClock
   readonly retentionCheckMs: () => number
   readonly checkpointMs: () => number
-  /** An fsync on a stalled disk would block the event loop, so its directory is skipped until the next round. */
+  /** A write to a stalled disk could block the event loop, so its directory is skipped until the next round. */
   readonly isStalled: (directory: LogDirectory) => boolean
   /** Called when background work fails for lack of disk space. The work is retried in the next round. */
   readonly onShortage: (error: DiskError) => void
@@ -34,16 +43,24 @@ export interface HousekeepingOptions {
   readonly onFatal: (error: DiskError) => void
 }
 
-/** Each task has one timer for all partitions, so that an idle partition costs nothing. Long tasks are time-sliced. */
+/**
+ * Each task has one timer for all partitions, so that an idle partition costs nothing. Long tasks are time-sliced, and
+ * each has at most one fsync in flight, off the event loop.
+ */
 export class Housekeeping {
   readonly #options: HousekeepingOptions
   readonly #timers = new Map<string, Timer>()
   readonly #backgroundTasks: BackgroundTasks
   /** Replicas that have segments to delete before the next retention check. */
   readonly #retentionQueue = new Set<Replica>()
+  readonly #sleeper: Sleeper
+  readonly #trustedTimeWriters = new Map<LogDirectory, BackgroundWriter>()
+  /** The end offset of each log in the last round of checkpoints, and of snapshots. */
+  readonly #savedEndOffsets = { saveCaches: new WeakMap<Log, number>(), snapshotProducers: new WeakMap<Log, number>() }
 
   constructor(options: HousekeepingOptions) {
     this.#options = options
+    this.#sleeper = new Sleeper(options.clock)
     this.#backgroundTasks = new BackgroundTasks({ clock: options.clock, onError: error => this.#handleError(error) })
   }
 
@@ -55,15 +72,16 @@ export class Housekeeping {
     this.#repeat(RETRY_MS, 'offline', () => partitions.retryOffline())
     this.#scheduleSliced(retentionCheckMs, 'retention', directory => this.#applyRetention(directory))
     this.#scheduleSliced(SNAPSHOT_INTERVAL_MS, 'snapshot', directory =>
-      this.#forEachReplica(directory, ({ log }) => log.snapshotProducers())
+      this.#saveLogs(directory, 'snapshotProducers', SNAPSHOT_INTERVAL_MS)
     )
-    this.#scheduleSliced(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory))
+    this.#scheduleSliced(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory, checkpointMs()))
   }
 
   /** Checkpoints what crash recovery has checked and fsynced, so that a broker restart need not check it again. */
   checkpointRecovered(): void {
     for (const directory of this.#options.directories) {
-      if (!directory.cleanStart) this.#backgroundTasks.add(`checkpoint ${directory.path}`, this.#checkpoint(directory))
+      if (!directory.cleanStart)
+        this.#backgroundTasks.add(`checkpoint ${directory.path}`, this.#checkpoint(directory, 0))
     }
   }
 
@@ -80,13 +98,15 @@ export class Housekeeping {
   async catchUp(): Promise<void> {
     const { clock, directories } = this.#options
     // Two passes, because retention deletes only fsynced records: the first pass rolls segments, which fsyncs them.
-    for (const directory of [...directories, ...directories]) await runSliced(clock, this.#applyRetention(directory))
+    for (const directory of [...directories, ...directories])
+      await runInLockstep(clock, [this.#applyRetention(directory)])
   }
 
   stop(): void {
     for (const timer of this.#timers.values()) timer.cancel()
     this.#timers.clear()
     this.#backgroundTasks.stop()
+    this.#sleeper.stop()
   }
 
   /** Writes the checkpoints synchronously, for shutdown. They bound how much of each log recovery must check. */
@@ -98,20 +118,53 @@ export class Housekeeping {
     }
   }
 
-  #applyRetention(directory: LogDirectory): Generator<void, void> {
+  #applyRetention(directory: LogDirectory): SteppedWork {
     return this.#forEachReplica(directory, replica => replica.applyRetention(this.#options.retentionClock.nowMs()))
   }
 
-  *#checkpoint(directory: LogDirectory): Generator<void, void> {
+  *#checkpoint(directory: LogDirectory, intervalMs: number): SteppedWork {
     if (!this.#options.isStalled(directory)) directory.journal.rotate()
-    yield* this.#forEachReplica(directory, ({ log }) => log.saveCaches())
-    if (!this.#options.isStalled(directory)) this.#writeCheckpoints(directory)
+    yield* this.#saveLogs(directory, 'saveCaches', intervalMs)
+    if (this.#options.isStalled(directory)) return
+    try {
+      yield* this.#storeCheckpoints(directory)
+    } catch (error) {
+      if (!isDiskFull(error) || !directory.ballast.release()) throw error
+      this.#writeCheckpoints(directory)
+    }
   }
 
-  /** Not time-sliced: if a log were truncated after its offsets were collected, its checkpoint would be too high. */
+  /** Runs `task` on each log, and pauses after each changed one. The pauses total at most half of `intervalMs`. */
+  *#saveLogs(directory: LogDirectory, task: 'saveCaches' | 'snapshotProducers', intervalMs: number): SteppedWork {
+    const logCount = [...this.#options.partitions.in(directory)].length
+    const pauseMs = Math.min(LOG_PAUSE_MS_MAX, Math.floor(intervalMs / 2 / logCount))
+    const pause = (): Promise<void> => this.#sleeper.sleep(pauseMs)
+    const endOffsets = this.#savedEndOffsets[task]
+    yield* this.#forEachReplica(directory, function* ({ log }) {
+      const hasChanged = log.logEndOffset !== (endOffsets.get(log) ?? 0)
+      endOffsets.set(log, log.logEndOffset)
+      yield* log.background[task]()
+      if (hasChanged && pauseMs > 0) yield pause
+    })
+  }
+
+  *#storeCheckpoints(directory: LogDirectory): DiskWork {
+    const { disk, retentionClock } = this.#options
+    const writer = this.#trustedTimeWriters.get(directory) ?? new BackgroundWriter(disk)
+    this.#trustedTimeWriters.set(directory, writer)
+    yield* directory.storeCheckpoints(() => this.#offsetsIn(directory))
+    yield* storeTrustedTime(writer, directory.path, retentionClock.nowMs())
+    this.#saveSoleReplicas(directory)
+  }
+
+  #offsetsIn(directory: LogDirectory): CheckpointedLog[] {
+    return Array.from(this.#options.partitions.in(directory), ({ checkpoint }) => checkpoint)
+  }
+
   #writeCheckpoints(directory: LogDirectory): void {
-    const { disk, partitions, retentionClock } = this.#options
-    directory.saveCheckpoints(Array.from(partitions.in(directory), ({ checkpoint }) => checkpoint))
+    const { disk, retentionClock } = this.#options
+    directory.saveCheckpoints(this.#offsetsIn(directory))
+    this.#trustedTimeWriters.get(directory)?.settle()
     directory.ballast.withReserve(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
     this.#saveSoleReplicas(directory)
   }
@@ -129,7 +182,7 @@ export class Housekeeping {
   }
 
   /** Applies retention to the replicas in `#retentionQueue`, including those that are added during the iteration. */
-  *#drainRetentionQueue(): Generator<void, void> {
+  *#drainRetentionQueue(): SteppedWork {
     for (const replica of this.#retentionQueue) {
       this.#retentionQueue.delete(replica)
       yield* this.#run(() => replica.applyRetention(this.#options.retentionClock.nowMs()))
@@ -137,10 +190,7 @@ export class Housekeeping {
   }
 
   /** Iterates over a directory's current replicas, and stops if its disk stalls. */
-  *#forEachReplica(
-    directory: LogDirectory,
-    work: (replica: Replica) => Generator<void, void> | void
-  ): Generator<void, void> {
+  *#forEachReplica(directory: LogDirectory, work: (replica: Replica) => SteppedWork): SteppedWork {
     const { partitions, isStalled } = this.#options
     for (const replica of partitions.in(directory)) {
       if (isStalled(directory)) return
@@ -148,10 +198,9 @@ export class Housekeeping {
     }
   }
 
-  *#run(work: () => Generator<void, void> | void): Generator<void, void> {
+  *#run(work: () => SteppedWork): SteppedWork {
     try {
-      const steps = work()
-      if (steps !== undefined) yield* steps
+      yield* work()
     } catch (error) {
       if (!(error instanceof DiskError && isResourceExhausted(error))) throw error
       // Continue, because work on the next replica may free space.
@@ -170,7 +219,7 @@ export class Housekeeping {
   #scheduleSliced(
     periodMs: number | (() => number),
     name: string,
-    work: (directory: LogDirectory) => Generator<void, void>
+    work: (directory: LogDirectory) => SteppedWork
   ): void {
     this.#repeat(periodMs, name, () => {
       for (const directory of this.#options.directories) {

@@ -1,6 +1,7 @@
 // One partition's log on this broker, with its settings and high watermark, as leader or follower.
 
 import { type Clock, type Disk, type DiskWork, mark } from '@streambus/base'
+import type { SteppedWork } from '@streambus/base/scheduling'
 import {
   HEADER_BYTES,
   readBaseOffset,
@@ -19,7 +20,6 @@ import {
   type ReadResult,
   type RecordCount,
   RecordCounts,
-  type RetentionLimits,
   type SearchedLog,
   type Unread
 } from '@streambus/storage-log'
@@ -27,6 +27,7 @@ import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
 import { DiscardedRecords } from './discarded-records.ts'
+import { isRetentionShorter, localRetention } from './local-retention.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { tryRead } from './log-dirs/disk-failure.ts'
 import { gapEnd } from './log-gaps.ts'
@@ -475,7 +476,7 @@ export class Replica extends ReplicaState {
 
   /** Does the disk work of `moveLogStart(offset)` in advance, off the event loop. */
   *prepareLogStart(offset: number): DiskWork {
-    if (!this.#directory.isStalled) yield* this.#log.prepareDeletion(offset)
+    if (!this.#directory.isStalled) yield* this.#log.background.storeLogStart(offset, !this.isSoleReplica)
   }
 
   /** Deletes the records below `offset`. Throws DiskError, also on a stalled disk, because this needs an fsync. */
@@ -499,9 +500,9 @@ export class Replica extends ReplicaState {
    * Deletes expired segments, one per step, and rolls the active one if it is due. Stops on a stalled disk. `nowMs` is
    * the retention clock's time. Throws DiskError.
    */
-  *applyRetention(nowMs: number): Generator<void, void> {
-    if (this.#remote !== null) yield* this.#followRemoteStart(this.#remote)
-    while (!this.#directory.isStalled && this.#retainStep(nowMs)) yield
+  *applyRetention(nowMs: number): SteppedWork {
+    yield* this.#followRemoteStart()
+    while (!this.#directory.isStalled && (yield* this.#retainStep(nowMs))) yield
     if (this.#directory.isStalled) return
     if (!this.#isRollPostponed) this.#rollIfDue(nowMs)
     this.#isRollPostponed = false
@@ -514,13 +515,19 @@ export class Replica extends ReplicaState {
     this.#log.maybeRoll(nowMs)
   }
 
-  *#followRemoteStart({ startOffset }: RemoteLog): Generator<void, void> {
-    const keptOffset = this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
-    const offset = Math.min(startOffset, this.highWatermark, this.#log.durableEndOffset, keptOffset)
+  *#followRemoteStart(): SteppedWork {
+    const target = (): number =>
+      Math.min(this.#remote?.startOffset ?? 0, this.highWatermark, this.#log.durableEndOffset, this.#pinnedOffset)
+    if (!this.#directory.isStalled) yield* this.#log.prepareDeletion(target())
+    const offset = target()
     if (this.isClosed || this.#directory.isStalled || offset <= this.#log.logStartOffset) return
     this.#log.deleteRecordsBefore(offset)
     this.#logStartMoved()
     yield
+  }
+
+  get #pinnedOffset(): number {
+    return this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
   }
 
   /** The offset below which local retention may delete. In a tiered partition, records must be uploaded first. */
@@ -531,11 +538,15 @@ export class Replica extends ReplicaState {
   }
 
   /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
-  #retainStep(nowMs: number): boolean {
+  *#retainStep(nowMs: number): Generator<() => Promise<void>, boolean, void> {
     const { logStartOffset } = this.#log
     try {
-      const deletableEnd = Math.min(this.#deletableEnd, this.pin?.keptOffset ?? Number.POSITIVE_INFINITY)
-      return this.#log.retainStep(nowMs, deletableEnd, localRetention(this.#settings))
+      const deletableEnd = (): number => Math.min(this.#deletableEnd, this.#pinnedOffset)
+      const offset = this.#log.retainedOffset(nowMs, deletableEnd(), localRetention(this.#settings))
+      yield* this.#log.prepareDeletion(offset)
+      // The limits may have changed during the fsyncs. Segments that have expired meanwhile wait for the next step.
+      const endOffset = offset > logStartOffset ? Math.min(offset, deletableEnd()) : deletableEnd()
+      return !this.#directory.isStalled && this.#log.retainStep(nowMs, endOffset, localRetention(this.#settings))
     } catch (error) {
       if (!(error instanceof LogCorrupt)) throw error
       if (!this.isSoleReplica) this.markCorrupt(error, this.#log.logEndOffset)
@@ -580,16 +591,4 @@ export class Replica extends ReplicaState {
 /** The log as a read_uncommitted consumer sees it: no transaction is aborted. */
 function withoutAborts(log: Log): SearchedLog {
   return { logStartOffset: log.logStartOffset, lookUp: find => log.lookUp(find), abortedTransactions: () => [] }
-}
-
-function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
-  return tiering?.local ?? log
-}
-
-/** Whether either retention limit is lower than before. −1 means no limit. */
-function isRetentionShorter(settings: RetentionLimits, oldSettings: RetentionLimits): boolean {
-  const isLess = (limit: number, oldLimit: number): boolean => limit >= 0 && (oldLimit < 0 || limit < oldLimit)
-  return (
-    isLess(settings.retentionMs, oldSettings.retentionMs) || isLess(settings.retentionBytes, oldSettings.retentionBytes)
-  )
 }

@@ -1,5 +1,6 @@
 // The clock that retention uses: it ignores a forward jump of the wall clock until it has lasted for `confirmMs`.
-import { type Clock, type Disk, readWhole, replaceWhole } from '@streambus/base'
+import { type Clock, type Disk, type DiskWork, readWhole, replaceWhole } from '@streambus/base'
+import type { BackgroundWriter } from '@streambus/storage-log'
 
 /** A jump is accepted at most `confirmMs / TIME_BUCKETS` late. */
 const TIME_BUCKETS = 64
@@ -147,5 +148,14 @@ export function readTrustedTime(disk: Disk, logDirectories: readonly string[]): 
  * Throws DiskError.
  */
 export function writeTrustedTime(disk: Disk, logDirectory: string, trustedMs: number): void {
-  replaceWhole(disk, `${logDirectory}/${CHECKPOINT_FILE}`, Buffer.from(`${CHECKPOINT_VERSION}\n${trustedMs}\n`))
+  replaceWhole(disk, `${logDirectory}/${CHECKPOINT_FILE}`, encodeTrustedTime(trustedMs))
+}
+
+/** The asynchronous form of `writeTrustedTime`. */
+export function storeTrustedTime(writer: BackgroundWriter, logDirectory: string, trustedMs: number): DiskWork {
+  return writer.replace(`${logDirectory}/${CHECKPOINT_FILE}`, encodeTrustedTime(trustedMs))
+}
+
+function encodeTrustedTime(trustedMs: number): Buffer {
+  return Buffer.from(`${CHECKPOINT_VERSION}\n${trustedMs}\n`)
 }

@@ -60,16 +60,30 @@ async function produce(plane: DataPlane, values: readonly string[], index = 0): 
   await plane.settle()
 }
 
+/** Advances the clock in steps, between which the background fsyncs complete. The last 100 ms have small steps. */
+async function advance(clock: DataPlane['clock'], ms: number): Promise<void> {
+  for (let leftMs = ms; leftMs > 0; ) {
+    const stepMs = leftMs > 100 ? Math.min(5_000, leftMs - 100) : Math.min(5, leftMs)
+    leftMs -= stepMs
+    clock.advance(stepMs)
+    for (let i = 0; i < 200; i++) {
+      await Promise.resolve()
+      clock.advance(0)
+    }
+  }
+}
+
 test('the recovery point and the trusted time are checkpointed every minute', async () => {
   const { checkpoint, ...plane } = await setup()
   await produce(plane, ['a', 'b'])
-  plane.clock.advance(MINUTE_MS - 1)
+  await advance(plane.clock, MINUTE_MS - 1)
   expect([checkpoint(), readTrustedTime(plane.disk, ['/data'])]).toEqual(['', null])
-  plane.clock.advance(1)
+  await advance(plane.clock, 1)
+  await advance(plane.clock, 20)
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 2\n'))
   expect(readTrustedTime(plane.disk, ['/data'])).toBe(plane.clock.wallMs())
   await produce(plane, ['c'])
-  plane.clock.advance(MINUTE_MS)
+  await advance(plane.clock, MINUTE_MS + 20)
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 3\n'))
 })
 
@@ -78,29 +92,42 @@ test('a checkpoint follows a startup only if that had to recover the log', async
   await produce({ ...plane, clock, directory }, ['a', 'b'])
   Object.defineProperty(directory, 'cleanStart', { value: true, configurable: true })
   housekeeping.checkpointRecovered()
-  clock.advance(10)
+  await advance(clock, 10)
   expect(checkpoint()).toBe('')
   Object.defineProperty(directory, 'cleanStart', { value: false })
   housekeeping.checkpointRecovered()
-  clock.advance(10)
+  await advance(clock, 10)
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 2\n'))
 })
 
 test('many partitions are checkpointed in time slices of 5 ms', async () => {
   const plane = await setup({ partitionCount: 300, readingCostsMs: 0.1 })
   const { clock, seen, checkpoint } = plane
-  clock.advance(MINUTE_MS - 1)
+  await advance(clock, MINUTE_MS - 1)
   seen.steps = 0
-  clock.advance(1)
+  await advance(clock, 1)
   const perTurn = [seen.steps]
   while (checkpoint() === '') {
     const before = seen.steps
-    clock.advance(5)
+    await advance(clock, 5)
     perTurn.push(seen.steps - before)
   }
   expect(Math.max(...perTurn)).toBeLessThanOrEqual(52)
   expect(perTurn.length).toBeGreaterThanOrEqual(6)
   expect(checkpoint().split('\n')[1]).toBe('300')
+})
+
+test.each([
+  [10, 180],
+  [0, 0]
+])('a checkpoint of %i changed logs among 50 pauses for over %i ms', async (changedCount, pausedMs) => {
+  const plane = await setup({ partitionCount: 50 })
+  for (let index = 0; index < changedCount; index++) await produce(plane, ['a'], index)
+  await advance(plane.clock, MINUTE_MS - 1)
+  for (let ms = 0; ms < pausedMs; ms++) await advance(plane.clock, 1)
+  expect(plane.checkpoint()).toBe('')
+  await advance(plane.clock, 30)
+  expect(plane.checkpoint().split('\n')[1]).toBe('50')
 })
 
 test('periodic tasks skip an idle partition', async () => {
@@ -136,11 +163,11 @@ test('records without a waiter are fsynced after flush.ms', async () => {
 
 test('a topic that is deleted between two time slices is skipped', async () => {
   const plane = await setup({ partitionCount: 100, readingCostsMs: 0.5 })
-  plane.clock.advance(MINUTE_MS)
+  await advance(plane.clock, MINUTE_MS)
   const deletion = plane.controller.deleteTopic(plane.controller.image.topicByName('t')?.id ?? '')
   await plane.settle()
   await deletion
-  plane.clock.advance(6 * MINUTE_MS)
+  await advance(plane.clock, 6 * MINUTE_MS)
   expect(plane.checkpoint()).toBe(withChecksumLine('0\n0\n'))
 })
 
@@ -149,10 +176,10 @@ test('tasks that fsync are skipped on a stalled disk, and run once it recovers',
   await produce(plane, ['a'])
   plane.seen.isStalled = true
   const { sync, syncDirectory } = { ...plane.disk.counts }
-  plane.clock.advance(11 * MINUTE_MS)
+  await advance(plane.clock, 11 * MINUTE_MS)
   expect(plane.disk.counts).toMatchObject({ sync, syncDirectory })
   plane.seen.isStalled = false
-  plane.clock.advance(MINUTE_MS)
+  await advance(plane.clock, MINUTE_MS + 20)
   expect(plane.checkpoint()).toBe(withChecksumLine('0\n1\nt 0 1\n'))
 })
 
@@ -160,12 +187,12 @@ test('a checkpoint is retried after ENOSPC, and any other disk error is fatal', 
   const plane = await setup()
   await produce(plane, ['a'])
   plane.disk.failNext('write', { code: 'ENOSPC', path: 'recovery-point' })
-  plane.clock.advance(MINUTE_MS)
+  await advance(plane.clock, MINUTE_MS + 20)
   expect([plane.shortages, plane.checkpoint()]).toEqual([['ENOSPC'], ''])
-  plane.clock.advance(MINUTE_MS)
+  await advance(plane.clock, MINUTE_MS + 20)
   expect(plane.checkpoint()).toBe(withChecksumLine('0\n1\nt 0 1\n'))
   plane.disk.failNext('write', { code: 'EIO', path: 'recovery-point' })
-  plane.clock.advance(MINUTE_MS)
+  await advance(plane.clock, MINUTE_MS + 20)
   expect([plane.shortages, plane.fatalErrors]).toEqual([['ENOSPC'], ['EIO']])
 })
 
@@ -176,13 +203,13 @@ test('a wall clock that jumps a year ahead deletes nothing for an hour, and one 
   for (let i = 0; i < 5; i++) await produce(plane, ['x'.repeat(700)])
   expect(partition?.log.logStartOffset).toBe(0)
   plane.clock.jumpWall(365 * DAY_MS)
-  plane.clock.advance(HOUR_MS - 5 * MINUTE_MS)
+  await advance(plane.clock, HOUR_MS - 5 * MINUTE_MS)
   expect(partition?.log.logStartOffset).toBe(0)
   plane.clock.jumpWall(-365 * DAY_MS)
-  plane.clock.advance(2 * HOUR_MS)
+  await advance(plane.clock, 2 * HOUR_MS)
   expect(partition?.log.logStartOffset).toBe(0)
   plane.clock.jumpWall(8 * DAY_MS)
-  plane.clock.advance(HOUR_MS + 10 * MINUTE_MS)
+  await advance(plane.clock, HOUR_MS + 10 * MINUTE_MS)
   expect(partition?.log.logStartOffset).toBeGreaterThan(0)
 })
 
@@ -192,12 +219,14 @@ test('ENOSPC in one partition stops neither the other partitions nor the checkpo
   for (let index = 0; index < 3; index++) {
     for (let i = 0; i < 4; i++) await produce(plane, ['x'.repeat(700)], index)
   }
-  for (const path of ['t-0/log-start', 't-1/0000']) plane.disk.failNext('write', { code: 'ENOSPC', path })
-  plane.clock.advance(6 * MINUTE_MS)
+  // The log start offset is written in the background first, and then once more with the reserved space.
+  for (const path of ['t-0/log-start', 't-0/log-start', 't-1/0000'])
+    plane.disk.failNext('write', { code: 'ENOSPC', path })
+  await advance(plane.clock, 6 * MINUTE_MS)
   expect(plane.shortages).toEqual(['ENOSPC', 'ENOSPC'])
   expect([0, 1, 2].map(index => plane.partitions.find('t', index)?.log.logStartOffset)).toEqual([0, 2, 2])
   expect(plane.checkpoint().split('\n')[1]).toBe('3')
-  plane.clock.advance(5 * MINUTE_MS)
+  await advance(plane.clock, 5 * MINUTE_MS)
   expect(plane.partitions.find('t', 0)?.log.logStartOffset).toBe(2)
 })
 
@@ -210,18 +239,18 @@ test('a shorter retention and DeleteRecords free disk space without waiting for 
   if (partition === undefined) throw new Error('there is no such partition')
   const { log, settings } = partition
   const bytes: number[] = [log.sizeBytes]
-  const change = (config: Partial<typeof SMALL_SEGMENTS>): void => {
+  const change = async (config: Partial<typeof SMALL_SEGMENTS>): Promise<void> => {
     partition.updateSettings({ ...settings, log: { ...SMALL_SEGMENTS, ...config } })
-    plane.clock.advance(1)
+    await advance(plane.clock, 1)
     bytes.push(log.sizeBytes)
   }
-  change({ segmentMs: 1000 })
-  change({ retentionBytes: 1000 })
+  await change({ segmentMs: 1000 })
+  await change({ retentionBytes: 1000 })
   plane.leader('t').deleteRecordsBefore(16)
-  plane.clock.advance(1)
+  await advance(plane.clock, 1)
   bytes.push(log.sizeBytes)
-  plane.clock.advance(10)
-  change({ retentionMs: 1 })
+  await advance(plane.clock, 10)
+  await change({ retentionMs: 1 })
   const [all = 0, same, fewer = 0, few = 0, none] = bytes
   expect([same, none]).toEqual([all, 0])
   expect([fewer < all, fewer >= 1000, few < fewer, few > 0]).toEqual([true, true, true, true])
@@ -245,7 +274,7 @@ test('thousands of segments are deleted in time slices of 5 ms, at a constant co
   const perTurn: number[] = []
   while (log.segmentCount > 1 || log.sizeBytes > 0) {
     const before = log.segmentCount
-    plane.clock.advance(5)
+    await advance(plane.clock, 5)
     perTurn.push(before - log.segmentCount)
   }
   // Each 5 ms advance can run two event loop turns: one at its start and one at its end.
