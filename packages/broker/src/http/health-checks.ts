@@ -1,6 +1,6 @@
 // The health checks of the broker, its storage and its cluster.
 import { getHeapStatistics } from 'node:v8'
-import type { Clock } from '@streambus/base'
+import type { Clock, DiskError } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { BrokerView, LogDirectoryView } from '../cluster-view/broker-view.ts'
 import { bindHealth } from '../observability/metrics/broker.ts'
@@ -22,7 +22,7 @@ const HEAP_WARN_RATIO = 0.9
 export interface HealthSources {
   readonly view: BrokerView
   readonly clock: Clock
-  readonly disk: Pick<DiskProbe, 'probe' | 'runningMs'>
+  readonly disk: Pick<DiskProbe, 'probe' | 'runningMs' | 'lastError'>
   /** Heap in use, and the limit at which the process crashes. */
   readonly heap: () => { readonly usedBytes: number; readonly limitBytes: number }
   /** Partitions whose compaction keeps failing. */
@@ -37,11 +37,11 @@ export interface HealthSources {
  * Liveness probes may use these checks, so only a failure of this broker is an error.
  * A lost quorum is `degraded`, or Kubernetes would restart every broker and none would find a quorum.
  */
-export function brokerChecks(sources: HealthSources): readonly HealthCheck[] {
+export function brokerChecks(sources: HealthSources, testWrite: TestWrite = awaitTestWrite): readonly HealthCheck[] {
   const { view } = sources
   return [
     { name: 'broker', partOf: 'broker', run: () => checkBroker(view) },
-    { name: 'storage', partOf: 'storage', run: () => checkStorage(sources) },
+    { name: 'storage', partOf: 'storage', run: () => checkStorage(sources, testWrite) },
     { name: 'cluster', partOf: 'cluster', run: () => checkCluster(sources) },
     { name: 'network', partOf: 'broker', run: () => checkNetwork(view) },
     { name: 'coordinator', partOf: 'broker', run: () => checkCoordinator(view) },
@@ -66,9 +66,11 @@ function checkBroker(view: BrokerView): CheckResult {
 /** `lost` means that this directory is unusable, while other directories may still serve their partitions. */
 type DirectoryState = CheckResult['state'] | 'lost'
 
-async function checkStorage(sources: HealthSources): Promise<CheckResult> {
+async function checkStorage(sources: HealthSources, testWrite: TestWrite): Promise<CheckResult> {
   const { view } = sources
-  const results = await Promise.all(view.logDirectories().map(directory => checkDirectory(directory, sources)))
+  const results = await Promise.all(
+    view.logDirectories().map(directory => checkDirectory(directory, sources, testWrite))
+  )
   const isServing = results.some(({ state }) => state !== 'lost')
   const problems: CheckResult[] = results
     .filter(({ state }) => state !== 'ok')
@@ -81,7 +83,8 @@ async function checkStorage(sources: HealthSources): Promise<CheckResult> {
 
 async function checkDirectory(
   directory: LogDirectoryView,
-  sources: HealthSources
+  sources: HealthSources,
+  testWrite: TestWrite
 ): Promise<{ readonly state: DirectoryState; readonly message: string; readonly isOffline?: boolean }> {
   const { path, space, error, refusal, warning, isStalled } = directory
   if (error !== null)
@@ -95,21 +98,36 @@ async function checkDirectory(
   }
   // A test write to a stalled disk would block the event loop.
   if (isStalled) return warn(warning ?? `${path}: an fsync is stalled`)
-  const writeResult = await testWrite(path, sources)
+  const writeResult = describeTestWrite(path, await testWrite(path, sources), sources)
   if (writeResult.state !== 'ok') return writeResult
   if (warning !== null) return warn(warning)
   return space === null ? warn(`${path}: free space is unknown`) : OK
 }
 
+/** Null means that the test write has succeeded. */
+type TestWriteResult = DiskError | 'slow' | null
+type TestWrite = (path: string, sources: HealthSources) => TestWriteResult | Promise<TestWriteResult>
+
 /** Waits at most SLOW_WRITE_MS, in case the device hangs. */
-async function testWrite(
-  path: string,
-  { disk, clock }: HealthSources
-): Promise<{ readonly state: 'ok' | 'warning' | 'lost'; readonly message: string }> {
+async function awaitTestWrite(path: string, { disk, clock }: HealthSources): Promise<TestWriteResult> {
   const timeout = Promise.withResolvers<'slow'>()
   const timer = clock.after(SLOW_WRITE_MS, () => timeout.resolve('slow'))
   const result = await Promise.race([disk.probe(path), timeout.promise])
   timer.cancel()
+  return result
+}
+
+/** Starts a test write, but reports the previous one, so that a scrape never waits for the disk. */
+function lastTestWrite(path: string, { disk, clock }: HealthSources): TestWriteResult {
+  void disk.probe(path)
+  return disk.runningMs(path, clock.monotonicMs()) >= SLOW_WRITE_MS ? 'slow' : disk.lastError(path)
+}
+
+function describeTestWrite(
+  path: string,
+  result: TestWriteResult,
+  { disk, clock }: HealthSources
+): { readonly state: 'ok' | 'warning' | 'lost'; readonly message: string } {
   if (result === null) return { state: 'ok', message: '' }
   if (result !== 'slow')
     return { state: 'lost', message: `${path}: a test write failed: ${result.message}; check its disk (dmesg)` }
@@ -233,9 +251,10 @@ export function createHealth(
   options: Omit<HealthSources, 'heap'> & { readonly metrics: BrokerMetrics; readonly timeLimitMs: () => number }
 ): Health {
   const { onReport, runBeforeScrapes } = bindHealth(options.metrics, options.view)
-  const health = new Health({ ...options, checks: brokerChecks({ ...options, heap: heapUsage }), onReport })
-  runBeforeScrapes(() => health.run())
-  return health
+  const sources = { ...options, heap: heapUsage }
+  const scrapeHealth = new Health({ ...options, checks: brokerChecks(sources, lastTestWrite), onReport })
+  runBeforeScrapes(() => scrapeHealth.run())
+  return new Health({ ...options, checks: brokerChecks(sources), onReport })
 }
 
 function heapUsage(): ReturnType<HealthSources['heap']> {

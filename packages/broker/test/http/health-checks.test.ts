@@ -23,6 +23,7 @@ class Fixture {
         this.probed.push(path)
         return this.resultOf(path)
       },
+      lastError: () => null,
       runningMs: () => 3_400
     },
     heap: () => ({ usedBytes: this.heapUsed * 2 ** 20, limitBytes: 100 * 2 ** 20 }),
