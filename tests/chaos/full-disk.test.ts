@@ -126,7 +126,7 @@ const REMEDIES: Readonly<Record<string, (session: Session) => Promise<number | u
 test.each(Object.entries(REMEDIES))('a disk that is full to the last byte is left by %s', async (_name, remedy) => {
   const session = await filled()
   expect(await remedy(session)).toBe(Errors.NONE.code)
-  session.clock.advance(5_000)
+  await advanceWithFsyncs(session.clock, 5_000)
   expect(session.freeBytes).toBeGreaterThan(2 * MIB)
   expect(await session.produce('kept', 1000)).toBe(Errors.NONE.code)
   expect(session.disk.exists('/data/.ballast')).toBe(true)
@@ -157,7 +157,7 @@ test.each(Object.entries(REMEDIES))('so it is after any number of stops and kill
     expect(session.freeBytes).toBeGreaterThan(MIB / 2)
   }
   expect(await remedy(session)).toBe(Errors.NONE.code)
-  session.clock.advance(5_000)
+  await advanceWithFsyncs(session.clock, 5_000)
   expect(await session.produce('kept', 1000)).toBe(Errors.NONE.code)
   await session.end('stop')
   await session.start()
@@ -180,3 +180,11 @@ test('a minute’s checkpoint is written on a full disk, and producers are kept 
   session.clock.advance(600_000)
   expect(session.broker?.fatal).toBe(null)
 })
+
+/** Advances the clock in steps, between which the fsyncs of retention complete. */
+async function advanceWithFsyncs(clock: ManualClock, ms: number): Promise<void> {
+  for (let step = 0; step < 100; step++) {
+    clock.advance(ms / 100)
+    await nextTurn()
+  }
+}

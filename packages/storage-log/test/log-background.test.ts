@@ -171,3 +171,15 @@ test('a failed background fsync fails the log', async () => {
   await expect(world.completeFsync()).rejects.toThrow('EIO')
   expect(world.log.isFailed).toBe(true)
 })
+
+test('a background write does not restore a leader epoch that was truncated during its fsync', async () => {
+  const world = new World(0)
+  world.append()
+  world.log.saveCaches()
+  world.epoch++
+  world.append()
+  world.resume(world.log.background.saveCaches())
+  world.log.truncateTo(1)
+  while (world.tasks.length > 0) await world.completeFsync()
+  expect(new EpochCache(world.disk, `${DIRECTORY}/leader-epoch-checkpoint`).latestEpoch).toBe(world.epochs[0])
+})
