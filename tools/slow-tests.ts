@@ -32,7 +32,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/protocol/test/messages': 'abuse round-trip',
   'packages/protocol/test/records': 'bad-batches',
   'packages/raft/test': 'planted/simulation process/kills sim/simulation storage/single-voter',
-  'packages/storage-log/test': 'crash/* log-model lookup/record-after model/model verify/verify-damage',
+  'packages/storage-log/test': 'crash/* log-background log-model lookup/record-after model/model verify/verify-damage',
   'packages/storage-log/test/*': 'damaged-files record-counts small-files',
   'packages/storage-log/test/compaction': 'any-log compact-log-crash swap',
   'packages/testkit/test': 'admin-port advance-time job-guard log-directories process start-cluster',

@@ -94,6 +94,11 @@ export class Fetcher {
     this.#requestWhenDurable(fetchState)
   }
 
+  /** Sends a request that reports the partition's new log start. */
+  logStartMoved(fetchState: FollowerFetchState): void {
+    this.#requestAfter(fetchState, 0)
+  }
+
   remove(fetchState: FollowerFetchState): void {
     const { topicId, index } = fetchState.replica
     if (this.#followed.get(topicId, index) !== fetchState) return

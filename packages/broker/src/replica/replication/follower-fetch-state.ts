@@ -1,5 +1,6 @@
 // The follower state of one replica: builds its fetch requests and applies the responses.
 import { assert, DiskError, isFaultAt, mark } from '@streambus/base'
+import { runInLockstep } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
 import { AppendError, isUnreadable } from '@streambus/storage-log'
 import type { DiscardedRecords } from '../discarded-records.ts'
@@ -50,6 +51,9 @@ export class FollowerFetchState {
   readonly isWithdrawn: boolean
   readonly #events: FollowerEvents
   readonly #onDurable: () => void
+  /** Null once following has ended. */
+  #onLogStartMoved: ((fetchState: FollowerFetchState) => void) | null
+  #isStoringLogStart = false
   /**
    * The follower began with an empty log in this leader epoch, so the leader has kept every tombstone and marker that
    * the follower needs.
@@ -71,8 +75,11 @@ export class FollowerFetchState {
       readonly leaderEpoch: number
       readonly events: FollowerEvents
       readonly onDurable: (fetchState: FollowerFetchState) => void
+      /** Called when the log start has moved in the background. Default: `accept` moves it, with blocking fsyncs. */
+      readonly onLogStartMoved?: (fetchState: FollowerFetchState) => void
     }
   ) {
+    this.#onLogStartMoved = options.onLogStartMoved ?? null
     this.replica = replica
     replica.startFetching()
     this.isWithdrawn = replica.repairState !== 'fetching'
@@ -115,6 +122,7 @@ export class FollowerFetchState {
 
   /** Stops following. No response may be appended after this. */
   end(): void {
+    this.#onLogStartMoved = null
     this.replica.detachFollower(this.#onDurable)
   }
 
@@ -376,6 +384,24 @@ export class FollowerFetchState {
     const { log, highWatermark } = this.replica
     if (offset <= log.logStartOffset || offset > highWatermark) return false
     if (isFaultAt('a follower cannot move its log start')) return false
+    // A follower outside the ISR does not wait, because it can join only with the leader's current log start.
+    if (this.#onLogStartMoved === null || !this.replica.isInIsr) return this.#deleteBefore(offset)
+    if (!this.#isStoringLogStart) void this.#storeLogStart(offset)
+    return false
+  }
+
+  /** Moves the log start with asynchronous fsyncs, during which replication continues. */
+  async #storeLogStart(offset: number): Promise<void> {
+    const { replica } = this
+    const { truncationCount } = replica
+    this.#isStoringLogStart = true
+    await runInLockstep(replica.clock, [replica.prepareLogStart(offset)])
+    this.#isStoringLogStart = false
+    if (this.#onLogStartMoved === null || replica.isClosed || replica.truncationCount !== truncationCount) return
+    if (this.#deleteBefore(offset)) this.#onLogStartMoved(this)
+  }
+
+  #deleteBefore(offset: number): boolean {
     try {
       this.replica.moveLogStart(offset)
       return true

@@ -249,7 +249,14 @@ export class Replication implements ReplicationHost {
     const fetcher = this.#fetcherOf(leader)
     this.#stopFollowing(oldState)
     const onDurable = (state: FollowerFetchState): void => fetcher.durable(state)
-    const fetchState = new FollowerFetchState(replica, { leader, leaderEpoch, events: this.#events, onDurable })
+    const onLogStartMoved = (state: FollowerFetchState): void => fetcher.logStartMoved(state)
+    const fetchState = new FollowerFetchState(replica, {
+      leader,
+      leaderEpoch,
+      events: this.#events,
+      onDurable,
+      onLogStartMoved
+    })
     this.#fetchStates.set(replica, fetchState)
     fetcher.add(fetchState)
     if (oldState !== undefined) this.#closeFetcherIfIdle(oldState.leader)
