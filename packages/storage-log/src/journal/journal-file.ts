@@ -8,8 +8,6 @@ import type { RecoveredJournalFile } from './replay-journal.ts'
 /** The file is preallocated in steps that double up to this size, so that most fsyncs need not update the file size. */
 const PREALLOCATE_BYTES_MAX = 256 * 1024
 const PREALLOCATE_BYTES_MIN = 2 * 1024
-/** Limits the concurrent background fsyncs of segments, because they share the thread pool with producers' fsyncs. */
-const CONCURRENT_FSYNCS_MAX = 4
 const ZEROS = Buffer.alloc(PREALLOCATE_BYTES_MAX)
 
 /** The journal's view of a log with unsynced writes. */
@@ -55,49 +53,19 @@ export class JournalFile {
   #logNames: Set<string>
   #previousLogNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
-  #flushingCount = 0
 
   constructor(disk: Disk, directory: string, recoveredFile: RecoveredJournalFile) {
     this.#disk = disk
     this.#directory = directory
     this.#name = recoveredFile.file
     this.#isDirectoryEntryDurable = recoveredFile.endBytes > 0
-    this.#end = recoveredFile
+    // Copy the fields, because `recoveredFile` also references the file's contents.
+    const { generation, endBytes, lastCrc } = recoveredFile
+    this.#end = { generation, endBytes, lastCrc }
     this.#allocatedBytes = recoveredFile.endBytes
     this.#logNames = new Set(recoveredFile.names)
     this.unopenedLogs = new Set(recoveredFile.names)
     this.#isReplaced = recoveredFile.endBytes > 0
-  }
-
-  /**
-   * Fsyncs the segments of the logs with entries in this file, a few at a time. Does nothing while an earlier pass is
-   * running; a later call picks up the logs added meanwhile.
-   */
-  flushLogs(): void {
-    if (this.#flushingCount > 0) return
-    const logs = [...this.unflushedLogs].values()
-    for (let i = 0; i < CONCURRENT_FSYNCS_MAX; i++) this.#flushNext(logs)
-  }
-
-  #flushNext(logs: Iterator<JournaledLog>): void {
-    for (let next = logs.next(); next.done !== true; next = logs.next()) {
-      const log = next.value
-      // Skip a log that was closed meanwhile, because its file may be deleted.
-      if (!this.unflushedLogs.has(log)) continue
-      const done = (error: DiskError | null): void => {
-        // After a failed fsync, keep the journal entries and do not retry: a retry could succeed although the segment's
-        // data never reached the disk.
-        if (error !== null) return
-        this.#flushingCount--
-        this.unflushedLogs.delete(log)
-        this.#flushNext(logs)
-      }
-      if (log.flushSegment(done)) {
-        this.#flushingCount++
-        return
-      }
-      this.unflushedLogs.delete(log)
-    }
   }
 
   get generation(): number {
@@ -106,6 +74,11 @@ export class JournalFile {
 
   get endBytes(): number {
     return this.#end.endBytes
+  }
+
+  /** The number of logs with entries in the current generation. */
+  get logCount(): number {
+    return this.#logNames.size
   }
 
   /** Whether this generation's first frame is durable, which invalidates the file's older generations. */

@@ -57,7 +57,11 @@ export class FrameBuilder {
   }
 
   /** Adds an entry with a byte range of a segment file. Throws DiskError. */
-  add(name: string, baseOffset: number, range: { readonly file: DiskFile; from: number; until: number }): void {
+  add(
+    name: string,
+    baseOffset: number,
+    range: { readonly file: Pick<DiskFile, 'read'>; from: number; until: number }
+  ): void {
     const length = range.until - range.from
     const byteOffset = this.#addEntryHeader(name, { baseOffset, position: range.from, length })
     this.#end = byteOffset + length

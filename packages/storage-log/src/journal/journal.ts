@@ -1,13 +1,23 @@
 // The write-ahead journal of a log directory: one fsync makes the recent writes of many logs durable.
-import { type Disk, DiskError } from '@streambus/base'
+import { type Clock, type Disk, DiskError } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 import { type JournaledLog, JournalFile } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
 import { type RecoveredJournalFiles, syncLastSegment } from './replay-journal.ts'
+import { SegmentSyncPacer } from './segment-sync-pacer.ts'
 import { readTopicIdBytes } from './stale-entries.ts'
 
-/** Size at which the journal switches to its other file. */
-const FILE_BYTES = 8 * 1024 * 1024
+/**
+ * The journal rotates when its file has this many bytes per log, within the bounds below. A rotation costs one fsync
+ * per log, so a smaller size means more fsyncs, and a larger size longer ones.
+ */
+const GENERATION_BYTES_PER_LOG = 256 * 1024
+const GENERATION_BYTES_MIN = 8 * 1024 * 1024
+const GENERATION_BYTES_MAX = 32 * 1024 * 1024
+/** All segment fsyncs of the previous generation are due when the current one has this fraction of its size. */
+const FSYNCS_DUE_FRACTION = 0.9
+/** While those fsyncs are late, a generation may grow to this multiple of its size. */
+const OVERFLOW_FACTOR = 2
 /**
  * A log with more unsynced bytes than this fsyncs its own segment, which is cheaper than copying them to the journal.
  */
@@ -16,8 +26,8 @@ const FRAME_BYTES_MAX = 1024 * 1024
 
 /**
  * An fsync takes about as long for a few bytes as for many, and file systems serialize the fsyncs of different files.
- * So small writes are also copied to the journal and share one fsync. The segments are fsynced later, when the journal
- * rotates to its other file. Crash recovery first replays the journal into the segments (`replayJournal`). A replay
+ * So small writes are also copied to the journal and share one fsync. The segments are fsynced later, after the journal
+ * has rotated to its other file. Crash recovery first replays the journal into the segments (`replayJournal`). A replay
  * must never overwrite newer bytes, so call `invalidate` before truncating or resetting a log.
  */
 export class Journal {
@@ -28,12 +38,16 @@ export class Journal {
   readonly #topicIds = new WeakMap<JournaledLog, Buffer>()
   #current: JournalFile
   #other: JournalFile
+  /** Fsyncs the segments that have entries in `#other`. */
+  #pacer = new SegmentSyncPacer(new Set(), null)
+  #clock: Clock | null = null
   #queuedLogs: JournaledLog[] = []
   #scheduleWrite = (write: () => void): void => write()
   /** Whether a journal write is scheduled or being fsynced. */
   #isBusy = false
   #isRotationDue = false
   #logsMax = Number.POSITIVE_INFINITY
+  #generationBytesMax = GENERATION_BYTES_MAX
   #isBegun = false
 
   /** `onBegin` is called before the first frame is written. */
@@ -51,9 +65,19 @@ export class Journal {
     this.#logsMax = logs
   }
 
+  /** Lowers the size at which the journal rotates, so that a simulation reaches many rotations with few records. */
+  limitGenerationTo(bytes: number): void {
+    this.#generationBytesMax = bytes
+  }
+
   /** Sets the function that delays an idle journal's next write, so that appends in the meantime share one fsync. */
   batchWith(defer: (write: () => void) => void): void {
     this.#scheduleWrite = defer
+  }
+
+  /** Sets the clock that spreads the segment fsyncs after a rotation. Without one, they start immediately. */
+  paceWith(clock: Clock): void {
+    this.#clock = clock
   }
 
   /** Registers an opened log. Returns true if startup replayed entries for it, so that its segment needs an fsync. */
@@ -69,11 +93,9 @@ export class Journal {
    */
   enqueue(log: JournaledLog): boolean {
     if (!fitsEntry(log)) return false
-    const isNew = !this.#current.unflushedLogs.has(log)
-    const journaledLogCount =
-      this.#current.unflushedLogs.size + this.#other.unflushedLogs.size + this.#queuedLogs.length
-    if (isNew && journaledLogCount >= this.#logsMax) {
+    if (this.#exceedsLogLimit(log)) {
       this.rotate()
+      this.#pacer.advanceTo(1)
       return false
     }
     this.#queuedLogs.push(log)
@@ -112,7 +134,10 @@ export class Journal {
     for (const file of [this.#current, this.#other]) file.invalidate(journaledNames)
   }
 
-  /** Switches to the other journal file. Call it about once a minute, so that crash recovery has little to replay. */
+  /**
+   * Switches to the other journal file, unless the segment fsyncs of the last rotation are still in progress. Call it
+   * about once a minute, so that crash recovery has little to replay.
+   */
   rotate(): void {
     this.#isRotationDue = this.#isBusy
     if (!this.#isBusy) this.#rotate()
@@ -136,24 +161,48 @@ export class Journal {
    */
   close(): boolean {
     this.#isRotationDue = false
+    this.#pacer.stop()
     const isFlushed = this.#flushUnopened(this.#current) && this.#flushUnopened(this.#other)
     this.#current.close()
     this.#other.close()
     return isFlushed
   }
 
+  #exceedsLogLimit(log: JournaledLog): boolean {
+    const currentLogs = this.#current.unflushedLogs
+    const otherLogs = this.#other.unflushedLogs
+    if (currentLogs.has(log) || otherLogs.has(log)) return false
+    let count = currentLogs.size + this.#queuedLogs.length
+    if (count + otherLogs.size < this.#logsMax) return false
+    for (const otherLog of otherLogs) if (!currentLogs.has(otherLog)) count++
+    return count >= this.#logsMax
+  }
+
+  /** The current generation's size, as a fraction of the size at which the journal rotates. */
+  get #fillRatio(): number {
+    const bytes = Math.max(this.#current.logCount, this.#other.logCount) * GENERATION_BYTES_PER_LOG
+    return this.#current.endBytes / Math.min(Math.max(bytes, GENERATION_BYTES_MIN), this.#generationBytesMax)
+  }
+
+  #startSegmentSyncs(): void {
+    this.#pacer.stop()
+    this.#pacer = new SegmentSyncPacer(this.#other.unflushedLogs, this.#clock)
+  }
+
   /** Switches files, unless the other file has entries of unsynced segments. No journal write may be in flight. */
   #rotate(): void {
     this.#isRotationDue = false
-    this.#other.flushLogs()
+    // Logs that were opened after crash recovery have joined the other file without a rotation.
+    if (this.#pacer.isDone) this.#startSegmentSyncs()
+    if (!this.#pacer.isDone) return
     // Do not reuse the other file until the current file's previous generation is overwritten: the other file may hold
     // the entries that invalidate that generation's entries.
-    if (!this.#current.isReplaced || this.#other.unflushedLogs.size > 0 || !this.#flushUnopened(this.#other)) return
+    if (!this.#current.isReplaced || !this.#flushUnopened(this.#other)) return
     const previousFile = this.#current
     this.#current = this.#other
     this.#other = previousFile
     this.#current.begin(previousFile.generation + 1)
-    previousFile.flushLogs()
+    this.#startSegmentSyncs()
   }
 
   /** Fsyncs the last segment of each log that was replayed at startup but not opened. Returns false on a disk error. */
@@ -176,8 +225,11 @@ export class Journal {
     const logs = this.#queuedLogs.splice(0, this.#countForFrame())
     this.#isBusy = logs.length > 0
     if (logs.length === 0) return
+    if (this.#fillRatio >= 1) this.#rotate()
+    this.#pacer.advanceTo(this.#fillRatio / FSYNCS_DUE_FRACTION)
+    if (this.#fillRatio >= OVERFLOW_FACTOR) return this.#fallBackToSegmentSync(logs)
     try {
-      if (!this.#writeFrame(logs)) return this.#fallBackToSegmentSync(logs)
+      this.#writeFrame(logs)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       if (isResourceExhausted(error)) return this.#fallBackToSegmentSync(logs)
@@ -209,18 +261,12 @@ export class Journal {
     return overflowIndex < 0 ? this.#queuedLogs.length : overflowIndex
   }
 
-  /** Writes a frame. Returns false if this file is full and the other cannot be reused yet. Throws DiskError. */
-  #writeFrame(logs: readonly JournaledLog[]): boolean {
+  /** Throws DiskError. */
+  #writeFrame(logs: readonly JournaledLog[]): void {
     this.#buildFrame(logs)
-    if (this.#current.endBytes + this.#frame.sizeBytes > FILE_BYTES) {
-      this.#rotate()
-      if (this.#current.endBytes > 0) return false
-      this.#buildFrame(logs)
-    }
     if (!this.#isBegun) this.#onBegin()
     this.#isBegun = true
     this.#current.write(this.#frame, logs)
-    return true
   }
 
   /** Builds a frame. A log's first entry in a generation is preceded by its topic id. Throws DiskError. */
@@ -236,7 +282,7 @@ export class Journal {
     this.#frame.begin(bytes)
     for (const [name, topicId] of topicIds) this.#frame.addIdentity(name, topicId)
     for (const { name, segment, fromBytes: from, untilBytes: until } of logs) {
-      this.#frame.add(name, segment.baseOffset, { file: segment.handle, from, until })
+      this.#frame.add(name, segment.baseOffset, { file: segment, from, until })
     }
   }
 

@@ -2,6 +2,7 @@ import { readWhole } from '@streambus/base'
 import { readRecords, walkBatches } from '@streambus/protocol/records'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
 import { entryBytes, FrameBuilder, type GenerationEnd, readGeneration } from '../../src/journal/journal-frame.ts'
@@ -12,7 +13,9 @@ const NAMES = ['a', 'b', 'c', 'd'] as const
 /** Several logs in one directory, each with its expected contents. */
 class Logs {
   readonly disk: MemoryDisk
+  clock = new ManualClock()
   directory: LogDirectory
+  readonly #generationBytes: number
   readonly #logs = new Map<string, Log>()
   /** Timestamps of the records that are in each log, and how many of them were reported as durable. */
   readonly #written = new Map<string, number[]>(NAMES.map(name => [name, []]))
@@ -21,7 +24,8 @@ class Logs {
   /** The journal's write that waits for the end of the event loop turn. */
   #deferred: (() => void)[] = []
 
-  constructor() {
+  constructor(generationBytes: number) {
+    this.#generationBytes = generationBytes
     this.disk = newDisk({ syncs: 'manual' })
     this.directory = LogDirectory.open(this.disk, '/data')
     this.#openAll()
@@ -107,6 +111,9 @@ class Logs {
 
   #openAll(): void {
     this.#deferred = []
+    this.clock = new ManualClock()
+    this.directory.journal.paceWith(this.clock)
+    this.directory.journal.limitGenerationTo(this.#generationBytes)
     this.directory.journal.batchWith(write => void this.#deferred.push(write))
     for (const name of NAMES) this.#open(name)
   }
@@ -135,6 +142,7 @@ const anyStep: fc.Arbitrary<(logs: Logs) => void> = fc.oneof(
     })
   },
   { weight: 2, arbitrary: anyName.map(name => (logs: Logs) => logs.append(name)) },
+  { weight: 3, arbitrary: fc.constant((logs: Logs) => logs.clock.advance(200)) },
   { weight: 8, arbitrary: fc.constant((logs: Logs) => logs.endTurn()) },
   { weight: 6, arbitrary: fc.constant((logs: Logs) => logs.disk.completeSyncs(1)) },
   { weight: 2, arbitrary: fc.constant((logs: Logs) => logs.disk.completeSyncs()) },
@@ -161,12 +169,12 @@ const anyStep: fc.Arbitrary<(logs: Logs) => void> = fc.oneof(
 test('logs that share a journal keep their durable records, and truncated records never reappear', () => {
   const steps = fc.array(anyStep, { minLength: 1, maxLength: 80, size: 'max' })
   fc.assert(
-    fc.property(steps, all => {
-      const logs = new Logs()
+    fc.property(steps, fc.constantFrom(100, 400, 1 << 20), (all, generationBytes) => {
+      const logs = new Logs(generationBytes)
       for (const step of all) step(logs)
       logs.restart(() => logs.disk.crash())
     }),
-    { numRuns: 200 }
+    { numRuns: 300 }
   )
 })
 
