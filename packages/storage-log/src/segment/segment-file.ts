@@ -2,6 +2,7 @@
 import { assert, type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isOutOfDescriptors, LogCorrupt, RecordsGone } from '../errors.ts'
 import type { OpenFile, OpenFiles } from './open-files.ts'
+import { NOT_CACHED } from './tail-cache.ts'
 
 export interface SegmentFileOptions {
   readonly disk: Disk
@@ -33,6 +34,8 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   /** The number of writes so far. `#syncedWrites` counts those that a completed fsync covers. */
   #writes = 0
   #syncedWrites = 0
+  /** The address of this file's newest entry in the tail cache. */
+  #cachedTail = NOT_CACHED
   #syncsInFlight = 0
   #isClosePending = false
   #borrowerCount = 0
@@ -105,23 +108,36 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     this.#options.openFiles.opened(this)
   }
 
+  /**
+   * Like `handle.read`, but uses the tail cache. An fsynced file is always read from the disk, so that the cache of an
+   * idle broker does not hide a disk fault.
+   */
+  read(target: Uint8Array, position: number): number {
+    const { tailCache } = this.#options.openFiles
+    const isCached = !this.isSynced && tailCache?.read(this.#cachedTail, target, position) === true
+    return isCached ? target.length : this.handle.read(target, position)
+  }
+
   /** Writes at `position`. After a DiskError, the file's contents from `position` on are undefined. */
   write(parts: readonly Uint8Array[], position: number): void {
     const { handle } = this
-    this.#writes++
+    const cachedTail = this.#cachedTail
+    this.markUnsynced()
     handle.write(parts, position)
+    this.#cachedTail = this.#options.openFiles.tailCache?.add(cachedTail, parts, position) ?? NOT_CACHED
   }
 
   truncate(sizeBytes: number): void {
     const { handle } = this
-    this.#writes++
+    this.markUnsynced()
     if (this.#borrowerCount > 0) this.#borrowLimitBytes = Math.min(this.#borrowLimitBytes, sizeBytes)
     handle.truncate(sizeBytes)
   }
 
-  /** Records a write that bypassed `write`, so that the file counts as unsynced. */
+  /** Records a change to the file, which then counts as unsynced and has no cached tail. */
   markUnsynced(): void {
     this.#writes++
+    this.#cachedTail = NOT_CACHED
   }
 
   sync(done: (error: DiskError | null) => void): void {
