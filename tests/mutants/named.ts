@@ -415,6 +415,30 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     replacement: 'false'
   },
   {
+    id: 'j1',
+    name: 'a rotation skips the fsync of a segment whose records are durable only in the journal',
+    file: '../../storage-log/src/flush/flusher.ts',
+    within: 'flushSegment',
+    text: 'segment.isSynced',
+    replacement: 'segment.isSynced || this.#durable > 0'
+  },
+  {
+    id: 'j2',
+    name: 'a journal file is reused before its paced segment fsyncs have ended',
+    file: '../../storage-log/src/journal/journal.ts',
+    within: '#rotate',
+    text: '!this.#pacer.isDone',
+    replacement: 'false'
+  },
+  {
+    id: 'j3',
+    name: 'the tail cache serves an overwritten entry',
+    file: '../../storage-log/src/segment/tail-cache.ts',
+    within: '#has',
+    text: 'address >= this.#endAddress - this.#ring.length',
+    replacement: 'address >= 0'
+  },
+  {
     id: 'f17',
     name: 'a leader without partition 0 deletes the records of a compacted topic',
     file: 'handlers/index.ts',

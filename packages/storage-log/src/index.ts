@@ -98,5 +98,6 @@ export {
 export { OpenFiles } from './segment/open-files.ts'
 export { beginLog } from './segment/segment-lifecycle.ts'
 export type { IndexFiles } from './segment/segment-list.ts'
+export { TailCache } from './segment/tail-cache.ts'
 export { readTopicId, topicIdFile, writeTopicId } from './topic-id.ts'
 export * from './verify/index.ts'

@@ -76,7 +76,7 @@ export const DURABILITY_BUGS: readonly Bug[] = [
     id: '1h',
     name: 'a file of the journal is used again before the logs in it are synced',
     file: JOURNAL,
-    edits: [[' || this.#other.unflushedLogs.size > 0', '']],
+    edits: [['if (!this.#pacer.isDone) return', '']],
     test: JOURNAL_TEST
   },
   {

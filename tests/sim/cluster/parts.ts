@@ -60,3 +60,4 @@ export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.t
 export { KafkaStore } from '../../../packages/cli/src/redrive/kafka-store.ts'
 export { Sink } from '../../../packages/cli/src/sink.ts'
 export { RUNTIME } from '../../../packages/client/src/queue/queue-client.ts'
+export { readJournal } from '../../../packages/storage-log/src/journal/replay-journal.ts'

@@ -82,6 +82,7 @@ export class ReplicaOpener {
     this.#replicasByDir = new Map(directories.map(directory => [directory, new Set()]))
     for (const { journal } of directories) {
       journal.limitTo(openFiles.max / 2 / directories.length)
+      journal.paceWith(options.clock)
       journal.batchWith(write => afterTurn(options.clock, write))
     }
   }

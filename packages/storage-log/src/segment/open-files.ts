@@ -1,4 +1,6 @@
 // Limits how many log files are open at once by closing the least recently used ones.
+import type { TailCache } from './tail-cache.ts'
+
 /** A file that can be closed and reopened transparently. `OpenFiles` owns the LRU links `newer` and `older`. */
 export interface OpenFile {
   newer: OpenFile | null
@@ -19,13 +21,16 @@ const CANDIDATES_MAX = 16
  */
 export class OpenFiles {
   readonly max: number
+  /** The cache of recent writes that these files share, if any. */
+  readonly tailCache: TailCache | null
   #count = 0
   #newest: OpenFile | null = null
   #oldest: OpenFile | null = null
 
   /** `max` is the number of files that may be open at once, and must be at least 1. */
-  constructor(max: number) {
+  constructor(max: number, tailCache: TailCache | null = null) {
     this.max = max
+    this.tailCache = tailCache
   }
 
   get count(): number {

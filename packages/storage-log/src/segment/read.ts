@@ -231,7 +231,7 @@ function readIntoPooledBuffer(segment: Segment, position: number, pool: ReadBuff
   const view = pooled.length === bytes ? pooled : pooled.subarray(0, bytes)
   let count = 0
   try {
-    count = segment.handle.read(view, position)
+    count = segment.read(view, position)
   } catch (error) {
     pool.give(pooled)
     throw error

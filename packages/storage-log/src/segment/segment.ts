@@ -139,6 +139,11 @@ export class Segment {
     this.#file.create()
   }
 
+  /** Like `handle.read`, but uses the tail cache. Throws DiskError. */
+  read(target: Uint8Array, position: number): number {
+    return this.#file.read(target, position)
+  }
+
   /** Writes at the segment's end. After a DiskError, the file must be truncated to `sizeBytes`. */
   write(parts: readonly Uint8Array[]): void {
     this.#file.write(parts, this.sizeBytes)

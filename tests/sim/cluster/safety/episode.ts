@@ -3,6 +3,7 @@
 import { shuffled } from '../../kit/random.ts'
 import { DiskFaults } from './disk-fault.ts'
 import type { Forfeit } from './forfeits.ts'
+import { journalStep } from './journal-step.ts'
 import { glitch, networkSteps } from './network-steps.ts'
 import { processSteps } from './process-steps.ts'
 import { checkProgress } from './progress.ts'
@@ -27,6 +28,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...operatorSteps(scene),
     ...disks.steps(),
     ...topicRestoreSteps(scene),
+    journalStep(scene),
     undeleteStep(scene),
     purgeStep(scene),
     [2, 'restore', () => disturbStore(scene)]

@@ -14,6 +14,7 @@ export const FEATURES = [
   'rollback',
   'open-errors',
   'disk-pressure',
+  'journal',
   'unclean',
   'delete-records',
   'tails',

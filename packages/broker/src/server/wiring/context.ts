@@ -4,7 +4,7 @@
 import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
 import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
-import { type LogDirectory, OpenFiles } from '@streambus/storage-log'
+import { type LogDirectory, OpenFiles, TailCache } from '@streambus/storage-log'
 import type { OpenStore } from '@streambus/tiered-storage'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { DiagnosisService } from '../../cluster-view/diagnosis/diagnosis-service.ts'
@@ -136,7 +136,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): BaseC
     audit: auditTrail.events,
     pool: new BufferPool(IDLE_BUFFER_BYTES_MAX),
     fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
-    openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax()))
+    openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax()), new TailCache())
   }
 }
 
