@@ -15,6 +15,7 @@ export const FEATURES = [
   'rollback',
   'open-errors',
   'disk-pressure',
+  'journal',
   'unclean',
   'delete-records',
   'tails',
