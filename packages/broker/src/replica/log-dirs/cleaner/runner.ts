@@ -1,5 +1,5 @@
-// What the compaction runners share: their interface, the worker thread's messages and the I/O throttle.
-import type { Clock, DiskError } from '@streambus/base'
+// What the compaction runners share: their interface, the worker thread's task and the I/O throttle.
+import type { Clock } from '@streambus/base'
 import type { CleanedGroup, CompactionInput, CompactionResult } from '@streambus/storage-log'
 
 export interface CompactionJob {
@@ -23,19 +23,15 @@ export class CompactionFailed extends Error {
   override readonly name = 'CompactionFailed'
 }
 
-/** One compaction round for the worker. The message `null` instead lets the thread exit. */
-export interface WorkerJob {
-  readonly input: CompactionInput
-  readonly bytesPerSecond: number
-  /** One int32. The main thread stores 1 to cancel the round; the worker also waits on it when it is throttled. */
-  readonly stop: SharedArrayBuffer
+/** One compaction round for the worker thread. */
+interface WorkerJob extends Omit<CompactionJob, 'onGroup'> {
+  /** One shared int32. The main thread stores 1 to cancel the round; a throttled worker also waits on it. */
+  readonly stopFlag: Int32Array
 }
 
-export type WorkerMessage =
-  | { readonly kind: 'group'; readonly group: CleanedGroup }
-  | { readonly kind: 'result'; readonly result: CompactionResult }
-  | { readonly kind: 'disk-error'; readonly error: Pick<DiskError, 'code' | 'operation' | 'path' | 'message'> }
-  | { readonly kind: 'failed'; readonly message: string }
+export interface CompactionTasks {
+  compact(job: WorkerJob): CompactionResult
+}
 
 /** Shorter sleeps are accumulated, because the operating system cannot time them precisely. */
 const SLEEP_MIN_MS = 5
