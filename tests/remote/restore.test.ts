@@ -117,6 +117,22 @@ test('three brokers under load are restored onto two, and those onto one', async
   await expectJobs(again, { isRecent: true })
 }, 180_000)
 
+test('the segments and packs of the upload thread are restored', async () => {
+  const [root, { url }] = [place(), await testStore()]
+  const original = await SpawnedBroker.start({ dataDir: `${root}/a`, config: configOf(url) })
+  onTestFinished(() => original.kill())
+  const lines = ['a', 'b', 'c'].map(letter => `${letter.repeat(600_000)}\n`)
+  const tiering = TIERED.map(setting => setting.replace('=1024', '=1048576'))
+  await cli(['topic', 'create', 'history', ...tiering, '-b', original.bootstrap])
+  for (const line of lines) await cli(['produce', 'history', '-b', original.bootstrap], line)
+  await untilTiered(`${root}/a/history-0`)
+  await nextCut(url)
+  await original.stop()
+  await cli(['restore', url, '--log-dirs', `${root}/b`])
+  const restored = await start(1, `${root}/b`, (await testStore()).url)
+  expect((await cli(['consume', 'history', '-b', restored.bootstrap])) === lines.join('')).toBe(true)
+}, 180_000)
+
 test('an earlier cut has a tiered topic that was deleted since', async () => {
   const [root, { url }] = [place(), await testStore()]
   const original = await start(1, `${root}/a`, url)

@@ -3,11 +3,19 @@
 import type { BufferPool, Clock, Prng } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import { fillerFor, LogCorrupt, type LostRange } from '@streambus/storage-log'
-import { SegmentObjectBuilder, StoreError, segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
+import {
+  SegmentObjectBuilder,
+  type SegmentSummary,
+  StoreError,
+  segmentKey,
+  verifySegmentObject
+} from '@streambus/tiered-storage'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
 import { reconcileEpochs } from '../replica/batch-epochs.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
+import type { BulkUploads } from './bulk/bulk-uploads.ts'
+import { locateRange } from './bulk/locate-range.ts'
 import type { RemoteProbe } from './remote-probe.ts'
 import type { Stores, VerifiedStore } from './stores.ts'
 import { bytesToUpload, type DueSegment, uploadOffsetOf } from './upload-lag.ts'
@@ -25,8 +33,22 @@ export interface TransferHost {
 }
 
 interface UploadHost extends Omit<TransferHost, 'stores'> {
+  readonly bulk: BulkUploads
   readonly buffers: BufferPool
   readonly probe: Pick<RemoteProbe, 'corruptUploaded'>
+}
+
+/** One attempt to upload the next range of a local segment. */
+interface Upload extends VerifiedStore {
+  readonly leadership: Leadership
+  readonly dueSegment: DueSegment
+  readonly key: string
+  /** The first local offset to read. */
+  readonly startOffset: number
+  /** The remote log's end, so that remote segments are contiguous even across a compaction gap. */
+  readonly baseOffset: number
+  /** Whether the log was truncated, moved or trimmed, or the leadership has ended, since the attempt began. */
+  readonly isStale: () => boolean
 }
 
 /** An upper bound for the size of the next object to upload from the segment. */
@@ -39,25 +61,61 @@ export function objectBytesOf(replica: Replica, dueSegment: DueSegment): number 
  * was read. Rejects with StoreError, or with the error of a local read.
  */
 export async function uploadSegment(
-  { clock, prng, buffers, probe }: UploadHost,
-  { store }: VerifiedStore,
+  host: UploadHost,
+  store: VerifiedStore,
   leadership: Leadership,
   dueSegment: DueSegment
 ): Promise<RemoteSegment | null> {
   const { replica } = leadership
-  const sequence = replica.remote?.sequence ?? 0
-  const buffer = buffers.take(objectBytesOf(replica, dueSegment))
-  const object = await slicedResult(clock, readObject(leadership, dueSegment, buffer), TURN_MS)
-  if (object === null) return null
-  const { parts, summary, corruptOffsets } = object
-  const maxTimestampMs = summary.maxTimestampMs >= 0 ? summary.maxTimestampMs : dueSegment.segment.writtenMs
+  const { remote, truncationCount } = replica
+  const startOffset = uploadOffsetOf(replica)
+  const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
   // Each attempt has a key of its own, so a late PUT of an earlier one cannot replace the committed object.
-  const segment = { ...summary, maxTimestampMs, sequence, nonce: prng.u32() >>> 1 }
-  await store.put(segmentKey(replica, segment), parts)
+  const name = { baseOffset, sequence: remote?.sequence ?? 0, nonce: host.prng.u32() >>> 1 }
+  const isReplaced = (): boolean => replica.truncationCount !== truncationCount || leadership.endedBy !== null
+  const isStale = (): boolean => isReplaced() || replica.sharedLogStart > startOffset
+  const upload = { ...store, leadership, dueSegment, key: segmentKey(replica, name), startOffset, baseOffset, isStale }
+  const summaryFromFile = await putFromFile(host, upload)
+  // A stored object stays valid if the log start moves. Otherwise frequent DeleteRecords could fail every upload.
+  if (summaryFromFile === null ? isStale() : isReplaced()) return null
+  const summary = summaryFromFile ?? (await putFromLog(host, upload))
+  if (summary === null) return null
+  const maxTimestampMs = summary.maxTimestampMs >= 0 ? summary.maxTimestampMs : dueSegment.segment.writtenMs
+  return { ...summary, maxTimestampMs, ...name }
+}
+
+/** Uploads in the upload thread. Resolves with null, without a PUT, if the batches must be read through the log. */
+async function putFromFile({ bulk }: UploadHost, upload: Upload): Promise<SegmentSummary | null> {
+  const { leadership, store, storeId, key, startOffset, baseOffset } = upload
+  const { replica } = leadership
+  const range = locateRange(replica, {
+    fromOffset: startOffset,
+    untilOffset: upload.dueSegment.segment.endOffset,
+    leaderEpoch: leadership.epoch,
+    bytesMin: bulk.bytesMin,
+    bytesMax: OBJECT_BYTES_MAX
+  })
+  if (range === null) return null
+  return bulk.putSegment({
+    target: { url: store.url, storeId, key },
+    partition: { topicId: replica.topicId, index: replica.index },
+    baseOffset,
+    range,
+    aborted: replica.log.abortedTransactions(startOffset, range.endOffset)
+  })
+}
+
+/** Uploads on the event loop, which can report and repair corruption. Resolves with null if the log changes. */
+async function putFromLog({ clock, buffers, probe }: UploadHost, upload: Upload): Promise<SegmentSummary | null> {
+  const { replica } = upload.leadership
+  const buffer = buffers.take(objectBytesOf(replica, upload.dueSegment))
+  const object = await slicedResult(clock, readObject(upload, buffer), TURN_MS)
+  if (object === null) return null
+  await upload.store.put(upload.key, object.parts)
   // The buffer is reused only after success: after a failure, a socket may still be sending it.
   buffers.give(buffer)
-  for (const offset of corruptOffsets) probe.corruptUploaded(replica, offset)
-  return segment
+  for (const offset of object.corruptOffsets) probe.corruptUploaded(replica, offset)
+  return object.summary
 }
 
 /** Uploads an empty batch for offsets lost locally, to keep the remote log contiguous. Rejects with StoreError. */
@@ -99,16 +157,11 @@ export async function copySegment(
  * than the reads and CRC checks.
  */
 function* readObject(
-  leadership: Leadership,
-  { segment }: DueSegment,
+  { leadership, dueSegment: { segment }, startOffset, baseOffset, isStale }: Upload,
   buffer: Buffer
 ): Generator<void, (ReturnType<SegmentObjectBuilder['finish']> & Pick<SegmentObjectBuilder, 'corruptOffsets'>) | null> {
   const { replica } = leadership
   const untilOffset = segment.endOffset
-  const { remote, truncationCount, log } = replica
-  const startOffset = uploadOffsetOf(replica)
-  // Start at the remote log's end, so that remote segments are contiguous even across a compaction gap.
-  const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
   const builder = new SegmentObjectBuilder(replica, baseOffset)
   const freeBytes = (): number => Math.max(0, buffer.length - builder.sizeBytes)
   const take = (bytes: number): Buffer =>
@@ -127,13 +180,12 @@ function* readObject(
       throw withRemedy(error, replica, segment)
     }
     yield
-    const isChanged = replica.truncationCount !== truncationCount || replica.sharedLogStart > startOffset
-    if (isChanged || leadership.endedBy !== null) return null
+    if (isStale()) return null
   }
   if (builder.sizeBytes === 0)
     throw withRemedy(new StoreError('corrupt', `no local batch can be read at offset ${startOffset}`), replica, segment)
   const { corruptOffsets } = builder
-  return { ...builder.finish(log.abortedTransactions(startOffset, builder.endOffset)), corruptOffsets }
+  return { ...builder.finish(replica.log.abortedTransactions(startOffset, builder.endOffset)), corruptOffsets }
 }
 
 /** On corruption, starts a resync from another replica. If there is none, adds a manual remedy to the error. */

@@ -9,7 +9,6 @@ import {
   readOwner,
   SEGMENTS_PREFIX,
   StoreError,
-  wrapStore,
   writeOwner
 } from '@streambus/tiered-storage'
 import type { Commands } from '../controller/controller.ts'
@@ -17,17 +16,12 @@ import { claimStore, hasOwnSegments } from '../controller/remote-commands.ts'
 import { urlsOf } from '../metadata/remote-table.ts'
 import { randomUuid } from '../metadata/uuid.ts'
 import { requireNoStaleCopy, StaleCopy, type StaleCopyOptions } from './stale-copy.ts'
+import { mountedStore, notMountedError, STORE_ID_PREFIX, storeOptionsOf } from './store-identity.ts'
 
 /** A store that was emptied or swapped under a running broker is noticed within this time. */
 const OWNER_CHECK_INTERVAL_MS = 60_000
 /** A failed owner check is cached for this long, so that callers' retries do not multiply the requests. */
 const RETRY_MS = 1_000
-
-/**
- * Begins the store ids of clusters that take the endpoint and region from AWS_PROFILE or the default profile. Earlier
- * releases took only credentials from there. Their clusters still do, so that an upgrade cannot move their store.
- */
-const STORE_ID_PREFIX = 'v2:'
 
 const SHARED_STORE_HINT =
   'All brokers need the same remote.storage.url, and a file store must be on a shared file system'
@@ -155,9 +149,9 @@ export class Stores {
   open(url = this.#options.url): Promise<ObjectStore> {
     if (this.#isClosed) return Promise.reject(new StoreError('unavailable', 'the broker is stopping'))
     const { controller, openStore } = this.#options
-    const ignoresImplicitProfile = controller.image.remote.store?.storeId.startsWith(STORE_ID_PREFIX) === false
-    const key = `${ignoresImplicitProfile} ${url}`
-    const storePromise = this.#openStores.get(key) ?? openStore(url, { ignoresImplicitProfile })
+    const options = storeOptionsOf(controller.image.remote.store?.storeId)
+    const key = `${options.ignoresImplicitProfile} ${url}`
+    const storePromise = this.#openStores.get(key) ?? openStore(url, options)
     this.#openStores.set(key, storePromise)
     return storePromise
   }
@@ -251,44 +245,4 @@ async function requireUnused(store: ObjectStore): Promise<void> {
 /** The cluster's first store id, which prefixes all later ones and distinguishes clusters with the same cluster id. */
 function lineageOf(storeId: string): string {
   return storeId.replace(/\..*/, '')
-}
-
-function notMountedError({ url }: ObjectStore): StoreError {
-  const remedy = 'Mount it again. If it was emptied on purpose, restart the brokers'
-  return new StoreError('unavailable', `${url} no longer has the cluster's cluster.json. ${remedy}`)
-}
-
-/**
- * Wraps a file store, whose mount point accepts writes even while the file system is unmounted. `put` resolves only if
- * the object is in the store `storeId`, and calls `onLost` if the owner file is missing or different. `list` and
- * `get` check it too: the collector would forget the cuts that an unmounted store hides, and later delete them.
- */
-function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): ObjectStore {
-  const requireOwner = async (): Promise<void> => {
-    if ((await readOwner(store))?.storeId === storeId) return
-    onLost()
-    throw notMountedError(store)
-  }
-  return wrapStore(store, {
-    async put(key, parts, options) {
-      await requireOwner()
-      await store.put(key, parts, options)
-      await requireOwner()
-      // Read the object back: if it was written while the file system was unmounted, a remount has hidden it.
-      await store.get(key, { start: 0, length: 1 }).catch((cause: StoreError) => {
-        const message = `${key} is not in ${store.url} after it was written. Check the mount`
-        throw cause.kind === 'not-found' ? new StoreError('unavailable', message, { cause }) : cause
-      })
-    },
-    get: (key, range) =>
-      store.get(key, range).catch(async (error: StoreError) => {
-        if (error.kind === 'not-found') await requireOwner()
-        throw error
-      }),
-    async *list(prefix) {
-      await requireOwner()
-      yield* store.list(prefix)
-      await requireOwner()
-    }
-  })
 }

@@ -10,6 +10,7 @@ import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { BulkUploads } from './bulk/bulk-uploads.ts'
 import { type LeaderChange, RemoteCommits } from './remote-commits.ts'
 import type { RemoteProbe } from './remote-probe.ts'
 import type { SuspectSegment } from './segment-check.ts'
@@ -26,6 +27,7 @@ const COPIES_MAX = 2
 const IDLE_BYTES_MAX = 128 * 1024 * 1024
 
 export interface UploaderOptions extends TransferHost {
+  readonly bulk: BulkUploads
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
   readonly partitions: Pick<ReplicaManager, 'leaderships'>
   readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import fs from 'node:fs/promises'
 import path from 'node:path'
+import { isMainThread } from 'node:worker_threads'
 import { OWNER_KEY } from '../keys.ts'
 import {
   type ByteRange,
@@ -26,7 +27,8 @@ const FILE_MODE = 0o660
 const DIRECTORY_MODE = 0o770
 /**
  * The file stores of a process use only a part of libuv's thread pool. A call on a hung mount keeps its thread and
- * cannot be cancelled, and the broker's own writes and fsyncs need the pool.
+ * cannot be cancelled, and the broker's own writes and fsyncs need the pool. The main thread may take half of it, and
+ * the upload thread a quarter, each up to this number.
  */
 const MAX_THREADS = 4
 const POOL_SIZE = Number(process.env['UV_THREADPOOL_SIZE']) || 4
@@ -266,7 +268,7 @@ function ignoreCodes(...codes: string[]): (error: unknown) => undefined {
   }
 }
 
-let freeThreads = Math.min(MAX_THREADS, Math.ceil(POOL_SIZE / 2))
+let freeThreads = Math.min(MAX_THREADS, Math.ceil(POOL_SIZE / (isMainThread ? 2 : 4)))
 const threadWaiters = new Set<() => void>()
 
 /** Runs `work` once a pool thread is free, unless `signal` aborts first. `work` must make one fs call at a time. */

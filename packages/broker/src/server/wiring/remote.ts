@@ -5,6 +5,7 @@ import { versionProblem, withUnreadable } from '../../cluster-view/remote-view.t
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import { RemoteMonitor } from '../../observability/metrics/remote.ts'
 import { ContinuousBackup } from '../../tiered/backup/continuous-backup.ts'
+import { inlineUploads, workerUploads } from '../../tiered/bulk/bulk-uploads.ts'
 import { RemoteReader } from '../../tiered/remote-reader.ts'
 import { SegmentCheck } from '../../tiered/segment-check.ts'
 import { StoreCheck } from '../../tiered/store-check.ts'
@@ -52,9 +53,12 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
     bytesMax: config.values['remote.fetch.cache.bytes'],
     bytesPerSecond: () => settings()['remote.log.manager.fetch.max.bytes.per.second']
   })
-  const uploader = new Uploader({ ...context, stores, probe, suspectSegment })
+  // A thread cannot reach an injected store.
+  const hasThread = context.hasBulkThreads === true && open === openStore
+  const bulk = hasThread ? workerUploads(onRequest) : inlineUploads(context.disk, clock, stores)
+  const uploader = new Uploader({ ...context, bulk, stores, probe, suspectSegment })
   const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => probe.storeChecked(problem) })
-  const backup = new ContinuousBackup({ ...context, stores, probe, suspectSegment })
+  const backup = new ContinuousBackup({ ...context, bulk, stores, probe, suspectSegment })
   context.peers.serve(backup.services())
   return {
     stores,
@@ -82,6 +86,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
       uploader.stop()
       backup.stop()
       reader.stop()
+      bulk.stop()
       stores.close()
     }
   }

@@ -9,6 +9,7 @@ import type { Transactions } from '../../coordinator/transaction/transactions.ts
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
+import type { BulkUploads } from '../bulk/bulk-uploads.ts'
 import type { Stores } from '../stores.ts'
 import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
 import { BackupPin } from './pin.ts'
@@ -55,6 +56,7 @@ export interface PartitionEnd {
 
 export interface BackupSourceOptions {
   readonly clock: Clock
+  readonly bulk: BulkUploads
   readonly stores: Pick<Stores, 'own'>
   readonly partitions: Pick<ReplicaManager, 'leaderById' | 'nameOf'>
   readonly transactions: () => Pick<Transactions, 'hold' | 'loadedShards' | 'markers'>

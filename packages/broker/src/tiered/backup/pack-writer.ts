@@ -18,6 +18,10 @@ import type { Extent, ObjectStore } from '@streambus/tiered-storage'
 import { reconcileEpochs } from '../../replica/batch-epochs.ts'
 import { deletionRemedy, type Replica } from '../../replica/replica.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { BulkUploads } from '../bulk/bulk-uploads.ts'
+import type { FileRange } from '../bulk/file-range.ts'
+import { locateRange } from '../bulk/locate-range.ts'
+import type { CheckedRange } from '../bulk/upload-tasks.ts'
 import { BackupPin } from './pin.ts'
 
 /** The target size of a backup data object. The last read may exceed it. */
@@ -50,7 +54,9 @@ export interface PackedRange {
 export interface PackOptions {
   readonly clock: Clock
   readonly partitions: Pick<ReplicaManager, 'leaderById'>
+  readonly bulk: BulkUploads
   readonly store: ObjectStore
+  readonly storeId: string
   readonly attemptId: string
   readonly keys: readonly string[]
 }
@@ -59,11 +65,12 @@ class CorruptBatch extends Error {}
 
 interface Pack {
   readonly key: string
-  readonly parts: Buffer[]
+  /** Batches that were read through the log, and file ranges for the upload thread to read. */
+  readonly parts: (Buffer | CheckedRange)[]
   sizeBytes: number
 }
 
-/** Resolves when the packs are stored. Each is uploaded while the next one is read. Rejects with StoreError. */
+/** Resolves when the packs are stored. Each is uploaded while the next one is read. Rejects if one fails. */
 export async function writePacks(options: PackOptions, ranges: readonly PackRange[]): Promise<PackedRange[]> {
   const pause = timeSlicer(options.clock, SLICE_MS)
   const results: PackedRange[] = []
@@ -80,11 +87,16 @@ export async function writePacks(options: PackOptions, ranges: readonly PackRang
       remainingRange =
         fromOffset < remainingRange.untilOffset ? { ...remainingRange, fromOffset } : ranges[++rangeIndex]
     }
-    if (pack.sizeBytes > 0) uploads.push(options.store.put(key, pack.parts).catch(error => void errors.push(error)))
+    if (pack.sizeBytes > 0) uploads.push(putPack(options, pack).catch(error => void errors.push(error)))
   }
   await Promise.all(uploads)
   if (errors.length > 0) throw errors[0]
   return results
+}
+
+function putPack({ bulk, store, storeId }: PackOptions, { key, parts }: Pack): Promise<void> {
+  if (parts.every(part => Buffer.isBuffer(part))) return store.put(key, parts)
+  return bulk.putPack({ target: { url: store.url, storeId, key }, parts })
 }
 
 /** Appends batches until the range ends or the object is full. Appends nothing if a read fails. */
@@ -92,19 +104,36 @@ async function appendRange(
   options: PackOptions & { readonly pack: Pack; readonly pause: () => Promise<void> | null },
   range: PackRange
 ): Promise<Omit<PackedRange, 'range'>> {
-  const { pack, pause } = options
-  const parts: Buffer[] = []
+  const { bulk, pack, pause } = options
+  const parts: Pack['parts'] = []
+  let hasFailedCheck = false
   let endOffset = range.fromOffset
   let length = 0
   let crc = 0
   try {
     while (endOffset < range.untilOffset && pack.sizeBytes + length < PACK_BYTES) {
       await pause()
-      const { batches, nextOffset } = readBatches(pinnedReplica(options, range), endOffset, range)
-      parts.push(batches)
-      length += batches.length
-      crc = crc32(batches, crc)
-      endOffset = nextOffset
+      const replica = pinnedReplica(options, range)
+      const bytesMax = PACK_BYTES - pack.sizeBytes - length
+      const limits = { ...range, fromOffset: endOffset, bytesMin: bulk.bytesMin, bytesMax }
+      const fileRange: FileRange | null = hasFailedCheck ? null : locateRange(replica, limits)
+      if (fileRange === null) {
+        const { batches, nextOffset } = readBatches(replica, endOffset, range)
+        parts.push(batches)
+        length += batches.length
+        crc = crc32(batches, crc)
+        endOffset = nextOffset
+        continue
+      }
+      const nextCrc = await bulk.checkRange({ range: fileRange, seed: crc })
+      // The log must have stayed pinned while the upload thread read it.
+      pinnedReplica(options, range)
+      hasFailedCheck = nextCrc === null
+      if (nextCrc === null) continue
+      parts.push({ ...fileRange, seed: crc, crc: nextCrc })
+      length += fileRange.length
+      crc = nextCrc
+      endOffset = fileRange.endOffset
     }
   } catch (error) {
     return {
@@ -112,7 +141,7 @@ async function appendRange(
       problem: { message: (error as Error).message, isUnreadable: isUnreadable(error) || error instanceof CorruptBatch }
     }
   }
-  const baseOffset = readBaseOffset(parts[0] as Buffer, 0)
+  const baseOffset = Buffer.isBuffer(parts[0]) ? readBaseOffset(parts[0], 0) : range.fromOffset
   const extent = { key: pack.key, position: pack.sizeBytes, length, baseOffset, endOffset, crc }
   pack.parts.push(...parts)
   pack.sizeBytes += length

@@ -1,0 +1,50 @@
+// Runs the tasks of large uploads: in the upload thread, or on the event loop if the disk or the store is injected.
+import type { Clock, Disk } from '@streambus/base'
+import { WorkerThread } from '@streambus/base/node'
+import { timeSlicer } from '@streambus/base/scheduling'
+import { StoreError, type StoreErrorKind, type StoreRequest } from '@streambus/tiered-storage'
+import type { Stores } from '../stores.ts'
+import { type UploadTasks, uploadTasks } from './upload-tasks.ts'
+
+/** A smaller range costs the event loop about as much as a call, and is not worth the memory of a thread. */
+const WORKER_BYTES_MIN = 64 * 1024
+/** Low enough for the small logs of a simulation to have ranges on both sides of the limit. */
+const INLINE_BYTES_MIN = 512
+const SLICE_MS = 2
+
+export interface BulkUploads extends UploadTasks {
+  /** The size of the smallest range to pass to a task. */
+  readonly bytesMin: number
+  stop(): void
+}
+
+export function workerUploads(onRequest: (request: StoreRequest) => void): BulkUploads {
+  const thread = new WorkerThread<UploadTasks, StoreRequest>({
+    name: 'upload',
+    url: new URL('./worker-main.ts', import.meta.url),
+    errorOf: ({ name, kind, message }) =>
+      name === 'StoreError' ? new StoreError(kind as StoreErrorKind, message) : new Error(message),
+    onEvent: onRequest
+  })
+  return {
+    bytesMin: WORKER_BYTES_MIN,
+    putSegment: job => thread.call('putSegment', job),
+    checkRange: job => thread.call('checkRange', job),
+    putPack: job => thread.call('putPack', job),
+    stop: () => thread.stop()
+  }
+}
+
+export function inlineUploads(disk: Disk, clock: Clock, stores: Pick<Stores, 'own'>): BulkUploads {
+  const tasks = uploadTasks({
+    disk,
+    pause: timeSlicer(clock, SLICE_MS),
+    buffers: { take: bytes => Buffer.allocUnsafe(bytes), give() {} },
+    async storeOf(target) {
+      const { store, storeId } = await stores.own()
+      if (storeId !== target.storeId) throw new StoreError('unavailable', `${store.url} was replaced during the upload`)
+      return store
+    }
+  })
+  return { ...tasks, bytesMin: INLINE_BYTES_MIN, stop() {} }
+}
