@@ -50,7 +50,8 @@ const TOPIC_ID_SINCE = 13
 const ACKS_ALL = -1
 const NO_RECORDS = Buffer.alloc(0)
 
-export interface ProduceServices extends Services<'schemas' | 'partitions' | 'probe' | 'clock' | 'addCurrentLeaders'> {
+export interface ProduceServices
+  extends Services<'schemas' | 'partitions' | 'probe' | 'clock' | 'addCurrentLeaders' | 'validateLarge'> {
   readonly transactions: TransactionVerifier
 }
 
@@ -231,7 +232,7 @@ class ProduceCall {
   #append(leader: Leadership, batch: Buffer): AppendedBatch | AsyncAppend {
     const { replica } = leader
     const { schemaRules } = replica.settings
-    const { schemas } = this.#services
+    const { schemas, validateLarge } = this.#services
     try {
       // 1. Schema validation cannot complete synchronously.
       if (schemaRules !== null && !schemas.checkNow(replica.topic, schemaRules, batch)) {
@@ -245,7 +246,8 @@ class ProduceCall {
       return leader.appendFromClient(batch, this.#context.apiVersion)
     } catch (error) {
       // 3. The batch is too large to decompress in one event loop turn.
-      if (error instanceof DecompressionLimitError) return copy => leader.appendLarge(copy, this.#context.apiVersion)
+      if (error instanceof DecompressionLimitError)
+        return copy => leader.appendLarge(copy, this.#context.apiVersion, validateLarge)
       // 4. A producer state error from a stale leader may be wrong, so `#appendAsync` confirms the leadership first.
       if (isProducerStateError(error) && leader.inSync !== null) return () => Promise.reject(error)
       throw error
@@ -287,7 +289,7 @@ class ProduceCall {
       return leader.appendFromClient(batch, apiVersion, admission)
     } catch (error) {
       if (!(error instanceof DecompressionLimitError)) throw error
-      return leader.appendLarge(batch, apiVersion, admission)
+      return leader.appendLarge(batch, apiVersion, this.#services.validateLarge, admission)
     }
   }
 

@@ -1,0 +1,32 @@
+// Validates large batches in a worker thread. Uploads have another thread, so that no producer waits for them.
+import { WorkerThread } from '@streambus/base/node'
+import { type BatchRules, InvalidRecordError } from '@streambus/protocol/records'
+import { type LargeBatchValidator, type ValidatedBatch, validateLargeBatch } from './validate.ts'
+
+export interface ValidationTasks {
+  validate(input: { readonly batch: Uint8Array; readonly rules: BatchRules }): Promise<ValidatedBatch>
+}
+
+/** If the thread fails, the validator calls `onFailure`, and validates that batch on the event loop. */
+export function workerValidator(onFailure: (error: Error) => void): LargeBatchValidator {
+  const thread = new WorkerThread<ValidationTasks>({
+    name: 'validation',
+    url: new URL('./worker-main.ts', import.meta.url),
+    errorOf(data) {
+      if (!('recordErrors' in data)) return new Error(data.message)
+      const { error, message, recordErrors } = data as unknown as InvalidRecordError
+      return new InvalidRecordError(error, message, recordErrors)
+    }
+  })
+  return async (batch, rules, clock) => {
+    try {
+      const { checkedMaxTimestamp, recompressed: bytes } = await thread.call('validate', { batch, rules })
+      // Structured cloning turns a Buffer into a Uint8Array.
+      return { checkedMaxTimestamp, recompressed: bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) }
+    } catch (error) {
+      if (error instanceof InvalidRecordError) throw error
+      onFailure(error as Error)
+      return validateLargeBatch(batch, rules, clock)
+    }
+  }
+}
