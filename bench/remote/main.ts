@@ -15,15 +15,17 @@ Needs Linux, MinIO (see docs/TIERED-STORAGE.md) and 45 GB of free disk.
 
   --passes A,B  default: all
                   upload   produce throughput of one broker, without tiering and with it
+                  paced    the same at 100 MB/s, which leaves CPU time for the uploads
                   read     one consumer of segments that are only in the store, against a plain download
                   replace  a broker with an empty disk rejoins the ISR of a partition with 20 GB tiered
                   puts     PUTs per minute for 1,000 slow partitions on three brokers
                   memory   the memory that 100,000 remote segments add to a broker
-  --repeats N   of the first two passes (default 3)
+  --repeats N   of the first three passes (default 3)
   --quick       a twentieth of the sizes, one repeat: a smoke test`
 
 const BASELINE = 'baseline'
 const OWN = 'tiered'
+const PACED_MB_PER_SECOND = 100
 
 interface Run {
   readonly minio: Minio
@@ -33,24 +35,29 @@ interface Run {
   readonly note: (name: string, system: string, unit: string, sample: number) => void
 }
 
+async function measureUploads({ minio, repeats, share, note }: Run, rate: number | null): Promise<void> {
+  const durationMs = Math.max(10_000 * share, 2_000)
+  const measure = (url: string) => produceRate(url, durationMs, rate)
+  const prefix = rate === null ? '' : 'paced: '
+  const systems = {
+    [BASELINE]: () => measure(''),
+    'tiered, MinIO': () => withPrefix(minio, null, measure),
+    'tiered, discarding store': () => withPrefix(minio, { delayMs: 0, isDiscarding: true }, measure)
+  }
+  for (let repeat = 0; repeat < repeats; repeat++) {
+    for (const [system, run] of Object.entries(systems)) {
+      const { mbPerSecond, uploadedShare, cpuMsPerGb, mainCpuMsPerGb } = await run()
+      note(`${prefix}produce`, system, 'MB/s', mbPerSecond)
+      note(`${prefix}the broker's CPU time`, system, 'ms/GB', cpuMsPerGb)
+      note(`${prefix}the main thread's CPU time`, system, 'ms/GB', mainCpuMsPerGb)
+      if (system !== BASELINE) note(`${prefix}uploaded meanwhile`, system, '%', uploadedShare * 100)
+    }
+  }
+}
+
 const PASSES: Readonly<Record<string, (run: Run) => Promise<void>>> = {
-  async upload({ minio, repeats, share, note }) {
-    const durationMs = Math.max(10_000 * share, 2_000)
-    const measure = (url: string) => produceRate(url, durationMs)
-    const systems = {
-      [BASELINE]: () => measure(''),
-      'tiered, MinIO': () => withPrefix(minio, null, measure),
-      'tiered, discarding store': () => withPrefix(minio, { delayMs: 0, isDiscarding: true }, measure)
-    }
-    for (let repeat = 0; repeat < repeats; repeat++) {
-      for (const [system, run] of Object.entries(systems)) {
-        const { mbPerSecond, uploadedShare, cpuMsPerGb } = await run()
-        note('produce', system, 'MB/s', mbPerSecond)
-        note("the broker's CPU time", system, 'ms/GB', cpuMsPerGb)
-        if (system !== BASELINE) note('uploaded meanwhile', system, '%', uploadedShare * 100)
-      }
-    }
-  },
+  upload: run => measureUploads(run, null),
+  paced: run => measureUploads(run, PACED_MB_PER_SECOND),
   async read({ minio, repeats, share, note }) {
     for (const delayMs of [0, 50]) {
       const proxy = delayMs === 0 ? null : { delayMs, isDiscarding: false }
