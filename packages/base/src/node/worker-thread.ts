@@ -89,7 +89,7 @@ export class WorkerThread<T extends Tasks<T>, Event = never> {
     worker.unref()
     // A thread that loads TypeScript stays. It instantiates Node's WebAssembly type stripper, and about one in a
     // thousand restarts of such a thread crashes V8 with SIGSEGV.
-    if (/\.ts$/.test(url.pathname)) return
+    if (url.pathname.endsWith('.ts')) return
     this.#idleTimer = setTimeout(() => {
       this.#worker = null
       worker.postMessage(null)
