@@ -113,7 +113,8 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'rpc',
     'schema-registry/log',
     'storage-log',
-    'tiered-storage'
+    'tiered-storage',
+    'tiered-storage/open'
   ],
   'cluster-view': [
     'admin/acl',

@@ -66,6 +66,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/http/history': "The console's graphs and group timelines, sampled and stored in LevelDB",
   'packages/broker/src/rpc':
     'The versioned table of RPCs and metadata records, and the interface for calling other brokers',
+  'packages/broker/src/replica/large-batches': 'Validates and recompresses large batches in a worker thread',
   'packages/broker/src/replica/log-dirs': 'Log directories: disk monitors, recovery and the log cleaner',
   'packages/broker/src/metadata': 'Metadata records, the image that they build, its publisher, and feature levels',
   'packages/base/src/scheduling': 'Time-sliced work on the event loop',
@@ -78,6 +79,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/partition-access/backlog':
     'What follows a committed offset: records, their age, and the retention headroom',
   'packages/broker/src/tiered/backup': 'The continuous backup: cuts, and the collection of unneeded objects',
+  'packages/broker/src/tiered/bulk': 'Reads, checks and sends large uploads in a worker thread',
   'packages/broker/src/tiered': 'Tiered storage: uploads of segments, and reads from the object store',
   'packages/broker/src/job-ids': 'Deduplicates and looks up jobs by id on the partition leader',
   'packages/broker/src/share': 'Share partitions: record acquisition and acknowledgement on the leader',

@@ -224,8 +224,6 @@ const IO_ALLOWED = [
   'packages/broker/src/http/',
   // The default for a Clock without `nextTurn`.
   'packages/base/src/scheduling/after-turn.ts',
-  // The log cleaner's worker thread.
-  'packages/broker/src/replica/log-dirs/cleaner/worker-',
   // Threads that check logs.
   'packages/broker/src/replica/log-dirs/recovery/worker-',
   // The thread of the schema registry.
@@ -258,9 +256,15 @@ const COMPOSITION_ROOTS = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   'packages/broker/src/server/wiring/monitoring.ts',
+  // These start worker threads.
+  'packages/broker/src/replica/log-dirs/cleaner/worker-runner.ts',
+  'packages/broker/src/replica/large-batches/worker-validator.ts',
+  'packages/broker/src/tiered/bulk/bulk-uploads.ts',
   // The entry points of worker threads.
   'packages/broker/src/replica/log-dirs/cleaner/worker-main.ts',
   'packages/broker/src/replica/log-dirs/recovery/worker-main.ts',
+  'packages/broker/src/replica/large-batches/worker-main.ts',
+  'packages/broker/src/tiered/bulk/worker-main.ts',
   'packages/broker/src/http/schema-registry/worker-main.ts'
 ]
 

@@ -20,6 +20,8 @@ export const STARTS = [
   'testkit/src/agent/child-main.js',
   'broker/src/replica/log-dirs/cleaner/worker-main.ts',
   'broker/src/replica/log-dirs/recovery/worker-main.ts',
+  'broker/src/replica/large-batches/worker-main.ts',
+  'broker/src/tiered/bulk/worker-main.ts',
   'broker/src/http/schema-registry/worker-main.ts'
 ]
 

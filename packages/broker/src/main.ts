@@ -181,6 +181,7 @@ function createBroker(config: Config, errors: LineOutput, create: (options: Brok
     onFatal: exitWith(ExitCode.disk),
     onLeft,
     logChecker: new CheckThreads(),
+    hasBulkThreads: true,
     hasSchemaThread: true
   })
   for (const note of config.notes) log.info(note, { event: 'settings_note' })

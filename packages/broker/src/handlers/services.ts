@@ -20,6 +20,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { FetchPositions } from '../partition-access/backlog/fetch-positions.ts'
 import type { PartitionReader } from '../partition-access/partition-access.ts'
 import type { DelayedFetches } from '../replica/fetch-watchers.ts'
+import type { LargeBatchValidator } from '../replica/large-batches/validate.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { PartitionProbe } from '../replica/partition-probe.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
@@ -64,6 +65,8 @@ export interface HandlerServices {
   readonly reader: Pick<PartitionReader, 'offsets'>
   readonly probe: PartitionProbe
   readonly schemas: SchemaChecks
+  /** Validates a batch that is too large for one event loop turn. Default: in time slices on the event loop. */
+  readonly validateLarge?: LargeBatchValidator
   /** Reports a log that cannot be read. The client gets KAFKA_STORAGE_ERROR for that partition only. */
   readonly onStorageError: (partition: { readonly topic: string; readonly index: number }, error: Error) => void
   /** The log directories that are online. */

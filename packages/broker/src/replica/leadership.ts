@@ -1,11 +1,9 @@
 // One partition while this broker leads it: appends and reads batches, and wakes the requests that wait for it.
 
-import { timeSlicer } from '@streambus/base/scheduling'
 import {
   type BatchRules,
   type BatchSummary,
   buildEndMarker,
-  checkLargeBatch,
   type EndMarker,
   recompressBatch,
   summaryOfBuilt,
@@ -23,14 +21,11 @@ import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-qu
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
 import { importedProducerId, prepareImport } from './imported-batches.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
+import { type LargeBatchValidator, RECOMPRESSED_BYTES_MAX, validateLargeBatch } from './large-batches/validate.ts'
 import type { Isolation, Replica } from './replica.ts'
 
 /** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
 const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024
-/** The length of a time slice for validating larger batches. */
-const VALIDATION_SLICE_MS = 5
-/** A batch that is recompressed for `compression.type` must fit in memory. */
-const RECOMPRESSED_BYTES_MAX = 64 * 1024 * 1024
 /** The first Produce version that allows every codec. */
 const ZSTD_PRODUCE_VERSION = 7
 
@@ -251,33 +246,35 @@ export class Leadership {
   }
 
   /**
-   * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is time-sliced,
+   * Appends a batch that `appendFromClient` rejected with DecompressionLimitError. Validation is asynchronous,
    * and `batch` must not change meanwhile. Resolves with an error name if the leadership has ended by then.
    */
   async appendLarge(
     batch: Buffer,
     apiVersion: number,
+    validate: LargeBatchValidator = validateLargeBatch,
     admission = NOT_VERIFIED
   ): Promise<AppendedBatch | NotLeaderError> {
     const rules = { ...this.#batchRules(apiVersion), decompressedBytesMax: this.replica.settings.unpackedBytesMax }
-    const checkedMaxTimestamp = await checkLargeBatch(batch, rules, timeSlicer(this.replica.clock, VALIDATION_SLICE_MS))
+    const { checkedMaxTimestamp, recompressed } = await validate(batch, rules, this.replica.clock)
     if (this.#endedBy !== null) return this.#endedBy
     const decompressedBytesMax = Math.min(rules.decompressedBytesMax, RECOMPRESSED_BYTES_MAX)
     return this.#validateAndAppend(
       batch,
       { ...this.#batchRules(apiVersion), checkedMaxTimestamp, decompressedBytesMax },
-      admission
+      admission,
+      recompressed
     )
   }
 
-  #validateAndAppend(batch: Buffer, rules: BatchRules, admission: number): AppendedBatch {
+  #validateAndAppend(batch: Buffer, rules: BatchRules, admission: number, recompressed?: Buffer): AppendedBatch {
     const { settings, probe } = this.replica
     const { flushPolicy, compressionType } = settings
     let bytes = batch
     let summary = validateBatch(bytes, 0, bytes.length, rules)
     const { codec } = summary
     if (compressionType !== 'producer' && compressionType !== codec) {
-      bytes = recompressBatch(bytes, compressionType, rules.decompressedBytesMax)
+      bytes = recompressBatch(recompressed ?? bytes, compressionType, rules.decompressedBytesMax)
       summary = validateBatch(bytes, 0, bytes.length, rules)
     }
     const result = this.#append(bytes, summary, admission)

@@ -42,7 +42,7 @@ export async function runChild(isMemory: boolean): Promise<number> {
       await host.started(addresses)
     },
     createBroker(defaults) {
-      const { logChecker: _, ...threadlessOptions } = defaults
+      const { logChecker: _checker, hasBulkThreads: _bulk, ...threadlessOptions } = defaults
       const options =
         disk === undefined ? defaults : { ...threadlessOptions, ...brokerOptionsForDisk(disk, defaults.clock) }
       const agent = createAgent(options, host, state)

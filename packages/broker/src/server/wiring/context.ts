@@ -57,6 +57,8 @@ export interface BrokerOptions {
   readonly logChecker?: LogChecker
   /** Whether the schema registry parses and compares schemas in a worker thread. Default: on the event loop. */
   readonly hasSchemaThread?: boolean
+  /** Whether worker threads validate large batches and upload from the real disk. Default: the event loop does. */
+  readonly hasBulkThreads?: boolean
   /** Existing metrics to use, if the logger already counts its log lines in them. Default: new metrics. */
   readonly metrics?: BrokerMetrics
   /** The inter-broker transport. Default: TCP. */

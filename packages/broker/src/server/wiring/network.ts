@@ -23,6 +23,7 @@ import { clientText } from '../../observability/logs/log.ts'
 import { accessProbe, bindQuotas } from '../../observability/metrics/security.ts'
 import { type RequestWatch, watchRequests } from '../../observability/watch-requests.ts'
 import { nearestReplica } from '../../replica/follower-reader.ts'
+import { workerValidator } from '../../replica/large-batches/worker-validator.ts'
 import { type Access, OPEN_ACCESS } from '../../security/access.ts'
 import { sessionAccessFactory } from '../../security/acl/session-access.ts'
 import { Quotas } from '../../security/quota/quotas.ts'
@@ -207,6 +208,13 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     probe: context.instruments.partitions,
     clock,
     settings,
+    ...(context.hasBulkThreads === true && {
+      validateLarge: workerValidator(err => {
+        const message = 'the validation thread failed, so a large batch is validated on the event loop'
+        const fields = { event: 'validation_thread_failed', err }
+        repeated.remind('validation thread', { log, level: 'warn', message, fields })
+      })
+    }),
     onStorageError: ({ topic, index }, error) => {
       const fields = { event: 'read_failed', topic, partition: index, err: error }
       repeated.remind(`read ${topic}-${index}`, { log, level: 'error', message: 'a log cannot be read', fields })
