@@ -71,6 +71,8 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/base/src/scheduling': 'Time-sliced work on the event loop',
   'packages/broker/src/server': 'The broker process: signals, and the order of startup and shutdown',
   'packages/broker/src/http/console': "The console's data sources, restricted by the caller's ACLs",
+  'packages/broker/src/controller/balance':
+    'The replica balancer: moves replicas to joining brokers and off leaving ones',
   'packages/broker/src/controller/quorum': 'The metadata quorum: its Raft log, snapshots, voters and connections',
   'packages/broker/src/server/startup':
     'Steps before the broker serves clients: identity, directories, partitions and ports',

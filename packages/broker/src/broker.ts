@@ -5,6 +5,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import { EffectiveSettings } from './config/dynamic.ts'
 import { addressText } from './config/listeners.ts'
 import { staticDefaultsOf, writeStaticDefaults } from './config/static-defaults.ts'
+import { balanceSettingWarning } from './controller/balance/settings.ts'
 import { markerOf } from './controller/quorum/meta-properties.ts'
 import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
 import { retentionSettingWarning } from './controller/topic-deletion.ts'
@@ -228,8 +229,10 @@ export class Broker {
       if (this.#settings.update(controller.image)) this.#security?.reload()
     }
     applySettings()
-    const warning = retentionSettingWarning(controller.image, context.settings())
-    if (warning !== null) context.log.warn(warning, { event: 'setting_ignored' })
+    for (const warningOf of [retentionSettingWarning, balanceSettingWarning]) {
+      const warning = warningOf(controller.image, context.settings())
+      if (warning !== null) context.log.warn(warning, { event: 'setting_ignored' })
+    }
     await logChecks.run(controller.image, signal)
     const onChanged = (): void => context.diagnosis.onMetadata(controller.image)
     onChanged()

@@ -90,7 +90,10 @@ const STREAMBUS_APIS = [
   messages.acquireJobPermitsApi,
   messages.addJobsApi,
   messages.alterScheduleApi,
-  messages.listSchedulesApi
+  messages.listSchedulesApi,
+  messages.describeBalanceApi,
+  messages.alterBalanceApi,
+  messages.applyReplicaPlanApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

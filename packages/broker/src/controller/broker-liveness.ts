@@ -4,6 +4,7 @@ import { type Clock, mark } from '@streambus/base'
 import { PauseDetector } from '@streambus/base/scheduling'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { sendRpc } from '../rpc/rpc.ts'
+import type { ReplicaBalancer } from './balance/balancer.ts'
 import type { ClusterCommands } from './cluster-commands.ts'
 import type { ReconcileRules } from './cluster-reconciler.ts'
 import type { CommandQueue } from './command-queue.ts'
@@ -25,6 +26,7 @@ export interface LocalMetadata {
   readonly store: MetadataStore
   readonly controller: Controller
   readonly cluster: ClusterCommands
+  readonly balancer: Pick<ReplicaBalancer, 'tick'>
   readonly rules: Omit<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
 }
 

@@ -1,6 +1,8 @@
 // The controller's commands for brokers, leaders and replicas.
 
+import { isDeepStrictEqual } from 'node:util'
 import { type ErrorName, Errors } from '@streambus/protocol'
+import type { BalanceState } from '../metadata/balance-state.ts'
 import { hiddenTopics } from '../metadata/hidden-topics.ts'
 import type { BrokerState, MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../metadata/image.ts'
 import { versionUpgradeProblem } from '../metadata/protocol-version.ts'
@@ -8,6 +10,7 @@ import type { MetadataRecord } from '../metadata/records.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import { LOG_COMPARISON_VERSION, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 import { alterPartition, type IsrChangeRequest } from './alter-partition.ts'
+import { joinRecords, pinned } from './balance/commands.ts'
 import {
   applyBrokerRegistrationChange,
   type BrokerChange,
@@ -43,6 +46,14 @@ export interface IsrChange extends PartitionName, Omit<IsrChangeRequest, 'isr'> 
 export interface Reassignment extends PartitionName {
   /** The target replicas, or null to cancel the reassignment. */
   readonly replicas: readonly number[] | null
+  /** True if a user has chosen the replicas, which pins the partition; see `PartitionImage.isMovable`. */
+  readonly isExplicit?: boolean | undefined
+}
+
+/** The reassignments that the replica balancer starts or cancels, and its state after that. */
+export interface BalanceStep {
+  readonly reassignments: readonly Reassignment[]
+  readonly state: BalanceState
 }
 
 /** Returns each replica's report on its log of a partition (see LogReport), by broker id. Omits outdated reports. */
@@ -87,7 +98,7 @@ export class ClusterCommands {
     const { image, rules: electionRules } = this.#options
     const { clusterId, ...broker } = registration
     return this.#run('register', () => {
-      const records = registerBroker(image, broker, electionRules)
+      const records = [...registerBroker(image, broker, electionRules), ...joinRecords(image, broker.nodeId)]
       if (image.clusterId === '') {
         // A new cluster starts at the highest inter-broker protocol version that its first broker supports.
         const { maxVersion: version = 0 } = broker
@@ -229,13 +240,36 @@ export class ClusterCommands {
   }
 
   reassign(reassignments: readonly Reassignment[]): Promise<readonly ErrorName[]> {
+    return this.#change('reassign', reassignments, (...args) => this.#reassigned(...args))
+  }
+
+  /**
+   * Commits a step of the replica balancer as one batch. Resolves with `image.balance` after it, or with null if
+   * `decide` returns null or the commit fails. A cancellation that is unsafe at the moment is left out.
+   */
+  rebalance(decide: () => BalanceStep | null): Promise<BalanceState | null> {
     const { image } = this.#options
-    return this.#change('reassign', reassignments, (partition, context, { replicas }) => {
-      if (replicas === null) return cancelReassignment(partition, context)
-      const isValidAssignment = replicas.length > 0 && new Set(replicas).size === replicas.length
-      if (!isValidAssignment || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
-      return reassign(partition, replicas, context)
-    })
+    const operation: ControllerOperation<BalanceState | null> = () => {
+      const step = decide()
+      if (step === null) return { records: [], respond: () => null }
+      const records = step.reassignments
+        .map(each => this.#next(each, (partition, context) => this.#reassigned(partition, context, each)))
+        .filter(result => result !== null && typeof result !== 'string')
+      if (!isDeepStrictEqual(step.state, image.balance)) records.push({ type: 'balance', ...step.state })
+      return { records, respond: () => image.balance }
+    }
+    return this.#run('reassign', operation, () => null)
+  }
+
+  #reassigned(partition: PartitionImage, context: ElectionContext, request: Reassignment): PartitionImage | ErrorName {
+    const { image } = this.#options
+    const { replicas, isExplicit = false } = request
+    if (replicas === null) return cancelReassignment(partition, context)
+    const isValidAssignment = replicas.length > 0 && new Set(replicas).size === replicas.length
+    if (!isValidAssignment || !replicas.every(id => image.brokers.has(id))) return 'INVALID_REPLICA_ASSIGNMENT'
+    if (!isExplicit) return reassign(partition, replicas, context)
+    const addsLeaving = replicas.some(id => image.balance.leavingIds.includes(id) && !partition.replicas.includes(id))
+    return addsLeaving ? 'INVALID_REPLICA_ASSIGNMENT' : pinned(reassign(partition, replicas, context))
   }
 
   /** Completes reassignments that became ready without an ISR expansion, such as by a lower min.insync.replicas. */

@@ -16,7 +16,9 @@ import type { ConfigResource, MetadataRecord, Retention } from '../metadata/reco
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
 import { collisionKey, INTERNAL_TOPICS, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
 import { randomUuid } from '../metadata/uuid.ts'
+import { BALANCING_VERSION } from '../rpc/table.ts'
 import { AutoCreation } from './auto-creation.ts'
+import { balanceSettingError } from './balance/settings.ts'
 import { isAvailable } from './cluster-commands.ts'
 import { type ApiError, apiError, type CommandQueue, type ControllerOperation, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-probe.ts'
@@ -345,7 +347,7 @@ export class Controller {
     const requested = this.#options.configChanges(alteration, currentConfigs)
     const changes = 'errorCode' in requested ? requested : checkProtection(this.#state, alteration, requested)
     if ('errorCode' in changes) return changes
-    const unsupported = retentionSettingError(this.#state, changes)
+    const unsupported = retentionSettingError(this.#state, changes) ?? balanceSettingError(this.#state, changes)
     if (unsupported !== null) return unsupported
     const records = [...changes]
       .filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
@@ -371,6 +373,7 @@ export class Controller {
     if ('errorCode' in replicas) return replicas
     const id = randomUuid(this.#options.prng)
     const { restoreId } = topic
+    const origin = { placement: plannedTotals.placement, isExplicit: topic.assignments !== null }
     plannedTotals.keys.add(key)
     collisions.add(topic.name)
     plannedTotals.partitions += replicas.length
@@ -378,7 +381,7 @@ export class Controller {
       records: [
         { type: 'topic', name: topic.name, id },
         ...(restoreId === undefined ? [] : [{ type: 'topic-restore', topicId: id, restoreId } as const]),
-        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, placement: plannedTotals.placement })),
+        ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, ...origin })),
         ...this.#newConfigs({ ...topic, configs }, replicas)
       ]
     }
@@ -453,9 +456,9 @@ export class Controller {
         ? this.#assignReplicas({ start: firstIndex, count, replicationFactor })
         : this.#checkedAssignments(assignments, count)
     if ('errorCode' in replicas) return replicas
-    const placement = this.#options.placement()
+    const origin = { placement: this.#options.placement(), isExplicit: assignments !== null }
     return {
-      records: replicas.map((nodes, i) => this.#newPartition(topic.id, { index: firstIndex + i, nodes, placement }))
+      records: replicas.map((nodes, i) => this.#newPartition(topic.id, { index: firstIndex + i, nodes, ...origin }))
     }
   }
 
@@ -469,7 +472,11 @@ export class Controller {
 
   #assignReplicas(request: Pick<Parameters<typeof placeReplicas>[0], 'start' | 'count' | 'replicationFactor'>) {
     const { replicationFactor } = request
-    const allBrokers = [...this.#state.brokers.values()]
+    const registered = [...this.#state.brokers.values()]
+    const staying = registered.filter(({ nodeId }) => !this.#state.balance.leavingIds.includes(nodeId))
+    const areEnough =
+      staying.length >= replicationFactor && staying.some(({ nodeId }) => isAvailable(this.#state, nodeId))
+    const allBrokers = areEnough ? staying : registered
     const brokers = allBrokers.filter(({ nodeId }) => isAvailable(this.#state, nodeId))
     if (replicationFactor < 1 || replicationFactor > allBrokers.length) {
       const range = `replication factor ${replicationFactor} is outside 1…${allBrokers.length}, the number of brokers`
@@ -485,15 +492,22 @@ export class Controller {
    */
   #newPartition(
     topicId: string,
-    plan: { readonly index: number; readonly nodes: readonly number[]; readonly placement: Placement }
+    plan: {
+      readonly index: number
+      readonly nodes: readonly number[]
+      readonly placement: Placement
+      readonly isExplicit: boolean
+    }
   ): MetadataRecord {
-    const { index, nodes, placement } = plan
+    const { index, nodes, placement, isExplicit } = plan
     const isr = nodes.filter(id => isAvailable(this.#state, id))
     const leader = isr.find(id => this.#state.brokers.get(id)?.isFull !== true) ?? isr[0] ?? -1
     const topic = this.#state.topicById(topicId)
     // In an undeleted topic, a lower leader epoch identifies a leader or a transaction from before the deletion.
     const epochs = { leader, leaderEpoch: topic === undefined ? 0 : undeletionEpochOf(topic), partitionEpoch: 0 }
-    return { type: 'partition', topicId, index, ...epochs, replicas: nodes, isr, directories: nodes.map(placement) }
+    const isMovable = !isExplicit && this.#state.protocolVersion >= BALANCING_VERSION
+    const assignment = { replicas: nodes, isr, directories: nodes.map(placement), ...(isMovable && { isMovable }) }
+    return { type: 'partition', topicId, index, ...epochs, ...assignment }
   }
 
   #partitionCountError(
@@ -518,6 +532,9 @@ export class Controller {
       const problem = isValid ? 'are all down; a leader needs a live broker' : 'are not distinct brokers of the cluster'
       if (!isValid || !nodes.some(id => isAvailable(this.#state, id)))
         return apiError('INVALID_REPLICA_ASSIGNMENT', `[${nodes.join(', ')}] ${problem}`)
+      const leavingId = nodes.find(id => this.#state.balance.leavingIds.includes(id))
+      if (leavingId !== undefined)
+        return apiError('INVALID_REPLICA_ASSIGNMENT', `broker ${leavingId} is being decommissioned`)
     }
     return assignments
   }

@@ -188,6 +188,7 @@ export class Membership {
       this.#leaderRecovery.tick()
       await this.#recordAddresses()
       await this.#reconciler.tick()
+      this.#options.balancer.tick()
       // Not awaited: a learner that does not respond must not delay the next check.
       this.#promoteLearners().catch(ignoreProposalError)
     } catch (error) {

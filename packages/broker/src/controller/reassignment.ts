@@ -39,8 +39,8 @@ export function cancelReassignment(partition: PartitionImage, context: ElectionC
  */
 export function finishReassignment(partition: PartitionImage, context: ElectionContext): PartitionImage {
   if (!isReassigning(partition)) return partition
-  const { replicas, isr, adding = [], removing = [] } = partition
-  const target = replicas.filter(nodeId => !removing.includes(nodeId))
+  const { isr, adding = [] } = partition
+  const target = targetReplicas(partition)
   if (adding.some(nodeId => target.includes(nodeId) && !isr.includes(nodeId))) return partition
   const requiredIsrSize = Math.max(
     effectiveMinInSync(context.minInSync, { replicas: target }),
@@ -71,6 +71,11 @@ export function isReassigning({ adding = [], removing = [] }: PartitionImage): b
 /** The replicas from before the reassignment. */
 export function originalReplicas({ replicas, adding = [] }: PartitionImage): readonly number[] {
   return replicas.filter(nodeId => !adding.includes(nodeId))
+}
+
+/** The replicas after the reassignment. */
+export function targetReplicas({ replicas, removing = [] }: PartitionImage): readonly number[] {
+  return replicas.filter(nodeId => !removing.includes(nodeId))
 }
 
 function countInSync(replicas: readonly number[], { isr }: PartitionImage, context: ElectionContext): number {

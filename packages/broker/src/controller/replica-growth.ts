@@ -30,10 +30,13 @@ export class ReplicaGrowth {
         topic?.partitions.filter(each => !isReassigning(each) && each.replicas.length < replicationFactor) ?? []
       if (topic === undefined || this.#wasFactorLowered(topic) || underReplicated.length === 0) continue
       const indexes = new Set(underReplicated.map(({ index }) => index))
+      const liveBrokers = [...image.brokers.values()].filter(({ isFenced, isStopping }) => !isFenced && !isStopping)
+      const { leavingIds } = image.balance
       const plan = planReplicas({
         partitions: this.#allPartitions(),
         isChosen: each => each.topic === name && indexes.has(each.index),
-        brokers: [...image.brokers.values()].filter(({ isFenced, isStopping }) => !isFenced && !isStopping),
+        brokers: liveBrokers.filter(({ nodeId }) => !leavingIds.includes(nodeId)),
+        down: liveBrokers.filter(({ nodeId }) => leavingIds.includes(nodeId)),
         replicationFactor,
         isSpread: false
       })

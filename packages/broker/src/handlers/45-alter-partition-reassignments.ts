@@ -1,16 +1,29 @@
-// Handles AlterPartitionReassignments v0–1: starts or cancels partition reassignments.
+// Handles AlterPartitionReassignments and ApplyReplicaPlan v0–1, which start or cancel partition reassignments.
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
-import { alterPartitionReassignmentsApi, Errors } from '@streambus/protocol'
+import { alterPartitionReassignmentsApi, applyReplicaPlanApi, Errors } from '@streambus/protocol'
 import type { Reassignment } from '../controller/cluster-commands.ts'
 import { originalReplicas } from '../controller/reassignment.ts'
 import { type ErrorFields, partitionErrorFields, standardError } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
 import type { Services } from './services.ts'
 
-export function alterPartitionReassignmentsHandler(
-  services: Services<'cluster' | 'image'>
-): HandlerOf<typeof alterPartitionReassignmentsApi> {
+type ReassignmentServices = Services<'cluster' | 'image'>
+type ReassignmentApi = typeof alterPartitionReassignmentsApi
+
+export function alterPartitionReassignmentsHandler(services: ReassignmentServices): HandlerOf<ReassignmentApi> {
+  return reassignmentHandler(services, alterPartitionReassignmentsApi, { isExplicit: true })
+}
+
+export function applyReplicaPlanHandler(services: ReassignmentServices): HandlerOf<ReassignmentApi> {
+  return reassignmentHandler(services, applyReplicaPlanApi, { isExplicit: false })
+}
+
+function reassignmentHandler(
+  services: ReassignmentServices,
+  api: ReassignmentApi,
+  origin: Pick<Reassignment, 'isExplicit'>
+): HandlerOf<ReassignmentApi> {
   const { cluster, image } = services
   /** Returns an error if the reassignment changes the replication factor. */
   const replicationFactorError = ({ topicId, index, replicas }: Reassignment): ErrorFields | null => {
@@ -21,13 +34,13 @@ export function alterPartitionReassignmentsHandler(
     const errorMessage = `the reassignment would change the replication factor from ${count} to ${replicas.length}, which the request does not allow`
     return { errorCode: Errors.INVALID_REPLICATION_FACTOR.code, errorMessage }
   }
-  return handler(alterPartitionReassignmentsApi, async ({ topics, allowReplicationFactorChange }, { access }) => {
+  return handler(api, async ({ topics, allowReplicationFactorChange }, { access }) => {
     if (!access.isAllowed('ALTER', 'CLUSTER', CLUSTER_NAME)) {
       return { allowReplicationFactorChange, ...standardError('CLUSTER_AUTHORIZATION_FAILED'), responses: [] }
     }
     const requests = topics.flatMap(({ name, partitions }) =>
       partitions.map(({ partitionIndex: index, replicas }) => {
-        return { topic: name, reassignment: { topicId: image.topicByName(name)?.id ?? '', index, replicas } }
+        return { topic: name, reassignment: { topicId: image.topicByName(name)?.id ?? '', index, replicas, ...origin } }
       })
     )
     const problems = requests.map(({ reassignment }) =>

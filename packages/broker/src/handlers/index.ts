@@ -38,7 +38,7 @@ import { createPartitionsHandler } from './37-create-partitions.ts'
 import { deleteGroupsHandler } from './42-delete-groups.ts'
 import { electLeadersHandler } from './43-elect-leaders.ts'
 import { incrementalAlterConfigsHandler } from './44-incremental-alter-configs.ts'
-import { alterPartitionReassignmentsHandler } from './45-alter-partition-reassignments.ts'
+import { alterPartitionReassignmentsHandler, applyReplicaPlanHandler } from './45-alter-partition-reassignments.ts'
 import { listPartitionReassignmentsHandler } from './46-list-partition-reassignments.ts'
 import { offsetDeleteHandler } from './47-offset-delete.ts'
 import { alterClientQuotasHandler, describeClientQuotasHandler } from './48-client-quotas.ts'
@@ -73,6 +73,7 @@ import { acquireJobPermitsHandler } from './1018-acquire-job-permits.ts'
 import { addJobsHandler } from './1020-add-jobs.ts'
 import { controlJobHandler, countJobsHandler } from './1021-job-control.ts'
 import { alterScheduleHandler, listSchedulesHandler } from './1023-schedules.ts'
+import { alterBalanceHandler, describeBalanceHandler } from './1025-balance.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -200,6 +201,9 @@ function hiddenTopicHandlers(services: HandlerServices): AnyHandler[] {
     electLeadersHandler(services),
     alterPartitionReassignmentsHandler(services),
     listPartitionReassignmentsHandler(services),
+    applyReplicaPlanHandler(services),
+    describeBalanceHandler(services),
+    alterBalanceHandler(services),
     beginTopicRestoreHandler(services),
     listTopicRestoresHandler(services),
     endTopicRestoreHandler(services),

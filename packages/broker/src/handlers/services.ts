@@ -7,6 +7,7 @@ import type { LeaderQueues } from '../cluster-view/queues/leader-queues.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import type { StaticDefaults } from '../config/static-defaults.ts'
 import type { SchemaRules } from '../config/topic.ts'
+import type { SizeSource } from '../controller/balance/survey.ts'
 import type { ClusterCommands } from '../controller/cluster-commands.ts'
 import type { Commands, ConfigAlteration } from '../controller/controller.ts'
 import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
@@ -57,6 +58,7 @@ export interface HandlerServices {
   /** See Peers.mayBeFenced. */
   readonly mayBeFenced?: () => boolean
   readonly deletedTopics?: DeletedTopics
+  readonly replicaSizes?: SizeSource
   readonly addCurrentLeaders?: AddCurrentLeaders
   readonly onAutoCreation?: (topic: string, errorCode: number, context: RequestContext) => void
 

@@ -4,6 +4,7 @@ import { RuleSet } from '@streambus/admin/acl'
 import { assert, unreachable } from '@streambus/base'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
+import { type BalanceState, INITIAL_BALANCE, withoutBroker } from './balance-state.ts'
 import type {
   BrokerInfo,
   BrokerState,
@@ -48,6 +49,8 @@ export interface MetadataImage {
   /** Also has the remote logs of retained topics. */
   readonly remote: RemoteTable
   readonly retained: RetainedTopics
+  /** Each change replaces the object. */
+  readonly balance: BalanceState
   topicByName(name: string): TopicImage | undefined
   topicById(id: string): TopicImage | undefined
   /** Whether the topic is permanently deleted. False for an id that is retained, unknown, or deleted too long ago. */
@@ -89,6 +92,7 @@ export class MetadataState implements MetadataImage {
   partitionCount = 0
   topicsVersion = 0
   lastBrokerEpoch = 0
+  balance = INITIAL_BALANCE
   readonly brokers = new Map<number, RegisteredBroker>()
   readonly acls = new RuleSet()
   readonly scramUsers = new ScramTable()
@@ -206,6 +210,7 @@ export class MetadataState implements MetadataImage {
     for (const { entity, values } of this.quotas.all()) {
       for (const [key, limit] of values) records.push({ type: 'quota', entity, key, limit })
     }
+    if (this.balance !== INITIAL_BALANCE) records.push({ type: 'balance', ...this.balance })
     if (this.nextProducerId > 0) records.push({ type: 'producer-ids', next: this.nextProducerId })
     for (const record of this.remote.records()) {
       if (withRetained || record.type !== 'remote-log' || this.#nameById.has(record.topicId)) records.push(record)
@@ -223,6 +228,7 @@ export class MetadataState implements MetadataImage {
     this.nextProducerId = 0
     this.partitionCount = 0
     this.lastBrokerEpoch = 0
+    this.balance = INITIAL_BALANCE
     const tables = [
       this.#byName,
       this.#nameById,
@@ -256,10 +262,9 @@ export class MetadataState implements MetadataImage {
         this.#setBrokerState(record)
         return null
       case 'broker-removed':
-        this.brokers.delete(record.nodeId)
-        this.lastBrokerEpoch = Math.max(this.lastBrokerEpoch, record.epoch)
-        if (record.nodeId === this.controllerId) this.#findController(NO_BROKER)
-        return null
+        return this.#removeBroker(record)
+      case 'balance':
+        return this.#setBalance(record)
       case 'topic':
         return this.#addTopic(record)
       case 'partition':
@@ -360,6 +365,19 @@ export class MetadataState implements MetadataImage {
         partitions[index] = { ...partition, leaderEpoch: partition.leaderEpoch + 1 }
       }
     }
+  }
+
+  #removeBroker({ nodeId, epoch }: Extract<MetadataRecord, { type: 'broker-removed' }>): null {
+    this.brokers.delete(nodeId)
+    this.balance = withoutBroker(this.balance, nodeId)
+    this.lastBrokerEpoch = Math.max(this.lastBrokerEpoch, epoch)
+    if (nodeId === this.controllerId) this.#findController(NO_BROKER)
+    return null
+  }
+
+  #setBalance({ type: _, ...balance }: Extract<MetadataRecord, { type: 'balance' }>): null {
+    this.balance = balance
+    return null
   }
 
   #rankOf({ nodeId }: BrokerInfo): number {

@@ -15,6 +15,7 @@ import {
 } from '../rpc/table.ts'
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
+import type { BalanceState } from './balance-state.ts'
 import type { RemoteLogRecord, RemoteStoreRecord } from './remote-table.ts'
 
 export interface PartitionImage {
@@ -47,6 +48,11 @@ export interface PartitionImage {
   readonly removing?: readonly number[]
   /** The log directory id of each replica (KIP-858), or '' until its broker has chosen one. Absent in old records. */
   readonly directories?: readonly string[]
+  /**
+   * True if the replica balancer may move the partition. Otherwise it is pinned: a user has chosen its replicas, or may
+   * have chosen them before the metadata had this field.
+   */
+  readonly isMovable?: boolean
 }
 
 /** Whether a broker may lead partitions and count among their replicas. */
@@ -160,6 +166,8 @@ export type MetadataRecord =
   | { readonly type: 'producer-ids'; readonly next: number }
   /** Hides a new topic, or with null publishes it; see `TopicImage.restoreId`. */
   | { readonly type: 'topic-restore'; readonly topicId: string; readonly restoreId: string | null }
+  /** Replaces the replica balancer's state. */
+  | ({ readonly type: 'balance' } & BalanceState)
   | RemoteStoreRecord
   | RemoteLogRecord
 

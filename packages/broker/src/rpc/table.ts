@@ -79,7 +79,8 @@ const partition = {
   logStart: optional(struct({ leaderEpoch: number, offset: number })),
   adding: optional(ids),
   removing: optional(ids),
-  directories: optional(strings)
+  directories: optional(strings),
+  isMovable: since(BALANCING_VERSION, boolean)
 }
 const retention = struct({ deletedMs: number, expiresMs: number })
 const transactionOutcome = { producerId: number, producerEpoch: number, isCommit: boolean }
@@ -119,6 +120,13 @@ const remoteLog = struct({
   added: array(remoteSegment),
   copiedOffset: optional(number)
 })
+const balance = struct({
+  isPending: boolean,
+  leavingIds: ids,
+  moves: array(struct({ topicId: string, index: number, replicas: ids })),
+  remaining: nullable(struct({ moves: number, bytes: nullable(number) })),
+  throttleFactor: number
+})
 
 /** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
 export const RECORDS = {
@@ -153,7 +161,8 @@ export const RECORDS = {
     since: 3,
     shape: struct({ ...remoteStore, former: since(TOPIC_RECOVERY_VERSION, struct(remoteStore)) })
   },
-  'remote-log': { since: 3, shape: remoteLog }
+  'remote-log': { since: 3, shape: remoteLog },
+  balance: { since: BALANCING_VERSION, shape: balance }
 } as const
 
 const recordHeader = struct({ type: string })
@@ -335,7 +344,11 @@ export const RPCS = {
   reportDiskFull: rpc('noteRoom', [struct({ nodeId: number, isFull: boolean })], ignored, IDEMPOTENT),
   alterPartition: rpc('alterInSync', [array(isrProposal)], strings),
   electLeaders: rpc('electLeaders', [array(struct(partitionName)), boolean], strings),
-  reassign: rpc('reassign', [array(struct({ ...partitionName, replicas: nullable(ids) }))], strings),
+  reassign: rpc(
+    'reassign',
+    [array(struct({ ...partitionName, replicas: nullable(ids), isExplicit: optional(boolean) }))],
+    strings
+  ),
   raiseVersion: rpc('raiseVersion', [struct({ version: number, validateOnly: boolean })], apiError, {
     ...IDEMPOTENT,
     since: 1

@@ -147,6 +147,12 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     version: 0,
     body: { topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: null }] }] }
   },
+  ApplyReplicaPlan: {
+    version: 0,
+    body: { topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: null }] }] }
+  },
+  AlterBalance: { version: 0, body: { leavingBrokers: [], stayingBrokers: [], unpinnedTopics: [] } },
+  DescribeBalance: { version: 0, body: {} },
   ListPartitionReassignments: { version: 0, body: { topics: null } },
   OffsetDelete: { version: 0, body: { groupId: 'g', topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] } },
   DescribeClientQuotas: { version: 1, body: { components: [], strict: false } },

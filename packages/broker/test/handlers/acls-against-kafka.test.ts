@@ -34,6 +34,7 @@ const CASES = (Object.keys(REQUIRED_ACLS) as ServedApi[])
   .filter(api => !api.includes('Restore') && api !== 'AppendBatches')
   .filter(api => !['AlterSchedule', 'ListSchedules'].includes(api))
   .filter(api => !['ListDeletedTopics', 'UndeleteTopic', 'PurgeTopic'].includes(api))
+  .filter(api => !['DescribeBalance', 'AlterBalance', 'ApplyReplicaPlan'].includes(api))
   .filter(api => api !== 'ControlJob' && api !== 'CountJobs')
   // These need g to be a share group, and in Kafka it is a classic group throughout.
   .filter(api => !api.includes('Share'))

@@ -49,6 +49,15 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   topic: { type: 'topic', name: 't', id: 'T' },
   partition: { type: 'partition', topicId: 'T', ...partition },
   'partition@1': { type: 'partition', topicId: 'T', ...partition, unverified: [2] },
+  'partition@5': { type: 'partition', topicId: 'T', ...partition, isMovable: true },
+  balance: {
+    type: 'balance',
+    isPending: true,
+    leavingIds: [3],
+    moves: [{ topicId: 'T', index: 0, replicas: [1, 2] }],
+    remaining: { moves: 2, bytes: 2 ** 40 },
+    throttleFactor: 2
+  },
   'topic-removed': { type: 'topic-removed', topicId: 'T' },
   'topic-purged': { type: 'topic-purged', topicId: 'T' },
   'offset-owner': { type: 'offset-owner', name: 't', ownerId: 'T' },
@@ -259,6 +268,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
 /** RPCs with the optional fields that later releases have added: the name, the arguments and the response. */
 export const OPTIONAL_FIELD_SAMPLES: Record<string, readonly [RpcName, readonly unknown[], unknown]> = {
   'deleteTopic with an undeletion epoch': ['deleteTopic', ['T', 2], { errorCode: 0 }],
+  'explicit reassign': ['reassign', [[{ ...place, replicas: [1, 2], isExplicit: true }]], ['NONE']],
   'register with an epoch marker': ['register', [{ ...broker, clusterId: 'c', hasEpochMarker: true }], undefined],
   'alterInSync with options': [
     'alterPartition',

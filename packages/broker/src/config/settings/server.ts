@@ -94,6 +94,33 @@ export const SERVER_SETTINGS = {
     dynamic: 'cluster',
     doc: 'How often the active controller checks for preferred leader elections. The preferred leader must be in the ISR at two consecutive checks, and its broker must have been unfenced for 12 s, which covers the reconnect backoff of clients.'
   }),
+  'auto.replica.rebalance.enable': optional(
+    boolean({
+      default: false,
+      dynamic: 'cluster',
+      doc: 'Whether the controller moves replicas and preferred leaders to a broker that has joined. false pauses balancing; moves in progress complete. If not set: true in a cluster that was created at metadata.version 30 or later, otherwise false. Requires metadata.version 30.'
+    })
+  ),
+  'replica.rebalance.bytes.per.second': long({
+    default: 32 * 1024 * 1024,
+    min: 1,
+    dynamic: 'cluster',
+    doc: 'Bytes per second that a broker copies while the controller balances replicas or drains a leaving broker. The controller doubles the rate after each 10 s in which the moves do not catch up with producers, up to follower.replication.throttled.rate.'
+  }),
+  'replica.rebalance.max.moves': long({
+    default: 10,
+    min: 1,
+    max: 1_000,
+    dynamic: 'cluster',
+    doc: 'The most partitions that the controller reassigns at a time to balance replicas or to drain a leaving broker.'
+  }),
+  'replica.rebalance.interval.ms': long({
+    default: 1_000,
+    min: 100,
+    max: 3_600_000,
+    dynamic: 'cluster',
+    doc: 'How often the controller starts further moves. Each move briefly delays clients, so per interval the moves of partitions that are being written to are limited to 1 % of the non-empty partitions, or to one move in four intervals if that is more. A shorter interval balances faster.'
+  }),
   'follower.replication.throttled.rate': long({
     default: LONG_MAX,
     min: 1,

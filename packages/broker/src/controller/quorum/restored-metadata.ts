@@ -24,6 +24,7 @@ const REPLACED_RECORD_TYPES = [
   'broker',
   'broker-state',
   'broker-removed',
+  'balance',
   'producer-ids',
   'remote-store',
   'remote-log'
@@ -156,7 +157,7 @@ function restoredPartition(
     ? { leader: replicas[0] as number, isr: replicas }
     : { leader: -1, isr: [], eligible: replicas }
   const epochs = { leaderEpoch: original.leaderEpoch + 1, partitionEpoch: original.partitionEpoch + 1 }
-  return { index: original.index, replicas, ...epochs, ...roles }
+  return { index: original.index, replicas, ...epochs, ...roles, ...(original.isMovable && { isMovable: true }) }
 }
 
 /** Each broker registers its address when it starts, and is fenced until then. */

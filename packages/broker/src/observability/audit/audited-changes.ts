@@ -15,6 +15,7 @@ import {
   type AlterConfigsResponse,
   type ApiSchema,
   addRaftVoterApi,
+  alterBalanceApi,
   alterClientQuotasApi,
   alterConfigsApi,
   alterPartitionReassignmentsApi,
@@ -22,6 +23,7 @@ import {
   alterScheduleApi,
   alterShareGroupOffsetsApi,
   alterUserScramCredentialsApi,
+  applyReplicaPlanApi,
   beginTopicRestoreApi,
   type CreateAclsRequest,
   createAclsApi,
@@ -271,19 +273,27 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
     },
     ({ topics }) => partitionResults(topics)
   ),
-  auditedApi(
-    alterPartitionReassignmentsApi,
-    function* ({ topics }) {
-      for (const { name, partitions } of topics) {
-        for (const { partitionIndex, replicas } of partitions) {
-          const partitionName = `${name}-${partitionIndex}`
-          const change = replicas === null ? 'reassignment cancelled' : `reassigned to brokers ${replicas.join(', ')}`
-          yield [partitionName, `${partitionName}: ${change}`]
+  ...[alterPartitionReassignmentsApi, applyReplicaPlanApi].map(api =>
+    auditedApi(
+      api,
+      function* ({ topics }) {
+        for (const { name, partitions } of topics) {
+          for (const { partitionIndex, replicas } of partitions) {
+            const partitionName = `${name}-${partitionIndex}`
+            const change = replicas === null ? 'reassignment cancelled' : `reassigned to brokers ${replicas.join(', ')}`
+            yield [partitionName, `${partitionName}: ${change}`]
+          }
         }
-      }
-    },
-    ({ responses }) => partitionResults(responses)
+      },
+      ({ responses }) => partitionResults(responses)
+    )
   ),
+  auditedApi(alterBalanceApi, function* ({ leavingBrokers, stayingBrokers, unpinnedTopics }) {
+    for (const id of leavingBrokers) yield [id, `broker ${id}: marked as leaving`]
+    for (const id of stayingBrokers) yield [id, `broker ${id}: no longer leaving`]
+    for (const name of unpinnedTopics ?? []) yield [name, `topic ${name}: unpinned`]
+    if (unpinnedTopics === null) yield ['', 'all topics: unpinned']
+  }),
   auditedApi(
     alterReplicaLogDirsApi,
     function* ({ dirs }) {

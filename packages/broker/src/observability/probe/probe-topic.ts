@@ -59,7 +59,7 @@ export async function maintainProbeTopic({ controller, cluster }: TopicCommands)
 
 /** The brokers that may get replicas. A broker from which replicas are being removed may be about to leave. */
 function eligibleBrokers(image: MetadataImage): number[] {
-  const drainingIds = new Set<number>()
+  const drainingIds = new Set(image.balance.leavingIds)
   for (const { partitions } of image.topics())
     for (const { removing } of partitions) for (const id of removing ?? []) drainingIds.add(id)
   return [...image.brokers.values()]

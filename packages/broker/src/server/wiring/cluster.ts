@@ -6,6 +6,8 @@ import { peerSockets } from '../../cluster/peer-sockets.ts'
 import type { Peers } from '../../cluster/peers.ts'
 import { singleBroker } from '../../cluster/peers.ts'
 import { electionRule, type TopicSettings, topicSettings } from '../../config/topic.ts'
+import { ReplicaBalancer, type ReplicaBalancerOptions } from '../../controller/balance/balancer.ts'
+import { reassignmentThrottle } from '../../controller/balance/settings.ts'
 import { withPauseRule } from '../../controller/cleanup-pauses.ts'
 import { ClusterCommands } from '../../controller/cluster-commands.ts'
 import { CommandQueue } from '../../controller/command-queue.ts'
@@ -20,7 +22,7 @@ import type { LeaderChangeListener } from '../../controller/quorum/metadata-stre
 import { RecentlyUnfencedBrokers } from '../../controller/recently-unfenced.ts'
 import { internalTopics, topicDefaults } from '../../controller/topic-defaults.ts'
 import { deletedRetentionMs, retentionAt } from '../../controller/topic-deletion.ts'
-import type { TopicImage } from '../../metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import { MIN_IN_SYNC } from '../../metadata/min-in-sync.ts'
 import { readInto } from '../../net/acceptor.ts'
 import { membershipLines } from '../../observability/logs/lifecycle.ts'
@@ -49,7 +51,10 @@ const RESPONSE_BYTES_MAX = 8 * 1024 * 1024 - 64 * 1024
 const PARTITION_BYTES_MAX = 3 * 1024 * 1024
 
 /** Without an inter-broker listener, the network code is not loaded. */
-export async function createPeers(context: StorageContext & ClaimedDirectories): Promise<Peers> {
+export async function createPeers(
+  context: StorageContext & ClaimedDirectories,
+  image: () => MetadataImage
+): Promise<Peers> {
   const { config, home, directoryIds, settings, log, metrics, repeated } = context
   const { listener, advertised, seeds, isJoining } = config.cluster
   if (listener === null) return singleBroker(context.clock)
@@ -79,7 +84,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
       partitionBytesMax: PARTITION_BYTES_MAX,
       purgeWaitMsMax: settings()['log.cleaner.replica.wait.max.ms'],
       scrubPassMs: settings()['log.scrub.interval.ms'],
-      reassignmentBytesPerSecond: settings()['follower.replication.throttled.rate']
+      reassignmentBytesPerSecond: reassignmentThrottle(image(), settings())
     }),
     balance: {
       isRebalanceEnabled: () => settings()['auto.leader.rebalance.enable'],
@@ -93,6 +98,7 @@ export async function createPeers(context: StorageContext & ClaimedDirectories):
 
 type MetadataOptions = ContextWith<'peers'> &
   ClaimedDirectories &
+  Pick<ReplicaBalancerOptions, 'replicaSizes'> &
   Pick<ControllerOptions, 'placement' | 'spaceProblem' | 'configChanges'> &
   Pick<MetadataQuorumOptions, 'onDamage' | 'quorumProbe' | 'makeRoom'> & { readonly logProbe: LogProbe }
 
@@ -147,9 +153,10 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
     },
     onDeposed: () => queue.onDeposed()
   }
+  const balancer = new ReplicaBalancer({ ...context, image: metadata.image, cluster, clientBackoffMs })
   const rules = { internalTopics: () => internalTopics(controller, settings()), clientBackoffMs }
   return {
-    ...peers.connect({ quorum, queue, store: metadata, controller, cluster, rules }),
+    ...peers.connect({ quorum, queue, store: metadata, controller, cluster, balancer, rules }),
     quorum,
     metadata,
     isActiveController: () => queue.isActive,

@@ -191,6 +191,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     offsetsTopic: groups.topic,
     scheduler: running.scheduler,
     deletedTopics: running.deletedTopics,
+    replicaSizes: (brokerId, ids) => running.replicaSizes.of(brokerId, ids),
     reader: running.data.reader,
     transactions,
     parked,

@@ -36,7 +36,7 @@ import {
 export async function createSubsystems(context: StorageContext): Promise<RunningSubsystems> {
   const { config, disk, log, metrics, instruments, claimed, directories } = context
   const logProbe = createLogProbe(context)
-  const peers = await createPeers({ ...context, ...claimed })
+  const peers = await createPeers({ ...context, ...claimed }, () => metadata.controller.image)
   const remoteModule = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
   const metadata: MetadataParts = createMetadata({
     ...context,
@@ -46,6 +46,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     quorumProbe: bindQuorum(metrics, log.named('metadata')),
     logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
     makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
+    replicaSizes: (brokerId, ids) => replicaSizes.of(brokerId, ids),
     placement: () => partitions.placement(),
     spaceProblem: () => diskWatch.diskFullReason(quorum.directory) ?? freeSpaceProblem(disk, directories),
     configChanges: (alteration, currentValues) => configChanges(configs, alteration, currentValues)
@@ -78,7 +79,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   peers.serve(new Map([...coordinators.transactions.services(), ...context.schemas.services()]))
   peers.serve(servicesOf({ ...lag.services, ...context.viewServices }))
   peers.serve(servicesOf(context.diagnosis.services))
-  const replicaSizes = new ReplicaSizeReader(localParts)
+  const replicaSizes: ReplicaSizeReader = new ReplicaSizeReader(localParts)
   peers.serve(replicaSizes.services())
   peers.serve(servicesOf(settingsServices(configs)))
   const data = createDataAccess({ ...context, controller, partitions, coordinators, peers })

@@ -45,6 +45,7 @@ const SAMPLES: Record<
   quota: { type: 'quota', entity: { user: 'a' }, key: 'producer_byte_rate', limit: 5 },
   'offset-owner': { type: 'offset-owner', name: 't', ownerId: 'OLD' },
   'topic-restore': { type: 'topic-restore', topicId: 'ID', restoreId: 'r' },
+  balance: { type: 'balance', isPending: true, leavingIds: [1], moves: [], remaining: null, throttleFactor: 2 },
   'producer-ids': { type: 'producer-ids', next: 7 },
   'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
   'remote-log': RECORD_SAMPLES['remote-log']

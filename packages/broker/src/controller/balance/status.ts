@@ -1,0 +1,118 @@
+// Describes the replica balancer's progress and the brokers' load to an operator. Works on any broker.
+import type { MetadataImage } from '../../metadata/image.ts'
+import { pinnedPartitions } from './commands.ts'
+import {
+  BALANCE_SWITCH,
+  type BalanceSettings,
+  balanceThrottle,
+  balanceVersionProblem,
+  isBalanceEnabled
+} from './settings.ts'
+import {
+  allPartitions,
+  type BalanceSurvey,
+  partitionOf,
+  readSizes,
+  type SizeSource,
+  surveyBalance,
+  totalBytes
+} from './survey.ts'
+
+export interface BalanceStatus {
+  /** `balanced`: no round is due. `paused`: balancing is disabled, and no move or drain is in progress. */
+  readonly state: 'balanced' | 'moving' | 'waiting' | 'paused'
+  /** Why the state is `waiting`; null in the other states. */
+  readonly reason: 'broker-down' | 'other-reassignments' | 'planning' | 'under-replicated' | 'disk-full' | null
+  /** The state and the reason as a sentence, with the remedy. */
+  readonly message: string
+  readonly isEnabled: boolean
+  readonly runningMoves: number
+  /** Includes the running moves, as does `bytesLeft`. Null until the moves are planned. */
+  readonly movesLeft: number | null
+  /** Also null if the size of a partition is unknown. */
+  readonly bytesLeft: number | null
+  /** The current throttle of each receiving broker. */
+  readonly bytesPerSecond: number
+  readonly pinnedPartitions: number
+  /** The partitions that the controller still has to move off leaving brokers. */
+  readonly drainingPartitions: number
+}
+
+export interface BrokerLoad {
+  readonly brokerId: number
+  readonly rack: string | null
+  readonly isLeaving: boolean
+  readonly replicas: number
+  readonly leaders: number
+  /** Null if the size of any replica is unknown. */
+  readonly sizeBytes: number | null
+}
+
+type Verdict = Pick<BalanceStatus, 'state' | 'reason' | 'message'>
+
+export function balanceStatus(image: MetadataImage, settings: BalanceSettings): BalanceStatus {
+  const survey = surveyBalance(image, settings)
+  const isEnabled = isBalanceEnabled(image, settings)
+  const isIdle = survey.task === null && survey.running.length === 0
+  const remaining = isIdle && !image.balance.isPending ? { moves: 0, bytes: 0 } : image.balance.remaining
+  const pinnedCount = [...image.topics()].reduce((sum, topic) => sum + pinnedPartitions(topic).length, 0)
+  return {
+    ...(isIdle ? idleVerdict(image, isEnabled, pinnedCount) : activeVerdict(image, survey)),
+    isEnabled,
+    runningMoves: survey.running.length,
+    movesLeft: remaining?.moves ?? null,
+    bytesLeft: remaining?.bytes ?? null,
+    bytesPerSecond: balanceThrottle(image, settings),
+    pinnedPartitions: pinnedCount,
+    drainingPartitions: survey.drainingPartitions
+  }
+}
+
+function idleVerdict(image: MetadataImage, isEnabled: boolean, pinnedCount: number): Verdict {
+  if (!isEnabled) {
+    const message = balanceVersionProblem(image) ?? `balancing is paused: set ${BALANCE_SWITCH}=true to resume it`
+    return { state: 'paused', reason: null, message }
+  }
+  const pins = '; partitions that were assigned explicitly or before metadata.version 30 stay until they are unpinned'
+  return { state: 'balanced', reason: null, message: `no moves are pending${pinnedCount > 0 ? pins : ''}` }
+}
+
+function activeVerdict(image: MetadataImage, survey: BalanceSurvey): Verdict {
+  const { task, running, downIds, fullIds, otherReassignments } = survey
+  const { remaining, moves, leavingIds } = image.balance
+  const waiting = (reason: Verdict['reason'], message: string): Verdict => ({ state: 'waiting', reason, message })
+  const goal = task === 'drain' ? `off broker ${leavingIds.join(', ')}` : 'to balance the brokers'
+  const moving: Verdict = { state: 'moving', reason: null, message: `replicas are moving ${goal}` }
+  if (downIds.length > 0) {
+    const remedy = `start it or, if it will not return, run \`streambus cluster leave ${downIds[0]}\``
+    return waiting('broker-down', `broker ${downIds[0]} is down: ${remedy}`)
+  }
+  if (running.length > 0) return moving
+  if (otherReassignments > 0)
+    return waiting('other-reassignments', 'other reassignments must complete first: see `streambus cluster status`')
+  if (remaining === null) return waiting('planning', 'the controller plans the moves once no broker has just started')
+  if (moves.length > 0) return moving
+  if (fullIds.length > 0) return waiting('disk-full', `a disk of broker ${fullIds.join(', ')} is full: free some space`)
+  const isUnderReplicated = [...image.topics()].some(({ partitions }) =>
+    partitions.some(({ isr, replicas }) => isr.length < replicas.length)
+  )
+  return isUnderReplicated ? waiting('under-replicated', 'under-replicated partitions must catch up first') : moving
+}
+
+/** The load of each registered broker, by id. A replica that is being moved counts on both brokers. */
+export async function brokerLoads(image: MetadataImage, source: SizeSource): Promise<BrokerLoad[]> {
+  const partitions = allPartitions(image)
+  const sizeOf = await readSizes(image, source, partitions)
+  const loads = Array.from(image.brokers.values(), ({ nodeId: brokerId, rack }): BrokerLoad => {
+    const hosted = partitions.filter(each => partitionOf(image, each)?.replicas.includes(brokerId))
+    return {
+      brokerId,
+      rack,
+      isLeaving: image.balance.leavingIds.includes(brokerId),
+      replicas: hosted.length,
+      leaders: hosted.filter(each => partitionOf(image, each)?.leader === brokerId).length,
+      sizeBytes: totalBytes(hosted.map(each => sizeOf(each, brokerId)))
+    }
+  })
+  return loads.sort((a, b) => a.brokerId - b.brokerId)
+}

@@ -1,0 +1,162 @@
+// The replica balancer in whole simulated brokers: joins, drains, pins, the pause switch and the throttle.
+import {
+  type AlterBalanceRequest,
+  alterBalanceApi,
+  applyReplicaPlanApi,
+  createTopicsApi,
+  describeBalanceApi
+} from '@streambus/protocol'
+import { expect, test } from 'vitest'
+import { errorName, finalError, retrying, type TopicRef } from '../../safety/session.ts'
+import { withSimCluster } from './scripted.ts'
+import { SimCluster } from './sim-cluster.ts'
+
+const LIMIT = { timeout: 120_000 }
+const SWITCH = 'auto.replica.rebalance.enable'
+
+/** Creates a topic whose replicas the controller places. */
+async function placedTopic(cluster: SimCluster, name: string, numPartitions: number, replicationFactor: number) {
+  const topics = [{ name, numPartitions, replicationFactor, assignments: [], configs: [] }]
+  const response = await (await cluster.session().client.any()).send(createTopicsApi, { topics, timeoutMs: 5_000 })
+  expect(response.topics[0]?.errorCode).toBe(0)
+  return { name, id: response.topics[0]?.topicId ?? '' }
+}
+
+async function alter(cluster: SimCluster, change: Partial<AlterBalanceRequest>): Promise<string> {
+  const request = { leavingBrokers: [], stayingBrokers: [], unpinnedTopics: [], ...change }
+  return errorName((await (await cluster.session().client.any()).send(alterBalanceApi, request)).errorCode)
+}
+
+function status(cluster: SimCluster) {
+  const session = cluster.session()
+  return retrying(session, async () => {
+    const response = await (await session.client.any()).send(describeBalanceApi, {})
+    finalError(response.errorCode)
+    return response
+  })
+}
+
+async function join(cluster: SimCluster, count = 1): Promise<void> {
+  cluster.start(...Array.from({ length: count }, () => cluster.addMachine()))
+  await cluster.healed()
+}
+
+const balanced = (cluster: SimCluster) =>
+  cluster.until(() => (cluster.image.balance.isPending ? 'the round is pending' : null), 120_000)
+const moving = (cluster: SimCluster) =>
+  cluster.until(() => (cluster.image.balance.moves.length > 0 ? null : 'no move has started'))
+const replicasOf = (cluster: SimCluster, { id }: TopicRef) =>
+  cluster.image.topicById(id)?.partitions.map(({ replicas }) => replicas) ?? []
+const countsOf = (cluster: SimCluster, topic: TopicRef) =>
+  cluster.ids.map(id => replicasOf(cluster, topic).filter(each => each.includes(id)).length)
+
+test('three brokers grow to five across a controller failover, and drain back to three', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings: { 'replica.rebalance.max.moves': '2' } }, async cluster => {
+    const topic = await placedTopic(cluster, 't', 10, 3)
+    for (let index = 0; index < 10; index++) await cluster.produce({ topic, index }, ['a'])
+    cluster.loop.afterEach(() => expect(cluster.image.balance.moves.length).toBeLessThan(3))
+    await join(cluster, 2)
+    expect(await status(cluster)).toMatchObject({ state: 'waiting', reason: 'planning', movesLeft: -1 })
+    await moving(cluster)
+    const controllerId = cluster.controllerId as number
+    await cluster.stop('kill', controllerId)
+    await cluster.sleep(5_000)
+    const whileDown = replicasOf(cluster, topic)
+    await cluster.sleep(15_000)
+    expect(replicasOf(cluster, topic)).toEqual(whileDown)
+    expect(await status(cluster)).toMatchObject({ state: 'waiting', reason: 'broker-down' })
+    cluster.start(controllerId)
+    await balanced(cluster)
+    await cluster.sleep(7_000)
+    const brokers = cluster.ids.map(brokerId => ({ brokerId, replicas: 6, leaders: 2, sizeBytes: 6 * 69 }))
+    expect(await status(cluster)).toMatchObject({ state: 'balanced', movesLeft: 0, bytesLeft: 0, brokers })
+
+    const explicit = await cluster.admin.createTopic({ name: 'explicit', assignment: [[1, 5]] })
+    expect(await alter(cluster, { leavingBrokers: [4, 5] })).toBe('NONE')
+    expect(countsOf(cluster, await placedTopic(cluster, 'new', 6, 1))).toEqual([2, 2, 2, 0, 0])
+    expect(await cluster.admin.reassign({ topic: explicit, index: 0 }, [4])).toBe('INVALID_REPLICA_ASSIGNMENT')
+    expect(await cluster.admin.addPartition(explicit, 2, [1, 4])).toBe('INVALID_REPLICA_ASSIGNMENT')
+    for (let i = 0; i < 30 && (await status(cluster)).drainingPartitions > 0; i++) await cluster.sleep(1_000)
+    expect(countsOf(cluster, topic)).toEqual([10, 10, 10, 0, 0])
+    expect(replicasOf(cluster, explicit)).toEqual([[1, 2]])
+    for (const id of [5, 4]) expect(await cluster.leave(id)).toBe(true)
+    expect(cluster.image.balance.leavingIds).toEqual([])
+    for (let index = 0; index < 10; index++) expect(await cluster.produce({ topic, index }, ['b'])).toBe(1)
+  })
+)
+
+test('nothing moves during a pause, and explicit assignments stay until they are unpinned', LIMIT, () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const created = await cluster.admin.createTopic({ name: 'created', assignment: [[1], [1]] })
+    const reassigned = await placedTopic(cluster, 'reassigned', 2, 1)
+    const planned = await placedTopic(cluster, 'planned', 2, 1)
+    const onNewBroker = () => [created, reassigned, planned].map(topic => countsOf(cluster, topic)[1])
+    await cluster.admin.setConfig(null, SWITCH, 'false')
+    await join(cluster)
+    for (const index of [0, 1]) await cluster.admin.reassign({ topic: reassigned, index }, [1])
+    const topics = [{ name: 'planned', partitions: [0, 1].map(partitionIndex => ({ partitionIndex, replicas: [1] })) }]
+    await (await cluster.session().client.any()).send(applyReplicaPlanApi, { topics })
+    await cluster.sleep(20_000)
+    expect(await status(cluster)).toMatchObject({ state: 'paused', pinnedPartitions: 4 })
+    expect(onNewBroker()).toEqual([0, 0, 0])
+    await cluster.admin.setConfig(null, SWITCH, 'true')
+    await balanced(cluster)
+    expect(onNewBroker()).toEqual([0, 0, 1])
+    expect(await alter(cluster, { unpinnedTopics: ['created', 'missing'] })).toBe('UNKNOWN_TOPIC_OR_PARTITION')
+    expect(await alter(cluster, { leavingBrokers: [9] })).toBe('BROKER_ID_NOT_REGISTERED')
+    expect(await alter(cluster, { leavingBrokers: [1, 2] })).toBe('INVALID_REQUEST')
+    expect(await alter(cluster, { unpinnedTopics: ['reassigned'] })).toBe('NONE')
+    await balanced(cluster)
+    expect(onNewBroker()).toEqual([0, 1, 1])
+  })
+)
+
+test(
+  'the throttle rises until a move catches up with producers, and a move to a leaving broker is cancelled',
+  LIMIT,
+  () =>
+    withSimCluster({ brokers: 1, settings: { 'replica.rebalance.bytes.per.second': '8000' } }, async cluster => {
+      const topic = await placedTopic(cluster, 't', 2, 1)
+      const writeUntil = async (isDone: () => boolean): Promise<void> => {
+        for (let second = 0; !isDone(); second++) {
+          expect(second).toBeLessThan(200)
+          for (const index of [0, 1]) await cluster.produce({ topic, index }, ['x'.repeat(20_000)])
+          await cluster.sleep(1_000)
+        }
+      }
+      await join(cluster)
+      await writeUntil(() => cluster.image.balance.throttleFactor > 1)
+      const progress = await status(cluster)
+      expect(progress).toMatchObject({ state: 'moving', runningMoves: 1, movesLeft: 1, bytesPerSecond: 16_000 })
+      expect(progress.bytesLeft).toBeGreaterThan(100_000)
+      await alter(cluster, { leavingBrokers: [2] })
+      await cluster.sleep(2_000)
+      expect(replicasOf(cluster, topic)).toEqual([[1], [1]])
+      await balanced(cluster)
+      await alter(cluster, { stayingBrokers: [2] })
+      await writeUntil(() => !cluster.image.balance.isPending)
+      expect(countsOf(cluster, topic)).toEqual([1, 1])
+      expect(await status(cluster)).toMatchObject({ state: 'balanced', bytesPerSecond: 8_000 })
+    })
+)
+
+test('an upgraded cluster balances only after it is enabled and its partitions are unpinned', LIMIT, () => {
+  const cluster = new SimCluster({ brokers: 1 })
+  cluster.machine(1).maxVersion = 4
+  return cluster.run(async () => {
+    const topic = await placedTopic(cluster, 't', 4, 1)
+    expect((await status(cluster)).errorMessage).toContain('metadata.version=30')
+    expect(await alter(cluster, { unpinnedTopics: null })).toBe('UNSUPPORTED_VERSION')
+    expect(await cluster.admin.setConfig(null, SWITCH, 'true')).toBe('INVALID_CONFIG')
+    cluster.machine(1).maxVersion = null
+    await cluster.stop('graceful', 1)
+    cluster.start(1)
+    await join(cluster)
+    expect(await cluster.admin.raiseMetadataVersion(30)).toBe('NONE')
+    expect(await status(cluster)).toMatchObject({ state: 'paused', pinnedPartitions: 4 })
+    await cluster.admin.setConfig(null, SWITCH, 'true')
+    await alter(cluster, { unpinnedTopics: null })
+    await balanced(cluster)
+    expect(countsOf(cluster, topic)).toEqual([2, 2])
+  })
+})
