@@ -42,6 +42,8 @@ export interface Role {
   /** The brokers between which the role is balanced. */
   readonly brokerIds: readonly number[]
   readonly counts: Counts
+  /** Whether moves are so cheap that a broker may pass on one partition to make room for another. */
+  readonly allowsChains: boolean
   /** The brokers that have the role and may give it up. */
   sources(draft: Draft): readonly number[]
   canMove(draft: Draft, from: number, to: number): boolean
@@ -93,6 +95,7 @@ export class Layout {
     this.replicas = {
       brokerIds: this.brokerIds,
       counts: new Counts(),
+      allowsChains: false,
       sources: ({ partition, target }) => target.filter(nodeId => isSpread || !partition.replicas.includes(nodeId)),
       canMove: (draft, from, to) => this.#canReplace(draft, from, to),
       move: (draft, from, to) => this.assign(draft, draft.target.with(draft.target.indexOf(from), to))
@@ -100,6 +103,7 @@ export class Layout {
     this.leaders = {
       brokerIds: this.brokerIds,
       counts: new Counts(),
+      allowsChains: true,
       sources: ({ target }) => target.slice(0, 1),
       canMove: ({ target }, from, to) => target[0] === from && target.includes(to) && !fullIds.includes(to),
       move: (draft, _, to) => this.assign(draft, [to, ...draft.target.filter(nodeId => nodeId !== to)])

@@ -5,7 +5,7 @@ import { ALL_TOPICS, type Draft, type Layout, type Role } from './replica-layout
 const BYTES_TOLERANCE = { share: 0.1, bytes: 64 * 1024 * 1024 }
 /** A swap is worth its copying only if it shifts this share of the larger replica, and this many bytes. */
 const SHIFT_MIN = { share: 0.25, bytes: 1024 * 1024 }
-/** A swap may shift this share of two brokers' difference, and then leaves at most half of it in the other direction. */
+/** A swap may shift this share of two brokers' difference, which leaves at most half of it in the other direction. */
 const SHIFT_SHARE_MAX = 0.75
 
 /** One pass over each topic, then over the totals. A move may enable others, so repeat it until nothing changes. */
@@ -20,23 +20,32 @@ function* levelTopic(role: Role, drafts: readonly Draft[], topic: string): Gener
   const { counts, brokerIds } = role
   const draftsByBroker = groupBySource(role, drafts)
   // Each pair of brokers resumes its search where it stopped, which keeps a pass linear in the number of partitions.
-  const searches = new Map<string, ArrayIterator<Draft>>()
-  const moveBetween = (from: number, to: number): boolean => {
-    const search = searches.get(`${from}>${to}`) ?? (draftsByBroker.get(from) ?? []).values()
+  const searches = new Map<string, Draft[]>()
+  const findMovable = (from: number, to: number): Draft | undefined => {
+    const search = searches.get(`${from}>${to}`) ?? (draftsByBroker.get(from) ?? []).toReversed()
     searches.set(`${from}>${to}`, search)
-    for (const draft of search) {
-      if (counts.gap(draft.partition.topic, from, to) <= 0 || !role.canMove(draft, from, to)) continue
-      role.move(draft, from, to)
-      return true
+    return popUntil(search, each => role.canMove(each, from, to) && counts.gap(each.partition.topic, from, to) > 0)
+  }
+  /** Searches breadth first for the shortest chain of moves that ends at a broker with a lower count. */
+  const relieve = (source: number, ascendingIds: readonly number[]): boolean => {
+    const chains = new Map<number, readonly Parameters<Role['move']>[]>([[source, []]])
+    for (const [from, chain] of chains) {
+      for (const to of ascendingIds) {
+        const isEnd = counts.gap(topic, source, to) > 1
+        const draft = !chains.has(to) && (isEnd || role.allowsChains) ? findMovable(from, to) : undefined
+        if (draft === undefined) continue
+        chains.set(to, [...chain, [draft, from, to]])
+        if (!isEnd) continue
+        for (const move of chains.get(to) ?? []) role.move(...move)
+        return true
+      }
     }
     return false
   }
   for (let hasMoved = true; hasMoved; ) {
     const ascendingIds = brokerIds.toSorted((a, b) => counts.compare(topic, a, b))
-    hasMoved = ascendingIds
-      .filter(from => draftsByBroker.has(from))
-      .reverse()
-      .some(from => ascendingIds.some(to => counts.gap(topic, from, to) > 1 && moveBetween(from, to)))
+    const sources = ascendingIds.filter(nodeId => counts.gap(topic, nodeId, ascendingIds[0] ?? nodeId) > 1)
+    hasMoved = sources.reverse().some(source => relieve(source, ascendingIds))
     yield
   }
 }

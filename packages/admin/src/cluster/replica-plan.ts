@@ -11,7 +11,7 @@ export interface PlannedMove extends HeldPartition {
 /**
  * The changed partitions, in input order. Requires at least one broker. The goals, by priority, are: a different rack
  * for each replica of a partition; equal replica counts per topic, then in total; equal bytes; and equal counts of
- * preferred leaders. Each step improves one goal and worsens no earlier one, so planning ends, and its result is stable.
+ * preferred leaders. Each step improves one goal and worsens no earlier one, so planning ends with a stable result.
  */
 export function planReplicas(options: ReplicaPlanOptions): PlannedMove[] {
   const steps = planInSteps(options)
