@@ -115,20 +115,20 @@ test(
   'the throttle rises until a move catches up with producers, and a move to a leaving broker is cancelled',
   LIMIT,
   () =>
-    withSimCluster({ brokers: 1, settings: { 'replica.rebalance.bytes.per.second': '8000' } }, async cluster => {
+    withSimCluster({ brokers: 1, settings: { 'replica.rebalance.bytes.per.second': '200' } }, async cluster => {
       const topic = await placedTopic(cluster, 't', 2, 1)
       const writeUntil = async (isDone: () => boolean): Promise<void> => {
         for (let second = 0; !isDone(); second++) {
           expect(second).toBeLessThan(200)
-          for (const index of [0, 1]) await cluster.produce({ topic, index }, ['x'.repeat(20_000)])
+          for (const index of [0, 1]) await cluster.produce({ topic, index }, ['x'.repeat(500)])
           await cluster.sleep(1_000)
         }
       }
       await join(cluster)
       await writeUntil(() => cluster.image.balance.throttleFactor > 1)
       const progress = await status(cluster)
-      expect(progress).toMatchObject({ state: 'moving', runningMoves: 1, movesLeft: 1, bytesPerSecond: 16_000 })
-      expect(progress.bytesLeft).toBeGreaterThan(100_000)
+      expect(progress).toMatchObject({ state: 'moving', runningMoves: 1, movesLeft: 1, bytesPerSecond: 400 })
+      expect(progress.bytesLeft).toBeGreaterThan(2_500)
       await alter(cluster, { leavingBrokers: [2] })
       await cluster.sleep(2_000)
       expect(replicasOf(cluster, topic)).toEqual([[1], [1]])
@@ -136,7 +136,7 @@ test(
       await alter(cluster, { stayingBrokers: [2] })
       await writeUntil(() => !cluster.image.balance.isPending)
       expect(countsOf(cluster, topic)).toEqual([1, 1])
-      expect(await status(cluster)).toMatchObject({ state: 'balanced', bytesPerSecond: 8_000 })
+      expect(await status(cluster)).toMatchObject({ state: 'balanced', bytesPerSecond: 200 })
     })
 )
 

@@ -375,7 +375,8 @@ export class MetadataState implements MetadataImage {
     return null
   }
 
-  #setBalance({ type: _, ...balance }: Extract<MetadataRecord, { type: 'balance' }>): null {
+  #setBalance(record: Extract<MetadataRecord, { type: 'balance' }>): null {
+    const { type: _, ...balance } = record
     this.balance = balance
     return null
   }

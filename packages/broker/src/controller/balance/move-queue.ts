@@ -97,7 +97,7 @@ export class MoveQueue {
     return this.#basisOf(survey) === this.#basis && this.#moves.every(isValid)
   }
 
-  /** The first moves that could start now: their partitions have a leader, and the replicas that stay are in the ISR. */
+  /** The first moves that can start now: their partitions have a leader, and the replicas that stay are in the ISR. */
   ready(countMax: number): QueuedMove[] {
     const isReady = (move: QueuedMove): boolean => {
       const partition = partitionOf(this.#image, move)
