@@ -15,13 +15,21 @@ function drain(partitionCount: number, { fullIds = [] as number[], isr = [1, 0] 
   const roles = { leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1, 0], isr }
   for (let index = 0; index < partitionCount; index++) image.apply({ type: 'partition', topicId: 'T', index, ...roles })
   image.apply({ type: 'balance', ...INITIAL_BALANCE, leavingIds: [1] })
-  const survey: BalanceSurvey = { task: 'drain', running: [], otherReassignments: 0, drainingPartitions: partitionCount, downIds: [], fullIds }
+  const survey: BalanceSurvey = {
+    task: 'drain',
+    running: [],
+    otherReassignments: 0,
+    drainingPartitions: partitionCount,
+    downIds: [],
+    fullIds
+  }
   const queue = new MoveQueue(image, survey)
   Array.from(queue.plan(() => PLANNED_BYTES, { balancesBytes: true }))
   return queue
 }
 
-const startsOf = (queue: MoveQueue, sizeBytes: number | undefined) => Array.from({ length: 5 }, () => queue.take(10, () => sizeBytes).length)
+const startsOf = (queue: MoveQueue, sizeBytes: number | undefined) =>
+  Array.from({ length: 5 }, () => queue.take(10, () => sizeBytes).length)
 
 test('only partitions that may be active are paced, by their share of the cluster', () => {
   expect(startsOf(drain(20), PLANNED_BYTES)).toEqual([10, 10, 0, 0, 0])
