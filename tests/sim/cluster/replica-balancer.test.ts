@@ -72,7 +72,12 @@ test('three brokers grow to five across a controller failover, and drain back to
     expect(await status(cluster)).toMatchObject({ state: 'balanced', movesLeft: 0, bytesLeft: 0, brokers })
 
     const explicit = await cluster.admin.createTopic({ name: 'explicit', assignment: [[1, 5]] })
+    await cluster.stop('graceful', 4)
     expect(await alter(cluster, { leavingBrokers: [4, 5] })).toBe('NONE')
+    await cluster.sleep(5_000)
+    expect(countsOf(cluster, topic)).toEqual([6, 6, 6, 6, 6])
+    cluster.start(4)
+    await cluster.healed()
     expect(countsOf(cluster, await placedTopic(cluster, 'new', 6, 1))).toEqual([2, 2, 2, 0, 0])
     expect(await cluster.admin.reassign({ topic: explicit, index: 0 }, [4])).toBe('INVALID_REPLICA_ASSIGNMENT')
     expect(await cluster.admin.addPartition(explicit, 2, [1, 4])).toBe('INVALID_REPLICA_ASSIGNMENT')
