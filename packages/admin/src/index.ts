@@ -1,4 +1,13 @@
 export {
+  alterBalance,
+  type Balance,
+  balancingUpdate,
+  describeBalance,
+  leavingIdsOf,
+  readBalance,
+  remainingText
+} from './cluster/balance.ts'
+export {
   type BrokerState,
   type ClusterState,
   describeCluster,
@@ -11,7 +20,7 @@ export {
   readReplicaSizes,
   readStateForChange
 } from './cluster/cluster-state.ts'
-export { decommissionBroker } from './cluster/decommission.ts'
+export { decommissionBroker, decommissionBrokers } from './cluster/decommission.ts'
 export { abbreviatedList, diagnoseCluster, diskRecoveryRemedy, topicsOnOneBroker } from './cluster/diagnose-cluster.ts'
 export { type ElectionResult, electLeaders, planElection } from './cluster/elections.ts'
 export {

@@ -79,6 +79,8 @@ function subcommandsOf(change: AdminChange): string[] {
     }
     case 'cancel-reassignment':
       return [reassignCommand(change.topics, ['--cancel'])]
+    case 'set-balancing':
+      return [subcommand(`cluster balance ${change.isEnabled ? 'resume' : 'pause'}`, [], [])]
     case 'set-throttle':
       return [subcommand('cluster reassign', [], option('--throttle', change.bytesPerSecond ?? 'none'))]
   }

@@ -1,4 +1,5 @@
 // The administrative changes that the console can request, their previews, and the progress of reassignments.
+import type { BalanceStatus } from '../cluster/balance-status.ts'
 
 /** An ACL before validation. The values are Kafka's enum names, such as `TOPIC`, `PREFIXED` or `DENY`. */
 export interface Acl {
@@ -79,6 +80,7 @@ export interface ChangeArguments {
   readonly 'cancel-reassignment': { readonly topics: readonly string[] }
   /** Null removes the throttle. */
   readonly 'set-throttle': { readonly bytesPerSecond: number | null }
+  readonly 'set-balancing': { readonly isEnabled: boolean }
 }
 
 export type ChangeKind = keyof ChangeArguments
@@ -146,6 +148,8 @@ export interface ReassignmentList {
   readonly total: number
   /** The replication throttle of each broker, in bytes per second. Null if there is no throttle. */
   readonly throttle: number | null
+  /** Absent from the list of a single topic, and below `metadata.version` 30. */
+  readonly balance?: BalanceStatus & { readonly leavingIds: readonly number[] }
   readonly missingBrokers: readonly number[]
 }
 

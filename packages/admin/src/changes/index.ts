@@ -1,3 +1,4 @@
+export type { BalanceStatus, BrokerLoad } from '../cluster/balance-status.ts'
 export {
   type Acl,
   type AdminChange,

@@ -74,6 +74,7 @@ const FIELDS: { readonly [Kind in ChangeKind]: Readonly<Record<keyof ChangeArgum
   'delete-schema': { subject: name, version: orNull(isCount) },
   reassign: { topics: list(name), replicationFactor: orNull(isCount), brokers: orNull(list(isId)) },
   'cancel-reassignment': { topics: list(name) },
+  'set-balancing': { isEnabled: isBoolean },
   'set-throttle': { bytesPerSecond: orNull(value => isPositive(value) && Number.isInteger(value)) }
 }
 

@@ -1,10 +1,13 @@
-// Decommissions a broker: reassigns its partitions, unregisters it, and waits until it has left the metadata quorum.
+// Decommissions brokers: reassigns their partitions, unregisters them, and waits until they are no longer voters.
 import { check } from '@streambus/client'
 import { Errors, unregisterBrokerApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
 import { counted } from '../format.ts'
+import { isInternalTopic } from '../requests/topics.ts'
+import { alterBalance, awaitDrain, leavingIdsOf, readBalance } from './balance.ts'
 import {
   type ClusterState,
+  describeCluster,
   type PartitionState,
   partitionName,
   readClusterState,
@@ -22,11 +25,13 @@ import {
   submitReassignments,
   withBytesToCopy
 } from './reassignments.ts'
-import { planReplicas } from './replica-plan.ts'
+import { type HeldPartition, type PlannedMove, planReplicas } from './replica-plan.ts'
 
 export interface DecommissionOptions {
   /** Accepts the loss of records that only this broker has. */
   readonly isUnclean: boolean
+  /** Fails instead of lowering the replication factor of a user's topic, or of returning while a broker is a voter. */
+  readonly isStrict?: boolean
   /** Allows planning without a metadata quorum. `confirm` must then return false. */
   readonly isDryRun: boolean
   /** Asks for confirmation of the plan. Called once, before the first change. */
@@ -35,58 +40,125 @@ export interface DecommissionOptions {
   readonly notify: (message: string) => void
 }
 
+interface Decommission extends DecommissionOptions {
+  /** The brokers that must not get replicas: those of this decommission, and of any other that is in progress. */
+  readonly leavingIds: readonly number[]
+}
+
+interface DecommissionResult {
+  /** The number of partitions that were reassigned away from the broker. */
+  readonly moved: number
+  readonly wasMember: boolean
+}
+
 /** Limits the reassignment rounds, which repeat because new topics may be placed on the broker in the meantime. */
 const ROUNDS_MAX = 5
 const VOTER_REMOVAL_TIMEOUT_MS = 15_000
 const POLL_MS = 100
 
+/** `decommissionBrokers` for one broker. */
+export async function decommissionBroker(
+  cluster: ClusterClient,
+  id: number,
+  options: DecommissionOptions
+): Promise<DecommissionResult | null> {
+  return (await decommissionBrokers(cluster, [id], options))?.get(id) ?? null
+}
+
 /** Resolves with null if the plan is not confirmed. Running it again resumes an interrupted decommission. */
-export async function decommissionBroker(cluster: ClusterClient, id: number, options: DecommissionOptions) {
-  let moved = 0
+export async function decommissionBrokers(
+  cluster: ClusterClient,
+  ids: readonly number[],
+  options: DecommissionOptions
+): Promise<ReadonlyMap<number, DecommissionResult> | null> {
+  const state = await readStateForChange(cluster, options.isDryRun)
+  const balance = await readBalance(cluster, state)
+  const decommission = { ...options, leavingIds: [...ids, ...leavingIdsOf(balance)] }
+  const plan = await planDecommission(decommission, cluster, state, ids)
+  const memberIds = ids.filter(id => isStillInUse(state, id) || offlinePartitionsOn(state, id).length > 0)
+  if (memberIds.length > 0 && !(await options.confirm(plan))) return null
+  const liveIds = ids.filter(id => isLive(state, id))
+  // One request marks all of them, so that no replica moves twice.
+  if (balance !== null && liveIds.length > 0) await alterBalance(cluster, { leavingBrokers: liveIds })
+  // A bootstrap broker may exit before the other brokers are decommissioned.
+  for (const broker of state.brokers) if (ids.includes(broker.id)) cluster.avoid(broker)
+  const moves = [...plan.moves]
+  for (const id of memberIds) if (!liveIds.includes(id)) moves.push(...(await removeBroker(decommission, cluster, id)))
+  for (const id of liveIds) {
+    // The controller drains at the pace of balancing, but only while all brokers are live.
+    const canDrain = balance !== null && (await describeCluster(cluster)).brokers.every(({ isThere }) => isThere)
+    if (canDrain) await awaitDrain(cluster, id, options.notify)
+    moves.push(...(await removeBroker(decommission, cluster, id)))
+  }
+  // An earlier run may have unregistered a broker that is still a voter.
+  if (options.isStrict) for (const id of ids) await awaitVoterRemoval(options, cluster, id)
+  const movedFrom = (id: number): number =>
+    new Set(moves.filter(({ replicas }) => replicas.includes(id)).map(partitionName)).size
+  return new Map(ids.map(id => [id, { moved: movedFrom(id), wasMember: memberIds.includes(id) }]))
+}
+
+/** Reassigns all remaining replicas of the broker at once, and unregisters it. Returns the reassignments. */
+async function removeBroker(options: Decommission, cluster: ClusterClient, id: number): Promise<PlannedMove[]> {
+  const moves: PlannedMove[] = []
   for (let round = 0; ; round++) {
-    const state = await readStateForChange(cluster, options.isDryRun)
-    const plan = await planDecommission(options, cluster, state, id)
+    const state = await readStateForChange(cluster)
+    const plan = await planDecommission(options, cluster, state, [id])
     const isRegistered = state.brokers.some(broker => broker.id === id)
-    const isDone =
-      !isRegistered && plan.moves.length === 0 && (round > 0 || offlinePartitionsOn(state, id).length === 0)
-    if (isDone) return { moved, wasMember: round > 0 || moved > 0 }
-    if (round === 0 && !(await options.confirm(plan))) return null
+    if (round > 0 && !isRegistered && plan.moves.length === 0) return moves
     await reassignReplicas(options, cluster, state, { id, plan })
-    moved += plan.moves.length
+    moves.push(...plan.moves)
     if (!isRegistered || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
       await awaitVoterRemoval(options, cluster, id)
-      if (round < ROUNDS_MAX && isStillInUse(await readClusterState(cluster), id)) continue
-      return { moved, wasMember: true }
+      if (round >= ROUNDS_MAX || !isStillInUse(await readClusterState(cluster), id)) return moves
     }
   }
 }
 
-/** Throws BrokerError if the broker holds the only replica of a partition. */
+/** Throws BrokerError if the brokers cannot leave safely. */
 async function planDecommission(
-  options: DecommissionOptions,
+  options: Decommission,
   cluster: ClusterClient,
   state: ClusterState,
-  id: number
+  ids: readonly number[]
 ): Promise<ReassignmentPlan> {
-  const targets = state.brokers.filter(broker => broker.isThere && broker.id !== id)
+  const subject = `broker ${ids.join(', ')}`
+  const targets = state.brokers.filter(({ id, isThere }) => isThere && !options.leavingIds.includes(id))
   if (targets.length === 0) {
-    const remedy = 'add another broker first, or stop this one and delete its data'
-    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `it is the only live broker: ${remedy}`)
+    const remedy = 'add another broker first, or stop the cluster and delete its data'
+    throw new BrokerError(Errors.INVALID_REQUEST, subject, `no live broker would remain: ${remedy}`)
   }
-  const offlinePartitions = offlinePartitionsOn(state, id)
-  if (offlinePartitions.length > 0 && !options.isUnclean) {
-    requireNoOtherReplicaDown(state, offlinePartitions, id)
-    const problem = `it is down, and no other broker has the records of ${abbreviatedList(offlinePartitions.map(partitionName))}`
-    const remedy = 'restart it, or discard these records with --unclean'
-    throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${problem}; ${remedy}`)
-  }
-  const isChosen = ({ replicas }: { readonly replicas: readonly number[] }): boolean => replicas.includes(id)
-  const candidates = { brokers: candidatesOf(targets), down: candidatesOf(otherDownBrokers(state, id)) }
+  if (!options.isUnclean) for (const id of ids) requireNoOfflinePartition(state, id)
+  const isChosen = ({ replicas }: HeldPartition): boolean => replicas.some(id => ids.includes(id))
+  const downBrokers = otherDownBrokers(state, ...ids)
+  const candidates = { brokers: candidatesOf(targets), down: candidatesOf(downBrokers) }
   const partitions = finalAssignment(state)
   const moves = planReplicas({ ...candidates, partitions, isChosen, replicationFactor: null, isSpread: false })
-  const plan = await withBytesToCopy(cluster, state, moves)
-  if (state.brokers.some(broker => broker.id === id && broker.isThere)) requireOthersLive(state, plan, id)
-  return plan
+  for (const id of ids) if (isLive(state, id)) requireOthersLive(downBrokers, moves, id)
+  if (options.isStrict) requireSameReplicationFactor(moves, subject)
+  return withBytesToCopy(cluster, state, moves)
+}
+
+function isLive({ brokers }: ClusterState, id: number): boolean {
+  return brokers.some(broker => broker.id === id && broker.isThere)
+}
+
+function requireNoOfflinePartition(state: ClusterState, id: number): void {
+  const offlinePartitions = offlinePartitionsOn(state, id)
+  if (offlinePartitions.length === 0) return
+  requireNoOtherReplicaDown(state, offlinePartitions, id)
+  const problem = `it is down, and no other broker has the records of ${abbreviatedList(offlinePartitions.map(partitionName))}`
+  const remedy = 'restart it, or discard these records with --unclean'
+  throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${problem}; ${remedy}`)
+}
+
+/** Internal topics are exempt, because their replication factor follows the number of brokers. */
+function requireSameReplicationFactor(moves: readonly PlannedMove[], subject: string): void {
+  const shrinkingMoves = moves.filter(({ replicas, target }) => target.length < replicas.length)
+  const topics = [...new Set(shrinkingMoves.map(({ topic }) => topic))].filter(topic => !isInternalTopic(topic))
+  if (topics.length === 0) return
+  const problem = `too few brokers would remain for the replication factor of ${abbreviatedList(topics)}`
+  const remedy = 'lower it first with `streambus cluster reassign TOPIC --replicas N`'
+  throw new BrokerError(Errors.INVALID_REPLICATION_FACTOR, subject, `${problem}: ${remedy}`)
 }
 
 /**
@@ -101,15 +173,15 @@ function isStillInUse({ brokers, partitions, moves }: ClusterState, id: number):
   )
 }
 
-function otherDownBrokers({ brokers }: ClusterState, id: number): ClusterState['brokers'] {
-  return brokers.filter(broker => !broker.isThere && broker.id !== id)
+function otherDownBrokers({ brokers }: ClusterState, ...ids: readonly number[]): ClusterState['brokers'] {
+  return brokers.filter(broker => !broker.isThere && !ids.includes(broker.id))
 }
 
 /** Throws BrokerError if another broker is down and the plan would leave a partition with fewer live replicas. */
-function requireOthersLive(state: ClusterState, { moves }: ReassignmentPlan, id: number): void {
+function requireOthersLive(downBrokers: ClusterState['brokers'], moves: readonly PlannedMove[], id: number): void {
   const isNeeded = ({ id: otherId }: { readonly id: number }): boolean =>
     moves.some(({ replicas, target }) => target.includes(otherId) || target.length < replicas.length)
-  const requiredBroker = otherDownBrokers(state, id).find(isNeeded)
+  const requiredBroker = downBrokers.find(isNeeded)
   if (requiredBroker === undefined) return
   const remedy = `start it first; if it will not return, run \`streambus cluster leave ${requiredBroker.id}\` first`
   const reason = `it is down, and partitions of broker ${id} would have fewer live replicas without it`
@@ -145,16 +217,15 @@ async function reassignReplicas(
   // An earlier run may have started some of the reassignments.
   const ongoingRemovals = state.moves.filter(({ removing }) => removing.includes(id))
   if (plan.moves.length + ongoingRemovals.length === 0) return
-  await submitReassignments(cluster, plan.moves)
+  await submitReassignments(cluster, plan.moves, { isPlanned: true })
   const offlinePartitions = offlinePartitionsOn(state, id)
-  const isLive = state.brokers.some(broker => broker.id === id && broker.isThere)
   // Unregister the dead broker before the election. While it is registered, the controller waits for it to return with
   // its records and does not elect an empty replica.
-  if (offlinePartitions.length > 0 && !isLive) await unregister(cluster, state, { id, isLast: true })
+  if (offlinePartitions.length > 0 && !isLive(state, id)) await unregister(cluster, state, { id, isLast: true })
   if (offlinePartitions.length > 0) await electLeaders(cluster, offlinePartitions, { isUnclean: true })
   const reassignments = [...plan.moves, ...ongoingRemovals]
   const blockedPartitions =
-    isLive || otherDownBrokers(state, id).length === 0 ? new Set() : await blockedByDownBrokers(cluster, id)
+    isLive(state, id) || otherDownBrokers(state, id).length === 0 ? new Set() : await blockedByDownBrokers(cluster, id)
   const unblockedReassignments = reassignments.filter(each => !blockedPartitions.has(partitionName(each)))
   await awaitReassignments(cluster, unblockedReassignments, options.notify)
   const count = (await readReassignments(cluster)).filter(each => blockedPartitions.has(partitionName(each))).length
@@ -199,7 +270,9 @@ async function awaitVoterRemoval(options: DecommissionOptions, cluster: ClusterC
   while ((await readQuorum(cluster))?.voters.some(voter => voter.id === id) === true) {
     if (cluster.clock.monotonicMs() > deadlineMs) {
       const remedy = 'do not stop it until `streambus quorum describe` no longer lists it as a voter'
-      return options.notify(`broker ${id} is still a voter in the metadata quorum: ${remedy}`)
+      const problem = `is still a voter in the metadata quorum: ${remedy}`
+      if (options.isStrict) throw new BrokerError(Errors.REQUEST_TIMED_OUT, `broker ${id}`, `it ${problem}`)
+      return options.notify(`broker ${id} ${problem}`)
     }
     await sleep(cluster.clock, POLL_MS)
   }

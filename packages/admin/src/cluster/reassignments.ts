@@ -1,6 +1,10 @@
 // Plans, starts and monitors partition reassignments.
 import { check } from '@streambus/client'
-import { type AlterPartitionReassignmentsResponse, alterPartitionReassignmentsApi } from '@streambus/protocol'
+import {
+  type AlterPartitionReassignmentsResponse,
+  alterPartitionReassignmentsApi,
+  applyReplicaPlanApi
+} from '@streambus/protocol'
 import { type ClusterClient, sleep } from '@streambus/wire-client'
 import type { ChangeArguments } from '../changes/changes.ts'
 import { counted } from '../format.ts'
@@ -19,9 +23,9 @@ import {
 import { type Candidate, type HeldPartition, type PlannedMove, planReplicas } from './replica-plan.ts'
 
 const PARTITIONS_PER_REQUEST = 1_000
-const POLL_MS = 500
+export const POLL_MS = 500
 /** Interval between progress lines. */
-const PROGRESS_INTERVAL_MS = 5_000
+export const PROGRESS_INTERVAL_MS = 5_000
 
 export interface ReassignmentPlan {
   readonly moves: readonly PlannedMove[]
@@ -36,6 +40,8 @@ export interface Assignment {
   readonly brokers: readonly Pick<BrokerState, 'id' | 'rack' | 'isThere'>[]
   readonly partitions: readonly HeldPartition[]
   readonly moves: readonly OngoingReassignment[]
+  /** Brokers that are being decommissioned. A plan uses them only if the request names them. */
+  readonly leavingIds?: readonly number[]
 }
 
 export type ReassignmentOutcome =
@@ -59,7 +65,9 @@ export function planAssignment(state: Assignment, request: ChangeArguments['reas
   const replicaBrokerIds = new Set(state.partitions.filter(isChosen).flatMap(({ replicas }) => replicas))
   const downBroker = state.brokers.find(({ id, isThere }) => !isThere && replicaBrokerIds.has(id))
   if (targetIds === null && downBroker !== undefined) return { kind: 'replica-down', brokerId: downBroker.id }
-  const brokers = candidatesOf(liveBrokers.filter(({ id }) => targetIds?.includes(id) ?? true))
+  const brokers = candidatesOf(
+    liveBrokers.filter(({ id }) => targetIds?.includes(id) ?? !state.leavingIds?.includes(id))
+  )
   if ((replicationFactor ?? 1) > brokers.length) return { kind: 'too-few-brokers', brokerCount: brokers.length }
   const isSpread = replicationFactor === null && targetIds === null
   const moves = planReplicas({ partitions: finalAssignment(state), isChosen, brokers, replicationFactor, isSpread })
@@ -105,17 +113,25 @@ interface PartitionFailure {
   readonly errorMessage: string | null
 }
 
+interface SubmitOptions {
+  readonly timeoutMs?: number
+  /** Whether the planner, not the user, chose the brokers. Only the user's choice pins a partition. */
+  readonly isPlanned?: boolean
+}
+
 /** Partitions succeed or fail individually, so this returns the failed ones in addition to the response. */
 export async function alterReassignments(
   sender: Sender,
   targets: readonly ReassignmentTarget[],
-  options: { readonly timeoutMs?: number } = {}
+  { isPlanned = false, ...options }: SubmitOptions = {}
 ): Promise<{ response: AlterPartitionReassignmentsResponse; failures: PartitionFailure[] }> {
   const topics = [...Map.groupBy(targets, ({ topic }) => topic)].map(([name, topicTargets]) => ({
     name,
     partitions: topicTargets.map(({ index, target }) => ({ partitionIndex: index, replicas: target }))
   }))
-  const response = await sender.send(alterPartitionReassignmentsApi, { topics, ...options })
+  const keepsPins = isPlanned && (await sender.versionOf(applyReplicaPlanApi)) !== null
+  const api = keepsPins ? applyReplicaPlanApi : alterPartitionReassignmentsApi
+  const response = await sender.send(api, { topics, ...options })
   const results = response.responses.flatMap(({ name, partitions }) =>
     partitions.map(result => ({ ...result, name: `${name}-${result.partitionIndex}` }))
   )
@@ -128,11 +144,12 @@ export async function alterReassignments(
  */
 export async function submitReassignments(
   cluster: ClusterClient,
-  targets: readonly ReassignmentTarget[]
+  targets: readonly ReassignmentTarget[],
+  options: SubmitOptions = {}
 ): Promise<void> {
   for (let start = 0; start < targets.length; start += PARTITIONS_PER_REQUEST) {
     const batch = targets.slice(start, start + PARTITIONS_PER_REQUEST)
-    const { response, failures } = await alterReassignments(viaAnyBroker(cluster), batch)
+    const { response, failures } = await alterReassignments(viaAnyBroker(cluster), batch, options)
     check('reassignments', response)
     for (const failure of failures) check(`partition ${failure.name}`, failure)
   }

@@ -6,7 +6,7 @@ import type { TaskContext } from './context.ts'
 import { listDeletedTopics, planPurgeTopic, planUndeleteTopic } from './deleted-topics.ts'
 import { planGroupDeletion } from './groups.ts'
 import { planQuotas } from './quotas.ts'
-import { listReassignments, planCancellation, planReassignment, planThrottle } from './reassignments.ts'
+import { listReassignments, planBalancing, planCancellation, planReassignment, planThrottle } from './reassignments.ts'
 import { planCompatibility, planDeleteSchema, planRegisterSchema } from './schemas.ts'
 import { planAddPartitions, planCreateTopic, planDeleteTopic, planTopicConfigs } from './topics.ts'
 import { planDeleteUser, planSetPassword } from './users.ts'
@@ -79,6 +79,8 @@ function planChange(context: TaskContext, change: AdminChange): Promise<Plan> {
       return planReassignment(context, change)
     case 'cancel-reassignment':
       return planCancellation(context, change)
+    case 'set-balancing':
+      return planBalancing(context, change)
     case 'set-throttle':
       return planThrottle(context, change)
   }

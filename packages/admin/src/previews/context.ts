@@ -4,7 +4,7 @@ import { errorByCode } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/rule.ts'
 import type { RuleSet } from '../acl/rule-set.ts'
-import { ChangeRejected, type QuotaEntity } from '../changes/changes.ts'
+import { ChangeRejected, type QuotaEntity, type ReassignmentList } from '../changes/changes.ts'
 import type { GroupOffset } from '../changes/offset-reset.ts'
 import type { Candidate } from '../cluster/replica-plan.ts'
 import type { ConfigChange } from '../requests/configs.ts'
@@ -73,6 +73,8 @@ export interface TaskContext {
   /** Authorizes an HTTP request, for which a role or token can take the place of an ALLOW ACL. */
   readonly isAllowedOverHttp: AccessCheck
   readonly replicaSizes: ReplicaSizeSource
+  /** The status of automatic balancing; undefined if the cluster does not support it. */
+  readonly balance?: () => ReassignmentList['balance']
   /** Requests to a group's coordinator, which the planner must authorize. A string result is an error message. */
   readonly groups: {
     committedOffsets(groupId: string): Promise<readonly GroupOffset[] | string | null>

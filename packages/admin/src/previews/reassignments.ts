@@ -1,4 +1,4 @@
-// Plans partition reassignments, their cancellation and their throttle, and reports their progress.
+// Plans reassignments, their cancellation, their throttle and the balancing switch, and reports their progress.
 import { CLUSTER_NAME } from '../acl/rule.ts'
 import {
   type ChangeOf,
@@ -7,6 +7,7 @@ import {
   type Reassignment,
   type ReassignmentList
 } from '../changes/changes.ts'
+import { BALANCING_SWITCH, balancingUpdate } from '../cluster/balance.ts'
 import {
   alterReassignments,
   planAssignment,
@@ -56,7 +57,7 @@ export async function planReassignment(context: TaskContext, change: ReassignCha
     }),
     basis: [...new Set(partitionsToCopy.map(({ topicId }) => topicId))],
     async apply() {
-      await applyTargets(context, moves)
+      await applyTargets(context, moves, change.brokers === null)
       return `Started the reassignment of ${counted(moves.length, 'partition')}.`
     }
   }
@@ -116,6 +117,24 @@ export async function planThrottle(context: TaskContext, change: ChangeOf<'set-t
   }
 }
 
+export async function planBalancing(context: TaskContext, change: ChangeOf<'set-balancing'>): Promise<Plan> {
+  requireConfigAccess(context)
+  const { isEnabled } = change
+  if ((context.balance?.()?.isEnabled ?? false) === isEnabled)
+    throw new ChangeRejected(`Nothing would change: balancing is already ${isEnabled ? 'on' : 'paused'}.`)
+  const update = balancingUpdate(isEnabled)
+  if (context.isPreview) requireSuccess(await incrementalAlterConfigs(context.sender, [update], true))
+  return {
+    change,
+    differences: [{ name: BALANCING_SWITCH, before: String(!isEnabled), after: String(isEnabled) }],
+    warnings: isEnabled ? [] : ['Reassignments in progress complete, and leaving brokers are still drained.'],
+    async apply() {
+      requireSuccess(await incrementalAlterConfigs(context.sender, [update], false))
+      return isEnabled ? 'Resumed balancing.' : 'Paused balancing.'
+    }
+  }
+}
+
 /** The cluster-wide throttle in bytes per second; null if there is none. */
 function throttleOf(image: MetadataImage): number | null {
   const value = image.configsOf('broker', '').get(REPLICATION_THROTTLE)
@@ -167,7 +186,10 @@ function plannedMoves(context: TaskContext, change: ReassignChange): readonly Pl
     .map(({ nodeId: id, rack, isFenced }) => ({ id, rack, isThere: !isFenced }))
     .sort((a, b) => a.id - b.id)
   const moves = partitions.filter(({ removing }) => removing.length > 0)
-  const outcome = planAssignment({ brokers, partitions, moves }, change)
+  const outcome = planAssignment(
+    { brokers, partitions, moves, leavingIds: context.balance?.()?.leavingIds ?? [] },
+    change
+  )
   switch (outcome.kind) {
     case 'planned':
       return outcome.moves
@@ -216,8 +238,12 @@ function reassignmentWarnings(context: TaskContext, moves: readonly PlannedMove[
  * Submits the reassignments; a null target cancels one. An error reports how many partitions failed and how many
  * succeeded.
  */
-async function applyTargets({ sender }: TaskContext, targets: readonly ReassignmentTarget[]): Promise<void> {
-  const { response, failures } = await alterReassignments(sender, targets, { timeoutMs: TIMEOUT_MS })
+async function applyTargets(
+  { sender }: TaskContext,
+  targets: readonly ReassignmentTarget[],
+  isPlanned = false
+): Promise<void> {
+  const { response, failures } = await alterReassignments(sender, targets, { timeoutMs: TIMEOUT_MS, isPlanned })
   requireSuccess([response])
   const errors = failures.map(failure => `${failure.name}: ${errorText(failure)}`)
   if (errors.length === 0) return
@@ -254,7 +280,9 @@ export async function listReassignments(context: TaskContext, topicName: string 
     const copied = newReplicaSizes.reduce<number>((sum, bytes) => sum + Math.min(size, bytes ?? 0), 0)
     return { topic, partition, from, to, progress: { copied, total: size * newReplicaSizes.length } }
   })
+  const balance = topicName === null ? context.balance?.() : undefined
   return {
+    ...(balance && { balance }),
     reassignments,
     total: movingPartitions.length,
     throttle: throttleOf(image),

@@ -3,9 +3,11 @@ import {
   alterConfigs,
   awaitReassignments,
   type ClusterState,
+  leavingIdsOf,
   partitionName,
   planAssignment,
   type ReassignmentPlan,
+  readBalance,
   readStateForChange,
   submitReassignments,
   throttleUpdate,
@@ -71,10 +73,11 @@ async function applyThrottle(call: Call<ReassignOptions>, cluster: ClusterClient
 
 async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, state: ClusterState): Promise<number> {
   const { io, options } = call
-  const plan = await withBytesToCopy(cluster, state, plannedMoves(call, state))
+  const leavingIds = leavingIdsOf(await readBalance(cluster, state))
+  const plan = await withBytesToCopy(cluster, state, plannedMoves(call, state, leavingIds))
   const isBegun = plan.moves.length > 0 && (await confirmPlan(call, plan))
   if (isBegun || plan.moves.length === 0) await applyThrottle(call, cluster)
-  if (isBegun) await submitReassignments(cluster, plan.moves)
+  if (isBegun) await submitReassignments(cluster, plan.moves, { isPlanned: options.brokers === undefined })
   if (isBegun && options.watch) await awaitReassignments(cluster, plan.moves, message => io.stderr.line(message))
   if (options.json) printJson(io.stdout, { ...plan, isBegun })
   else if (plan.moves.length === 0) io.stdout.line('nothing to reassign: the current assignment already matches')
@@ -90,12 +93,19 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
 }
 
 /** Throws UsageError or BrokerError if the reassignment is not possible. */
-function plannedMoves({ args: topics, options }: Call<ReassignOptions>, state: ClusterState): readonly PlannedMove[] {
+function plannedMoves(
+  { args: topics, options }: Call<ReassignOptions>,
+  state: ClusterState,
+  leavingIds: readonly number[]
+): readonly PlannedMove[] {
   const ids = options.brokers?.split(',').map(id => id.trim())
   const duplicateId = ids?.find((id, i) => ids.indexOf(id) !== i)
   if (duplicateId !== undefined) throw new UsageError(`--brokers lists ${duplicateId} twice`)
   const brokers = ids?.map(id => (String(Number(id)) === id ? Number(id) : Number.NaN)) ?? null
-  const outcome = planAssignment(state, { topics, brokers, replicationFactor: options.replicas ?? null })
+  const outcome = planAssignment(
+    { ...state, leavingIds },
+    { topics, brokers, replicationFactor: options.replicas ?? null }
+  )
   switch (outcome.kind) {
     case 'planned':
       return outcome.moves

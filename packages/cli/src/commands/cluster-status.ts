@@ -1,18 +1,22 @@
 // `streambus cluster status`: shows the state of the brokers, with a remedy for each problem.
 import {
+  type Balance,
   type BrokerState,
   type ClusterFinding,
   type ClusterState,
   describePendingUpgrade,
   diagnoseCluster,
   fractionCopied,
+  leavingIdsOf,
   type OngoingReassignment,
   type PendingUpgrade,
   partitionName,
   type ReplicaSizes,
+  readBalance,
   readClusterState,
   readPendingUpgrade,
   readReplicaSizes,
+  remainingText,
   topicsOnOneBroker
 } from '@streambus/admin'
 import { counted } from '@streambus/admin/format'
@@ -43,6 +47,8 @@ interface Status {
   readonly pendingUpgrade: PendingUpgrade | null
   /** Null if the cluster has no object store. */
   readonly remoteStorage: RemoteStatus | null
+  /** Null if the cluster does not report it. */
+  readonly balance: Balance | null
 }
 
 const REASSIGNMENT_ROWS_MAX = 10
@@ -68,16 +74,19 @@ export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Pro
 async function readStatus(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {
   const state = await readClusterState(cluster)
   const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readReplicaSizes(cluster, state.brokers)
-  const [pendingUpgrade, remoteStorage] = await Promise.all([
+  const [pendingUpgrade, remoteStorage, balance] = await Promise.all([
     readPendingUpgrade(cluster, clientSoftware(), state.brokers),
-    readRemote(cluster, state)
+    readRemote(cluster, state),
+    // The rest of the status must be shown even if the controller fails meanwhile.
+    readBalance(cluster, state).catch(() => null)
   ])
   return {
     state,
     findings: [...diagnoseCluster(state), ...remoteFindings(remoteStorage)],
     sizes,
     pendingUpgrade,
-    remoteStorage
+    remoteStorage,
+    balance
   }
 }
 
@@ -95,7 +104,7 @@ function rowOf({ partitions, quorum }: ClusterState, { id, ...broker }: BrokerSt
   }
 }
 
-function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage }: Status) {
+function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage, balance }: Status) {
   return {
     clusterId: state.clusterId,
     isHealthy: findings.length === 0,
@@ -105,6 +114,7 @@ function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage }: Statu
     moves: state.moves.map(move => ({ ...move, copied: fractionCopied(state, sizes, move) })),
     topicsOnOneBroker: topicsOnOneBroker(state),
     pendingUpgrade,
+    balance,
     ...(remoteStorage && { remoteStorage })
   }
 }
@@ -114,6 +124,7 @@ function printStatus(sink: Sink, status: Status): void {
   const { clusterId, brokers, partitions } = state
   // Without an active controller, broker liveness is stale.
   const isStale = state.quorum !== null && state.quorum.leaderId < 0
+  const liveState = (id: number): string => (leavingIdsOf(status.balance).includes(id) ? 'leaving' : 'up')
   const topics = new Set(partitions.map(({ topic }) => topic)).size
   printFields(sink, [
     ['cluster', clusterId],
@@ -128,7 +139,7 @@ function printStatus(sink: Sink, status: Status): void {
       { title: 'BROKER', value: row => row.id, align: 'right' },
       {
         title: 'STATE',
-        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isStale ? '?' : 'up')
+        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isStale ? '?' : liveState(row.id))
       },
       { title: 'LEADERS', value: row => row.leads, align: 'right' },
       { title: 'REPLICAS', value: row => row.replicas, align: 'right' },
@@ -139,6 +150,7 @@ function printStatus(sink: Sink, status: Status): void {
     ]
   )
   printReassignments(sink, status)
+  printBalancing(sink, status)
   for (const { problem, wayOut } of findings) {
     sink.line('')
     sink.line(bold(sink, problem))
@@ -149,6 +161,14 @@ function printStatus(sink: Sink, status: Status): void {
     sink.line('')
     sink.line('Single broker: data is not replicated and is lost if its disk fails. Add brokers for replication.')
   }
+}
+
+/** Prints nothing unless balancing has work left. */
+function printBalancing(sink: Sink, { balance }: Status): void {
+  if (balance === null || balance.movesLeft === 0) return
+  sink.line('')
+  sink.line(bold(sink, `balancing is ${balance.state}; remaining: ${remainingText(balance)}`))
+  printIndented(sink, balance.message)
 }
 
 function printPendingUpgrade(sink: Sink, { pendingUpgrade, state }: Status): void {

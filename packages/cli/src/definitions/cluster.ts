@@ -5,9 +5,10 @@ import { type Definition, examples, INTERNAL_OPTION, integerOption, lazy, withWa
 export function defineCluster(definition: Definition): void {
   const cluster = definition.program
     .command('cluster')
-    .description('inspect brokers, reassign partitions, elect leaders and decommission brokers')
+    .description('inspect brokers, balance and reassign partitions, elect leaders and decommission brokers')
   cluster.addHelpText('after', examples([['streambus cluster status', 'shows problems and their remedies']]))
   defineStatus(definition, cluster)
+  defineBalance(definition, cluster)
   defineReassign(definition, cluster)
   defineElect(definition, cluster)
   defineLeave(definition, cluster)
@@ -54,6 +55,39 @@ The exit code is 1 while tiered records are unreadable. Other problems do not ch
     )
 }
 
+function defineBalance(definition: Definition, cluster: Command): void {
+  const load = () => import('../commands/cluster-balance.ts')
+  const balance = cluster
+    .command('balance')
+    .description('show and control the automatic balancing of replicas and leaders')
+  balance.addHelpText('after', examples([['streambus cluster balance', 'the same as cluster balance status']]))
+
+  withWatch(balance.command('status', { isDefault: true }))
+    .description("show the progress of balancing, why it waits, and each broker's load")
+    .action(lazy(definition, async () => (await load()).balanceStatus))
+    .addHelpText('after', examples([['streambus cluster balance status --watch', 'after adding brokers']]))
+
+  balance
+    .command('pause')
+    .description('start no further reassignments, except from leaving brokers; those in progress complete')
+    .action(lazy(definition, async () => (await load()).balancePause))
+    .addHelpText('after', examples([['streambus cluster balance pause', '']]))
+
+  balance
+    .command('resume')
+    .description('turn balancing on (auto.replica.rebalance.enable)')
+    .action(lazy(definition, async () => (await load()).balanceResume))
+    .addHelpText('after', examples([['streambus cluster balance resume', '']]))
+
+  balance
+    .command('unpin [topic...]')
+    .description('let balancing move partitions that were assigned explicitly, or before metadata.version 30')
+    .option('--all', 'all topics')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .action(lazy(definition, async () => (await load()).balanceUnpin))
+    .addHelpText('after', examples([['streambus cluster balance unpin --all', 'after an upgrade']]))
+}
+
 function defineReassign(definition: Definition, cluster: Command): void {
   cluster
     .command('reassign [topic...]')
@@ -71,7 +105,7 @@ function defineReassign(definition: Definition, cluster: Command): void {
       'after',
       `${examples([
         ['streambus cluster reassign --all --replicas 3', 'after growing a single broker into a cluster'],
-        ['streambus cluster reassign --all', 'after adding brokers'],
+        ['streambus cluster reassign --all', 'spreads all replicas at once, including pinned ones'],
         ['streambus cluster reassign orders --brokers 2,3 --watch', ''],
         ['streambus cluster reassign --throttle 50MB', 'also applies to a reassignment in progress']
       ])}
@@ -103,13 +137,19 @@ function defineLeave(definition: Definition, cluster: Command): void {
       '--unclean',
       'proceed even if the broker is lost and held the only replica of a partition; its records are lost'
     )
+    .option('--strict', "fail if a topic's replication factor would fall, or the broker remains a voter")
+    .option('--cancel', 'keep a broker that is still being drained')
     .option('--dry-run', 'print the plan without executing it')
     .option('-y, --yes', 'skip the confirmation prompt')
     .action(lazy(definition, async () => (await import('../commands/cluster-leave.ts')).clusterLeave))
     .addHelpText(
       'after',
-      `${examples([['streambus cluster leave 3', 'works for a running or a failed broker']])}
-If the command is interrupted, run it again to resume. A running broker shuts down once it is unregistered.`
+      `${examples([
+        ['streambus cluster leave 3', 'works for a running or a failed broker'],
+        ['streambus cluster leave 4,5', 'several brokers, so that no replica moves twice']
+      ])}
+If the command is interrupted, the reassignments continue: run it again to finish.
+A running broker shuts down once it is unregistered.`
     )
 }
 

@@ -6,6 +6,7 @@ import { ErrorNotice, MissingBrokers } from '../components.ts'
 import { bytes, counted, formatInteger } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl } from '../route.ts'
+import { Balancing } from './balancing.ts'
 import { TaskButton } from './dialog.ts'
 import { FormProblem, Input, type Task } from './fields.ts'
 
@@ -64,7 +65,7 @@ export function Reassignments({ topic }: { readonly topic: string | null }): VNo
   const { data, problem } = usePolled<ReassignmentList>(`admin/reassignments${query}`, POLL_MS)
   if (problem !== null) return html`<h2>Reassignments</h2><${ErrorNotice} problem=${problem} />`
   if (data === null || (topic !== null && data.total === 0)) return null
-  const { reassignments, total, throttle, missingBrokers } = data
+  const { reassignments, total, throttle, missingBrokers, balance } = data
   return html`<section class="reassignments" aria-label="Reassignments">
     <div class="head">
       <h2>Reassignments</h2>
@@ -78,7 +79,8 @@ export function Reassignments({ topic }: { readonly topic: string | null }): VNo
     <${MissingBrokers} ids=${missingBrokers} />
     ${total === 0 ? html`<p class="empty">No reassignment is in progress.</p>` : html`<${Table} rows=${reassignments} />`}
     ${total > reassignments.length ? html`<p class="soft">Showing ${formatInteger(reassignments.length)} of ${counted(total, 'partition')}.</p>` : null}
-  </section>`
+  </section>
+  ${balance === undefined ? null : html`<${Balancing} balance=${balance} />`}`
 }
 
 function Table({ rows }: { readonly rows: readonly Reassignment[] }): VNode {

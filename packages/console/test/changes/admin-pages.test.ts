@@ -166,6 +166,15 @@ describe.skipIf(!HAS_CHROMIUM)('admin tasks, logged in and with an authorizer (n
     await tab.sees('No schemas are registered')
   })
 
+  test('balancing is paused and resumed', async () => {
+    await tab.open('#/cluster')
+    await click('Pause')
+    await apply('Pause balancing', 'Paused balancing.')
+    expect(await streambus('cluster balance')).toMatch(/balancing:? +off/)
+    await click('Resume')
+    await apply('Resume balancing', 'Resumed balancing.')
+  })
+
   test('a throttled reassignment shows its progress and is cancelled; an unthrottled one completes', async () => {
     await fixture.createTopics({ moving: [[1, 2]] })
     await streambus('produce moving', `${'x'.repeat(200_000)}\n`.repeat(20))

@@ -83,6 +83,7 @@ describe('with users, a token and an authorizer', () => {
       { kind: 'alter-topic-configs', topic: 'secret', configs: [] },
       { kind: 'add-partitions', topic: 'secret', partitions: 2 },
       { kind: 'cancel-reassignment', topics: [] },
+      { kind: 'set-balancing', isEnabled: false },
       { kind: 'set-throttle', bytesPerSecond: 1 }
     ] satisfies AdminChange[]) {
       expect(await as('bob').preview(change), change.kind).toMatchObject({ status: 403 })

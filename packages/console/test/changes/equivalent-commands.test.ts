@@ -61,6 +61,8 @@ const CHANGES: readonly AdminChange[] = [
   { kind: 'set-compatibility', subject: ODD, level: null },
   { kind: 'delete-schema', subject: ODD, version: 1 },
   { kind: 'delete-schema', subject: ODD, version: null },
+  { kind: 'set-balancing', isEnabled: false },
+  { kind: 'set-balancing', isEnabled: true },
   { kind: 'set-throttle', bytesPerSecond: 5_000_000 },
   { kind: 'set-throttle', bytesPerSecond: null }
 ]
