@@ -3,17 +3,13 @@ import assert from 'node:assert/strict'
 import { freePort } from '@streambus/testkit'
 import type { ControlPlane } from './control-plane.ts'
 import { ZONES } from './kubelet.ts'
-import { isReady, ordinalOf } from './objects.ts'
 import { assignLoadBalancer, issueCertificates } from './operators.ts'
 import { ProcessRuntime } from './process-runtime.ts'
 import { poll, Release, type Step } from './release.ts'
 
 const RECORDS = 'a\nb\nc\n'
 const PASSWORD = 'test password'
-const LOGIN = ['sasl.mechanism=SCRAM-SHA-512', 'sasl.username=admin', `sasl.password=${PASSWORD}`].flatMap(each => [
-  '-X',
-  each
-])
+const LOGIN = ['sasl.mechanism=SCRAM-SHA-512', 'sasl.username=admin', `sasl.password=${PASSWORD}`]
 
 class LiveRelease extends Release {
   readonly runtime: ProcessRuntime
@@ -38,6 +34,14 @@ class LiveRelease extends Release {
     const output = await this.cli(`--bootstrap ${bootstrap} --admin none --json cluster describe`)
     const { brokers } = JSON.parse(output) as { brokers: { host: string; port: number; rack: string | null }[] }
     return brokers.map(({ host, port, rack }) => `${host}:${port} ${rack}`).toSorted()
+  }
+
+  async isHealthyWith(ids: readonly number[]): Promise<void> {
+    const status = JSON.parse(await this.cli('--json cluster status')) as {
+      findings: unknown[]
+      brokers: { id: number }[]
+    }
+    assert.deepEqual([status.findings, status.brokers.map(({ id }) => id)], [[], ids])
   }
 
   async hasRecords(options = ''): Promise<void> {
@@ -89,7 +93,7 @@ export function checkSecuredCluster(plane: ControlPlane, step: Step): Promise<vo
     })
     await step('the user and the topic of `apply` exist, and a client without a login is rejected', async () => {
       await assert.rejects(release.cli('--timeout 3000 topic list'))
-      release.login = LOGIN
+      release.login = LOGIN.flatMap(each => ['-X', each])
       await poll(async () => assert.match(await release.cli('topic describe orders'), /retention\.ms/))
       await release.cli('produce orders', RECORDS)
     })
@@ -110,6 +114,14 @@ export function checkSecuredCluster(plane: ControlPlane, step: Step): Promise<vo
       await release.deletedBy(() => release.kubectl('delete', 'pod', '--all', '--wait=false'))
       await release.hasRecords()
     })
+    await step('a scale-down needs a login for its hook', async () => {
+      await release.cli('cluster reassign orders --brokers 2 --replicas 1 --yes --watch')
+      await assert.rejects(release.upgrade({ replicas: 2 }), /scaleDown\.clientSecretName/)
+      const properties = `--from-literal=client.properties=${LOGIN.join('\n')}`
+      await release.kubectl('create', 'secret', 'generic', 'login', properties)
+      await release.deletedBy(() => release.upgrade({ replicas: 2, scaleDown: { clientSecretName: 'login' } }))
+      await release.hasRecords()
+    })
   })
 }
 
@@ -119,18 +131,36 @@ export function checkGrowingCluster(plane: ControlPlane, step: Step): Promise<vo
       await release.deletedBy(() => release.upgrade({ ports, replicas: 1, updates: { minReadySeconds: 0 } }))
       await release.cli('produce orders', RECORDS)
     })
-    await step('it grows to four brokers and keeps its records', async () => {
-      assert.deepEqual(await release.deletedBy(() => release.upgrade({ replicas: 4 })), [0])
-      await release.cli('cluster reassign --all --replicas 3 --yes')
+    await step('it grows to five brokers and keeps its records', async () => {
+      assert.deepEqual(await release.deletedBy(() => release.upgrade({ replicas: 5 })), [0])
+      await release.cli('cluster reassign orders --brokers 2,3,4 --replicas 3 --yes --watch')
       await release.hasRecords()
     })
-    await step('it shrinks to three after `cluster leave`', async () => {
-      await assert.rejects(release.upgrade({ replicas: 3 }), /streambus cluster leave 3/)
-      await release.cli('cluster leave 3 --yes')
-      await poll(async () => assert.deepEqual((await release.kubelet.pods()).filter(isReady).map(ordinalOf), [0, 1, 2]))
-      assert.deepEqual(await release.deletedBy(() => release.upgrade({ replicas: 3 })), [3])
-      assert.match(await release.cli('cluster status'), /healthy/)
+    await step('a scale-down that would lower the replication factor fails and changes nothing', async () => {
+      assert.deepEqual(
+        await release.deletedBy(() => assert.rejects(release.upgrade({ replicas: 2 }), /pre-upgrade/)),
+        []
+      )
+      await poll(() => release.isHealthyWith([0, 1, 2, 3, 4]))
+    })
+    await step('a scale-down to three decommissions two brokers, and restarts no other', async () => {
+      assert.deepEqual(new Set(await release.deletedBy(() => release.upgrade({ replicas: 3 }))), new Set([3, 4]))
+      await poll(() => release.isHealthyWith([0, 1, 2]))
       await release.hasRecords()
+    })
+    await step('a decommissioned broker rejoins on its old volume', async () => {
+      assert.deepEqual(await release.deletedBy(() => release.upgrade({ replicas: 4 })), [])
+      await release.cli('cluster reassign orders --brokers 1,2,3 --yes --watch')
+    })
+    await step('a rollback decommissions it again', async () => {
+      assert.deepEqual(await release.deletedBy(() => release.rollBack()), [3])
+      await poll(() => release.isHealthyWith([0, 1, 2]))
+      await release.hasRecords()
+    })
+    await step('an upgrade and a rollback that remove no broker succeed while all brokers are down', async () => {
+      await release.runtime.killAll()
+      await release.upgrade({ podDisruptionBudget: { enabled: false } })
+      await release.rollBack()
     })
   })
 }

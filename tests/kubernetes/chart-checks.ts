@@ -17,6 +17,7 @@ const INVALID: readonly (readonly [values: object, problem: RegExp])[] = [
   [{ sasl: { enabled: true } }, /need tls\.enabled/],
   [{ tls: { issuerRef: { name: 'ca' } } }, /tls\.issuerRef has no effect/],
   [{ tls: { secretName: 'certificate' } }, /tls\.secretName has no effect/],
+  [{ scaleDown: { decommission: false, clientSecretName: 'login' } }, /clientSecretName has no effect/],
   [{ ports: { kafka: 9093 } }, /ports\.brokers and ports\.kafka/],
   [{ external: { enabled: true, host: 'kafka.example.test' } }, /must contain \{id\}/],
   [{ external: { enabled: true, type: 'ClusterIP' } }, /external\.host is required/],

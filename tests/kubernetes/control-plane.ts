@@ -14,7 +14,7 @@ import { REPOSITORY } from '../stack/files.ts'
 
 export const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm']
 export const WAIT_MS = 60_000
-const CONTROLLERS = 'statefulset,serviceaccount,garbagecollector,disruption,root-ca-cert-publisher'
+const CONTROLLERS = 'statefulset,job,serviceaccount,garbagecollector,disruption,root-ca-cert-publisher'
 
 export class ControlPlane {
   readonly folder: string

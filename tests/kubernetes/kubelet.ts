@@ -1,12 +1,13 @@
 // Replaces the scheduler and the kubelets for one namespace: binds pods, reports their status and completes deletions.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControlPlane } from './control-plane.ts'
-import { type List, ordinalOf, type Pod } from './objects.ts'
+import { isHook, type List, ordinalOf, type Pod } from './objects.ts'
 
 export const ZONES = ['zone-a', 'zone-b', 'zone-c']
 const POLL_MS = 250
 
-export type PodState = 'ready' | 'running' | 'exited'
+/** The last two are the final phases of a hook's pod. */
+export type PodState = 'ready' | 'running' | 'exited' | 'Succeeded' | 'Failed'
 
 /** What runs the containers. */
 export interface Runtime {
@@ -44,7 +45,12 @@ export class Kubelet {
     this.#loop = this.#run()
   }
 
+  /** The brokers' pods. */
   async pods(): Promise<readonly Pod[]> {
+    return (await this.#allPods()).filter(pod => !isHook(pod))
+  }
+
+  async #allPods(): Promise<readonly Pod[]> {
     return (await this.#plane.request<List<Pod>>('GET', this.#route)).items
   }
 
@@ -56,10 +62,10 @@ export class Kubelet {
   async #run(): Promise<void> {
     for (; !this.#isStopped; await sleep(POLL_MS)) {
       try {
-        const pods = await this.pods()
-        const unready = pods.filter(
-          ({ metadata }) => metadata.deletionTimestamp || this.#states.get(metadata.uid) !== 'ready'
-        )
+        const pods = await this.#allPods()
+        const unready = pods
+          .filter(pod => !isHook(pod))
+          .filter(({ metadata }) => metadata.deletionTimestamp || this.#states.get(metadata.uid) !== 'ready')
         this.unreadyMax = Math.max(this.unreadyMax, unready.length)
         for (const pod of pods) await this.#sync(pod)
       } catch (error) {
@@ -73,7 +79,7 @@ export class Kubelet {
     const { name, uid, deletionTimestamp } = pod.metadata
     const route = `${this.#route}/${name}`
     if (pod.spec.nodeName === undefined) {
-      const target = { name: `node-${ordinalOf(pod) % ZONES.length}` }
+      const target = { name: `node-${isHook(pod) ? 0 : ordinalOf(pod) % ZONES.length}` }
       await this.#plane.request('POST', `${route}/binding`, { metadata: { name }, target })
     } else if (deletionTimestamp === undefined) {
       const state = await this.#runtime.probe(pod)
@@ -81,13 +87,14 @@ export class Kubelet {
       this.#states.set(uid, state)
       await this.#plane.request('PATCH', `${route}/status`, { status: statusOf(state) })
     } else if (await this.#runtime.stop(pod)) {
-      this.deleted.push(name)
+      if (!isHook(pod)) this.deleted.push(name)
       await this.#plane.request('DELETE', route, { gracePeriodSeconds: 0, preconditions: { uid } })
     }
   }
 }
 
 function statusOf(state: PodState): object {
+  if (state === 'Succeeded' || state === 'Failed') return { phase: state }
   const ready = state === 'ready'
   const container = state === 'exited' ? { waiting: { reason: 'CrashLoopBackOff' } } : { running: {} }
   return {

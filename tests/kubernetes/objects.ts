@@ -3,10 +3,13 @@ import type { Labels } from '../stack/manifests.ts'
 
 export interface Container {
   readonly command?: readonly string[]
-  readonly env: readonly {
+  readonly env?: readonly {
     readonly name: string
     readonly value?: string
-    readonly valueFrom?: { readonly fieldRef: { readonly fieldPath: string } }
+    readonly valueFrom?: {
+      readonly fieldRef?: { readonly fieldPath: string }
+      readonly configMapKeyRef?: { readonly name: string; readonly key: string }
+    }
   }[]
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
   readonly readinessProbe: {
@@ -48,6 +51,11 @@ export interface List<T> {
 
 export function ordinalOf(pod: Pod): number {
   return Number(pod.metadata.labels['apps.kubernetes.io/pod-index'])
+}
+
+/** Whether the pod belongs to a Helm hook, not to the StatefulSet. */
+export function isHook(pod: Pod): boolean {
+  return 'job-name' in pod.metadata.labels
 }
 
 export function isReady({ metadata, status }: Pod): boolean {

@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { inRepository } from '../stack/files.ts'
 import type { ControlPlane } from './control-plane.ts'
 import type { PodState, Runtime } from './kubelet.ts'
-import { type Container, ordinalOf, type Pod, type Volume } from './objects.ts'
+import { type Container, isHook, ordinalOf, type Pod, type Volume } from './objects.ts'
 
 const CLI = ['--import', new URL('./pod-dns.ts', import.meta.url).href, inRepository('packages/cli/bin/streambus.js')]
 
@@ -20,6 +20,8 @@ export class ProcessRuntime implements Runtime {
 
   constructor(plane: ControlPlane) {
     this.#plane = plane
+    const script = `#!/bin/sh\nexec '${[process.execPath, ...CLI].join("' '")}' "$@"\n`
+    fs.writeFileSync(path.join(plane.folder, 'streambus'), script, { mode: 0o755 })
   }
 
   async probe(pod: Pod): Promise<PodState> {
@@ -32,9 +34,10 @@ export class ProcessRuntime implements Runtime {
     }
     if (entry.pending.length > 0) {
       if (entry.child === null || entry.child.exitCode === 0)
-        entry.child = this.#spawn(pod, entry.pending.shift() as Container)
+        entry.child = await this.#spawn(pod, entry.pending.shift() as Container)
       return 'exited'
     }
+    if (isHook(pod)) return isRunning(entry.child) ? 'running' : entry.child?.exitCode === 0 ? 'Succeeded' : 'Failed'
     if (!isRunning(entry.child)) return 'exited'
     const [{ readinessProbe, ports }] = containers
     const port = ports.find(({ name }) => name === readinessProbe.httpGet.port)?.containerPort
@@ -61,21 +64,23 @@ export class ProcessRuntime implements Runtime {
 
   /** Like `kubectl exec POD -- streambus ARGS`. */
   async exec(pod: Pod, args: readonly string[], input = ''): Promise<string> {
-    const env = this.#environment(pod, pod.spec.containers[0])
+    const env = await this.#environment(pod, pod.spec.containers[0])
     const running = promisify(execFile)(process.execPath, [...CLI, ...args], { env, timeout: 90_000 })
     running.child.stdin?.end(input)
     return (await running).stdout
   }
 
-  #spawn(pod: Pod, container: Container): ChildProcess {
-    const args = container.command?.slice(1).map(word => this.#localized(pod, container, word)) ?? [...CLI, 'start']
+  async #spawn(pod: Pod, container: Container): Promise<ChildProcess> {
+    const { command = ['streambus', 'start'] } = container
+    const [program = '', ...args] = command.map(word => this.#localized(pod, container, word))
+    const env = await this.#environment(pod, container)
     const log = fs.openSync(path.join(this.#plane.folder, `${pod.metadata.namespace}-${pod.metadata.name}.log`), 'a')
-    const child = spawn(process.execPath, args, { env: this.#environment(pod, container), stdio: ['ignore', log, log] })
+    const child = spawn(program, args, { env, stdio: ['ignore', log, log] })
     fs.closeSync(log)
     return child
   }
 
-  #environment(pod: Pod, container: Container): Record<string, string> {
+  async #environment(pod: Pod, container: Container): Promise<Record<string, string>> {
     const fields: Record<string, string | undefined> = {
       'metadata.name': pod.metadata.name,
       'metadata.namespace': pod.metadata.namespace,
@@ -83,13 +88,16 @@ export class ProcessRuntime implements Runtime {
       'spec.nodeName': pod.spec.nodeName
     }
     const env: Record<string, string> = {
+      PATH: `${this.#plane.folder}:${path.dirname(process.execPath)}:/usr/bin:/bin`,
       KUBERNETES_SERVICE_HOST: '127.0.0.1',
       KUBERNETES_SERVICE_PORT: String(this.#plane.port),
       NODE_COMPILE_CACHE: path.join(this.#plane.folder, 'compile-cache'),
       STREAMBUS_DEFAULTS: inRepository('docker/defaults.yaml')
     }
-    for (const { name, value, valueFrom } of container.env) {
-      const text = value ?? fields[valueFrom?.fieldRef.fieldPath ?? ''] ?? ''
+    for (const { name, value, valueFrom } of container.env ?? []) {
+      const { fieldRef, configMapKeyRef: entry } = valueFrom ?? {}
+      const configured = entry && (await this.#dataOf(pod, `configmaps/${entry.name}`))[entry.key]
+      const text = value ?? configured ?? fields[fieldRef?.fieldPath ?? ''] ?? ''
       const expanded = text.replaceAll(/\$\((\w+)\)/g, (reference, variable: string) => env[variable] ?? reference)
       // A listener on all interfaces binds the pod's address.
       env[name] = this.#localized(pod, container, expanded).replaceAll(/(?<=^|\/\/)(?=:\d)/g, addressOf(pod))
@@ -118,10 +126,15 @@ export class ProcessRuntime implements Runtime {
       fs.writeFileSync(path.join(folder, name), content, { mode: 0o640 })
   }
 
+  /** The content of a ConfigMap or a Secret in the pod's namespace. */
+  async #dataOf({ metadata }: Pod, object: string): Promise<Record<string, string>> {
+    const route = `/api/v1/namespaces/${metadata.namespace}/${object}`
+    return (await this.#plane.request<{ data: Record<string, string> }>('GET', route)).data
+  }
+
   async #filesOf(pod: Pod, { configMap, secret, projected }: Volume): Promise<(readonly [string, string | Buffer])[]> {
     const namespace = `/api/v1/namespaces/${pod.metadata.namespace}`
-    const entries = async (route: string): Promise<[string, string][]> =>
-      Object.entries((await this.#plane.request<{ data: Record<string, string> }>('GET', `${namespace}/${route}`)).data)
+    const entries = async (route: string): Promise<[string, string][]> => Object.entries(await this.#dataOf(pod, route))
     if (secret !== undefined)
       return (await entries(`secrets/${secret.secretName}`)).map(([name, data]) => [name, Buffer.from(data, 'base64')])
     if (configMap !== undefined) {

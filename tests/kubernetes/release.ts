@@ -46,6 +46,11 @@ export class Release {
     return this.plane.run('helm', [...command, `--namespace=${this.namespace}`], JSON.stringify(values))
   }
 
+  /** Returns to the previous revision. */
+  rollBack(): Promise<string> {
+    return this.plane.run('helm', ['rollback', this.name, `--namespace=${this.namespace}`])
+  }
+
   kubectl(...args: string[]): Promise<string> {
     return this.plane.run('kubectl', [`--namespace=${this.namespace}`, ...args])
   }

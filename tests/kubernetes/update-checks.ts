@@ -177,7 +177,8 @@ async function checkScaling(scene: Scene, step: Step): Promise<void> {
   await step('scaling up restarts no pod', async () => {
     assert.deepEqual(await scene.deletedBy(() => scene.upgrade({ replicas: 5 })), [])
   })
-  await step('scaling down is rejected until the removed brokers have exited', async () => {
+  await step('without the hook, scaling down is rejected until the removed brokers have exited', async () => {
+    await scene.deletedBy(() => scene.upgrade({ scaleDown: { decommission: false } }))
     await scene.set(4, 'exited')
     await assert.rejects(scene.upgrade({ replicas: 3 }), /streambus cluster leave 3/)
     await scene.set(3, 'exited')

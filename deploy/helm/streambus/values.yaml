@@ -1,7 +1,13 @@
 # The values of the StreamBus chart. docs/KUBERNETES.md explains each feature.
 
-# The number of brokers. Decommission a broker before you lower it.
+# The number of brokers. Lowering it removes the brokers with the highest ids.
 replicas: 3
+
+scaleDown:
+  # A hook decommissions the brokers that an upgrade or a rollback removes. Give Helm a --timeout that covers the copying.
+  decommission: true
+  # A Secret whose key client.properties has the hook's login. With sasl.enabled, there is no hook without it.
+  clientSecretName: ''
 
 # Replaces the name of the objects, which is the release name, followed by "-streambus" unless it contains that.
 fullnameOverride: ''

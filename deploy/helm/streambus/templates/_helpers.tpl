@@ -47,9 +47,32 @@ $(POD_NAME).{{ include "streambus.name" . }}-headless.$(POD_NAMESPACE).svc:{{ .V
 {{- join " " $names }}
 {{- end }}
 
-{{/* Not empty if the pods have the init container. */}}
+{{/* Not empty if the pods have the init container `discover`. */}}
 {{- define "streambus.discovers" -}}
 {{ if or .Values.rack.enabled .Values.external.enabled }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if a hook decommissions brokers before a scale-down. With SASL, the hook needs a login. */}}
+{{- define "streambus.decommissions" -}}
+{{ if and (.Values.scaleDown).decommission (or (.Values.scaleDown).clientSecretName (not .Values.sasl.enabled)) }}true{{ end }}
+{{- end }}
+
+{{/* The part of the pod spec that the brokers and the hooks share. */}}
+{{- define "streambus.podSettings" -}}
+automountServiceAccountToken: false
+# Service variables would start with STREAMBUS_ and be taken for settings.
+enableServiceLinks: false
+securityContext:
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $key, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}{{ dict $key $value | toYaml | nindent 0 }}{{ end }}
+{{- end }}
 {{- end }}
 
 {{- define "streambus.containerSecurity" -}}
@@ -73,11 +96,16 @@ apply.yaml: {{ ternary . (toYaml .) (kindIs "string" .) | quote }}
 {{- end }}
 {{- if .Values.tls.enabled }}
 client.properties: |
-  security.protocol={{ include "streambus.protocol" . }}
-  ssl.ca.location=/etc/streambus/tls/ca.crt
-  {{- if ne .Values.tls.clientAuth "none" }}
-  ssl.certificate.location=/etc/streambus/tls/tls.crt
-  ssl.key.location=/etc/streambus/tls/tls.key
-  {{- end }}
+  {{- include "streambus.clientProperties" . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The TLS settings of the CLI, one per line. */}}
+{{- define "streambus.clientProperties" -}}
+security.protocol={{ include "streambus.protocol" . }}
+ssl.ca.location=/etc/streambus/tls/ca.crt
+{{- if ne .Values.tls.clientAuth "none" }}
+ssl.certificate.location=/etc/streambus/tls/tls.crt
+ssl.key.location=/etc/streambus/tls/tls.key
 {{- end }}
 {{- end }}

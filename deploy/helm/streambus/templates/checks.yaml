@@ -46,12 +46,19 @@
 {{- end }}
 {{- end }}
 
+{{- if and (.Values.scaleDown).clientSecretName (not (.Values.scaleDown).decommission) }}
+{{- fail "scaleDown.clientSecretName has no effect without scaleDown.decommission" }}
+{{- end }}
+
+{{- if not (include "streambus.decommissions" .) }}
+{{- $value := ternary "clientSecretName" "decommission" (not (empty (.Values.scaleDown).decommission)) }}
 {{- /* A decommissioned broker has exited, so a ready pod is still a member. */}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- range $id := untilStep $replicas (int (max $replicas .spec.replicas)) 1 }}
 {{- range lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $id) | dig "status" "conditions" list }}
 {{- if and (eq .type "Ready") (eq .status "True") }}
-{{- fail (printf "replicas=%d would remove broker %d, which is still in the cluster: run `streambus cluster leave %d` first" $replicas $id $id) }}
+{{- fail (printf "replicas=%d would remove broker %d, which is still in the cluster: run `streambus cluster leave %d` first, or set scaleDown.%s" $replicas $id $id $value) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -46,22 +46,10 @@ spec:
         {{- mergeOverwrite $annotations .Values.podAnnotations | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ $name | quote }}
-      automountServiceAccountToken: false
-      # Service variables would start with STREAMBUS_ and be taken for settings.
-      enableServiceLinks: false
       # Must exceed shutdown.grace.ms plus the final fsyncs.
       terminationGracePeriodSeconds: 60
-      securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ quote . }}
-        {{- end }}
-      {{- end }}
-      {{- range $key, $value := pick .Values "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
-      {{- if $value }}{{ dict $key $value | toYaml | nindent 6 }}{{ end }}
-      {{- end }}
+      {{- include "streambus.podSettings" . | nindent 6 }}
+      {{- with .Values.affinity }}{{ dict "affinity" . | toYaml | nindent 6 }}{{ end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -79,8 +67,24 @@ spec:
             matchLabels:
               app: {{ $name | quote }}
         {{- end }}
-      {{- if $discovers }}
+      {{- $rejoins := and $isCluster (.Values.scaleDown).decommission }}
+      {{- if or $rejoins $discovers }}
       initContainers:
+      {{- end }}
+      {{- if $rejoins }}
+        # Lets a decommissioned broker rejoin in a new pod, as after a scale-up, but not when its container restarts.
+        - name: rejoin
+          image: {{ include "streambus.image" . }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [rm, -f, /data/log/left-the-cluster]
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          {{- include "streambus.containerSecurity" . | nindent 10 }}
+          volumeMounts:
+            - name: data
+              mountPath: /data
+      {{- end }}
+      {{- if $discovers }}
         - name: discover
           image: {{ include "streambus.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
