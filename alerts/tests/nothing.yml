@@ -210,6 +210,9 @@ tests:
         alertname: ReplicaFetchFailing
         exp_alerts: []
       - eval_time: 2h
+        alertname: BalancingStuck
+        exp_alerts: []
+      - eval_time: 2h
         alertname: PreferredLeaderImbalance
         exp_alerts: []
       - eval_time: 2h

@@ -269,6 +269,39 @@ tests:
               runbook_url: "http://localhost:8080/runbooks/ReplicaFetchFailing"
               dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace=&var-instance=b1%3A8080"
 
+  # BalancingStuck: a waits, b copies a large replica, c moves empty ones, and d is paused
+  - interval: 1m
+    input_series:
+      - series: 'streambus_balance_state{job="streambus",instance="a:8080",cluster="a",state="waiting"}'
+        values: '1+0x36'
+      - series: 'streambus_balance_state{job="streambus",instance="b:8080",cluster="b",state="moving"}'
+        values: '1+0x36'
+      - series: 'streambus_balance_state{job="streambus",instance="c:8080",cluster="c",state="moving"}'
+        values: '1+0x36'
+      - series: 'streambus_balance_state{job="streambus",instance="d:8080",cluster="d",state="paused"}'
+        values: '1+0x36'
+      - series: 'streambus_reassignment_bytes_in_total{job="streambus",instance="b:8080",cluster="b"}'
+        values: '0+1000x36'
+      - series: 'streambus_balance_remaining_reassignments{job="streambus",instance="c:8080",cluster="c"}'
+        values: '100-1x36'
+    alert_rule_test:
+      - eval_time: 29m
+        alertname: BalancingStuck
+        exp_alerts: []
+      - eval_time: 31m
+        alertname: BalancingStuck
+        exp_alerts:
+          - exp_labels:
+              job: streambus
+              cluster: a
+              severity: warning
+              component: replication
+            exp_annotations:
+              summary: "Balancing makes no progress"
+              description: "Replicas still have to move to new brokers or off leaving ones, but none has moved for 30 minutes. First step: run `streambus cluster balance` to see why."
+              runbook_url: "http://localhost:8080/runbooks/BalancingStuck"
+              dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=a&var-namespace="
+
   # PreferredLeaderImbalance
   - interval: 1m
     input_series:

@@ -201,6 +201,16 @@ const replication = section('Replication', [
     unit: 'none',
     width: 6
   }),
+  timeseries('Balancing State', {
+    queries: [{ expr: max(gauge(m.balanceState), ['state']) }],
+    unit: 'none',
+    width: 12
+  }),
+  timeseries('Remaining Balancing Reassignments', {
+    queries: [{ expr: max(gauge(m.balanceRemaining)), legend: 'remaining' }],
+    unit: 'none',
+    width: 12
+  }),
   timeseries('Leader Election Duration', {
     description: 'Time that partitions spent without a leader.',
     queries: [{ expr: quantile(0.99, m.leaderElectionDuration), legend: 'p99' }],
