@@ -11,27 +11,31 @@ const SCRAPE_MS_MAX = 30_000
 /** Resolves when all brokers are live and voters of the metadata quorum. On failure, leaves nothing running. */
 export async function startBrokers(optionsOf: (nodeId: number) => BrokerProcessOptions): Promise<BrokerProcess[]> {
   const brokers: BrokerProcess[] = []
-  let firstListener: string | undefined
   try {
-    for (const nodeId of NODE_IDS) {
-      const options = optionsOf(nodeId)
-      const listener = `127.0.0.1:${await freePort()}`
-      const environment = {
-        ...options.environment,
-        STREAMBUS_NODE_ID: String(nodeId),
-        STREAMBUS_SCHEMA_REGISTRY_LISTENER: 'none',
-        STREAMBUS_CLUSTER_LISTENER: listener,
-        ...(firstListener !== undefined && { STREAMBUS_CLUSTER_JOIN: firstListener })
-      }
-      firstListener ??= listener
-      brokers.push(await BrokerProcess.start({ ...options, environment }))
-    }
+    for (const nodeId of NODE_IDS) brokers.push(await startMember(nodeId, optionsOf(nodeId), brokers[0]))
     await eventually(() => checkJoined(brokers), JOIN_MS_MAX)
     return brokers
   } catch (error) {
     await discardBrokers(brokers)
     throw error
   }
+}
+
+/** Starts a broker that joins the cluster of `seed`, or creates a cluster without one. */
+export async function startMember(
+  nodeId: number,
+  options: BrokerProcessOptions,
+  seed?: BrokerProcess
+): Promise<BrokerProcess> {
+  const seedListener = seed?.environment['STREAMBUS_CLUSTER_LISTENER']
+  const environment = {
+    ...options.environment,
+    STREAMBUS_NODE_ID: String(nodeId),
+    STREAMBUS_SCHEMA_REGISTRY_LISTENER: 'none',
+    STREAMBUS_CLUSTER_LISTENER: `127.0.0.1:${await freePort()}`,
+    ...(seedListener !== undefined && { STREAMBUS_CLUSTER_JOIN: seedListener })
+  }
+  return BrokerProcess.start({ ...options, environment })
 }
 
 async function checkJoined(brokers: readonly BrokerProcess[]): Promise<void> {
