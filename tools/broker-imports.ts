@@ -172,6 +172,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   controller: [
     'admin/acl',
+    'admin/changes',
     'admin/replica-plan',
     'config',
     'metadata',

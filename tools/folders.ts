@@ -10,6 +10,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/queues': 'Job queues, compared with Apache Kafka and BullMQ',
   'bench/recovery': 'Topic restore and undelete on five secured brokers',
   'bench/remote': 'Tiered storage and the continuous backup, on MinIO',
+  'bench/scale': 'Latency while a cluster grows and shrinks',
   'bench/schemas': 'The schema registry with many subjects',
   'bench/scrape': 'The cost of scraping many series',
   'bench/services': 'The service workload: small keyed records on three brokers',

@@ -16,6 +16,7 @@ const HEADER = `# Generated from ${CHART} by "npm run kubernetes:manifests". Cus
 /** Kustomize sets the registry, `kubectl` the namespace. No `cluster` label: it would start new time series. */
 const VALUES = {
   image: { repository: 'streambus' },
+  scaleDown: { decommission: false },
   updates: { allNamespaces: true },
   monitoring: { serviceMonitor: { enabled: true, relabelings: [] } }
 }

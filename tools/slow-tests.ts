@@ -19,7 +19,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/cli/test': 'cluster-lag',
   'packages/backup/test/network': 'cut',
   'packages/cli/test/backup': 'backup cluster first-connection transactions',
-  'packages/cli/test/commands': 'apply cluster cluster-describe cluster-leave data-loss whole-cluster',
+  'packages/cli/test/commands': 'apply cluster cluster-balance cluster-describe cluster-leave data-loss whole-cluster',
   'packages/cli/test/consume': 'group-consumer',
   'packages/cli/test/doctor': 'gather',
   'packages/cli/test/local-cluster': 'run',

@@ -12,6 +12,7 @@ const REASONS: Readonly<Record<string, string>> = {
   MetadataLagHigh: 'a single broker has applied its metadata in the same moment',
   MetadataVersionUnsafe: 'it needs a cluster that an earlier release has created',
   PreferredLeaderImbalance: 'brokers lead again what they should as soon as they have caught up',
+  BalancingStuck: NO_ACT,
   ConsumerLagUnknown: NO_ACT,
   QueueBacklogUnknown: NO_ACT,
   RemoteStoreUnavailable: NO_ACT,

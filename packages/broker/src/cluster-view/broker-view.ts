@@ -11,6 +11,8 @@ import type {
   QuorumFacts,
   TopicFacts
 } from '@streambus/console'
+import type { BalanceSettings } from '../controller/balance/settings.ts'
+import type { BalanceStatus } from '../controller/balance/status.ts'
 import type { GroupDescription } from '../coordinator/group/describe.ts'
 import type { TimelineEvent } from '../coordinator/group/timeline.ts'
 import type { HangingTransaction } from '../coordinator/transaction/hanging.ts'
@@ -179,6 +181,8 @@ export interface BrokerView extends BrokerFacts {
   /** Updates the sizes of the index files that were written since the last call. Time-sliced. */
   measureFiles(): Promise<void>
   offlinePartitions(): readonly OfflinePartition[]
+  /** Null until the metadata is loaded. */
+  balance?(settings: BalanceSettings): BalanceStatus | null
   quorum(): QuorumView
   replicas(): ReplicaCounts
   partitionHealth(): PartitionHealth

@@ -4,6 +4,8 @@ import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/bas
 import { runSliced } from '@streambus/base/scheduling'
 import type { IndexFiles, Log, LogDirectory } from '@streambus/storage-log'
 import type { Peers } from '../cluster/peers.ts'
+import type { BalanceSettings } from '../controller/balance/settings.ts'
+import { type BalanceStatus, balanceStatus } from '../controller/balance/status.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { MetadataQuorum, QuorumStatus } from '../controller/quorum/metadata-quorum.ts'
 import type { MetadataStore } from '../controller/quorum/metadata-store.ts'
@@ -140,6 +142,10 @@ export class LocalView implements BrokerView {
   /** The subsystems, or null while this broker may be fenced: its groups and logs would be stale, and lag too low. */
   get #partsIfUnfenced(): LocalParts | null {
     return this.#parts?.peers.mayBeFenced() ? null : this.#parts
+  }
+
+  balance(settings: BalanceSettings): BalanceStatus | null {
+    return this.#parts && balanceStatus(this.#parts.controller.image, settings)
   }
 
   groups(): Promise<readonly GroupLagView[]> {

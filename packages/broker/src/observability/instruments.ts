@@ -13,7 +13,7 @@ import { type PartitionProbe, SILENT_PARTITION_PROBE } from '../replica/partitio
 import { ClientAccounting, type ClientAccountingOptions } from './clients/client-accounting.ts'
 import type { Log } from './logs/log.ts'
 import { bindLimits, bindState } from './metrics/broker.ts'
-import { bindMetadata, bindReplicas } from './metrics/cluster.ts'
+import { bindBalance, bindMetadata, bindReplicas } from './metrics/cluster.ts'
 import { bindConnections, bindSockets, type SocketSources } from './metrics/connections.ts'
 import { bindLag } from './metrics/lag.ts'
 import { bindTopics } from './metrics/partitions.ts'
@@ -92,6 +92,7 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
   bindTopics(metrics, { view, clock, budget, slots })
   bindRemoteState(metrics, view, slots)
   bindReplicas(metrics, view)
+  bindBalance(metrics, () => view.balance?.(settings()) ?? null)
   bindLogState(metrics, { logs: () => view.logs(), openFiles: () => openFiles.count }, clock)
   bindLimits(metrics, { settings, pools: [pool, fetchPool] })
   bindSockets(metrics, { listeners, inputBytes: () => pool.takenBytes })

@@ -86,6 +86,15 @@ export const replicationMetrics = {
       'streambus_scrub_overdue_seconds',
       "Time by which the scrubber's current pass has exceeded log.scrub.interval.ms."
     ),
+    balanceState: gauge(
+      'streambus_balance_state',
+      "1 for the state of the cluster's automatic balancing (balanced, moving, waiting or paused), 0 for the others.",
+      { labels: ['state'] }
+    ),
+    balanceRemaining: gauge(
+      'streambus_balance_remaining_reassignments',
+      'Reassignments that balancing has planned or started, and not completed, in the whole cluster.'
+    ),
     reassigningPartitions: gauge(
       'streambus_reassigning_partitions',
       'Partitions led by this broker with a reassignment in progress.'

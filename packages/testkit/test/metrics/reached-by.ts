@@ -108,6 +108,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'unflushedMessages',
     'unflushedOldest'
   ],
+  'cli/test/commands/cluster-balance.test.ts': ['balanceRemaining'],
   'broker/test/observability/metrics/groups.test.ts': ['consumerGroupHeartbeatExpirations', 'offsetExpirations'],
   'broker/test/observability/metrics/measured-disk.test.ts': ['storageErrors', 'storageInFlight'],
   'broker/test/observability/metrics/authorization.test.ts': [

@@ -9,6 +9,8 @@ import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { Peers } from '../../cluster/peers.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import { superUsersOf } from '../../config/settings/access.ts'
+import { balanceVersionProblem } from '../../controller/balance/settings.ts'
+import { balanceStatus } from '../../controller/balance/status.ts'
 import { isAvailable } from '../../controller/cluster-commands.ts'
 import { cancelReassignment } from '../../controller/reassignment.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
@@ -67,6 +69,11 @@ export async function handleConsoleAdmin(
     registry: inProcessRegistry(async overrides => options.schemas.mounted.handle({ ...request, ...overrides })),
     isAllowedOverHttp: (operation, type, name) => access?.isAllowed(operation, type, name) ?? true,
     replicaSizes: (brokerId, partitions) => broker.replicaSizes.of(brokerId, partitions),
+    balance() {
+      const { image } = broker.controller
+      if (balanceVersionProblem(image) !== null) return undefined
+      return { ...balanceStatus(image, options.settings()), leavingIds: image.balance.leavingIds }
+    },
     groups: {
       committedOffsets: groupId => committedOffsets(broker, groupId, access),
       delete: (groupId, topic) => deleteGroupOffsets(broker, groupId, topic)

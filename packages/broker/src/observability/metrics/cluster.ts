@@ -2,6 +2,7 @@
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogProbe } from '@streambus/storage-log'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import type { BalanceStatus } from '../../controller/balance/status.ts'
 import type { ControllerEvent, ControllerProbe, ElectionType } from '../../controller/controller-probe.ts'
 import type { QuorumProbe } from '../../controller/quorum/metadata-quorum.ts'
 import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../../replica/replication-probe.ts'
@@ -11,6 +12,7 @@ import { seriesByLabel } from '../telemetry.ts'
 /** The `group` label: the metadata quorum is the only Raft group. */
 const RAFT_GROUP = 'metadata'
 const RAFT_STATES = ['leader', 'follower', 'candidate', 'observer', 'unattached'] as const
+const BALANCE_STATES: readonly BalanceStatus['state'][] = ['balanced', 'moving', 'waiting', 'paused']
 
 const ELECTION_TYPES: readonly ElectionType[] = ['clean', 'unclean', 'preferred', 'controlled_shutdown', 'full_disk']
 
@@ -194,6 +196,15 @@ function collectPeers({ cells }: BrokerMetrics, { peers, members, reassigning }:
     if (sinceContactMs !== null) raftPeerContact.child(RAFT_GROUP, String(peer)).set(sinceContactMs / 1000)
   }
   cells.reassigningPartitions.set(reassigning)
+}
+
+export function bindBalance(metrics: BrokerMetrics, readStatus: () => BalanceStatus | null): void {
+  const { balanceState, balanceRemaining } = metrics.cells
+  metrics.beforeRender(() => {
+    const status = readStatus()
+    for (const state of BALANCE_STATES) balanceState.child(state).set(state === status?.state ? 1 : 0)
+    balanceRemaining.set(status?.movesLeft ?? status?.runningMoves ?? 0)
+  })
 }
 
 export function bindReplicas(metrics: BrokerMetrics, view: Pick<BrokerView, 'replicas' | 'offlinePartitions'>): void {
