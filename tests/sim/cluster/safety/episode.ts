@@ -65,7 +65,7 @@ function operatorSteps({ cluster, random, model, operator, topic }: Scene): Step
     [1, 'configs', () => operator.setClusterMinIsr()],
     [2, 'configs', () => operator.setFlushPolicy(topic)],
     [3, 'protection', () => operator.protect(topic)],
-    [1, 'membership', () => operator.join()],
+    [1, 'membership', () => void operator.join()],
     [2, 'membership', () => operator.leave(random.pick(cluster.ids))]
   ]
 }

@@ -222,12 +222,15 @@ export class Operator {
     })
   }
 
-  join(): void {
+  /** Starts a new broker, and returns its id. Returns null if the cluster is at its size limit or a broker is leaving. */
+  join(): number | null {
     const { cluster, count } = this.#context
-    if (this.isChangingMembers || cluster.ids.length >= BROKERS_MAX) return
+    if (cluster.ids.length >= BROKERS_MAX || cluster.ids.some(id => cluster.machine(id).isLeaving)) return null
     this.isChangingMembers = true
     count('join')
-    cluster.start(cluster.addMachine())
+    const id = cluster.addMachine()
+    cluster.start(id)
+    return id
   }
 
   /** Retries `streambus cluster leave` until it succeeds. No replica may be dropped if another broker could host it. */

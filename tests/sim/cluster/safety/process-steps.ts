@@ -29,7 +29,7 @@ export function processSteps(scene: Scene): Step[] {
     [1, 'pauses', () => cluster.pause(cluster.controllerId ?? drawVictim(scene))],
     [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)],
     [3, 'old-version', upgrade],
-    [2, 'membership', () => loseLearnerDuringJoin(scene)]
+    [3, 'membership', () => loseLearnerDuringJoin(scene)]
   ]
 }
 
@@ -40,10 +40,12 @@ function startOne({ cluster, random, processes }: Scene): void {
 
 /** A broker joins before the controller has noticed that a learner has lost power. */
 async function loseLearnerDuringJoin({ cluster, random, processes, operator }: Scene): Promise<void> {
-  const learner = cluster.ids.find(id => !cluster.voterIds.includes(id))
-  if (learner === undefined || operator.isChangingMembers) return
-  operator.join()
-  await cluster.sleep(random.between(0, 700))
+  const learner = cluster.ids.find(id => !cluster.voterIds.includes(id)) ?? operator.join()
+  if (learner === null) return
+  await processes.startAndWait(learner)
+  if (operator.join() === null) return
+  // On a fast network, a join takes 30 ms.
+  await cluster.sleep(random.pick([0, 10, random.between(0, 700)]))
   await processes.stop([learner], 'power')
   await cluster.sleep(1_000)
 }
