@@ -335,6 +335,70 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     replacement: 'false'
   },
   {
+    id: 'bal1',
+    name: 'a restart starts a round of balancing',
+    file: 'controller/balance/commands.ts',
+    within: 'joinRecords',
+    text: 'image.brokers.has(nodeId)',
+    replacement: 'false'
+  },
+  {
+    id: 'bal2',
+    name: 'the balancer ignores the pause switch',
+    file: 'controller/balance/survey.ts',
+    within: 'surveyBalance',
+    text: 'isBalanceEnabled(image, settings)',
+    replacement: 'true'
+  },
+  {
+    id: 'bal3',
+    name: 'the balancer starts moves while a broker is down',
+    file: 'controller/balance/balancer.ts',
+    within: '#mayStart',
+    text: 'downIds.length > 0',
+    replacement: 'false'
+  },
+  {
+    id: 'bal4',
+    name: 'the balancer moves pinned partitions',
+    file: 'controller/balance/move-queue.ts',
+    within: '#mayMove',
+    text: 'partition.isMovable === true',
+    replacement: 'true'
+  },
+  {
+    id: 'bal5',
+    name: 'a reassignment by a user does not pin the partition',
+    file: 'controller/cluster-commands.ts',
+    within: '#reassigned',
+    text: '!isExplicit',
+    replacement: 'true'
+  },
+  {
+    id: 'bal6',
+    name: 'a move to a leaving or full broker continues',
+    file: 'controller/balance/balancer.ts',
+    within: '#decide',
+    text: 'this.#hasLostTarget(move)',
+    replacement: 'false'
+  },
+  {
+    id: 'bal7',
+    name: 'the balancer ignores racks',
+    file: 'controller/balance/move-queue.ts',
+    within: 'plan',
+    text: '[...image.brokers.values()]',
+    replacement: '[...image.brokers.values()].map(broker => ({ ...broker, rack: null }))'
+  },
+  {
+    id: 'bal8',
+    name: 'a round of balancing ends before its moves have started',
+    file: 'controller/balance/balancer.ts',
+    within: '#decide',
+    text: 'queue?.isEmptyPlan === true',
+    replacement: 'true'
+  },
+  {
     id: 'v1',
     name: 'a learner that has just failed becomes a voter',
     file: 'controller/membership.ts',

@@ -1,6 +1,7 @@
 // An admin client that retries each operation until the cluster has accepted or rejected it.
 import {
   type ApiSchema,
+  alterBalanceApi,
   alterConfigsApi,
   alterPartitionReassignmentsApi,
   alterReplicaLogDirsApi,
@@ -31,6 +32,18 @@ export interface NewTopic {
   readonly configs?: Configs
 }
 
+/** With only the numbers of partitions and replicas, the controller places the replicas. */
+interface TopicRequest extends Omit<NewTopic, 'assignment'> {
+  readonly assignment: NewTopic['assignment'] | { readonly numPartitions: number; readonly replicationFactor: number }
+}
+
+export interface BalanceChange {
+  readonly leavingBrokers?: number[]
+  readonly stayingBrokers?: number[]
+  /** Null unpins all topics. */
+  readonly unpinnedTopics?: string[] | null
+}
+
 export class Admin {
   readonly #session: Session
 
@@ -39,9 +52,15 @@ export class Admin {
   }
 
   /** Rejects if the cluster rejects the topic. */
-  async createTopic({ name, assignment, configs = {} }: NewTopic, staleIds: readonly string[] = []): Promise<TopicRef> {
-    const assignments = assignment.map((ids, partitionIndex) => ({ partitionIndex, brokerIds: [...ids] }))
-    const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs: entriesOf(configs) }]
+  async createTopic(
+    { name, assignment, configs = {} }: TopicRequest,
+    staleIds: readonly string[] = []
+  ): Promise<TopicRef> {
+    const placement =
+      'numPartitions' in assignment
+        ? { ...assignment, assignments: [] }
+        : { assignments: assignment.map((ids, partitionIndex) => ({ partitionIndex, brokerIds: [...ids] })) }
+    const topics = [{ name, numPartitions: -1, replicationFactor: -1, ...placement, configs: entriesOf(configs) }]
     const result = await retrying(this.#session, async () => {
       const [created] = (await this.#send(createTopicsApi, { topics, timeoutMs: TIMEOUT_MS })).topics
       const error = finalError(created?.errorCode)
@@ -82,6 +101,13 @@ export class Admin {
     return retrying(this.#session, async () => {
       const { errorCode, responses } = await this.#send(alterPartitionReassignmentsApi, request)
       return finalError(errorCode || responses[0]?.partitions[0]?.errorCode, 'NOT_ENOUGH_REPLICAS')
+    })
+  }
+
+  alterBalance(change: BalanceChange): Promise<ErrorName> {
+    const request = { leavingBrokers: [], stayingBrokers: [], unpinnedTopics: [], ...change }
+    return retrying(this.#session, async () => {
+      return finalError((await this.#send(alterBalanceApi, request)).errorCode, 'UNKNOWN_TOPIC_OR_PARTITION')
     })
   }
 

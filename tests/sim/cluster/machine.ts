@@ -29,6 +29,7 @@ const SETTINGS = {
 export interface MachineOptions {
   readonly platform?: TimedDisk['platform'] | undefined
   readonly id: number
+  readonly rack?: string | undefined
   readonly timeline: Timeline
   readonly trace: Trace
   readonly random: Random
@@ -123,7 +124,8 @@ export class Machine {
   }
 
   async #run(life: ProcessClock, prng: Random): Promise<void> {
-    const { timeline, tcp, seeds, settings, onAlarm } = this.#options
+    const { timeline, tcp, seeds, rack, onAlarm } = this.#options
+    const settings = { ...this.#options.settings, ...(rack !== undefined && { 'broker.rack': rack }) }
     const name = nameOf(this.id)
     const log = this.#createLog(life)
     const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }

@@ -24,6 +24,7 @@ export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers
 export { remoteViewOf } from '../../../packages/broker/src/cluster-view/remote-view.ts'
 export type { LocalMetadata } from '../../../packages/broker/src/controller/broker-liveness.ts'
 export type {
+  BalanceStep,
   IsrChange,
   PartitionName,
   Reassignment
@@ -52,7 +53,12 @@ export type {
 } from '../../../packages/broker/src/replica/replication/follower-fetch-state.ts'
 export { TcpLeaderLink } from '../../../packages/broker/src/replica/replication/leader-links.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
-export { LATEST_VERSION, metadataLevelOf, TOPIC_RECOVERY_VERSION } from '../../../packages/broker/src/rpc/table.ts'
+export {
+  BALANCING_VERSION,
+  LATEST_VERSION,
+  metadataLevelOf,
+  TOPIC_RECOVERY_VERSION
+} from '../../../packages/broker/src/rpc/table.ts'
 export type { RunningSubsystems } from '../../../packages/broker/src/server/wiring/running.ts'
 export { restorePlanner } from '../../../packages/cli/src/backup/broker-metadata.ts'
 export { clusterElect } from '../../../packages/cli/src/commands/cluster-elect.ts'

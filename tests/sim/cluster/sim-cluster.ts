@@ -40,6 +40,8 @@ export interface ClientProcess extends Session {
 export interface SimClusterOptions {
   /** The number of brokers. Their ids start at 1. */
   readonly brokers: number
+  /** The rack of each broker, including those that join later, as one letter per broker id. */
+  readonly racks?: string
   readonly seed?: number
   readonly wallStartMs?: number
   readonly settings?: Readonly<Record<string, string>>
@@ -174,6 +176,7 @@ export class SimCluster {
     const id = ++this.#lastId
     const machine = new Machine({
       id,
+      rack: this.#options.racks?.[id - 1],
       timeline: this.#timeline,
       trace: this.trace,
       random: this.random.fork(`machine ${id}`),

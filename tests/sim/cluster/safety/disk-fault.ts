@@ -44,8 +44,8 @@ export class DiskFaults {
       [6, 'rollback', () => (this.#copy === null ? this.#snapshotDisk() : this.#rollBack())],
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
       [1, 'open-errors', () => this.endOpenErrors()],
-      [2, 'disk-pressure', () => this.#addPressure('full disk'), 'lasting'],
-      [4, 'disk-pressure', () => this.#addPressure('hanging fsyncs'), 'lasting'],
+      [2, 'disk-pressure', () => this.addPressure('full disk'), 'lasting'],
+      [4, 'disk-pressure', () => this.addPressure('hanging fsyncs'), 'lasting'],
       [1, 'disk-pressure', () => this.endPressure()]
     ]
   }
@@ -59,9 +59,9 @@ export class DiskFaults {
     this.#pressures.clear()
   }
 
-  #addPressure(kind: 'full disk' | 'hanging fsyncs'): void {
+  addPressure(kind: 'full disk' | 'hanging fsyncs', id?: number): void {
     const { cluster, random, ledger, count } = this.#scene
-    const machine = cluster.machine((random.chance(0.2) ? cluster.controllerId : null) ?? drawVictim(this.#scene))
+    const machine = cluster.machine(id ?? (random.chance(0.2) ? cluster.controllerId : null) ?? drawVictim(this.#scene))
     if (this.#pressures.has(machine.id) || machine.isLeaving) return
     count(kind)
     cluster.trace.add(`FAULT: ${kind} on ${nameOf(machine.id)}`)

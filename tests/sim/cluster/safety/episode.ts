@@ -1,6 +1,7 @@
 // One episode: random events around one partition, with at most one bad disk. It ends by repairing every fault.
 
 import { shuffled } from '../../kit/random.ts'
+import { balanceSteps } from './balance-steps.ts'
 import { DiskFaults } from './disk-fault.ts'
 import type { Forfeit } from './forfeits.ts'
 import { glitch, networkSteps } from './network-steps.ts'
@@ -25,6 +26,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...networkSteps(scene),
     ...replicationSteps(scene),
     ...operatorSteps(scene),
+    ...balanceSteps(scene, disks),
     ...disks.steps(),
     ...topicRestoreSteps(scene),
     undeleteStep(scene),

@@ -52,7 +52,22 @@ export interface TopicModel {
   isDeleted: boolean
 }
 
+/** What the operator's requests allow the balancer to do. */
+export class BalanceModel {
+  /** Whether each partition is pinned, which forbids moving it. Has no entry if the order of requests decides that. */
+  readonly pins = new Map<PartitionLedger, boolean>()
+  /** Whether the operator has cancelled a drain or unpinned a topic since the cluster was last quiescent. */
+  isRoundRequested = false
+  /** A request that has timed out may still be applied, until the cluster is quiescent. */
+  isUnpinning = false
+
+  assignedExplicitly(ledger: PartitionLedger): void {
+    if (!this.isUnpinning) this.pins.set(ledger, true)
+  }
+}
+
 export class Model {
+  readonly balance = new BalanceModel()
   readonly topics = new Map<string, TopicModel>()
   readonly clusterMinIsr = new Setting(null)
   readonly #staticMinIsr: number | null
@@ -85,6 +100,7 @@ export class Model {
   /** Forgets superseded values. Call when all brokers have applied all changes. */
   settle(image: MetadataImage): void {
     this.clusterMinIsr.settle()
+    this.balance.isUnpinning = this.balance.isRoundRequested = false
     for (const topic of this.topics.values()) {
       topic.minIsr.settle()
       topic.fewestReplicas = Math.min(...(image.topicById(topic.ref.id)?.partitions ?? []).map(replicationFactorOf))

@@ -1,10 +1,11 @@
 // Runs random admin operations in the background, and keeps the model up to date.
-import { Admin, type Configs } from '../../../safety/admin.ts'
+import { Admin, type BalanceChange, type Configs } from '../../../safety/admin.ts'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
 import { LATEST_VERSION, metadataLevelOf } from '../parts.ts'
+import { BALANCE_SWITCH } from './balance-checks.ts'
 import type { Context } from './context.ts'
 import { replicationFactorOf, Setting, type TopicModel } from './model.ts'
 import { Protection } from './protection.ts'
@@ -14,6 +15,8 @@ import { Tasks } from './tasks.ts'
 const MIN_ISR = 'min.insync.replicas'
 const BROKERS_MAX = 5
 const PARTITIONS_MAX = 6
+/** The balancer needs more partitions, or it has no choice of moves. */
+const BALANCED_PARTITIONS_MAX = 12
 const NAME_LENGTH_MAX = 249
 const OVERLAPPING_MAX = 3
 
@@ -35,8 +38,8 @@ export class Operator {
   }
 
   createTopic(): void {
-    const { random, model } = this.#context
-    if (this.isChangingMembers || model.partitions.length >= PARTITIONS_MAX) return
+    const { random } = this.#context
+    if (!this.#mayAddPartitions) return
     const name = `t${++this.#topicCount}`
     this.#start('create topic', name, () =>
       this.#create(random.chance(0.05) ? name.padEnd(NAME_LENGTH_MAX, 'x') : name)
@@ -64,7 +67,7 @@ export class Operator {
     const [first] = topic.partitions
     const image = first && cluster.partition(first)
     if (first === undefined || image === undefined) return
-    if (this.isChangingMembers || model.partitions.length >= PARTITIONS_MAX) return
+    if (!this.#mayAddPartitions) return
     const replicas = this.#drawReplicas(replicationFactorOf(image))
     this.#startAlone(topic, 'add partition', `on ${replicas.join()}`, async () => {
       const index = topic.partitions.length
@@ -72,6 +75,7 @@ export class Operator {
       const ledger = new PartitionLedger({ topic: topic.ref, index }, first.isCompacted)
       if ('retention.bytes' in topic.configs) ledger.deletableBefore = Number.POSITIVE_INFINITY
       topic.partitions.push(ledger)
+      model.balance.assignedExplicitly(ledger)
     })
   }
 
@@ -87,7 +91,7 @@ export class Operator {
     const isCancel = isMoving && random.chance(0.3)
     const kind = isCancel ? 'cancel reassignment' : isMoving ? 'retarget reassignment' : 'reassign'
     this.#startOn(topic, kind, `partition ${ledger.index} ${isCancel ? '' : `to ${target.join()}`}`, async () => {
-      cluster.trace.add(`${kind}: ${await this.#admin.reassign(ledger, isCancel ? null : target)}`)
+      cluster.trace.add(`${kind}: ${await this.#reassign(ledger, isCancel ? null : target)}`)
     })
   }
 
@@ -99,9 +103,9 @@ export class Operator {
     if (others.length === 0 || this.isChangingMembers) return
     const pauseMs = random.pick([0, 0, 100])
     this.#startOn(topic, 'remove and add a replica', `partition ${ledger.index} on ${id}`, async () => {
-      await this.#admin.reassign(ledger, others)
+      await this.#reassign(ledger, others)
       await cluster.sleep(pauseMs)
-      await this.#admin.reassign(ledger, replicas)
+      await this.#reassign(ledger, replicas)
     })
   }
 
@@ -222,10 +226,10 @@ export class Operator {
     })
   }
 
-  /** Starts a new broker, and returns its id. Returns null if the cluster is at its size limit or a broker is leaving. */
+  /** Starts a new broker, and returns its id. Returns null at BROKERS_MAX, and during a decommission. */
   join(): number | null {
     const { cluster, count } = this.#context
-    if (cluster.ids.length >= BROKERS_MAX || cluster.ids.some(id => cluster.machine(id).isLeaving)) return null
+    if (cluster.ids.length >= BROKERS_MAX || this.#isDecommissioning) return null
     this.isChangingMembers = true
     count('join')
     const id = cluster.addMachine()
@@ -238,6 +242,8 @@ export class Operator {
     const { cluster, model } = this.#context
     const all = [...cluster.image.topics()].flatMap(({ partitions }) => partitions)
     const isMoving = all.some(partition => replicationFactorOf(partition) < partition.replicas.length)
+    // With another broker marked as leaving, too few might remain for the replication factors.
+    if (cluster.image.balance.leavingIds.some(other => other !== id)) return
     if (this.isChangingMembers || cluster.ids.length < 2 || isMoving || this.tasks.problem() !== null) return
     this.isChangingMembers = true
     const sizes = model.partitions.map(ledger => [ledger, cluster.partition(ledger)?.replicas.length ?? 0] as const)
@@ -258,12 +264,65 @@ export class Operator {
     })
   }
 
+  setBalancing(isEnabled: boolean): void {
+    this.#start(isEnabled ? 'resume balancing' : 'pause balancing', '', async () => {
+      await this.#admin.setConfig(null, BALANCE_SWITCH, String(isEnabled))
+    })
+  }
+
+  /** Null unpins all topics. */
+  unpin(topic: TopicModel | null): void {
+    const { balance } = this.#context.model
+    balance.isRoundRequested = balance.isUnpinning = true
+    for (const [ledger, isPinned] of balance.pins)
+      if (isPinned && (topic === null || ledger.topic.name === topic.ref.name)) balance.pins.delete(ledger)
+    this.#alterBalance('unpin', { unpinnedTopics: topic && [topic.ref.name] })
+  }
+
+  /** Marks a broker as leaving, so that the controller moves its replicas. Unlike `leave`, it keeps the broker. */
+  drain(id: number): void {
+    this.#alterBalance('drain', { leavingBrokers: [id] })
+  }
+
+  cancelDrains(): void {
+    const { cluster, model } = this.#context
+    const stayingBrokers = cluster.image.balance.leavingIds.filter(id => cluster.machines.get(id)?.isLeaving === false)
+    if (stayingBrokers.length === 0) return
+    model.balance.isRoundRequested = true
+    this.#alterBalance('cancel drain', { stayingBrokers })
+  }
+
+  #alterBalance(kind: string, change: BalanceChange): void {
+    if (this.#isDecommissioning) return
+    this.#start(kind, JSON.stringify(change), async () => {
+      this.#context.cluster.trace.add(`${kind}: ${await this.#admin.alterBalance(change)}`)
+    })
+  }
+
+  get #isDecommissioning(): boolean {
+    return [...this.#context.cluster.machines.values()].some(({ isLeaving }) => isLeaving)
+  }
+
+  get #mayAddPartitions(): boolean {
+    const { model, has } = this.#context
+    const partitionsMax = has('balance') ? BALANCED_PARTITIONS_MAX : PARTITIONS_MAX
+    return !this.isChangingMembers && model.partitions.length < partitionsMax
+  }
+
+  async #reassign(ledger: PartitionLedger, replicas: readonly number[] | null): Promise<string> {
+    const { balance } = this.#context.model
+    if (balance.pins.get(ledger) === false) balance.pins.delete(ledger)
+    const error = await this.#admin.reassign(ledger, replicas)
+    if (error === 'NONE' && replicas !== null) balance.assignedExplicitly(ledger)
+    return error
+  }
+
   async #create(name: string): Promise<void> {
     const { cluster, random, model, plan, has } = this.#context
     const size = Math.min(cluster.ids.length, random.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4]))
     const first = this.#drawReplicas(size)
     // Partitions with the same leader share their followers' fetch sessions.
-    const assignment = [
+    const explicit = [
       first,
       ...(has('disk-pressure') ? [first] : random.pick([[], [], [], [first], [this.#drawReplicas(size)]]))
     ]
@@ -271,8 +330,11 @@ export class Operator {
     // A leader must apply its topic's cleanup policy even if it has none of the other partitions.
     if (isCompacted && has('delete-records')) {
       const others = cluster.ids.filter(id => !first.includes(id))
-      if (others.length > 0) assignment.push([...others, ...first].slice(0, size))
+      if (others.length > 0) explicit.push([...others, ...first].slice(0, size))
     }
+    const isExplicit = !has('balance') || random.chance(0.25)
+    const numPartitions = isExplicit ? explicit.length : random.between(1, 5)
+    const assignment = isExplicit ? explicit : { numPartitions, replicationFactor: size }
     const minIsr = random.chance(0.3) ? this.#drawMinIsr() : null
     // With `bandwidth`, one segment holds all the bulk data. With `throttle`, a segment holds one bulk batch.
     const segmentBytes = has('bandwidth') ? '65536' : has('throttle') ? '9000' : random.pick(['1024', '1024', '4096'])
@@ -294,7 +356,14 @@ export class Operator {
       .createTopic({ name, assignment, configs: all }, this.#deletedIds)
       .catch(ignoreInvalidAssignment)
     if (ref === null) return
-    const partitions = assignment.map((_, index) => new PartitionLedger({ topic: ref, index }, isCompacted))
+    const partitions = Array.from(
+      { length: numPartitions },
+      (_, index) => new PartitionLedger({ topic: ref, index }, isCompacted)
+    )
+    for (const ledger of partitions) {
+      if (isExplicit) model.balance.assignedExplicitly(ledger)
+      else if (plan.version === null) model.balance.pins.set(ledger, false)
+    }
     const state = { minIsr: new Setting(minIsr), fewestReplicas: size, running: new Set<never>(), isDeleted: false }
     model.topics.set(ref.id, { ref, configs, partitions, ...state })
   }
@@ -339,8 +408,8 @@ export class Operator {
   }
 }
 
-/** Topic creation is rejected if all replicas of a partition are fenced. */
+/** Topic creation is rejected if all replicas of a partition are fenced, or if one is on a leaving broker. */
 function ignoreInvalidAssignment(error: Error): null {
-  if (!error.message.includes('INVALID_REPLICA_ASSIGNMENT')) throw error
+  if (!/INVALID_REPLICA_ASSIGNMENT|INVALID_REPLICATION_FACTOR/.test(error.message)) throw error
   return null
 }

@@ -28,6 +28,7 @@ export const FEATURES = [
   'configs',
   'protection',
   'membership',
+  'balance',
   'undelete',
   'old-version',
   'restore'
@@ -52,9 +53,18 @@ const EXTRA_FEATURE_CHANCES: Partial<Record<Feature, number>> = {
 
 export const THROTTLED_BYTES_PER_SECOND = 3_000
 
+/** No racks, racks of equal size, racks of unequal size, and a second rack that only joining brokers are in. */
+const RACK_LAYOUTS = ['', '', 'abababab', 'abcabcde', 'abaaabab', 'aaabbbab']
+
 export interface Plan {
   readonly features: readonly Feature[]
   readonly brokers: number
+  /** One letter per broker id. Empty if the brokers have no racks. */
+  readonly racks: string
+  /** `replica.rebalance.max.moves` */
+  readonly movesMax: number
+  /** `replica.rebalance.bytes.per.second` */
+  readonly moveBytesPerSecond: number
   readonly episodes: number
   readonly delayMsMax: number
   readonly diskMsMax: number
@@ -97,11 +107,17 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   const drawn = [...(choice.only ?? [...triple, ...extras]), ...(choice.with ?? [])]
   const features = FEATURES.filter(feature => drawn.includes(feature) && choice.without?.includes(feature) !== true)
   const has = (...any: readonly Feature[]): boolean => any.some(feature => features.includes(feature))
+  // A cluster that balances starts small, so that brokers can join.
+  const brokerCounts = has('balance') ? [1, 2, 2, 3, 3, 3, 3, 4] : [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]
   return {
     features,
     // Several replicas can be down only while other brokers keep the metadata quorum.
-    brokers: random.pick(has('unclean', 'rollback') ? [4, 5, 5, 5] : [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]),
-    episodes: random.pick([1, 2]),
+    brokers: random.pick(has('unclean', 'rollback') ? [4, 5, 5, 5] : brokerCounts),
+    racks: has('balance') ? random.pick(RACK_LAYOUTS) : '',
+    movesMax: has('balance') ? random.pick([1, 2, 10]) : 10,
+    moveBytesPerSecond: has('balance') && random.chance(0.5) ? THROTTLED_BYTES_PER_SECOND : 2 ** 25,
+    // Each round of balancing waits 12 s, which makes its episodes long.
+    episodes: random.pick(has('balance') ? [1] : [1, 2]),
     delayMsMax: random.pick([1, 1, 3, 10, 20]),
     diskMsMax: random.pick([1, 5, 30]),
     hasFaultSites: random.chance(0.6),
@@ -120,6 +136,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
 
 export function settingsOf({
   features,
+  movesMax,
+  moveBytesPerSecond,
   staticMinIsr,
   checkpointMs,
   lagMsMax,
@@ -134,6 +152,9 @@ export function settingsOf({
     'log.cleaner.replica.wait.max.ms': String(purgeWaitMsMax),
     'log.retention.check.interval.ms': '500',
     'log.flush.offset.checkpoint.interval.ms': String(checkpointMs),
+    'replica.rebalance.bytes.per.second': String(moveBytesPerSecond),
+    'replica.rebalance.interval.ms': '300',
+    'replica.rebalance.max.moves': String(movesMax),
     'offsets.topic.num.partitions': '1',
     'transaction.state.log.num.partitions': '1',
     'replica.lag.time.max.ms': String(lagMsMax),

@@ -11,6 +11,7 @@ import { holds, Violation } from '../../kit/violation.ts'
 import { Committer, TOPIC } from '../committer.ts'
 import type { ClusterOutcome } from '../outcome.ts'
 import { HEAL_MS_MAX, SimCluster } from '../sim-cluster.ts'
+import { balanceProblem, checkPins } from './balance-checks.ts'
 import type { Context } from './context.ts'
 import { Disaster } from './disaster.ts'
 import { playEpisode } from './episode.ts'
@@ -35,6 +36,8 @@ const VERIFY = { attempts: 20, pauseMs: 250 }
 const FORFEIT_MS = 1_000
 /** The scrubber verifies all logs of a seed within this time. */
 const SCRUB_MS = 4_000
+/** Covers the balancer's wait for stable brokers, and throttled moves that run one at a time. */
+const BALANCE_MS_MAX = 120_000
 
 export interface SafetyOptions extends FeatureChoice {
   readonly seed: number
@@ -123,6 +126,7 @@ class SafetyRun {
     if (has('transactions') || has('undelete')) await initProducerId(this.#verifier, 'setup')
     if (has('undelete')) await offsetsOf(this.#verifier, 'setup')
     const committer = has('consumers') && random.chance(0.5) ? await this.#startCommitter() : null
+    if (has('balance')) for (let left = random.between(1, 2); left > 0; left--) this.#operator.createTopic()
     for (let number = 1; number <= plan.episodes; number++) {
       if (model.partitions.length === 0) this.#operator.createTopic()
       await this.#quiesce()
@@ -160,6 +164,7 @@ class SafetyRun {
     enableFaultSites(null)
     if (this.#hasLostInternal) return false
     if (this.#forfeits.length > 0) await this.#deleteLostTopics()
+    if (has('balance')) await this.#finishBalancing()
     await this.#verify()
     cluster.tcp.slowLinks.clear()
     return true
@@ -227,11 +232,20 @@ class SafetyRun {
     }
   }
 
+  /** Waits for the drains and then cancels them, because an explicit assignment cannot use a leaving broker. */
+  async #finishBalancing(): Promise<void> {
+    await this.#quiesce()
+    this.#operator.cancelDrains()
+    if (this.#context.random.chance(0.7)) this.#operator.setBalancing(true)
+  }
+
   async #quiesce(): Promise<void> {
     const { cluster, model } = this.#context
     const [operations, workload] = [this.#operator.tasks, this.#workload]
     await cluster.until(() => this.#healthProblem(true) ?? operations.problem() ?? workload.tasks.problem())
+    await cluster.until(() => balanceProblem(this.#context), BALANCE_MS_MAX)
     await cluster.until(() => this.#healthProblem(false) ?? workload.consumerProblem())
+    checkPins(this.#context)
     model.settle(cluster.image)
     this.#operator.isChangingMembers = false
   }

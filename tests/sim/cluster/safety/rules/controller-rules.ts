@@ -152,6 +152,7 @@ function changesOf(broker: WatchedBroker, command: Command, records: readonly Me
         before,
         after,
         brokers,
+        leavingIds: image.balance.leavingIds,
         isLive,
         comparesLogs,
         mayLoseUnflushed,
@@ -219,8 +220,8 @@ function checkProposal(
 
 /** Checks the result of a reassignment request against KIP-455. */
 function checkReassignment(
-  { before, after, brokers, rule }: Change,
-  { replicas }: Reassignment,
+  { before, after, brokers, leavingIds, rule }: Change,
+  { replicas, isExplicit = false }: Reassignment,
   result?: ErrorName
 ): void {
   const { adding = [], removing = [] } = before
@@ -230,7 +231,8 @@ function checkReassignment(
   const expect = (condition: boolean): void => rule(condition, 'REASSIGNMENT', `the request gets ${result}`)
   if (replicas !== null) {
     const isValid = replicas.length > 0 && replicas.every((id, at) => brokers.has(id) && replicas.indexOf(id) === at)
-    expect(isValid ? isApplied : isRejected)
+    const addsLeaving = isExplicit && replicas.some(id => leavingIds.includes(id) && !before.replicas.includes(id))
+    expect(isValid && !addsLeaving ? isApplied : isRejected)
   } else if (adding.length + removing.length === 0) expect(result === 'NO_REASSIGNMENT_IN_PROGRESS')
   else expect(isApplied || (isRejected && adding.some(id => completeReplicas(before).includes(id))))
 }

@@ -25,6 +25,7 @@ export interface Change {
   /** `brokers` and `isLive` reflect the state after the command. */
   readonly brokers: MetadataImage['brokers']
   readonly isLive: (id: number) => boolean
+  readonly leavingIds: readonly number[]
   readonly comparesLogs: boolean
   /** Whether the topic has `flush.policy=os`. */
   readonly mayLoseUnflushed: boolean

@@ -3,6 +3,7 @@
 import { Fetcher, type FollowerFetchState, Leadership } from '../../../broker-parts.ts'
 import { NetworkPeers, TcpLeaderLink } from '../../parts.ts'
 import type { Context } from '../context.ts'
+import { watchBalancer } from './balance-rules.ts'
 import { watchController } from './controller-rules.ts'
 import { watchReports } from './election-rules.ts'
 import { FetchRules } from './fetch-rules.ts'
@@ -42,6 +43,7 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   }
   const broker = { ...context, machine, peers, replication, local, check }
   watchController(broker)
+  watchBalancer(broker)
   watchReports(broker)
   watchLostRanges(broker)
   watchFollowers(broker)

@@ -1,0 +1,79 @@
+// The steps of the feature `balance`: they give the balancer work, and disturb the moves that it starts.
+import { balanceProblem } from './balance-checks.ts'
+import type { DiskFaults } from './disk-fault.ts'
+import { drawVictim, type Scene, type Step } from './scene.ts'
+
+/** Longer than the time for which all brokers must be live before a round of balancing starts. */
+const ROUND_START_MS = 14_000
+const JOIN_MS = 3_000
+const POLL_MS = 10
+
+export function balanceSteps(scene: Scene, disks: DiskFaults): Step[] {
+  const { random, operator, topic } = scene
+  return [
+    [4, 'balance', () => disturbMove(scene, disks)],
+    [1, 'balance', () => join(scene)],
+    [1, 'balance', () => longOutage(scene)],
+    [1, 'balance', () => operator.setBalancing(random.chance(0.5))],
+    [1, 'balance', () => operator.unpin(random.pick([topic, topic, null]))],
+    [1, 'balance', () => operator.cancelDrains()],
+    [1, 'balance', () => operator.leave(drawVictim(scene))]
+  ]
+}
+
+/** Resolves with false if `isDone` is still false after `timeoutMs`, which another fault may cause. */
+async function waitFor({ cluster }: Scene, timeoutMs: number, isDone: () => boolean): Promise<boolean> {
+  for (let waitedMs = 0; waitedMs < timeoutMs && !isDone(); waitedMs += POLL_MS) await cluster.sleep(POLL_MS)
+  return isDone()
+}
+
+/** Waits for the new broker, so that disk faults and other placements can overlap with the moves to it. */
+async function join(scene: Scene): Promise<void> {
+  const { cluster, operator } = scene
+  if (operator.join() === null) return
+  const hasJoined = (): boolean => cluster.healthProblem({ isExempt: () => true }) === null
+  if (await waitFor(scene, JOIN_MS, hasJoined)) operator.isChangingMembers = false
+}
+
+/** A broker is down for so long that a pending round would otherwise start. */
+async function longOutage(scene: Scene): Promise<void> {
+  const { cluster, processes } = scene
+  const id = drawVictim(scene)
+  await processes.stop([id])
+  await cluster.sleep(cluster.image.balance.isPending ? ROUND_START_MS : JOIN_MS)
+  processes.start(id)
+}
+
+/** Causes a move, and injects a fault or an admin operation while it runs. */
+async function disturbMove(scene: Scene, disks: DiskFaults): Promise<void> {
+  const { cluster, random, model, processes, operator, workload, count } = scene
+  if (random.chance(0.7)) disks.endPressure()
+  cluster.reconnect()
+  processes.start(...cluster.ids)
+  for (const ledger of model.partitions) workload.append(ledger, random.between(0, 3))
+  if (!cluster.image.balance.isPending && random.chance(0.7)) await join(scene)
+  if (balanceProblem(scene) === null) operator.drain(drawVictim(scene))
+  await waitFor(scene, JOIN_MS, () => operator.tasks.problem() === null)
+  await waitFor(scene, ROUND_START_MS, () => cluster.image.balance.moves.length > 0 || balanceProblem(scene) === null)
+  const [move] = cluster.image.balance.moves
+  const topic = model.topics.get(move?.topicId ?? '')
+  const ledger = topic?.partitions[move?.index ?? -1]
+  if (topic === undefined || ledger === undefined) return
+  const { leader = -1, adding: [target = leader] = [] } = cluster.partition(ledger) ?? {}
+  if (!cluster.machines.has(target)) return
+  count('disturbed moves')
+  workload.write(ledger, 2)
+  await random.pick<() => Promise<void> | void>([
+    () => processes.stop([cluster.controllerId ?? leader]),
+    () => processes.stop([random.pick([leader, target])]),
+    () => disks.addPressure('full disk', target),
+    () => operator.drain(target),
+    () => operator.reassign(topic, ledger),
+    // The balancer may have planned a move of this partition that it has not started yet.
+    () => operator.reassign(topic, random.pick(topic.partitions)),
+    () => operator.createTopic(),
+    () => operator.setBalancing(false),
+    () => join(scene)
+  ])()
+  await cluster.sleep(random.pick([0, 1_000]))
+}
