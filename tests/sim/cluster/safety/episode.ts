@@ -1,6 +1,7 @@
 // One episode: random events around one partition, with at most one bad disk. It ends by repairing every fault.
 
 import { shuffled } from '../../kit/random.ts'
+import { balanceSteps } from './balance-steps.ts'
 import { DiskFaults } from './disk-fault.ts'
 import type { Forfeit } from './forfeits.ts'
 import { journalStep } from './journal-step.ts'
@@ -26,6 +27,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...networkSteps(scene),
     ...replicationSteps(scene),
     ...operatorSteps(scene),
+    ...balanceSteps(scene, disks),
     ...disks.steps(),
     ...topicRestoreSteps(scene),
     journalStep(scene),
@@ -67,7 +69,7 @@ function operatorSteps({ cluster, random, model, operator, topic }: Scene): Step
     [1, 'configs', () => operator.setClusterMinIsr()],
     [2, 'configs', () => operator.setFlushPolicy(topic)],
     [3, 'protection', () => operator.protect(topic)],
-    [1, 'membership', () => operator.join()],
+    [1, 'membership', () => void operator.join()],
     [2, 'membership', () => operator.leave(random.pick(cluster.ids))]
   ]
 }
