@@ -39,11 +39,11 @@ spec:
         prometheus.io/scrape: "true"
     spec:
       serviceAccountName: "streambus"
+      # Must exceed shutdown.grace.ms plus the final fsyncs.
+      terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       # Service variables would start with STREAMBUS_ and be taken for settings.
       enableServiceLinks: false
-      # Must exceed shutdown.grace.ms plus the final fsyncs.
-      terminationGracePeriodSeconds: 60
       securityContext:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch

@@ -1169,6 +1169,21 @@ spec:
             runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/ReplicaFetchFailing"
             dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
+        - alert: BalancingStuck
+          expr: |
+            max by (job, cluster, namespace) (streambus_balance_state{state=~"moving|waiting"}) == 1
+            unless sum by (job, cluster, namespace) (changes(streambus_balance_remaining_reassignments[5m])) > 0
+            unless sum by (job, cluster, namespace) (rate(streambus_reassignment_bytes_in_total[5m])) > 0
+          for: 30m
+          labels:
+            severity: warning
+            component: replication
+          annotations:
+            summary: "Balancing makes no progress"
+            description: "Replicas still have to move to new brokers or off leaving ones, but none has moved for 30 minutes. First step: run `streambus cluster balance` to see why."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/BalancingStuck"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
         - alert: PreferredLeaderImbalance
           expr: streambus_preferred_leader_imbalance_ratio > 0.1
           for: 30m
