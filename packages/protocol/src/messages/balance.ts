@@ -45,7 +45,6 @@ const describeBalanceResponse = responseTo(describeBalanceRequest, [
     int64('sizeBytes')
   ])
 ])
-export type DescribeBalanceResponse = Message<typeof describeBalanceResponse>
 
 export const describeBalanceApi = api(1025, describeBalanceRequest, describeBalanceResponse)
 
