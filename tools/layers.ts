@@ -423,7 +423,7 @@ function leavesPackage(file: string, specifier: string): boolean {
   if (file.includes('/test/') && specifier.includes('/tests/sim/kit/')) return false
   if (file.startsWith('tests/sim/kit/') && target === 'packages/testkit') return false
   // Tests outside the packages may import package internals only through these files.
-  if (TEST_FACADES.has(file) && /^packages\/(backup|broker|cli|client)$/.test(target)) return false
+  if (TEST_FACADES.has(file) && /^packages\/(backup|broker|cli|client|storage-log)$/.test(target)) return false
   return target !== home && (target.startsWith('packages/') || home.startsWith('packages/'))
 }
 

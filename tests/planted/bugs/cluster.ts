@@ -59,8 +59,8 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     'records count before a follower has synced them',
     'broker/src/replica/replication/follower-fetch-state.ts',
     [
-      "settings.flushPolicy === 'os' || log.durableEndOffset >= log.logEndOffset",
-      "settings.flushPolicy !== 'os' || log.durableEndOffset >= log.logEndOffset"
+      "settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset",
+      "settings.flushPolicy !== 'os' ? log.logEndOffset : log.durableEndOffset"
     ]
   ),
   bug('c11', 'records are committed that one disk has', 'broker/src/replica/isr-tracker.ts', [

@@ -68,7 +68,7 @@ log.cleaner.min.cleanable.ratio: 0.25
   test('every setting can be given by its environment variable', async () => {
     for (const name of SETTING_NAMES) {
       const { default: fallback, format } = SETTINGS[name]
-      const text = format(fallback as never) ?? '1'
+      const text = format(fallback as never) ?? (name.endsWith('.enable') ? 'true' : '1')
       const config = await loadConfig({ environment: { [environmentName(name)]: text } })
       expect(config.sources.get(name)).toContain(environmentName(name))
     }

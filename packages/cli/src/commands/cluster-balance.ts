@@ -18,7 +18,7 @@ import { confirmChange } from '../prompt.ts'
 import type { Sink } from '../sink.ts'
 import { UsageError } from '../usage-error.ts'
 
-export function balanceStatus(call: Call<WatchOptions>): Promise<number> {
+export function clusterBalanceStatus(call: Call<WatchOptions>): Promise<number> {
   if (!isWatching(call)) return withCluster(call, cluster => report(call, cluster))
   return watchCluster(call, 'balancing', async cluster => {
     const balance = await describeBalance(cluster)
@@ -26,8 +26,8 @@ export function balanceStatus(call: Call<WatchOptions>): Promise<number> {
   })
 }
 
-export const balancePause = (call: Call): Promise<number> => switchBalancing(call, false)
-export const balanceResume = (call: Call): Promise<number> => switchBalancing(call, true)
+export const clusterBalancePause = (call: Call): Promise<number> => switchBalancing(call, false)
+export const clusterBalanceResume = (call: Call): Promise<number> => switchBalancing(call, true)
 
 function switchBalancing(call: Call, isEnabled: boolean): Promise<number> {
   return withCluster(call, async cluster => {
@@ -38,7 +38,9 @@ function switchBalancing(call: Call, isEnabled: boolean): Promise<number> {
   })
 }
 
-export async function balanceUnpin(call: Call<{ readonly all?: boolean; readonly yes?: boolean }>): Promise<number> {
+export async function clusterBalanceUnpin(
+  call: Call<{ readonly all?: boolean; readonly yes?: boolean }>
+): Promise<number> {
   const { args, options } = call
   if (options.all && args.length > 0) throw new UsageError('topic names and --all are mutually exclusive')
   if (!options.all && args.length === 0) throw new UsageError('specify topics, or --all')

@@ -56,7 +56,6 @@ The exit code is 1 while tiered records are unreadable. Other problems do not ch
 }
 
 function defineBalance(definition: Definition, cluster: Command): void {
-  const load = () => import('../commands/cluster-balance.ts')
   const balance = cluster
     .command('balance')
     .description('show and control the automatic balancing of replicas and leaders')
@@ -64,19 +63,19 @@ function defineBalance(definition: Definition, cluster: Command): void {
 
   withWatch(balance.command('status', { isDefault: true }))
     .description("show the progress of balancing, why it waits, and each broker's load")
-    .action(lazy(definition, async () => (await load()).balanceStatus))
+    .action(lazy(definition, async () => (await import('../commands/cluster-balance.ts')).clusterBalanceStatus))
     .addHelpText('after', examples([['streambus cluster balance status --watch', 'after adding brokers']]))
 
   balance
     .command('pause')
     .description('start no further reassignments, except from leaving brokers; those in progress complete')
-    .action(lazy(definition, async () => (await load()).balancePause))
+    .action(lazy(definition, async () => (await import('../commands/cluster-balance.ts')).clusterBalancePause))
     .addHelpText('after', examples([['streambus cluster balance pause', '']]))
 
   balance
     .command('resume')
     .description('turn balancing on (auto.replica.rebalance.enable)')
-    .action(lazy(definition, async () => (await load()).balanceResume))
+    .action(lazy(definition, async () => (await import('../commands/cluster-balance.ts')).clusterBalanceResume))
     .addHelpText('after', examples([['streambus cluster balance resume', '']]))
 
   balance
@@ -84,7 +83,7 @@ function defineBalance(definition: Definition, cluster: Command): void {
     .description('let balancing move partitions that were assigned explicitly, or before metadata.version 30')
     .option('--all', 'all topics')
     .option('-y, --yes', 'skip the confirmation prompt')
-    .action(lazy(definition, async () => (await load()).balanceUnpin))
+    .action(lazy(definition, async () => (await import('../commands/cluster-balance.ts')).clusterBalanceUnpin))
     .addHelpText('after', examples([['streambus cluster balance unpin --all', 'after an upgrade']]))
 }
 

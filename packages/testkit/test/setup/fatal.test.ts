@@ -29,7 +29,11 @@ test('a disk error in the checkpoint after startup is fatal, not an uncaught exc
   const [disk, clock] = [new MemoryDisk(), new ManualClock()]
   const broker = await startBroker({ disk, clock })
   disk.failAlways('sync', { code: 'EIO', path: 'recovery-point' })
-  clock.advance(0)
+  const fatalAfterStep = () => {
+    clock.advance(0)
+    return broker.fatal
+  }
+  await expect.poll(fatalAfterStep).toBeInstanceOf(Error)
   await expect(broker.stop()).rejects.toThrow(/fatal error.*EIO/)
 })
 

@@ -4,13 +4,35 @@ import { errorName } from '../../../../safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { FollowedPartition, PartitionName } from '../../parts.ts'
-import type { WatchedStream } from './push-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 type Response = Input<FetchResponse>
 
 /** The probability that a request is preceded by forged copies with a wrong session or broker epoch. */
 const FORGERY_CHANCE = 0.01
+/** A follower that acknowledges each batch within this time keeps up. */
+const PROMPT_MS = 100
+
+/** What the leader has sent on one push stream, and what the follower has acknowledged. */
+export class WatchedStream {
+  sentOffset: number
+  /** The follower was caught up at this time or later. */
+  caughtUpMs = 0
+  unacked: { readonly endOffset: number; readonly bytes: number; readonly sentMs: number }[] = []
+  #promptSinceMs: number
+
+  constructor(sentOffset: number, nowMs: number) {
+    this.sentOffset = sentOffset
+    this.#promptSinceMs = nowMs
+  }
+
+  acknowledged(offset: number, nowMs: number): void {
+    const [oldest] = this.unacked
+    if (oldest === undefined || nowMs - oldest.sentMs > PROMPT_MS) this.#promptSinceMs = nowMs
+    else if (nowMs - this.#promptSinceMs > 4 * PROMPT_MS) this.caughtUpMs = nowMs - 2 * PROMPT_MS
+    this.unacked = this.unacked.filter(({ endOffset }) => endOffset > offset)
+  }
+}
 
 /** A partition's latest request, and what the leader has sent for it since. */
 export interface SessionPartition {

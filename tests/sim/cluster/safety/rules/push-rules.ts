@@ -2,34 +2,11 @@
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { PushConnection, PushMessage, SubscribeMessage } from '../../parts.ts'
-import type { FetchRules, SessionPartition } from './fetch-rules.ts'
+import { type FetchRules, type SessionPartition, WatchedStream } from './fetch-rules.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
 /** The probability that a subscription is preceded by forged copies, as a delayed message would look. */
 const FORGERY_CHANCE = 0.2
-/** A follower that acknowledges each batch within this time keeps up. */
-const PROMPT_MS = 100
-
-/** What the leader has sent on one stream, and what the follower has acknowledged. */
-export class WatchedStream {
-  sentOffset: number
-  /** The follower was caught up at this time or later. */
-  caughtUpMs = 0
-  unacked: { readonly endOffset: number; readonly bytes: number; readonly sentMs: number }[] = []
-  #promptSinceMs: number
-
-  constructor(sentOffset: number, nowMs: number) {
-    this.sentOffset = sentOffset
-    this.#promptSinceMs = nowMs
-  }
-
-  acknowledged(offset: number, nowMs: number): void {
-    const [oldest] = this.unacked
-    if (oldest === undefined || nowMs - oldest.sentMs > PROMPT_MS) this.#promptSinceMs = nowMs
-    else if (nowMs - this.#promptSinceMs > 4 * PROMPT_MS) this.caughtUpMs = nowMs - 2 * PROMPT_MS
-    this.unacked = this.unacked.filter(({ endOffset }) => endOffset > offset)
-  }
-}
 
 interface Subscription {
   readonly message: SubscribeMessage
