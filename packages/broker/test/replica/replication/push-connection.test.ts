@@ -111,6 +111,7 @@ test('a blocked socket causes backpressure, and all buffers return to the pool',
 test.each([
   ['an unknown kind', Buffer.from('0000000109', 'hex')],
   ['an excessive length', Buffer.from('7fffffff02', 'hex')],
+  ['an excessive length before more bytes than the read buffer holds', Buffer.alloc(70_000, 0x7f)],
   ['the end of the input', null]
 ])('%s closes the connection and ends its streams', async (_name, bytes) => {
   const { connection, socket, end, pool } = connect()
