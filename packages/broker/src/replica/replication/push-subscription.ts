@@ -39,6 +39,8 @@ export class PushSubscription {
 
   receive({ records, endOffset, highWatermark, purgeLimit, purgedOffset }: RecordsMessage): void {
     const { replica } = this.#fetchState
+    // An append may roll a segment, whose fsync would block the event loop for as long as the disk is stalled.
+    if (replica.directory.isStalled) return this.end()
     const { truncationCount } = replica
     const step = this.#options.apply({
       errorCode: Errors.NONE.code,
