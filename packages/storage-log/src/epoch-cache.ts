@@ -188,7 +188,8 @@ export class EpochCache {
     const retainedCount = this.#countBelow(endOffset)
     if (retainedCount === this.#startOffsets.length) return
     this.#writer.settle()
-    if ((this.#epochs[retainedCount] as number) <= this.#savedEpoch) return this.truncateFromEnd(endOffset)
+    // The file may list an empty epoch that a later one has replaced in memory.
+    if (this.#savedEpoch > (this.#epochs[retainedCount - 1] ?? -1)) return this.truncateFromEnd(endOffset)
     this.#epochs = this.#epochs.slice(0, retainedCount)
     this.#startOffsets = this.#startOffsets.slice(0, retainedCount)
     this.#writtenEpoch = Math.min(this.#writtenEpoch, this.latestEpoch)

@@ -183,3 +183,18 @@ test('a background write does not restore a leader epoch that was truncated duri
   while (world.tasks.length > 0) await world.completeFsync()
   expect(new EpochCache(world.disk, `${DIRECTORY}/leader-epoch-checkpoint`).latestEpoch).toBe(world.epochs[0])
 })
+
+test('a follower removes a stored empty leader epoch, also after a later empty epoch has replaced it', () => {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  const options = { leaderEpoch: 1, origin: 'client' } as const
+  for (let i = 0; i < 2; i++) append(log, {}, options)
+  log.saveCaches()
+  log.assignEpochStartOffset(2)
+  log.deleteRecordsBefore(1)
+  log.assignEpochStartOffset(3)
+  log.removeEmptyEpochs()
+  append(log, {}, options)
+  log.closeClean()
+  expect(openLog(disk).log.epochOf(2)).toBe(1)
+})
