@@ -1,4 +1,5 @@
 // The replica balancer in whole simulated brokers: joins, drains, pins, the pause switch and the throttle.
+import { decommissionBrokers } from '@streambus/admin'
 import {
   type AlterBalanceRequest,
   alterBalanceApi,
@@ -165,3 +166,48 @@ test('an upgraded cluster balances only after it is enabled and its partitions a
     expect(countsOf(cluster, topic)).toEqual([2, 2])
   })
 })
+
+/** Starts `cluster leave`. The returned function waits for its outcome: `left`, or the error message. */
+function startLeave(cluster: SimCluster, ids: readonly number[], isUnclean: boolean): () => Promise<string> {
+  for (const id of ids) cluster.machine(id).isLeaving = true
+  const options = { isUnclean, isDryRun: false, confirm: async () => true, notify: () => {} }
+  let outcome = ''
+  void decommissionBrokers(cluster.session().client, ids, options).then(
+    () => (outcome = 'left'),
+    (error: Error) => (outcome = error.message)
+  )
+  return () => cluster.until(() => (outcome === '' ? 'cluster leave hangs' : null)).then(() => outcome)
+}
+
+/** No move starts in the first minute of a drain. */
+const SLOW_DRAIN = { 'replica.rebalance.interval.ms': '60000' }
+const marked = (cluster: SimCluster) =>
+  cluster.until(() => (cluster.image.balance.leavingIds.length > 0 ? null : 'no broker is leaving'))
+
+test('--unclean keeps the records of a broker that restarts during its drain', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings: SLOW_DRAIN }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 't', assignment: [[3]] })
+    await cluster.produce({ topic, index: 0 }, ['a'])
+    const outcome = startLeave(cluster, [3], true)
+    await marked(cluster)
+    await cluster.stop('graceful', 3)
+    expect(await outcome()).toContain('no other broker has the records of t-0')
+    cluster.start(3)
+    expect(await cluster.produce({ topic, index: 0 }, ['b'])).toBe(1)
+  })
+)
+
+test('cluster leave fails if a broker rejoins while another one is drained', LIMIT, () =>
+  withSimCluster({ brokers: 4, settings: SLOW_DRAIN }, async cluster => {
+    await cluster.admin.createTopic({ name: 't', assignment: [[4]] })
+    const outcome = startLeave(cluster, [3, 4], false)
+    await marked(cluster)
+    await cluster.stop('graceful', 3)
+    await cluster.until(() => (cluster.image.brokers.has(3) ? 'broker 3 is registered' : null))
+    await cluster.sleep(5_000)
+    cluster.start(3)
+    await cluster.until(() => (cluster.image.brokers.has(3) ? null : 'broker 3 has not rejoined'))
+    await cluster.admin.setConfig(null, 'replica.rebalance.interval.ms', '1000')
+    expect(await outcome()).toMatch(/broker 3.*joined again/)
+  })
+)

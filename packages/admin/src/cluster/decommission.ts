@@ -88,13 +88,24 @@ export async function decommissionBrokers(
     // The controller drains at the pace of balancing, but only while all brokers are live.
     const canDrain = balance !== null && (await describeCluster(cluster)).brokers.every(({ isThere }) => isThere)
     if (canDrain) await awaitDrain(cluster, id, options.notify)
-    moves.push(...(await removeBroker(decommission, cluster, id)))
+    // A drain can take hours. A restart of the broker during it must not discard records that were available before.
+    const isUnclean = options.isUnclean && offlinePartitionsOn(state, id).length > 0
+    moves.push(...(await removeBroker({ ...decommission, isUnclean }, cluster, id)))
   }
+  if (memberIds.length > 1) await requireNotRejoined(cluster, memberIds)
   // An earlier run may have unregistered a broker that is still a voter.
   if (options.isStrict) for (const id of ids) await awaitVoterRemoval(options, cluster, id)
   const movedFrom = (id: number): number =>
     new Set(moves.filter(({ replicas }) => replicas.includes(id)).map(partitionName)).size
   return new Map(ids.map(id => [id, { moved: movedFrom(id), wasMember: memberIds.includes(id) }]))
+}
+
+/** A broker that was unregistered while it was down joins again if it starts while the other brokers are drained. */
+async function requireNotRejoined(cluster: ClusterClient, ids: readonly number[]): Promise<void> {
+  const rejoined = (await readClusterState(cluster)).brokers.find(({ id }) => ids.includes(id))
+  if (rejoined === undefined) return
+  const problem = 'it has restarted and joined again: repeat the command'
+  throw new BrokerError(Errors.INVALID_REQUEST, `broker ${rejoined.id}`, problem)
 }
 
 /** Reassigns all remaining replicas of the broker at once, and unregisters it. Returns the reassignments. */
