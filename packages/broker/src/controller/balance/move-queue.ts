@@ -8,8 +8,8 @@ import { isReassigning, targetReplicas } from '../reassignment.ts'
 import { type BalanceSurvey, hasTarget, isDraining, partitionOf, type Sizes } from './survey.ts'
 
 /**
- * A move ends with a new leader epoch, after which librdkafka pauses the partition for up to 500 ms. To delay less than
- * 1 % of the records, each interval allows new epochs for this share of the non-empty partitions, and at least `min`.
+ * A move ends with a new leader epoch, so the partition's clients refresh their metadata and retry. To delay few
+ * records, each interval allows new epochs for this share of the non-empty partitions, and at least `min`.
  */
 const EPOCHS_PER_INTERVAL = { share: 0.01, min: 0.25 }
 
