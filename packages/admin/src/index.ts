@@ -38,6 +38,7 @@ export {
   type ReassignmentPlan,
   submitReassignments,
   throttleUpdate,
+  unchangedTargets,
   withBytesToCopy
 } from './cluster/reassignments.ts'
 export { deleteGroups, deleteOffsets, deleteShareGroups, type FailedDeletion } from './groups/delete-groups.ts'

@@ -74,6 +74,21 @@ export function planAssignment(state: Assignment, request: ChangeArguments['reas
   return { kind: 'planned', moves }
 }
 
+/**
+ * The partitions of `topics` (all topics if empty) that `moves` leaves in place, with their replicas as the target.
+ * Submitting them pins them, so that balancing does not move them off the brokers that the user has named.
+ */
+export function unchangedTargets(
+  state: Assignment,
+  topics: readonly string[],
+  moves: readonly PlannedMove[]
+): ReassignmentTarget[] {
+  const movedNames = new Set(moves.map(partitionName))
+  return finalAssignment(state)
+    .filter(each => (topics.length === 0 || topics.includes(each.topic)) && !movedNames.has(partitionName(each)))
+    .map(({ topic, index, replicas }) => ({ topic, index, target: replicas }))
+}
+
 export function candidatesOf(brokers: Assignment['brokers']): Candidate[] {
   return brokers.map(({ id: nodeId, rack }) => ({ nodeId, rack }))
 }

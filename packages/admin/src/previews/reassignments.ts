@@ -9,11 +9,13 @@ import {
 } from '../changes/changes.ts'
 import { BALANCING_SWITCH, balancingUpdate } from '../cluster/balance.ts'
 import {
+  type Assignment,
   alterReassignments,
   planAssignment,
   REPLICATION_THROTTLE,
   type ReassignmentTarget,
-  throttleUpdate
+  throttleUpdate,
+  unchangedTargets
 } from '../cluster/reassignments.ts'
 import type { PlannedMove } from '../cluster/replica-plan.ts'
 import { counted } from '../format.ts'
@@ -39,7 +41,8 @@ const ERRORS_SHOWN = 10
 type ReassignChange = ChangeOf<'reassign'>
 
 export async function planReassignment(context: TaskContext, change: ReassignChange): Promise<Plan> {
-  const moves = plannedMoves(context, change)
+  const assignment = assignmentOf(context, change)
+  const moves = plannedMoves(assignment, change)
   if (moves.length === 0) throw new ChangeRejected('Nothing would change: the replicas are already placed this way.')
   const partitionsToCopy = moves.map(({ topic, index, replicas, target }) => {
     const { id: topicId, partitions } = requireTopic(context, topic)
@@ -58,6 +61,7 @@ export async function planReassignment(context: TaskContext, change: ReassignCha
     basis: [...new Set(partitionsToCopy.map(({ topicId }) => topicId))],
     async apply() {
       await applyTargets(context, moves, change.brokers === null)
+      if (change.brokers !== null) await applyTargets(context, unchangedTargets(assignment, change.topics, moves))
       return `Started the reassignment of ${counted(moves.length, 'partition')}.`
     }
   }
@@ -172,7 +176,7 @@ function topicsOf(
   return { all, chosen: all.filter(({ name }) => names.length === 0 || names.includes(name)) }
 }
 
-function plannedMoves(context: TaskContext, change: ReassignChange): readonly PlannedMove[] {
+function assignmentOf(context: TaskContext, change: ReassignChange): Assignment {
   const partitions = topicsOf(context, change.topics).all.flatMap(({ name: topic, partitions: topicPartitions }) =>
     topicPartitions.map(({ index, replicas, adding = [], removing = [] }) => ({
       topic,
@@ -186,10 +190,11 @@ function plannedMoves(context: TaskContext, change: ReassignChange): readonly Pl
     .map(({ nodeId: id, rack, isFenced }) => ({ id, rack, isThere: !isFenced }))
     .sort((a, b) => a.id - b.id)
   const moves = partitions.filter(({ removing }) => removing.length > 0)
-  const outcome = planAssignment(
-    { brokers, partitions, moves, leavingIds: context.balance?.()?.leavingIds ?? [] },
-    change
-  )
+  return { brokers, partitions, moves, leavingIds: context.balance?.()?.leavingIds ?? [] }
+}
+
+function plannedMoves(assignment: Assignment, change: ReassignChange): readonly PlannedMove[] {
+  const outcome = planAssignment(assignment, change)
   switch (outcome.kind) {
     case 'planned':
       return outcome.moves
@@ -243,6 +248,7 @@ async function applyTargets(
   targets: readonly ReassignmentTarget[],
   isPlanned = false
 ): Promise<void> {
+  if (targets.length === 0) return
   const { response, failures } = await alterReassignments(sender, targets, { timeoutMs: TIMEOUT_MS, isPlanned })
   requireSuccess([response])
   const errors = failures.map(failure => `${failure.name}: ${errorText(failure)}`)

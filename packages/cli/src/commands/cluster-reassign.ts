@@ -11,6 +11,7 @@ import {
   readStateForChange,
   submitReassignments,
   throttleUpdate,
+  unchangedTargets,
   withBytesToCopy
 } from '@streambus/admin'
 import { counted, formatBytes } from '@streambus/admin/format'
@@ -73,11 +74,14 @@ async function applyThrottle(call: Call<ReassignOptions>, cluster: ClusterClient
 
 async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, state: ClusterState): Promise<number> {
   const { io, options } = call
-  const leavingIds = leavingIdsOf(await readBalance(cluster, state))
-  const plan = await withBytesToCopy(cluster, state, plannedMoves(call, state, leavingIds))
+  const balance = await readBalance(cluster, state)
+  const plan = await withBytesToCopy(cluster, state, plannedMoves(call, state, leavingIdsOf(balance)))
   const isBegun = plan.moves.length > 0 && (await confirmPlan(call, plan))
-  if (isBegun || plan.moves.length === 0) await applyThrottle(call, cluster)
+  const isAccepted = isBegun || plan.moves.length === 0
+  if (isAccepted) await applyThrottle(call, cluster)
   if (isBegun) await submitReassignments(cluster, plan.moves, { isPlanned: options.brokers === undefined })
+  if (isAccepted && !options.dryRun && options.brokers !== undefined && balance !== null)
+    await submitReassignments(cluster, unchangedTargets(state, call.args, plan.moves))
   if (isBegun && options.watch) await awaitReassignments(cluster, plan.moves, message => io.stderr.line(message))
   if (options.json) printJson(io.stdout, { ...plan, isBegun })
   else if (plan.moves.length === 0) io.stdout.line('nothing to reassign: the current assignment already matches')
@@ -89,7 +93,7 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
         : `started reassigning ${partitionsText}; \`streambus cluster status\` shows the progress`
     )
   }
-  return isBegun || options.dryRun || plan.moves.length === 0 ? ExitCode.ok : ExitCode.failure
+  return isAccepted || options.dryRun ? ExitCode.ok : ExitCode.failure
 }
 
 /** Throws UsageError or BrokerError if the reassignment is not possible. */

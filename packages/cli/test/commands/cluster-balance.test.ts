@@ -38,7 +38,12 @@ describe('on five brokers', { timeout: 120_000 }, () => {
     await output('cluster reassign orders --replicas 3 --yes --watch')
     expect(await balance()).toMatchObject({ pinnedPartitions: 0 })
     await output('cluster reassign orders --brokers 3,4,5 --yes --watch')
-    expect((await balance()).pinnedPartitions).toBeGreaterThan(0)
+    expect(await balance()).toMatchObject({ pinnedPartitions: 5 })
+    await balance('unpin orders --yes')
+    await output('cluster reassign orders --brokers 3,4,5 --dry-run')
+    expect(await balance()).toMatchObject({ pinnedPartitions: 0 })
+    expect(await output('cluster reassign orders --brokers 3,4,5')).toContain('nothing to reassign')
+    expect(await balance()).toMatchObject({ pinnedPartitions: 5 })
     expect(await balance('unpin orders --yes')).toMatchObject({ pinnedPartitions: 0 })
   })
 
