@@ -57,6 +57,17 @@ test('what was bundled does as the sources, until one changes', () => {
   expect(() => run(COMMAND)).toThrow('word.ts')
 })
 
+test('a bundle is outdated after a change to a source that only re-exports', () => {
+  write('packages/cli/package.json', '{ "type": "module", "sideEffects": false }')
+  write('packages/cli/src/word.ts', "export { word } from './index.ts'")
+  write('packages/cli/src/index.ts', "export { one as word } from './words.ts'")
+  write('packages/cli/src/words.ts', "export const [one, two] = ['one', 'two']")
+  run('tools/package/for-clone.mjs')
+  expect(run(COMMAND)).toMatch(/^bundle one/)
+  write('packages/cli/src/index.ts', "export { two as word } from './words.ts'")
+  expect(run(COMMAND)).toMatch(/^sources two/)
+})
+
 /** Runs the two commands of `npm start`, and returns the output of both. */
 function npmStart(): string {
   const setup = path.join(fs.realpathSync(clone.path), 'tools/setup.mjs')

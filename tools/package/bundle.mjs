@@ -100,7 +100,7 @@ function levelBinaries(folder, isInstalled) {
 }
 
 /** Bundles these sources, each named by its place in `packages/`, into files of the same names below `folder`, with the parts that they share. What they find beside them is below `home`. */
-export async function bundle(sources, folder, home = folder) {
+export async function bundle(sources, folder, home = folder, plugins = []) {
   const { rolldown } = await import('rolldown')
   const parts = await rolldown({
     input: Object.fromEntries(sources.map(file => [file.replace(/\.[jt]s$/, ''), path.join(PACKAGES, file)])),
@@ -109,7 +109,7 @@ export async function bundle(sources, folder, home = folder) {
     // What a carried library needs comes with it.
     external: (id, importer = '', isResolved) =>
       !isResolved && importer.startsWith(PACKAGES) && !OURS.test(id) && !path.isAbsolute(id) && !CARRIED.test(id),
-    plugins: [places(folder, home, sources), levelBinaries(folder, folder === home)]
+    plugins: [places(folder, home, sources), levelBinaries(folder, folder === home), ...plugins]
   })
   // A clone gets new files beside those that its brokers run from. for-clone.mjs writes them.
   const ending = folder === home ? '.js' : '-[hash].js'

@@ -39,9 +39,21 @@ const startedMs = Date.now()
 for (const file of fs.globSync('**/*.js', { cwd: folder }).map(name => path.join(folder, name))) {
   if (fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs < startedMs - KEPT_MS) fs.rmSync(file, { force: true })
 }
-const output = await bundle(['cli/src/main.ts', 'testkit/src/agent/child.ts'], folder, PACKAGES)
+// The manifests and the bundler's options also determine the bundle.
+const sources = new Set(
+  fs
+    .globSync(['*/package.json', '../tools/package/bundle.mjs'], { cwd: PACKAGES })
+    .map(name => path.join(PACKAGES, name))
+)
+// The output does not list the modules that contribute no code, such as those that only re-export.
+const collectSources = {
+  name: 'collect-sources',
+  buildEnd() {
+    for (const id of this.getModuleIds()) if (id.startsWith(PACKAGES)) sources.add(id)
+  }
+}
+const output = await bundle(['cli/src/main.ts', 'testkit/src/agent/child.ts'], folder, PACKAGES, [collectSources])
 for (const { fileName, code } of output) writeAtomically(path.join(folder, fileName), code)
-const sources = new Set(output.flatMap(({ moduleIds = [] }) => moduleIds).filter(id => id.startsWith(PACKAGES)))
 // npm rewrites this file whenever it installs libraries, some of which the bundle contains.
 const installed = path.join(LIBRARIES, '.package-lock.json')
 if (fs.existsSync(installed)) sources.add(installed)
