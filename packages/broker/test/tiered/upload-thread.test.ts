@@ -1,8 +1,9 @@
 // Uploads in the real thread, to a directory and to a mock of S3.
 import fs from 'node:fs'
 import { pathToFileURL } from 'node:url'
+import { WorkerThread } from '@streambus/base/node'
 import { stampOffsetAndEpoch } from '@streambus/protocol/records'
-import { tempDir } from '@streambus/testkit'
+import { ManualClock, tempDir } from '@streambus/testkit'
 import {
   type SegmentSummary,
   StoreError,
@@ -21,7 +22,7 @@ test.for(['file', 's3'])("the thread uploads only to the cluster's %s store, and
   const [directory, mock] = [tempDir('upload'), await new MockS3().start()]
   const store = await openStore(kind === 's3' ? mock.url('p') : pathToFileURL(`${directory.path}/store`).href)
   const requests: StoreRequest[] = []
-  const bulk = workerUploads(request => void requests.push(request))
+  const bulk = workerUploads(request => void requests.push(request), new ManualClock())
   onTestFinished(() => {
     bulk.stop()
     store.close()
@@ -54,3 +55,21 @@ test.for(['file', 's3'])("the thread uploads only to the cluster's %s store, and
   fs.rmSync(path)
   expect(await bulk.putSegment(job)).toBeNull()
 })
+
+test.for(['putSegment', 'checkRange'] as const)(
+  'a thread that fails in %s gets no range for ten minutes',
+  async task => {
+    const clock = new ManualClock()
+    const bulk = workerUploads(() => {}, clock)
+    const { bytesMin } = bulk
+    vi.spyOn(WorkerThread.prototype, 'call')
+      .mockRejectedValueOnce(new StoreError('unavailable', 'outage'))
+      .mockRejectedValueOnce(new Error('cannot start'))
+    await expect(bulk[task]({} as never)).rejects.toThrow('outage')
+    expect(bulk.bytesMin).toBe(bytesMin)
+    await expect(bulk[task]({} as never)).rejects.toThrow('cannot start')
+    expect(bulk.bytesMin).toBe(Number.POSITIVE_INFINITY)
+    clock.advance(600_000)
+    expect(bulk.bytesMin).toBe(bytesMin)
+  }
+)

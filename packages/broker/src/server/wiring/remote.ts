@@ -55,7 +55,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
   })
   // A thread cannot reach an injected store.
   const hasThread = context.hasBulkThreads === true && open === openStore
-  const bulk = hasThread ? workerUploads(onRequest) : inlineUploads(context.disk, clock, stores)
+  const bulk = hasThread ? workerUploads(onRequest, clock) : inlineUploads(context.disk, clock, stores)
   const uploader = new Uploader({ ...context, bulk, stores, probe, suspectSegment })
   const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => probe.storeChecked(problem) })
   const backup = new ContinuousBackup({ ...context, bulk, stores, probe, suspectSegment })

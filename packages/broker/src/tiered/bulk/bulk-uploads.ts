@@ -11,14 +11,16 @@ const WORKER_BYTES_MIN = 64 * 1024
 /** Low enough for the small logs of a simulation to have ranges on both sides of the limit. */
 const INLINE_BYTES_MIN = 512
 const SLICE_MS = 2
+/** After the thread fails, the event loop uploads for this long, because a new thread may fail too. */
+const FALLBACK_MS = 600_000
 
 export interface BulkUploads extends UploadTasks {
-  /** The size of the smallest range to pass to a task. */
+  /** The size of the smallest range to pass to a task. Infinite while the thread must not be used. */
   readonly bytesMin: number
   stop(): void
 }
 
-export function workerUploads(onRequest: (request: StoreRequest) => void): BulkUploads {
+export function workerUploads(onRequest: (request: StoreRequest) => void, clock: Clock): BulkUploads {
   const thread = new WorkerThread<UploadTasks, StoreRequest>({
     name: 'upload',
     url: new URL('./worker-main.ts', import.meta.url),
@@ -26,10 +28,18 @@ export function workerUploads(onRequest: (request: StoreRequest) => void): BulkU
       name === 'StoreError' ? new StoreError(kind as StoreErrorKind, message) : new Error(message),
     onEvent: onRequest
   })
+  let fallbackUntilMs = Number.NEGATIVE_INFINITY
+  // The attempt still fails, because its PUT may yet arrive, so the retry needs another key.
+  const onError = (error: unknown): never => {
+    if (!(error instanceof StoreError)) fallbackUntilMs = clock.monotonicMs() + FALLBACK_MS
+    throw error
+  }
   return {
-    bytesMin: WORKER_BYTES_MIN,
-    putSegment: job => thread.call('putSegment', job),
-    checkRange: job => thread.call('checkRange', job),
+    get bytesMin(): number {
+      return clock.monotonicMs() < fallbackUntilMs ? Number.POSITIVE_INFINITY : WORKER_BYTES_MIN
+    },
+    putSegment: job => thread.call('putSegment', job).catch(onError),
+    checkRange: job => thread.call('checkRange', job).catch(onError),
     putPack: job => thread.call('putPack', job),
     stop: () => thread.stop()
   }
