@@ -1,6 +1,7 @@
 // The continuous backup's cuts (restore points) on five brokers: consistency, continuation, cost and outages.
 import { holdCommitsApi } from '@streambus/protocol'
-import { expect, test, vi } from 'vitest'
+import { TailCache } from '@streambus/storage-log'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { applyDamage } from '../../../safety/damage.ts'
 import { type Entry, PartitionLedger } from '../../../safety/ledger.ts'
 import { TransactionalProducer } from '../../../safety/producers.ts'
@@ -336,9 +337,16 @@ test('a broker that stalls during the hold delays commits for at most two second
     expect(cluster.nowMs - beganMs).toBeGreaterThan(1_000)
   }, OFTEN))
 
+/** Otherwise the backup would get an intact copy of a recent batch from memory. */
+function disableTailCache(): void {
+  const spy = vi.spyOn(TailCache.prototype, 'read').mockReturnValue(false)
+  onTestFinished(() => spy.mockRestore())
+}
+
 test('a corrupt local batch is never uploaded, and stops the cuts only if the store lacks it', () =>
   withSimCluster({ brokers: 1, settings: { ...OFTEN, 'remote.storage.url': STORE_URL } }, async cluster => {
     const orders = await createPartition(cluster, 'orders', [1])
+    disableTailCache()
     const corruptLastBatch = (): void => {
       const { log } = cluster.machine(1).running!.partitions.find('orders', 0)!
       const path = `${log.directory}/00000000000000000000.log`
@@ -370,6 +378,7 @@ test.each([
     vi.spyOn(running!.partitions.find('orders', 0)!.log, 'checkAll').mockImplementation(function* () {})
     await nextCut(cluster)
     await cluster.produce(orders, ['a'])
+    disableTailCache()
     const firstBytes = disk.sizeOf(path)!
     await cluster.produce(orders, ['b'])
     disk.flipBit(path, firstBytes + position, 2)
