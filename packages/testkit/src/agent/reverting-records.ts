@@ -7,7 +7,7 @@ type RecordOf<Type> = MetadataRecord & { readonly type: Type }
 /** A topic's metadata without its id and epochs. Empty topics with equal templates look the same to a test. */
 export interface TopicTemplate {
   readonly name: string
-  readonly partitions: Pick<RecordOf<'partition'>, 'leader' | 'replicas' | 'isr'>[]
+  readonly partitions: Pick<RecordOf<'partition'>, 'leader' | 'replicas' | 'isr' | 'isMovable'>[]
   readonly configs: RecordOf<'config'>[]
 }
 
@@ -18,8 +18,8 @@ export function topicTemplates(snapshot: readonly MetadataRecord[]): Map<string,
     if (record.type === 'topic') topics.push({ name: record.name, partitions: [], configs: [] })
     else if (record.type === 'config' && record.resource === 'topic') topics.at(-1)?.configs.push(record)
     else if (record.type === 'partition') {
-      const { leader, replicas, isr } = record
-      topics.at(-1)?.partitions.push({ leader, replicas, isr })
+      const { leader, replicas, isr, isMovable } = record
+      topics.at(-1)?.partitions.push({ leader, replicas, isr, ...(isMovable && { isMovable }) })
     }
   }
   return new Map(topics.map(topic => [topic.name, topic]))
@@ -27,9 +27,10 @@ export function topicTemplates(snapshot: readonly MetadataRecord[]): Map<string,
 
 /** The metadata records that create an empty topic with its preferred leaders. Every broker must be live. */
 export function topicRecords({ name, partitions, configs }: TopicTemplate, id: string): MetadataRecord[] {
-  const partitionRecords = partitions.map(({ replicas }, index): MetadataRecord => {
+  const partitionRecords = partitions.map((partition, index): MetadataRecord => {
+    const { replicas } = partition
     const state = { leader: replicas[0] ?? -1, leaderEpoch: 0, partitionEpoch: 0, replicas, isr: replicas }
-    return { type: 'partition', topicId: id, index, ...state, directories: replicas.map(() => '') }
+    return { type: 'partition', topicId: id, index, ...partition, ...state, directories: replicas.map(() => '') }
   })
   return [{ type: 'topic', name, id }, ...partitionRecords, ...configs]
 }
