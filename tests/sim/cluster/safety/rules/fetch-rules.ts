@@ -19,7 +19,9 @@ export class WatchedStream {
   /** The follower was caught up at this time or later. */
   caughtUpMs = 0
   unacked: { readonly endOffset: number; readonly bytes: number; readonly sentMs: number }[] = []
+  /** Since when acknowledgements have been prompt and frequent. An idle follower is judged by its fetches. */
   #promptSinceMs: number
+  #lastAckMs = 0
 
   constructor(sentOffset: number, nowMs: number) {
     this.sentOffset = sentOffset
@@ -28,8 +30,10 @@ export class WatchedStream {
 
   acknowledged(offset: number, nowMs: number): void {
     const [oldest] = this.unacked
-    if (oldest === undefined || nowMs - oldest.sentMs > PROMPT_MS) this.#promptSinceMs = nowMs
+    if (oldest === undefined || nowMs - Math.min(oldest.sentMs, this.#lastAckMs) > PROMPT_MS)
+      this.#promptSinceMs = nowMs
     else if (nowMs - this.#promptSinceMs > 4 * PROMPT_MS) this.caughtUpMs = nowMs - 2 * PROMPT_MS
+    this.#lastAckMs = nowMs
     this.unacked = this.unacked.filter(({ endOffset }) => endOffset > offset)
   }
 }
