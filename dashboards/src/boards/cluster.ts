@@ -201,15 +201,20 @@ const replication = section('Replication', [
     unit: 'none',
     width: 6
   }),
+  timeseries('Pushed Partitions', {
+    description: 'Followers fetch the other partitions, such as those with large batches or no writes.',
+    queries: [{ expr: sum(gauge(m.replicaPushStreams), ['peer']), legend: 'to broker {{peer}}' }],
+    width: 8
+  }),
   timeseries('Balancing State', {
     queries: [{ expr: max(gauge(m.balanceState), ['state']) }],
     unit: 'none',
-    width: 12
+    width: 8
   }),
   timeseries('Remaining Balancing Reassignments', {
     queries: [{ expr: max(gauge(m.balanceRemaining)), legend: 'remaining' }],
     unit: 'none',
-    width: 12
+    width: 8
   }),
   timeseries('Leader Election Duration', {
     description: 'Time that partitions spent without a leader.',

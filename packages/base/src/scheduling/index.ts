@@ -4,6 +4,7 @@ export { SharedResult } from './shared-result.ts'
 export { backoffMs, Sleeper, sleep, waitAtMost } from './sleep.ts'
 export {
   BackgroundTasks,
+  lockstepQueue,
   runInLockstep,
   runSliced,
   type SteppedWork,

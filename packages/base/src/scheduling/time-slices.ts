@@ -77,6 +77,21 @@ export async function runInLockstep(clock: Clock, tasks: Iterable<SteppedWork>):
   }
 }
 
+/** Returns a function that queues a task for `runInLockstep`, so that tasks added one by one share its fsync limit. */
+export function lockstepQueue(clock: Clock): (task: SteppedWork) => void {
+  const tasks: SteppedWork[] = []
+  const drain = async (): Promise<void> => {
+    while (tasks.length > 0) {
+      const running = tasks.slice(0, CONCURRENT_FSYNCS_MAX)
+      await runInLockstep(clock, running)
+      tasks.splice(0, running.length)
+    }
+  }
+  return task => {
+    if (tasks.push(task) === 1) void drain()
+  }
+}
+
 interface PendingSync {
   readonly work: SteppedWork
   readonly wait: () => Promise<void>

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { BackgroundTasks } from '../../src/scheduling/time-slices.ts'
+import { BackgroundTasks, lockstepQueue } from '../../src/scheduling/time-slices.ts'
 
 /** A clock that tasks can advance from inside a timer callback. */
 class BusyClock extends ManualClock {
@@ -87,4 +87,19 @@ test('nothing happens after a stop', () => {
   sliced.stop()
   clock.advance(1_000)
   expect([done.length, clock.timerCount]).toEqual([5, 0])
+})
+
+test('a lockstep queue runs every task, at most eight at a time', async () => {
+  const enqueue = lockstepQueue(new ManualClock())
+  const counts = { running: 0, runningMax: 0, done: 0 }
+  function* task() {
+    counts.runningMax = Math.max(counts.runningMax, ++counts.running)
+    yield () => Promise.resolve()
+    counts.running--
+    counts.done++
+  }
+  for (const done of [30, 60]) {
+    for (let i = 0; i < 30; i++) enqueue(task())
+    await expect.poll(() => counts).toEqual({ running: 0, runningMax: 8, done })
+  }
 })

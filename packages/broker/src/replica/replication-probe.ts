@@ -41,6 +41,8 @@ export interface PeerState {
   /** The lag of the follower's slowest replica among the partitions that this broker leads. */
   readonly lagMessages: number
   readonly lagMs: number
+  /** The number of partitions whose batches this broker pushes to the follower. */
+  readonly pushStreams: number
 }
 
 /** Another quorum member, as the leader sees it. */

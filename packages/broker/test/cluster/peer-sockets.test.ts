@@ -1,9 +1,12 @@
 import type net from 'node:net'
+import { BufferPool } from '@streambus/base'
 import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
 import { plainSockets, type Sockets, tlsSockets } from '@streambus/raft/network'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { peerSockets } from '../../src/cluster/peer-sockets.ts'
+import { readAllInto } from '../../src/net/acceptor.ts'
+import { PushConnection } from '../../src/replica/replication/push-connection.ts'
 
 const clock = new ManualClock(Date.now())
 const caOptions = { fromMs: clock.wallMs(), days: 3_650 }
@@ -66,6 +69,25 @@ test('only brokers with the same CA can connect to each other', async () => {
       '1: 127.0.0.1 ERR_SSL_WRONG_VERSION_NUMBER'
     ])
   } finally {
+    close()
+  }
+})
+
+test('a pushed batch that spans many TLS records arrives whole', async () => {
+  const options = { clock, pool: new BufferPool(1 << 24), readInto: readAllInto, onSubscribe: () => false }
+  const { promise, resolve, reject } = Promise.withResolvers<string>()
+  const { address, close } = await (await sockets(2)).listen('127.0.0.1:0', socket => {
+    const { inbound } = new PushConnection(1, socket, options)
+    inbound.set(1, { receive: ({ records }) => resolve(records.toString()), end: reject })
+  })
+  const leader = new PushConnection(2, (await sockets(1)).dial(address), options)
+  try {
+    const records = Buffer.alloc(200_000, 'batch')
+    const offsets = { endOffset: 1, highWatermark: 0, purgeLimit: 0, purgedOffset: 0 }
+    leader.send({ kind: 'records', streamId: 1, ...offsets, records })
+    expect(await promise).toBe(records.toString())
+  } finally {
+    leader.close()
     close()
   }
 })

@@ -53,6 +53,11 @@ export const replicationMetrics = {
       'streambus_isr_update_failures_total',
       'ISR changes that the controller rejected or did not respond to.'
     ),
+    replicaPushStreams: gauge(
+      'streambus_replica_push_streams',
+      'Partitions whose batches this leader pushes to each follower (peer). The follower fetches the others.',
+      peer
+    ),
     replicaMaxLagMessages: gauge(
       'streambus_replica_max_lag_messages',
       'Largest lag in records of each follower (peer), over the partitions led by this broker.',

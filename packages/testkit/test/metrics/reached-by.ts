@@ -143,6 +143,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'isrShrinks',
     'isrExpands',
     'isrUpdateFailures',
+    'replicaPushStreams',
     'replicaMaxLagMessages',
     'replicaMaxLagSeconds',
     'replicaFetchFailures',

@@ -184,10 +184,11 @@ function bindRaftTraffic({ cells }: BrokerMetrics): QuorumTrafficProbe {
 
 /** Rebuilds the per-peer gauges, so that a removed broker does not keep its last lag. */
 function collectPeers({ cells }: BrokerMetrics, { peers, members, reassigning }: ReplicationState): void {
-  const { replicaMaxLagMessages, replicaMaxLagSeconds, raftPeerLag, raftPeerContact } = cells
-  for (const family of [replicaMaxLagMessages, replicaMaxLagSeconds]) family.clear()
+  const { replicaMaxLagMessages, replicaMaxLagSeconds, replicaPushStreams, raftPeerLag, raftPeerContact } = cells
+  for (const family of [replicaMaxLagMessages, replicaMaxLagSeconds, replicaPushStreams]) family.clear()
   for (const family of [raftPeerLag, raftPeerContact]) family.clear()
-  for (const { peer, lagMessages, lagMs } of peers) {
+  for (const { peer, lagMessages, lagMs, pushStreams } of peers) {
+    replicaPushStreams.child(String(peer)).set(pushStreams)
     replicaMaxLagMessages.child(String(peer)).set(lagMessages)
     replicaMaxLagSeconds.child(String(peer)).set(lagMs / 1000)
   }

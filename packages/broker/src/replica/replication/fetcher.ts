@@ -101,9 +101,15 @@ export class Fetcher {
     this.#requestWhenDurable(fetchState)
   }
 
-  /** Sends a request that reports the partition's new log start. */
+  /**
+   * Reports the partition's new log start, unless a request soon does so anyway. An extra request for a busy partition
+   * would discard the response in flight, and the leader would suspect its batches of corruption.
+   */
   logStartMoved(fetchState: FollowerFetchState): void {
-    this.#requestAfter(fetchState, 0)
+    const { lastRequestNumber } = fetchState
+    this.#options.clock.after(BACKOFF_MS_MIN, () => {
+      if (fetchState.lastRequestNumber === lastRequestNumber) this.#requestIfFollowed(fetchState)
+    })
   }
 
   remove(fetchState: FollowerFetchState): void {
@@ -337,10 +343,12 @@ export class Fetcher {
   }
 
   #requestAfter(fetchState: FollowerFetchState, delayMs: number): void {
-    this.#options.clock.after(delayMs, () => {
-      const { topicId, index } = fetchState.replica
-      if (!this.#isClosed && this.#followed.get(topicId, index) === fetchState) this.#requestWhenDurable(fetchState)
-    })
+    this.#options.clock.after(delayMs, () => this.#requestIfFollowed(fetchState))
+  }
+
+  #requestIfFollowed(fetchState: FollowerFetchState): void {
+    const { topicId, index } = fetchState.replica
+    if (!this.#isClosed && this.#followed.get(topicId, index) === fetchState) this.#requestWhenDurable(fetchState)
   }
 
   /** The leader is unreachable or has lost the session. After a backoff, a new session lists all partitions. */

@@ -1,6 +1,6 @@
 // The follower state of one replica: builds its fetch requests and applies the responses.
 import { assert, DiskError, isFaultAt, mark } from '@streambus/base'
-import { runInLockstep } from '@streambus/base/scheduling'
+import type { SteppedWork } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
 import { AppendError, isUnreadable } from '@streambus/storage-log'
 import type { DiscardedRecords } from '../discarded-records.ts'
@@ -38,6 +38,12 @@ export interface FollowerEvents {
   invalidBatch(replica: Replica, error: AppendError): void
 }
 
+/** Lets a follower move its log start with asynchronous fsyncs, during which replication continues. */
+interface BackgroundLogStart {
+  run(work: SteppedWork): void
+  onMoved(fetchState: FollowerFetchState): void
+}
+
 /**
  * Follows `leader` in one epoch. A fetch offset confirms that all records below it are durable, so the follower fetches
  * again only after the fsync of the last response.
@@ -56,8 +62,8 @@ export class FollowerFetchState {
   readonly isWithdrawn: boolean
   readonly #events: FollowerEvents
   readonly #onDurable: () => void
-  /** Null once following has ended. */
-  #onLogStartMoved: ((fetchState: FollowerFetchState) => void) | null
+  readonly #backgroundLogStart: BackgroundLogStart | undefined
+  #isEnded = false
   #isStoringLogStart = false
   /**
    * The follower began with an empty log in this leader epoch, so the leader has kept every tombstone and marker that
@@ -80,11 +86,11 @@ export class FollowerFetchState {
       readonly leaderEpoch: number
       readonly events: FollowerEvents
       readonly onDurable: (fetchState: FollowerFetchState) => void
-      /** Called when the log start has moved in the background. Default: `accept` moves it, with blocking fsyncs. */
-      readonly onLogStartMoved?: (fetchState: FollowerFetchState) => void
+      /** Default: `accept` moves the log start, with blocking fsyncs. */
+      readonly backgroundLogStart?: BackgroundLogStart
     }
   ) {
-    this.#onLogStartMoved = options.onLogStartMoved ?? null
+    this.#backgroundLogStart = options.backgroundLogStart
     this.replica = replica
     replica.startFetching()
     this.isWithdrawn = replica.repairState !== 'fetching'
@@ -129,7 +135,7 @@ export class FollowerFetchState {
 
   /** Stops following. No response may be appended after this. */
   end(): void {
-    this.#onLogStartMoved = null
+    this.#isEnded = true
     this.replica.detachFollower(this.#onDurable)
   }
 
@@ -392,20 +398,20 @@ export class FollowerFetchState {
     if (offset <= log.logStartOffset || offset > highWatermark) return false
     if (isFaultAt('a follower cannot move its log start')) return false
     // A follower outside the ISR does not wait, because it can join only with the leader's current log start.
-    if (this.#onLogStartMoved === null || !this.replica.isInIsr) return this.#deleteBefore(offset)
-    if (!this.#isStoringLogStart) void this.#storeLogStart(offset)
+    if (this.#backgroundLogStart === undefined || !this.replica.isInIsr) return this.#deleteBefore(offset)
+    if (this.#isStoringLogStart) return false
+    this.#isStoringLogStart = true
+    this.#backgroundLogStart.run(this.#storeLogStart(offset, this.replica.truncationCount))
     return false
   }
 
-  /** Moves the log start with asynchronous fsyncs, during which replication continues. */
-  async #storeLogStart(offset: number): Promise<void> {
+  /** The work can wait in a queue, so the replica may change before it begins, and again during its fsyncs. */
+  *#storeLogStart(offset: number, truncationCount: number): SteppedWork {
     const { replica } = this
-    const { truncationCount } = replica
-    this.#isStoringLogStart = true
-    await runInLockstep(replica.clock, [replica.prepareLogStart(offset)])
+    const isCurrent = (): boolean => !this.#isEnded && !replica.isClosed && replica.truncationCount === truncationCount
+    if (isCurrent()) yield* replica.prepareLogStart(offset)
     this.#isStoringLogStart = false
-    if (this.#onLogStartMoved === null || replica.isClosed || replica.truncationCount !== truncationCount) return
-    if (this.#deleteBefore(offset)) this.#onLogStartMoved(this)
+    if (isCurrent() && this.#deleteBefore(offset)) this.#backgroundLogStart?.onMoved(this)
   }
 
   #deleteBefore(offset: number): boolean {

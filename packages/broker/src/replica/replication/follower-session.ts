@@ -264,6 +264,8 @@ class SessionPartition implements LogEndWatcher {
   #sentEndOffset = -1
   #sentHighWatermark = -1
   #sentLogStart = -1
+  /** The ticks since the last request at which the follower had not reported that log start. */
+  #logStartTicks = 0
   /** The append time and end offset of the first batch that the follower lacks. The time is −1 if it is caught up. */
   #appendedMs = -1
   #appendedOffset = 0
@@ -290,6 +292,7 @@ class SessionPartition implements LogEndWatcher {
     this.sentBytes = 0
     this.#sentHighWatermark = requested.highWatermark
     this.#sentLogStart = requested.logStartOffset
+    this.#logStartTicks = 0
     const leadership = typeof leader === 'string' ? null : leader
     if (leadership !== this.leadership) {
       this.end()
@@ -362,6 +365,8 @@ class SessionPartition implements LogEndWatcher {
     const logStartOffset = this.leadership?.replica.sharedLogStart ?? 0
     if (!this.#isRequested || this.#error !== 'NONE' || this.#sentLogStart < logStartOffset) return
     if (this.#requested === null || this.#requested.logStartOffset >= logStartOffset) return
+    // At the first tick, the follower may still be fsyncing the log start, and an error would make it back off.
+    if (this.#logStartTicks++ === 0) return
     mark('a leader asks a follower for its log start again')
     this.#error = 'OFFSET_NOT_AVAILABLE'
     this.#session.ready(this)

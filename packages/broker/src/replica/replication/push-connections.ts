@@ -2,6 +2,9 @@
 import type { Socket } from '@streambus/raft/network'
 import { PushConnection, type PushConnectionOptions } from './push-connection.ts'
 
+/** The longest backoff for a broker that closes its push connections, because it has push replication disabled. */
+const BACKOFF_TICKS_MAX = 64
+
 export interface PushNetwork extends Pick<PushConnectionOptions, 'pool' | 'readInto'> {
   /** Rejects if the broker is unknown or unreachable. */
   readonly dial: (brokerId: number) => Promise<Socket>
@@ -17,6 +20,9 @@ export class PushConnections {
   readonly #options: PushConnectionsOptions
   readonly #byPeer = new Map<number, PushConnection>()
   readonly #dialing = new Set<number>()
+  /** The backoff of each broker whose last connection has not opened. */
+  readonly #backoffs = new Map<number, { readonly ticks: number; readonly untilTick: number }>()
+  #tick = 0
 
   constructor(options: PushConnectionsOptions) {
     this.#options = options
@@ -41,7 +47,9 @@ export class PushConnections {
   /** Called a few times a second with this broker's leaders and followers. */
   tick(peerIds: readonly number[]): void {
     if (!this.#options.isEnabled()) return this.closeAll()
+    this.#tick++
     for (const [peerId, connection] of this.#byPeer) {
+      if (connection.state === 'open') this.#backoffs.delete(peerId)
       if (connection.state === 'closed') this.#byPeer.delete(peerId)
       else connection.tick()
     }
@@ -56,9 +64,13 @@ export class PushConnections {
   }
 
   async #dial(peerId: number): Promise<void> {
+    const { ticks = 0, untilTick = 0 } = this.#backoffs.get(peerId) ?? {}
+    if (this.#tick < untilTick) return
     this.#dialing.add(peerId)
     const socket = await this.#options.dial(peerId).catch(() => null)
     this.#dialing.delete(peerId)
-    if (socket !== null) this.add(peerId, socket)?.sendKeepalive()
+    if (socket === null) return void this.#backoffs.delete(peerId)
+    this.#backoffs.set(peerId, { ticks: Math.min(2 * ticks + 1, BACKOFF_TICKS_MAX), untilTick: this.#tick + ticks })
+    this.add(peerId, socket)?.sendKeepalive()
   }
 }

@@ -1,7 +1,7 @@
 // Runs replication on one broker: its followers' fetchers, its leaders' fetch sessions, and replica repair.
 
 import type { Clock, Timer } from '@streambus/base'
-import { PauseDetector } from '@streambus/base/scheduling'
+import { lockstepQueue, PauseDetector, type SteppedWork } from '@streambus/base/scheduling'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { Socket } from '@streambus/raft/network'
 import type { LogReport } from '../../rpc/log-report.ts'
@@ -95,6 +95,8 @@ export class Replication implements ReplicationHost {
   /** The fetchers, by the broker id of their leader. */
   readonly #fetchers = new Map<number, Fetcher>()
   readonly #fetchStates = new Map<Replica, FollowerFetchState>()
+  /** One queue of fsyncs per log directory, so that a stalled disk delays only its own replicas. */
+  readonly #diskQueues = new Map<Replica['directory'], (work: SteppedWork) => void>()
   readonly #throttle: ReassignmentThrottle
   readonly #pauseDetector: PauseDetector
   readonly #pushConnections: PushConnections | undefined
@@ -243,7 +245,11 @@ export class Replication implements ReplicationHost {
         })
       }
     }
-    return [...byPeer].map(([peer, lag]) => ({ peer, ...lag }))
+    return [...byPeer].map(([peer, lag]) => ({
+      peer,
+      ...lag,
+      pushStreams: this.#pushConnections?.get(peer)?.outbound.size ?? 0
+    }))
   }
 
   lastPauseEndMs = (): number => this.#pauseDetector.sinceMs
@@ -283,14 +289,15 @@ export class Replication implements ReplicationHost {
     // Get the fetcher before the old fetch state ends, so that a connection to the same leader stays open.
     const fetcher = this.#fetcherOf(leader)
     this.#stopFollowing(oldState)
-    const onDurable = (state: FollowerFetchState): void => fetcher.durable(state)
-    const onLogStartMoved = (state: FollowerFetchState): void => fetcher.logStartMoved(state)
     const fetchState = new FollowerFetchState(replica, {
       leader,
       leaderEpoch,
       events: this.#events,
-      onDurable,
-      onLogStartMoved
+      onDurable: state => fetcher.durable(state),
+      backgroundLogStart: {
+        run: work => this.#queueDiskWork(replica, work),
+        onMoved: state => fetcher.logStartMoved(state)
+      }
     })
     this.#fetchStates.set(replica, fetchState)
     fetcher.add(fetchState)
@@ -302,6 +309,12 @@ export class Replication implements ReplicationHost {
     if (fetchState === undefined) return
     this.#stopFollowing(fetchState)
     this.#closeFetcherIfIdle(fetchState.leader)
+  }
+
+  #queueDiskWork({ directory }: Replica, work: SteppedWork): void {
+    const enqueue = this.#diskQueues.get(directory) ?? lockstepQueue(this.clock)
+    this.#diskQueues.set(directory, enqueue)
+    enqueue(work)
   }
 
   #stopFollowing(fetchState: FollowerFetchState | undefined): void {

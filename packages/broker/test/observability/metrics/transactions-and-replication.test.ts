@@ -36,7 +36,7 @@ test('transactions by state and by how they ended', () => {
 test('replica lag is reported for each current peer', () => {
   const metrics = createBrokerMetrics()
   const { cells } = metrics
-  const peer: PeerState = { peer: 2, lagMessages: 5, lagMs: 200 }
+  const peer: PeerState = { peer: 2, lagMessages: 5, lagMs: 200, pushStreams: 6 }
   let peers = [peer, { ...peer, peer: 3 }]
   const members = [
     { peer: 2, lagEntries: 3, sinceContactMs: 50 },
@@ -82,6 +82,7 @@ test('replica lag is reported for each current peer', () => {
   peers = [peer]
   metrics.collect()
   expect(cells.replicaMaxLagMessages.size).toBe(1)
+  expect([cells.replicaPushStreams.size, cells.replicaPushStreams.child('2').value]).toEqual([1, 6])
 })
 
 test('log lines are counted by level, starting at zero', () => {

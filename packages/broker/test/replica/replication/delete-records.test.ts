@@ -106,7 +106,10 @@ test('a follower that does not report the new log start by itself is made to sen
   clock.advance(10)
   expect(responseIn(await sendFetch(sessions, [], { sessionId, sessionEpoch: 1 }))?.logStartOffset).toBe(2)
   leader.checkFollowers()
-  const response = responseIn(await sendFetch(sessions, [], { sessionId, sessionEpoch: 2 }))
+  // The follower gets one whole tick for its fsyncs.
+  expect((await sendFetch(sessions, [], { sessionId, sessionEpoch: 2 })).responses).toEqual([])
+  leader.checkFollowers()
+  const response = responseIn(await sendFetch(sessions, [], { sessionId, sessionEpoch: 3 }))
   expect(response?.errorCode).toBe(Errors.OFFSET_NOT_AVAILABLE.code)
 })
 
@@ -124,6 +127,7 @@ test('a follower that got the new log start with records gets no other response 
   leader.deleteRecordsBefore(2)
   leader.appendInternal(batchOf('d'))
   const { sessionId = 0 } = await sendFetch(sessions, [fetchFrom(END)])
+  leader.checkFollowers()
   leader.checkFollowers()
   expect((await sendFetch(sessions, [], { sessionId, sessionEpoch: 1 })).responses).toEqual([])
 })

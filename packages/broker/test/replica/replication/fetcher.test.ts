@@ -296,3 +296,22 @@ test.each([
   expect(requests.at(-1)?.topics?.[0]?.partitions.at(-1)).toMatchObject({ partition: 0, partitionMaxBytes })
   fetcher.close()
 })
+
+test.each([
+  ['an idle partition gets a request', [], [0, 0]],
+  ['a busy partition gets no extra request', ['a'], [0, 1]]
+])('after the log start has moved, %s', async (_name, values, expected) => {
+  const clock = new ManualClock()
+  const { link, offsets, respond } = manualLink()
+  const fetcher = fetcherOver(link, clock)
+  const replica = reopenReplica(new MemoryDisk(), clock, 0, { settings: { flushPolicy: 'os' } })
+  const fetchState = new FollowerFetchState(replica, LEADER)
+  fetcher.add(fetchState)
+  await respond()
+  fetcher.logStartMoved(fetchState)
+  clock.advance(1)
+  for (const value of values) await respond({ ...EMPTY_RESPONSE, records: batchOf(value) })
+  clock.advance(100)
+  expect(offsets.flat()).toEqual(expected)
+  fetcher.close()
+})

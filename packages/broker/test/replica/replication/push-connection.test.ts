@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { readAllInto } from '../../../src/net/acceptor.ts'
 import { PushConnection } from '../../../src/replica/replication/push-connection.ts'
+import { PushConnections } from '../../../src/replica/replication/push-connections.ts'
 import {
   decodeMessage,
   encodedBytes,
@@ -130,4 +131,19 @@ test('a connection closes after four silent ticks, but not while a message is ar
   expect(connection.state).not.toBe('closed')
   connection.tick()
   expect(connection.state).toBe('closed')
+})
+
+test('a broker that closes its push connections is dialed with a backoff', async () => {
+  const dialTicks: number[] = []
+  let tick = 0
+  const dial = async () => {
+    dialTicks.push(tick)
+    return new Duplex().destroy()
+  }
+  const connections = new PushConnections({ nodeId: 1, dial, isEnabled: () => true } as never)
+  for (; tick < 250; tick++) {
+    connections.tick([2])
+    await settle()
+  }
+  expect(dialTicks).toEqual([0, 1, 2, 5, 12, 27, 58, 121, 185, 249])
 })
