@@ -45,10 +45,6 @@ export class FrameBuilder {
   #buffer = Buffer.alloc(0)
   #end = 0
 
-  get sizeBytes(): number {
-    return this.#end
-  }
-
   /** Starts a frame with at most `bytes` of entries. */
   begin(bytes: number): void {
     if (this.#buffer.length < FRAME_HEADER_BYTES + bytes)
@@ -109,14 +105,15 @@ export class FrameBuilder {
 }
 
 export interface Generation extends GenerationEnd {
-  readonly entries: readonly JournalEntry[]
+  /** Decodes the entries one at a time, because a file can have hundreds of thousands. It can be iterated once. */
+  readonly entries: Generator<JournalEntry, void>
   /** True if valid frames follow an invalid one, which a torn write cannot explain. */
   readonly isCorrupt: boolean
 }
 
 /** Decodes a journal file's current generation, skipping corrupt frames. Generation 0 means that it has no frames. */
 export function readGeneration(file: Buffer): Generation {
-  const entries: JournalEntry[] = []
+  const frameStarts: number[] = []
   let isCorrupt = false
   let end: GenerationEnd = { generation: 0, endBytes: 0, lastCrc: 0 }
   for (let frame = frameAt(file, 0); ; frame = frameAt(file, end.endBytes)) {
@@ -125,10 +122,10 @@ export function readGeneration(file: Buffer): Generation {
     if (frame === null || !isSuccessor) {
       const generation = end.generation === 0 ? generationAt(file) : end.generation
       frame = findNextValidFrame(file, end.endBytes + 1, generation)
-      if (frame === null) return { ...end, entries, isCorrupt }
+      if (frame === null) return { ...end, entries: entriesOf(file, frameStarts), isCorrupt }
       isCorrupt = true
     }
-    addEntries(entries, frame.bytes)
+    frameStarts.push(frame.at)
     end = { generation: frame.generation, endBytes: frame.at + frame.bytes.length, lastCrc: frame.crc }
   }
 }
@@ -144,6 +141,12 @@ interface DecodedFrame {
 /** The generation of a file's first frame, even if that frame is incomplete; 0 if there is none. */
 function generationAt(file: Buffer): number {
   return file.length >= FRAME_HEADER_BYTES && file.readUInt32BE(0) === MAGIC ? file.readUIntBE(12, 6) : 0
+}
+
+/** Like `generationAt`, but reads only the first frame header. Throws DiskError. */
+export function readGenerationNumber(file: DiskFile): number {
+  const header = Buffer.alloc(FRAME_HEADER_BYTES)
+  return generationAt(header.subarray(0, file.read(header, 0)))
 }
 
 function frameAt(file: Buffer, at: number): DecodedFrame | null {
@@ -171,17 +174,20 @@ function findNextValidFrame(file: Buffer, from: number, generation: number): Dec
   return null
 }
 
-function addEntries(entries: JournalEntry[], frame: Buffer): void {
-  for (let byteOffset = FRAME_HEADER_BYTES; byteOffset < frame.length; ) {
-    const nameEnd = byteOffset + ENTRY_HEADER_BYTES + frame.readUInt16BE(byteOffset)
-    const length = frame.readUInt32BE(byteOffset + 14)
-    const end = length === INVALIDATION_LENGTH ? nameEnd : nameEnd + length
-    entries.push({
-      name: frame.toString('utf8', byteOffset + ENTRY_HEADER_BYTES, nameEnd),
-      baseOffset: frame.readDoubleBE(byteOffset + 2),
-      position: frame.readUInt32BE(byteOffset + 10),
-      bytes: length === INVALIDATION_LENGTH ? null : frame.subarray(nameEnd, end)
-    })
-    byteOffset = end
+function* entriesOf(file: Buffer, frameStarts: readonly number[]): Generator<JournalEntry, void> {
+  for (const frameStart of frameStarts) {
+    const frameEnd = frameStart + file.readUInt32BE(frameStart + 8)
+    for (let byteOffset = frameStart + FRAME_HEADER_BYTES; byteOffset < frameEnd; ) {
+      const nameEnd = byteOffset + ENTRY_HEADER_BYTES + file.readUInt16BE(byteOffset)
+      const length = file.readUInt32BE(byteOffset + 14)
+      const end = length === INVALIDATION_LENGTH ? nameEnd : nameEnd + length
+      yield {
+        name: file.toString('utf8', byteOffset + ENTRY_HEADER_BYTES, nameEnd),
+        baseOffset: file.readDoubleBE(byteOffset + 2),
+        position: file.readUInt32BE(byteOffset + 10),
+        bytes: length === INVALIDATION_LENGTH ? null : file.subarray(nameEnd, end)
+      }
+      byteOffset = end
+    }
   }
 }

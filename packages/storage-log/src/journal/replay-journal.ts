@@ -2,13 +2,15 @@
 import { type Disk, DiskError, type DiskFile, readWhole, withFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 import { parseLogFileName } from '../file-names.ts'
+import { rewrite } from '../recovery/recovery-scan.ts'
 import {
   type Generation,
   type GenerationEnd,
-  type JournalEntry,
   readGeneration,
+  readGenerationNumber,
   TOPIC_ID_ENTRY_OFFSET
 } from './journal-frame.ts'
+import { JournaledRange } from './journaled-range.ts'
 import { isOtherTopic, withoutStale } from './stale-entries.ts'
 
 /** The names of the journal files in the log directory. */
@@ -36,7 +38,7 @@ export type RecoveredJournalFiles = readonly [RecoveredJournalFile, RecoveredJou
  */
 export function replayJournal(disk: Disk, directory: string): RecoveredJournalFiles {
   const { files, parts } = readJournal(disk, directory)
-  for (const [name, entries] of parts) replayEntries(disk, `${directory}/${name}`, entries)
+  for (const [name, ranges] of parts) replayRanges(disk, `${directory}/${name}`, ranges)
   const [, newerFile] = files
   // After a failed fsync, frames may exist only in the page cache. Rewrite them before new frames are appended.
   if (newerFile.endBytes > 0) rewriteAndSync(disk, `${directory}/${newerFile.file}`, newerFile.endBytes)
@@ -45,9 +47,7 @@ export function replayJournal(disk: Disk, directory: string): RecoveredJournalFi
 
 function rewriteAndSync(disk: Disk, path: string, untilBytes: number): void {
   withFile(disk, path, {}, file => {
-    const bytes = Buffer.alloc(untilBytes)
-    file.read(bytes, 0)
-    file.write([bytes], 0)
+    rewrite(file, 0, untilBytes)
     // Truncate any torn frame, so that its bytes cannot be mistaken for a frame that is appended later.
     file.truncate(untilBytes)
     // Fsync before the other file is written, because this file may invalidate entries in it.
@@ -55,22 +55,21 @@ function rewriteAndSync(disk: Disk, path: string, untilBytes: number): void {
   })
 }
 
-/** Reads both journal files, and returns the entries to replay for each log. Throws DiskError. */
+/** Reads both journal files, and returns the ranges to replay for each log. Throws DiskError. */
 export function readJournal(
   disk: Disk,
   directory: string
-): { readonly files: RecoveredJournalFiles; readonly parts: ReadonlyMap<string, readonly JournalEntry[]> } {
+): { readonly files: RecoveredJournalFiles; readonly parts: ReadonlyMap<string, readonly JournaledRange[]> } {
   const [first, second] = JOURNAL_FILES.map(file => {
     const path = `${directory}/${file}`
     return { file, names: new Set<string>(), ...readGeneration(disk.exists(path) ? readWhole(disk, path) : EMPTY) }
   }) as [RecoveredJournalFile & Generation, RecoveredJournalFile & Generation]
   const files = first.generation <= second.generation ? ([first, second] as const) : ([second, first] as const)
-  const parts = new Map<string, JournalEntry[]>()
+  const parts = new Map<string, JournaledRange[]>()
   /** The logs whose current entries have a different topic id than the partition directory of the same name. */
   const replacedLogs = new Set<string>()
   for (const { entries, names } of files) {
-    for (const entry of entries) {
-      const { name, bytes } = entry
+    for (const { name, baseOffset, position, bytes } of entries) {
       if (bytes === null) {
         parts.delete(name)
         replacedLogs.delete(name)
@@ -78,8 +77,11 @@ export function readJournal(
         continue
       }
       names.add(name)
-      if (entry.baseOffset !== TOPIC_ID_ENTRY_OFFSET) {
-        if (!replacedLogs.has(name) && parts.get(name)?.push(entry) === undefined) parts.set(name, [entry])
+      if (baseOffset !== TOPIC_ID_ENTRY_OFFSET) {
+        if (replacedLogs.has(name)) continue
+        const ranges = parts.get(name) ?? []
+        if (ranges.length === 0) parts.set(name, ranges)
+        JournaledRange.add(ranges, baseOffset, position, bytes)
       } else if (isOtherTopic(disk, `${directory}/${name}`, bytes)) {
         parts.delete(name)
         replacedLogs.add(name)
@@ -97,7 +99,7 @@ const EMPTY = Buffer.alloc(0)
 /** Deletes the journal files once no log needs them. Durable when it returns. Throws DiskError. */
 export function removeJournal(disk: Disk, directory: string): RecoveredJournalFiles {
   const existingPaths = JOURNAL_FILES.map(file => `${directory}/${file}`).filter(path => disk.exists(path))
-  const generationOf = (path: string): number => readGeneration(readWhole(disk, path)).generation
+  const generationOf = (path: string): number => withFile(disk, path, { readOnly: true }, readGenerationNumber)
   // Delete the newer file last, because it may invalidate entries in the older one.
   if (existingPaths.length > 1) existingPaths.sort((a, b) => generationOf(a) - generationOf(b))
   for (const path of existingPaths) {
@@ -116,16 +118,16 @@ export function removeJournal(disk: Disk, directory: string): RecoveredJournalFi
  * Replays one log's entries into its last segment; earlier segments were fsynced when they rolled. A missing directory
  * means that the partition was deleted. If the last segment is missing, the log is corrupt and is left unchanged.
  */
-function replayEntries(disk: Disk, directory: string, entries: readonly JournalEntry[]): void {
+function replayRanges(disk: Disk, directory: string, ranges: readonly JournaledRange[]): void {
   const last = lastSegment(disk, directory)
-  if (last === null || entries.some(({ baseOffset }) => baseOffset > last.baseOffset)) return
-  const segmentEntries = entries.filter(({ baseOffset }) => baseOffset === last.baseOffset)
-  if (segmentEntries.length === 0) return
+  if (last === null || ranges.some(({ baseOffset }) => baseOffset > last.baseOffset)) return
+  const segmentRanges = ranges.filter(({ baseOffset }) => baseOffset === last.baseOffset)
+  if (segmentRanges.length === 0) return
   const file = openForReplay(disk, last.path)
   try {
-    for (const { bytes, position } of withoutStale(file, segmentEntries)) {
-      // A valid entry never starts beyond the end of the file. If this one does, the file was replaced, so skip it.
-      if (bytes !== null && position <= file.sizeBytes()) file.write([bytes], position)
+    for (const { bytes, position } of withoutStale(file, segmentRanges)) {
+      // A valid range never starts beyond the end of the file. If this one does, the file was replaced, so skip it.
+      if (position <= file.sizeBytes()) file.write([bytes], position)
     }
   } finally {
     file.close()

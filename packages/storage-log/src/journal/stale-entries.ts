@@ -4,7 +4,7 @@ import { type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
 import { BatchScanner, SCAN_CHUNK_BYTES } from '../segment/batch-scanner.ts'
 import { readTopicId } from '../topic-id.ts'
-import type { JournalEntry } from './journal-frame.ts'
+import type { JournaledRange } from './journaled-range.ts'
 
 /** Topic ids are random, so two that differ in at most this many of 22 characters are the same id, one copy corrupt. */
 const CORRUPT_CHARACTERS_MAX = 4
@@ -33,32 +33,34 @@ export function isOtherTopic(disk: Disk, directory: string, journaledId: Buffer)
  * either the journaled bytes or zeros, so an entry that differs from a valid batch is stale. So are all earlier
  * entries, and later ones that are contiguous with it. Throws DiskError.
  */
-export function withoutStale(file: DiskFile, entries: readonly JournalEntry[]): readonly JournalEntry[] {
-  const conflicts = entries.map(entry => firstConflict(file, entry))
-  const validPositions = positionsInValidBatches(file, conflicts)
-  let firstValid = conflicts.findLastIndex(position => validPositions.has(position)) + 1
-  while (firstValid > 0 && entries[firstValid]?.position === endOf(entries[firstValid - 1] as JournalEntry))
+export function withoutStale(file: DiskFile, ranges: readonly JournaledRange[]): readonly JournaledRange[] {
+  const conflicts = ranges.map(range => conflictsOf(file, range))
+  const validPositions = positionsInValidBatches(file, conflicts.flat())
+  let firstValid = conflicts.findLastIndex(positions => positions.some(position => validPositions.has(position))) + 1
+  while (firstValid > 0 && ranges[firstValid]?.position === (ranges[firstValid - 1] as JournaledRange).endPosition)
     firstValid++
-  return entries.slice(firstValid)
+  return ranges.slice(firstValid)
 }
 
-function endOf({ position, bytes }: JournalEntry): number {
-  return position + (bytes?.length ?? 0)
-}
-
-/** The first position at which the file's byte is non-zero and differs from the entry's, or −1 if there is none. */
-function firstConflict(file: DiskFile, { position, bytes }: JournalEntry): number {
-  if (bytes === null) return -1
+/** For each entry of the range, the first position at which the file's byte is non-zero and differs, if any. */
+function conflictsOf(file: DiskFile, { position, bytes, entryLengths }: JournaledRange): number[] {
   const storedBytes = Buffer.alloc(bytes.length)
-  if (file.read(storedBytes, position) === 0 || storedBytes.equals(bytes)) return -1
-  const index = storedBytes.findIndex((byte, i) => byte !== 0 && byte !== bytes[i])
-  return index < 0 ? -1 : position + index
+  if (file.read(storedBytes, position) === 0 || storedBytes.equals(bytes)) return []
+  const conflicts: number[] = []
+  let entryEnd = 0
+  for (const length of entryLengths) {
+    let i = entryEnd
+    entryEnd += length
+    while (i < entryEnd && (storedBytes[i] === 0 || storedBytes[i] === bytes[i])) i++
+    if (i < entryEnd) conflicts.push(position + i)
+  }
+  return conflicts
 }
 
 /** Returns the positions that are inside a batch with a valid CRC. */
 function positionsInValidBatches(file: DiskFile, positions: readonly number[]): ReadonlySet<number> {
   const validPositions = new Set<number>()
-  const remainingPositions = positions.filter(position => position >= 0).sort((a, b) => b - a)
+  const remainingPositions = positions.toSorted((a, b) => b - a)
   if (remainingPositions.length === 0) return validPositions
   const scanner = new BatchScanner(file, { from: 0, until: file.sizeBytes(), chunkBytes: SCAN_CHUNK_BYTES })
   while (remainingPositions.length > 0 && scanner.next() === 'batch') {

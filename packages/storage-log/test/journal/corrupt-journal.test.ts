@@ -105,3 +105,15 @@ test('a recreated partition does not inherit the cleaner checkpoint', () => {
   disk.crash()
   expect(LogDirectory.open(disk, '/data').firstDirtyOffsetOf('orders', 0)).toBe(-1)
 })
+
+test('a replay restores contiguous entries with few reads and writes', () => {
+  const { disk, expected } = killedAfter((liveDisk, _home, log) => {
+    for (let i = 0; i < 300; i++) write(liveDisk, log, i, 1_000 + i)
+    return log
+  })
+  disk.crash()
+  const countBefore = disk.counts.read + disk.counts.write
+  const home = LogDirectory.open(disk, '/data')
+  expect(disk.counts.read + disk.counts.write - countBefore).toBeLessThan(20)
+  expect(readAll(open(disk, home)).equals(expected)).toBe(true)
+})

@@ -390,7 +390,7 @@ test('a frame is valid only after its original predecessor', () => {
   const [lost, instead] = [build('a', start), build('b', start)]
   const survivor = build('c', lost.end)
   const namesIn = (...frames: readonly { readonly bytes: Buffer }[]): string[] =>
-    readGeneration(Buffer.concat(frames.map(({ bytes }) => bytes))).entries.map(({ name }) => name)
+    Array.from(readGeneration(Buffer.concat(frames.map(({ bytes }) => bytes))).entries, ({ name }) => name)
   expect([namesIn(lost, survivor), namesIn(instead, survivor)]).toEqual([['a', 'c'], ['b']])
 })
 
