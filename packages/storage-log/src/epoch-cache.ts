@@ -34,8 +34,8 @@ export class EpochCache {
   /** The latest epoch known to have a batch in the log. */
   #writtenEpoch = -1
   #hasFile: boolean
-  /** Whether `save` has created the file without an fsync. */
-  #needsSync = false
+  /** Whether `save` may have created the file without an fsync, also before the log was opened. */
+  #needsSync: boolean
   /** Whether the file was present and valid. If not, the cache must be rebuilt from the batches. */
   readonly wasIntact: boolean
   /** Why the file is invalid, or null if it is valid or missing. */
@@ -47,6 +47,7 @@ export class EpochCache {
     this.#writer = new BackgroundWriter(disk)
     const bytes = disk.exists(path) ? readWhole(disk, path) : Buffer.alloc(0)
     this.#hasFile = !isBlank(bytes)
+    this.#needsSync = this.#hasFile
     const { rows, problem } = this.#hasFile ? parseCheckpoint(bytes, 2) : { rows: [], problem: null }
     this.wasIntact = this.#hasFile && problem === null && this.#load(rows)
     this.problem = problem ?? (this.wasIntact || !this.#hasFile ? null : 'its epochs and offsets do not increase')

@@ -198,3 +198,35 @@ test('a follower removes a stored empty leader epoch, also after a later empty e
   log.closeClean()
   expect(openLog(disk).log.epochOf(2)).toBe(1)
 })
+
+test('leader epochs that the previous process never fsynced are durable once the log start has moved', () => {
+  const world = new World(0)
+  world.append()
+  world.restart('clean')
+  world.log.deleteRecordsBefore(1)
+  world.disk.crash()
+  expect(new EpochCache(world.disk, `${DIRECTORY}/leader-epoch-checkpoint`).latestEpoch).toBe(world.epochs[0])
+})
+
+test('creating replicas during every fsync does not cancel a checkpoint', async () => {
+  const { disk, directory } = new World(0)
+  const offsets = { recoveryPoint: 7, logStartOffset: 2 }
+  for (const fsync of directory.storeCheckpoints(() => [{ topic: 'orders', partition: 0, ...offsets }])) {
+    await fsync()
+    directory.forgetCheckpoints([{ topic: 'new', partition: 0 }])
+    directory.checkpointOf('new', 0)
+  }
+  disk.crash()
+  expect(LogDirectory.open(disk, '/data').checkpointOf('orders', 0)).toEqual(offsets)
+})
+
+test('a checkpoint that lists a removed partition is written again without it', async () => {
+  const world = new World(0)
+  const logs = [0, 1].map(partition => ({ topic: 'orders', partition, recoveryPoint: 7, logStartOffset: 0 }))
+  world.resume(world.directory.storeCheckpoints(() => logs))
+  world.directory.forgetCheckpoints(logs.splice(1))
+  while (world.tasks.length > 0) await world.completeFsync()
+  world.disk.crash()
+  const directory = LogDirectory.open(world.disk, '/data')
+  expect([0, 1].map(partition => directory.checkpointOf('orders', partition))).toEqual([{ recoveryPoint: 7 }, {}])
+})

@@ -16,6 +16,9 @@ export const HIGH_WATERMARK_CHECKPOINT = 'replication-offset-checkpoint'
  */
 export const CLEANER_CHECKPOINT = 'cleaner-offset-checkpoint'
 
+/** How often a round of checkpoints starts the write of a file, if other changes keep cancelling it. */
+const STORE_ATTEMPTS_MAX = 3
+
 export interface OffsetEntry {
   readonly topic: string
   readonly partition: number
@@ -100,6 +103,9 @@ export class OffsetCheckpoint {
   readonly #path: string
   readonly #writer: BackgroundWriter
   #durableEntries: ReadonlyMap<string, OffsetEntry>
+  /** The entries of an unfinished background write. */
+  #pendingEntries: ReadonlyMap<string, OffsetEntry> | null = null
+  #isStoring = false
 
   constructor(disk: Disk, path: string, ballast: Ballast) {
     const { entries, problem } = readOffsetCheckpoint(disk, path)
@@ -110,40 +116,61 @@ export class OffsetCheckpoint {
     this.#write = newEntries => ballast.withReserve(() => writeOffsetCheckpoint(disk, path, newEntries))
   }
 
-  /** Ends a `store` in flight, which could otherwise write an offset that the caller is about to invalidate. */
-  get #entries(): ReadonlyMap<string, OffsetEntry> {
-    this.#writer.settle()
-    return this.#durableEntries
+  /** Whether the file has no entries, and no background write is about to add any. */
+  get isEmpty(): boolean {
+    return this.#durableEntries.size === 0 && this.#pendingEntries === null
   }
 
-  get size(): number {
-    return this.#entries.size
-  }
-
+  /** Ends a background write that changes this partition's offset, because the caller may be about to invalidate it. */
   get(topic: string, partition: number): number | undefined {
-    return this.#entries.get(partitionDirectoryName(topic, partition))?.offset
+    const name = partitionDirectoryName(topic, partition)
+    if (this.#pendingEntries?.get(name)?.offset !== this.#durableEntries.get(name)?.offset) this.#settle()
+    return this.#durableEntries.get(name)?.offset
   }
 
   set(topic: string, partition: number, offset: number): void {
-    this.#save(new Map(this.#entries).set(partitionDirectoryName(topic, partition), { topic, partition, offset }))
+    this.#settle()
+    const name = partitionDirectoryName(topic, partition)
+    this.#save(new Map(this.#durableEntries).set(name, { topic, partition, offset }))
   }
 
   /** Removes the matching entries, if there are any. `name` is the name of the partition's directory. */
   remove(matches: (entry: OffsetEntry, name: string) => boolean): void {
-    const remainingEntries = [...this.#entries].filter(([name, entry]) => !matches(entry, name))
-    if (remainingEntries.length < this.size) this.#save(new Map(remainingEntries))
+    const allEntries = [...this.#durableEntries, ...(this.#pendingEntries ?? [])]
+    if (!allEntries.some(([name, entry]) => matches(entry, name))) return
+    this.#settle()
+    const remainingEntries = [...this.#durableEntries].filter(([name, entry]) => !matches(entry, name))
+    if (remainingEntries.length < this.#durableEntries.size) this.#save(new Map(remainingEntries))
   }
 
   replace(entries: readonly OffsetEntry[]): void {
-    this.#writer.settle()
+    this.#settle()
     this.#save(byPartition(entries))
   }
 
-  /** The asynchronous form of `replace`. Any other call during its first fsync cancels it. */
-  store(entries: readonly OffsetEntry[]): DiskWork {
-    return this.#writer.replace(this.#path, checkpointBytes(entries.map(rowOf)), () => {
-      this.#durableEntries = byPartition(entries)
-    })
+  /** The asynchronous form of `replace`. If another call cancels the write, it is retried with the current entries. */
+  *store(getEntries: () => readonly OffsetEntry[]): DiskWork {
+    if (this.#isStoring) return
+    this.#isStoring = true
+    try {
+      for (let attempt = 0; attempt < STORE_ATTEMPTS_MAX; attempt++) {
+        this.#settle()
+        const entries = byPartition(getEntries())
+        this.#pendingEntries = entries
+        yield* this.#writer.replace(this.#path, checkpointBytes(Array.from(entries.values(), rowOf)), () => {
+          this.#durableEntries = entries
+          this.#pendingEntries = null
+        })
+        if (this.#durableEntries === entries) return
+      }
+    } finally {
+      this.#isStoring = false
+    }
+  }
+
+  #settle(): void {
+    this.#writer.settle()
+    this.#pendingEntries = null
   }
 
   /** Updates memory only after the write succeeds, so that a change that failed on a full disk can be retried. */

@@ -221,28 +221,30 @@ export class LogDirectory {
   /** Writes the checkpoints durably. Call it before `markClean` at a clean shutdown. */
   saveCheckpoints(logs: Iterable<CheckpointedLog>): void {
     const allLogs = [...logs]
-    for (const [checkpoint, entries] of this.#checkpointContents(() => allLogs)) checkpoint.replace(entries)
+    for (const [checkpoint, getEntries] of this.#checkpointContents(() => allLogs)) checkpoint.replace(getEntries())
   }
 
   /**
-   * The asynchronous form of `saveCheckpoints`, to be called about once a minute. A file keeps its old offsets if a log
-   * is truncated or opened during its fsync. Throws DiskError, without using the reserve file.
+   * The asynchronous form of `saveCheckpoints`, to be called about once a minute. Throws DiskError, without using the
+   * reserve file.
    */
   *storeCheckpoints(getLogs: () => Iterable<CheckpointedLog>): DiskWork {
-    for (const [checkpoint, entries] of this.#checkpointContents(getLogs)) yield* checkpoint.store(entries)
+    for (const [checkpoint, getEntries] of this.#checkpointContents(getLogs)) yield* checkpoint.store(getEntries)
   }
 
   /** Collects each file's offsets just before it is written, because a truncation makes earlier ones too high. */
-  *#checkpointContents(getLogs: () => Iterable<CheckpointedLog>): Generator<[OffsetCheckpoint, OffsetEntry[]], void> {
+  *#checkpointContents(
+    getLogs: () => Iterable<CheckpointedLog>
+  ): Generator<[OffsetCheckpoint, () => OffsetEntry[]], void> {
     const collect = (field: 'recoveryPoint' | 'logStartOffset' | 'highWatermark'): OffsetEntry[] =>
       [...getLogs(), ...this.#additionalLogs.map(getOffsets => getOffsets())].flatMap(
         ({ topic, partition, [field]: offset }) => (offset === undefined ? [] : { topic, partition, offset })
       )
-    yield [this.#recoveryPoints, collect('recoveryPoint')]
-    yield [this.#logStarts, collect('logStartOffset').filter(({ offset }) => offset > 0)]
-    const highWatermarks = collect('highWatermark')
+    yield [this.#recoveryPoints, () => collect('recoveryPoint')]
+    yield [this.#logStarts, () => collect('logStartOffset').filter(({ offset }) => offset > 0)]
     // Skip the high watermark checkpoint and its fsync if no partition is replicated.
-    if (highWatermarks.length + this.#highWatermarks.size > 0) yield [this.#highWatermarks, highWatermarks]
+    if (!this.#highWatermarks.isEmpty || collect('highWatermark').length > 0)
+      yield [this.#highWatermarks, () => collect('highWatermark')]
   }
 
   /** Writes the clean shutdown marker, as the last write. Skips it if the next startup must replay the journal. */
