@@ -7,6 +7,7 @@ import type { LogTail } from './log-tail.ts'
 export class LogBackground {
   readonly #layout: LogLayout
   readonly #tail: LogTail
+  #logStartWritesInFlight = 0
 
   constructor(layout: LogLayout, tail: LogTail) {
     this.#layout = layout
@@ -26,12 +27,24 @@ export class LogBackground {
   /** Implements `Log.prepareDeletion`. With `hasCopy`, it also does the disk work of `Log.copyLogStart`. */
   *storeLogStart(offset: number, hasCopy: boolean): DiskWork {
     if (offset <= this.#layout.logStartOffset || offset > this.#tail.endOffset) return
+    this.#logStartWritesInFlight++
     try {
       yield* this.#whileOpen(this.#layout.storeLogStart(offset, hasCopy))
     } catch (error) {
       // On a full disk, the deletion repeats the write with the reserved space. Any other error has failed the log.
       if (!(error instanceof DiskError)) throw error
+    } finally {
+      this.#logStartWritesInFlight--
     }
+  }
+
+  /**
+   * Reverts a log start offset that was stored but not applied, which would delete records when the log is reopened.
+   * That is rare, so it uses blocking fsyncs. Does nothing while a `storeLogStart` is in flight. Throws DiskError.
+   */
+  revertUnappliedLogStart(): void {
+    if (this.#tail.isOpen && this.#logStartWritesInFlight === 0)
+      this.#tail.withReserve(() => this.#layout.revertStoredStart())
   }
 
   /** Abandons `work` once the log is closed, because its directory may then be gone or belong to another log. */

@@ -151,6 +151,11 @@ export class LogLayout {
     if (hasCopy) yield* this.#logStart.storeCopy()
   }
 
+  /** Undoes a `storeLogStart` that no `moveLogStart` has followed. */
+  revertStoredStart(): void {
+    if (this.storedStartOffset > this.logStartOffset) this.#logStart.reset(this.logStartOffset)
+  }
+
   /** The log start offset without the oldest `count` segments. The active segment always stays. */
   startWithout(count: number): number {
     return Math.max(this.logStartOffset, (this.segments.all[count] ?? this.active).baseOffset)

@@ -38,6 +38,7 @@ export class LogStart {
   #offset: number
   /** The offset in the file. It may be ahead of `#offset`, and of `#durableOffset`, which survives a power loss. */
   #storedOffset: number
+  /** It is −1 after a failed `reset`, which may or may not have replaced the file. Only `#write` ends that state. */
   #durableOffset: number
   /** Numbers the temporary files of `store`, because several calls may be in flight. */
   #storeCount = 0
@@ -73,20 +74,9 @@ export class LogStart {
 
   /** Durably raises the stored offset to at least `offset`, with asynchronous fsyncs. Throws DiskError. */
   *store(offset: number): DiskWork {
-    if (offset <= this.#durableOffset) return
+    if (offset <= this.#durableOffset || this.#durableOffset < 0) return
     const resetCount = this.#resetCount
-    if (offset > this.#storedOffset) {
-      const temporaryPath = this.#writeTemporary(offset)
-      this.#temporaryPaths = [...this.#temporaryPaths, temporaryPath]
-      yield () => syncedFile(this.#disk, temporaryPath)
-      this.#temporaryPaths = this.#temporaryPaths.filter(path => path !== temporaryPath)
-      if (resetCount !== this.#resetCount || offset <= this.#storedOffset) {
-        if (this.#disk.exists(temporaryPath)) this.#disk.unlink(temporaryPath)
-      } else {
-        this.#disk.rename(temporaryPath, `${this.#directory}/${LOG_START_FILE}`)
-        this.#storedOffset = offset
-      }
-    }
+    if (offset > this.#storedOffset) yield* this.#replaceFile(offset, resetCount)
     if (resetCount !== this.#resetCount) return
     const storedOffset = this.#storedOffset
     yield () => syncedDirectory(this.#disk, this.#directory)
@@ -108,8 +98,7 @@ export class LogStart {
   saveCopy(): void {
     if (this.#copiedOffset >= this.#offset) return
     this.#copyWriter.settle()
-    writeCheckpoint(this.#disk, this.#copyPath, [String(this.#offset)])
-    this.#copiedOffset = this.#offset
+    this.#writeCopy(this.#offset)
   }
 
   /** Copies the offset that `store` has made durable, so that `saveCopy` need not block. Throws DiskError. */
@@ -121,15 +110,18 @@ export class LogStart {
     })
   }
 
-  /** Sets the offset, higher or lower, after a truncation. Durable when it returns. Throws DiskError. */
+  /** Sets the offset, higher or lower, and cancels `store`. Durable when it returns. Throws DiskError. */
   reset(offset: number): void {
     this.#resetCount++
     this.#copyWriter.settle()
-    if (offset < Math.max(this.#offset, this.#copiedOffset)) {
+    if (offset < this.#offset) {
       if (this.#disk.exists(this.#copyPath)) this.#disk.unlink(this.#copyPath)
       this.#copiedOffset = -1
+    } else if (offset < this.#copiedOffset) this.#writeCopy(offset)
+    if (offset < this.#storedOffset || offset > this.#durableOffset) {
+      this.#durableOffset = -1
+      this.#write(offset)
     }
-    if (offset < this.#storedOffset || offset > this.#durableOffset) this.#write(offset)
     this.#offset = offset
   }
 
@@ -144,10 +136,26 @@ export class LogStart {
     return `${this.#directory}/${LOG_START_COPY}`
   }
 
-  #writeTemporary(offset: number): string {
-    const path = `${this.#directory}/${LOG_START_FILE}.${this.#storeCount++}.tmp`
-    withFile(this.#disk, path, { create: true }, file => file.write([checkpointBytes([String(offset)])], 0))
-    return path
+  /** Replaces the file, unless a reset or a higher offset comes first. The caller fsyncs the directory. */
+  *#replaceFile(offset: number, resetCount: number): DiskWork {
+    const disk = this.#disk
+    const temporaryPath = `${this.#directory}/${LOG_START_FILE}.${this.#storeCount++}.tmp`
+    this.#temporaryPaths = [...this.#temporaryPaths, temporaryPath]
+    try {
+      withFile(disk, temporaryPath, { create: true }, file => file.write([checkpointBytes([String(offset)])], 0))
+      yield () => syncedFile(disk, temporaryPath)
+      if (resetCount !== this.#resetCount || offset <= this.#storedOffset) return
+      disk.rename(temporaryPath, `${this.#directory}/${LOG_START_FILE}`)
+      this.#storedOffset = offset
+    } finally {
+      this.#temporaryPaths = this.#temporaryPaths.filter(path => path !== temporaryPath)
+      if (disk.exists(temporaryPath)) disk.unlink(temporaryPath)
+    }
+  }
+
+  #writeCopy(offset: number): void {
+    writeCheckpoint(this.#disk, this.#copyPath, [String(offset)])
+    this.#copiedOffset = offset
   }
 
   #write(offset: number): void {

@@ -1,6 +1,7 @@
 import { type DiskWork, withFile } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { LOG_START_COPY } from '../src/file-names.ts'
 import { LogStart, readLogStart } from '../src/log-start.ts'
 import { append, DIRECTORY, newDisk, openLog } from './helpers.ts'
 
@@ -106,4 +107,48 @@ test('a log that loses its batches after a deletion still knows the leader epoch
     const { logEndOffset, latestEpoch } = openLog(disk).log
     expect([logEndOffset, latestEpoch]).toEqual([2, log.latestEpoch])
   }
+})
+
+function logOfFive() {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  for (let i = 0; i < 5; i++) append(log)
+  log.activeSegment.syncNow()
+  return { disk, log }
+}
+
+test('a failed preparation leaves no temporary file', async () => {
+  const { disk, log } = logOfFive()
+  disk.failNext('write', { code: 'ENOSPC', path: 'log-start' })
+  await done(log.prepareDeletion(2))
+  expect(disk.list(DIRECTORY).filter(({ name }) => name.endsWith('.tmp'))).toEqual([])
+})
+
+test('a truncation that cancels a prepared deletion keeps a copy of the log start offset', async () => {
+  const { disk, log } = logOfFive()
+  log.deleteRecordsBefore(1)
+  log.copyLogStart()
+  await done(log.background.storeLogStart(3, true))
+  log.truncateTo(4)
+  disk.crash()
+  expect(readLogStart(disk, DIRECTORY, LOG_START_COPY).offset).toBe(1)
+})
+
+test('a deletion is durable after a revert that failed once it had replaced the file', async () => {
+  const { disk, log } = logOfFive()
+  await done(log.prepareDeletion(3))
+  disk.failNext('syncDirectory', { code: 'EMFILE' })
+  expect(() => log.background.revertUnappliedLogStart()).toThrow('EMFILE')
+  await done(log.prepareDeletion(3))
+  log.deleteRecordsBefore(3)
+  expect(readLogStart(disk, DIRECTORY).offset).toBe(3)
+})
+
+test('a deletion that is still being prepared is not reverted', async () => {
+  const { disk, log } = logOfFive()
+  for (const fsync of log.prepareDeletion(3)) {
+    log.background.revertUnappliedLogStart()
+    await fsync()
+  }
+  expect(readLogStart(disk, DIRECTORY).offset).toBe(3)
 })

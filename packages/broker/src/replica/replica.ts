@@ -504,6 +504,7 @@ export class Replica extends ReplicaState {
     yield* this.#followRemoteStart()
     while (!this.#directory.isStalled && (yield* this.#retainStep(nowMs))) yield
     if (this.#directory.isStalled) return
+    this.#log.background.revertUnappliedLogStart()
     if (!this.#isRollPostponed) this.#rollIfDue(nowMs)
     this.#isRollPostponed = false
     this.#log.expireProducers(nowMs)
