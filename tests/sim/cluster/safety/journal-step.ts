@@ -58,7 +58,7 @@ function checkRecoverable(machine: Machine, { path, baseOffset, bytes }: Durable
   const recovered = Buffer.alloc(bytes.length)
   machine.readFile(path).copy(recovered)
   for (const entry of readJournal(machine.disk, dirname(directory)).parts.get(basename(directory)) ?? []) {
-    if (entry.baseOffset === baseOffset) entry.bytes?.copy(recovered, entry.position)
+    if (entry.baseOffset === baseOffset) entry.bytes.copy(recovered, entry.position)
   }
   holds(recovered.equals(bytes), 'NOT_DURABLE', () => `broker ${machine.id} has lost durable bytes of ${path}`)
 }
