@@ -1,0 +1,30 @@
+// A cluster continues the drain and the round of balancing that format 9 has stored; see write-balancing.ts.
+import fs from 'node:fs'
+import { gunzipSync } from 'node:zlib'
+import { expect, test } from 'vitest'
+import type { TopicImage } from '../sim/broker-parts.ts'
+import { valuesOf } from '../sim/cluster/partition-script.ts'
+import { SimCluster } from '../sim/cluster/sim-cluster.ts'
+
+test('the balancer continues from the state that format 9 has stored', { timeout: 120_000 }, () => {
+  const fixture = gunzipSync(fs.readFileSync(new URL('balancing-9.json.gz', import.meta.url)))
+  const disks = JSON.parse(fixture.toString()) as [path: string, base64: string | null][][]
+  const cluster = new SimCluster({ brokers: disks.length, seed: 2 })
+  for (const [at, files] of disks.entries()) {
+    const copy = new Map(files.map(([path, base64]) => [path, base64 === null ? null : Buffer.from(base64, 'base64')]))
+    cluster.machine(at + 1).restoreDisk(copy)
+  }
+  const states = new Set<unknown>()
+  cluster.loop.afterEach(() => cluster.metadataIndex >= 0 && states.add(cluster.image.balance))
+  return cluster.run(async () => {
+    await cluster.until(() => (cluster.image.balance.isPending ? 'the round is pending' : null))
+    const topic = cluster.image.topicByName('t') as TopicImage
+    const moves = [{ topicId: topic.id, index: 0, replicas: [2] }]
+    expect([...states]).toContainEqual(
+      expect.objectContaining({ isPending: true, leavingIds: [1], moves, throttleFactor: 2 })
+    )
+    expect(topic.partitions.map(({ replicas }) => replicas)).toEqual([[2], [3]])
+    for (const { index, leader } of topic.partitions)
+      expect(await valuesOf(cluster, { topic, index }, leader)).toEqual(['a'])
+  })
+})
