@@ -27,6 +27,17 @@ export interface Mutant {
   readonly equivalent?: string
 }
 
+export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent'> {
+  readonly name: string
+  /** One whole expression or statement, on one line, that occurs once in the function. */
+  readonly text: string
+  /**
+   * A baseline run evaluates a replacement expression to compare it with the original, so it must have no side effects.
+   * Replace a statement otherwise: that mutant is tried on every seed that reaches the statement.
+   */
+  readonly replacement: string
+}
+
 export function describeMutant({ file, within, text, change, name }: Omit<Mutant, 'id'>): string {
   return `${file} ${within}: ${name ?? `\`${text}\` → ${resultOf(change)}`}`
 }

@@ -1,155 +1,10 @@
 // The named mutants: known faults that random seeds must find. Those named r and f each revert a fix.
-import type { Mutant } from './mutant.ts'
+import type { Mutant, NamedMutant } from './mutant.ts'
+import { RECOVERY_MUTANTS } from './named-recovery.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
-export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent'> {
-  readonly name: string
-  /** One whole expression or statement, on one line, that occurs once in the function. */
-  readonly text: string
-  /**
-   * A baseline run evaluates a replacement expression to compare it with the original, so it must have no side effects.
-   * Replace a statement otherwise: that mutant is tried on every seed that reaches the statement.
-   */
-  readonly replacement: string
-}
-
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
-  {
-    id: 'i1',
-    name: 'imported batches keep their producer ids',
-    file: 'replica/imported-batches.ts',
-    within: 'importedProducerId',
-    text: 'producerId + FIRST_IMPORTED_PRODUCER_ID',
-    replacement: 'producerId'
-  },
-  {
-    id: 'i2',
-    name: 'an import is acknowledged before it is committed',
-    file: 'handlers/1013-append-batches.ts',
-    within: 'waitForCommit',
-    text: 'leader.isAllCommitted',
-    replacement: 'true'
-  },
-  {
-    id: 'i3',
-    name: 'an import skips the batches of a failed request',
-    file: 'handlers/1013-append-batches.ts',
-    within: 'validateWrite',
-    text: 'expectedOffset > log.logEndOffset',
-    replacement: 'false'
-  },
-  {
-    id: 'i4',
-    name: 'a restore aborts a commit that has no marker yet',
-    file: 'replica/leadership.ts',
-    within: 'endImportedTransactions',
-    text: 'committedIds.has(producerId)',
-    replacement: 'false'
-  },
-  {
-    id: 'i5',
-    name: 'a restore leaves the log start at 0',
-    file: 'handlers/1013-append-batches.ts',
-    within: 'raiseLogStart',
-    text: 'offset <= 0',
-    replacement: 'true'
-  },
-  {
-    id: 'i6',
-    name: 'clients can read a hidden topic',
-    file: 'replica/replica-manager.ts',
-    within: 'leader',
-    text: 'isHidden(entry.image)',
-    replacement: 'false'
-  },
-  {
-    id: 'u1',
-    name: 'an undeletion makes a lagging replica eligible',
-    file: 'controller/topic-deletion.ts',
-    within: 'undeletedPartition',
-    text: 'completeReplicas(before).includes(nodeId)',
-    replacement: 'true'
-  },
-  {
-    id: 'u2',
-    name: 'an undeleted topic aborts a committed transaction',
-    file: 'controller/topic-deletion.ts',
-    within: 'undeletionRecords',
-    text: '[...outcomes.values()].filter(({ isCommit }) => isCommit)',
-    replacement: '[]'
-  },
-  {
-    id: 'u3',
-    name: 'a transaction hangs after an undeletion',
-    file: 'replica/hosted-partition.ts',
-    within: 'applyRole',
-    text: 'isLeader && roles.undeletions !== undefined',
-    replacement: 'false'
-  },
-  {
-    id: 'u4',
-    name: 'a broker that missed a deletion does not retain the directory',
-    file: 'replica/retained-replicas.ts',
-    within: '#collectOne',
-    text: '!isNeeded(image, topicId) && !image.wasDeleted(topicId)',
-    replacement: 'true'
-  },
-  {
-    id: 'u5',
-    name: 'a stale leader appends the next transaction to the open one',
-    file: 'coordinator/transaction/interrupted.ts',
-    within: 'mustFenceProducer',
-    text: 'if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return true',
-    replacement: 'if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return false'
-  },
-  {
-    id: 'u6',
-    name: 'a stale leader begins a transaction in a deleted topic',
-    file: 'coordinator/transaction/interrupted.ts',
-    within: 'checkLeader',
-    text: 'image.retained.byId(topicId) !== undefined',
-    replacement: 'false'
-  },
-  {
-    id: 'u7',
-    name: 'a purge passes offsets to a re-created topic',
-    file: 'coordinator/group/offsets/retained-offsets.ts',
-    within: '#ownerId',
-    text: 'this.#image.retained.offsetOwners',
-    replacement: 'this.#image.retained.named(topic).length > 0 ? this.#image.retained.offsetOwners : undefined'
-  },
-  {
-    id: 'u8',
-    name: 'a commit races with the deletion of its topic',
-    file: 'coordinator/group/offsets/offset-metadata-manager.ts',
-    within: 'commit',
-    text: 'retained.hasLostName(topic, topicId)',
-    replacement: 'false'
-  },
-  {
-    id: 'u9',
-    name: 'a backup can end before a missed commit marker',
-    file: 'replica/interrupted-transactions.ts',
-    within: 'appendMissedMarkers',
-    text: 'marker.isCommit',
-    replacement: 'false'
-  },
-  {
-    id: 'u10',
-    name: 'a transaction hangs while a restore reserves the name of its topic',
-    file: 'coordinator/transaction/interrupted.ts',
-    within: 'visibleTopic',
-    text: 'isHidden(topic)',
-    replacement: 'false'
-  },
-  {
-    id: 'u11',
-    name: 'a group coordinator that missed an undeletion reports no offset',
-    file: 'coordinator/group/group-coordinator.ts',
-    within: 'fetchOffsets',
-    text: 'requestedPartitions?.some(mayBeUndeleted) ?? true',
-    replacement: 'false'
-  },
+  ...RECOVERY_MUTANTS,
   {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
@@ -399,6 +254,30 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     replacement: 'true'
   },
   {
+    id: 'bal9',
+    name: 'the balancer ignores sizes',
+    file: 'controller/balance/move-queue.ts',
+    within: 'plan',
+    text: 'balancesBytes && { sizeBytes }',
+    replacement: 'false'
+  },
+  {
+    id: 'bal10',
+    name: "the balancer's moves are not throttled",
+    file: 'controller/balance/settings.ts',
+    within: 'reassignmentThrottle',
+    text: 'image.balance.moves.length > 0',
+    replacement: 'false'
+  },
+  {
+    id: 'bal11',
+    name: 'the throttle doubles without observing the moves',
+    file: 'controller/balance/balancer.ts',
+    within: '#throttleFactor',
+    text: 'nowMs - window.startMs < CATCH_UP.windowMs',
+    replacement: 'false'
+  },
+  {
     id: 'v1',
     name: 'a learner that has just failed becomes a voter',
     file: 'controller/membership.ts',
@@ -549,6 +428,46 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     within: 'dataHandlers',
     text: 'isOnlyCompacted(partitions.find(topic, index)?.settings)',
     replacement: 'isOnlyCompacted(partitions.find(topic, 0)?.settings)'
+  },
+  {
+    id: 'f18',
+    name: 'a follower keeps a stored empty leader epoch that a later one has replaced',
+    file: '../../storage-log/src/epoch-cache.ts',
+    within: 'removeEmpty',
+    text: 'this.#savedEpoch > (this.#epochs[retainedCount - 1] ?? -1)',
+    replacement: 'this.#epochs[retainedCount] <= this.#savedEpoch'
+  },
+  {
+    id: 'f19',
+    name: 'a follower appends pushed batches while its disk is stalled',
+    file: 'replica/replication/push-subscription.ts',
+    within: 'receive',
+    text: 'replica.directory.isStalled',
+    replacement: 'false'
+  },
+  {
+    id: 'f20',
+    name: 'a reassignment to named brokers pins only the partitions that it moves',
+    file: '../../admin/src/cluster/reassignments.ts',
+    within: 'unchangedTargets',
+    text: '!movedNames.has(partitionName(each))',
+    replacement: 'false'
+  },
+  {
+    id: 'f21',
+    name: '--unclean discards the records of a broker that restarts during its drain',
+    file: '../../admin/src/cluster/decommission.ts',
+    within: 'decommissionBrokers',
+    text: 'options.isUnclean && offlinePartitionsOn(state, id).length > 0',
+    replacement: 'options.isUnclean'
+  },
+  {
+    id: 'f22',
+    name: 'a decommission of several brokers succeeds although one has joined again',
+    file: '../../admin/src/cluster/decommission.ts',
+    within: 'requireNotRejoined',
+    text: 'rejoined === undefined',
+    replacement: 'true'
   }
 ]
 
@@ -560,7 +479,7 @@ export function locateMutant({ replacement, ...named }: NamedMutant, source: str
   const [match, ...others] = matches.filter(({ parent }) => parent === null || !matches.includes(parent))
   if (match === undefined || others.length > 0) {
     const problem = match === undefined ? 'does not occur' : 'occurs more than once'
-    throw new Error(`mutant ${id}: \`${text}\` ${problem} in ${within} of ${file}; update tests/mutants/named.ts`)
+    throw new Error(`mutant ${id}: \`${text}\` ${problem} in ${within} of ${file}; update tests/mutants/named*.ts`)
   }
   const { type, start, end } = match.node
   if (type.endsWith('Declaration')) throw new Error(`mutant ${id}: replace the value, not the whole declaration`)

@@ -19,7 +19,7 @@ import { Trace } from '../trace.ts'
 import { dialerOf, openClient } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
 import { addressOf, Machine, type MachineOptions, nameOf } from './machine.ts'
-import { clusterLeave, type RunningSubsystems, Sink } from './parts.ts'
+import { type Body, clusterLeave, type RunningSubsystems, Sink } from './parts.ts'
 
 /** Longer than `replica.lag.time.max.ms`. */
 export const HEAL_MS_MAX = 45_000
@@ -331,25 +331,35 @@ export class SimCluster {
     return retrying(session, async () => readReplica(await session.client.node(id), from))
   }
 
-  /** Runs `streambus cluster leave` once. On success, removes the machine and resolves with true. */
-  async leave(id: number, clock = this.newProcess(), unclean = false): Promise<boolean> {
+  /** Runs a CLI command with `--yes`, and resolves with whether it has succeeded. */
+  async runCommand<Options>(
+    command: Body<Options>,
+    args: readonly string[],
+    own: Options,
+    clock = this.newProcess()
+  ): Promise<boolean> {
     const client = this.#clientCount++
     const write = (line: Buffer, _: unknown, done: () => void): void => {
-      this.trace.add(`cluster leave: ${line.toString().trim()}`)
+      this.trace.add(`${command.name}: ${line.toString().trim()}`)
       done()
     }
     const output = new Sink(new Writable({ write }))
     const dial = dialerOf(client, this.tcp.socketsOf(`client ${client}`, clock))
     const streams = { stdin: new Readable(), stdout: output, stderr: output }
     const io = { ...streams, env: {}, clock, dial, onInterrupt: () => () => {} }
-    const bootstrap = this.ids.filter(other => other !== id).map(addressOf)
-    const options = { bootstrap: bootstrap.join(), timeout: 2_000, yes: true, json: true, unclean }
-    this.machine(id).isLeaving = true
-    const exitCode = await clusterLeave({ io, args: [String(id)], options }).catch((error: Error) => {
+    const bootstrap = this.ids.filter(id => !this.machine(id).isLeaving).map(addressOf)
+    const options = { bootstrap: bootstrap.join(), timeout: 2_000, yes: true, json: true, ...own }
+    const exitCode = await command({ io, args, options }).catch((error: Error) => {
       if (error instanceof TypeError) throw error
-      this.trace.add(`cluster leave fails: ${error.message}`)
+      this.trace.add(`${command.name} fails: ${error.message}`)
     })
-    if (exitCode !== 0) return false
+    return exitCode === 0
+  }
+
+  /** Runs `streambus cluster leave` once. On success, removes the machine and resolves with true. */
+  async leave(id: number, clock = this.newProcess(), unclean = false): Promise<boolean> {
+    this.machine(id).isLeaving = true
+    if (!(await this.runCommand(clusterLeave, [String(id)], { unclean }, clock))) return false
     // A broker that starts after it was unregistered joins again.
     const hasRejoined = (): boolean => this.machine(id).life !== null && this.image.brokers.has(id)
     await this.until(() => (hasRejoined() || this.machine(id).life === null ? null : `${nameOf(id)} does not exit`))

@@ -23,8 +23,13 @@ export function rackCount({ brokers }: MetadataImage, ids: readonly number[]): n
 }
 
 /** The balancer does not move a topic that is being restored. */
-function visibleTopics(image: MetadataImage): TopicImage[] {
+export function visibleTopics(image: MetadataImage): TopicImage[] {
   return [...image.topics()].filter(({ restoreId }) => restoreId === undefined)
+}
+
+/** Whether a round may move the partition: it is not pinned, and has no replica on a leaving broker. */
+export function isBalanceable(image: MetadataImage, { isMovable, replicas }: PartitionImage): boolean {
+  return isMovable === true && replicas.every(id => stayingIds(image).includes(id))
 }
 
 /** Describes the work that the balancer has left. Null if it has none, or only a paused round. */
@@ -59,8 +64,7 @@ export function* improvements(image: MetadataImage): Generator<string, undefined
         partitions.flatMap(idsOf).reduce((gap, id) => gap + Number(id === from) - Number(id === to), 0)
       return gapIn(topic.partitions) > 1 || (gapIn(topic.partitions) === 1 && gapIn(all) > 1)
     }
-    for (const { index, replicas, isMovable } of topic.partitions) {
-      if (isMovable !== true || !replicas.every(id => staying.includes(id))) continue
+    for (const { index, replicas } of topic.partitions.filter(each => isBalanceable(image, each))) {
       const label = labelOf({ topic, index })
       for (const [at, from] of replicas.entries()) {
         if (evensOut(replicas[0] as number, from, each => each.replicas.slice(0, 1)))

@@ -1,4 +1,7 @@
 // The steps of the feature `balance`: they give the balancer work, and disturb the moves that it starts.
+import { shuffled } from '../../kit/random.ts'
+import { holds } from '../../kit/violation.ts'
+import { clusterLeave } from '../parts.ts'
 import { balanceProblem } from './balance-checks.ts'
 import type { DiskFaults } from './disk-fault.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
@@ -7,6 +10,9 @@ import { drawVictim, type Scene, type Step } from './scene.ts'
 const ROUND_START_MS = 14_000
 const JOIN_MS = 3_000
 const POLL_MS = 10
+const INTERVAL_SETTING = 'replica.rebalance.interval.ms'
+/** On a healthy network, `cluster leave` notices a broker's registration within this time. */
+const NOTICE_MS = 1_000
 
 export function balanceSteps(scene: Scene, disks: DiskFaults): Step[] {
   const { random, operator, topic } = scene
@@ -16,6 +22,8 @@ export function balanceSteps(scene: Scene, disks: DiskFaults): Step[] {
     [1, 'balance', () => longOutage(scene)],
     [1, 'balance', () => operator.setBalancing(random.chance(0.5))],
     [1, 'balance', () => operator.unpin(random.pick([topic, topic, null]))],
+    [2, 'balance', () => operator.assignTopic(topic)],
+    [2, 'balance', () => restartDuringDrain(scene, disks)],
     [1, 'balance', () => operator.cancelDrains()],
     [1, 'balance', () => operator.leave(drawVictim(scene))]
   ]
@@ -76,4 +84,46 @@ async function disturbMove(scene: Scene, disks: DiskFaults): Promise<void> {
     () => join(scene)
   ])()
   await cluster.sleep(random.pick([0, 1_000]))
+}
+
+/**
+ * Runs `cluster leave --unclean` for one or two brokers of a healthy cluster, and restarts the first during the drain.
+ * No partition was offline when the command began, so the oracle allows no unclean election.
+ */
+async function restartDuringDrain(scene: Scene, disks: DiskFaults): Promise<void> {
+  const { cluster, random, plan, processes, operator, topic, ledger, count } = scene
+  if (cluster.ids.some(id => cluster.machine(id).isLeaving)) return
+  if (cluster.ids.length < 3 || plan.version !== null || disks.troubled.some(id => id >= 0)) return
+  cluster.reconnect()
+  processes.start(...cluster.ids)
+  const ids = shuffled(random, cluster.ids).slice(0, random.pick([1, 2, 2]))
+  const id = ids[0] as number
+  // With a single replica, the partition is offline during the restart.
+  if (random.chance(0.4)) operator.reassign(topic, ledger, [id])
+  const isIdle = (): boolean => (operator.tasks.problem() ?? cluster.healthProblem({ isBusy: true })) === null
+  if (!(await waitFor(scene, JOIN_MS, isIdle)) || cluster.image.balance.leavingIds.length > 0) return
+  // Suspends the moves, because a real drain takes much longer than a restart.
+  await cluster.admin.setConfig(null, INTERVAL_SETTING, '60000')
+  const isRegistered = (): boolean => cluster.image.brokers.has(id)
+  let rejoinedMs = Number.POSITIVE_INFINITY
+  cluster.trace.add(`OPERATOR: leave --unclean ${ids.join()}`)
+  operator.isChangingMembers = true
+  for (const each of ids) cluster.machine(each).isLeaving = true
+  const command = cluster.runCommand(clusterLeave, [ids.join()], { unclean: true }).then(hasLeft => {
+    const isMissed = hasLeft && isRegistered() && cluster.nowMs > rejoinedMs + NOTICE_MS
+    holds(!isMissed, 'REJOINED', () => `cluster leave succeeds, although broker ${id} has joined again`)
+  })
+  if (await waitFor(scene, JOIN_MS, () => cluster.image.balance.leavingIds.includes(id))) {
+    count('restart during a drain')
+    await cluster.stop('kill', id)
+    const isRemoved = await waitFor(scene, random.pick([0, JOIN_MS, JOIN_MS]), () => !isRegistered())
+    if (isRemoved) await cluster.sleep(random.pick([0, NOTICE_MS, NOTICE_MS]))
+    cluster.start(id)
+    if (isRemoved && (await waitFor(scene, JOIN_MS, isRegistered))) rejoinedMs = cluster.nowMs
+  }
+  operator.tasks.start(`leave ${ids.join()}`, async () => {
+    await cluster.admin.setConfig(null, INTERVAL_SETTING, null)
+    await command
+    for (const each of ids.toReversed()) while (!(await cluster.leave(each))) await cluster.sleep(1_000)
+  })
 }

@@ -9,6 +9,8 @@ import type { Records } from './replica-state.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
 const WHOLE_DISK: Target = { path: LOG_DIR, class: 'identity', isDirectory: true, directory: null }
+/** Longer than `log.dir.stall.warn.ms`, after which a broker considers its disk stalled. */
+const STALL_MS = 7_000
 
 export class DiskFaults {
   readonly #scene: Scene
@@ -46,6 +48,7 @@ export class DiskFaults {
       [1, 'open-errors', () => this.endOpenErrors()],
       [2, 'disk-pressure', () => this.addPressure('full disk'), 'lasting'],
       [4, 'disk-pressure', () => this.addPressure('hanging fsyncs'), 'lasting'],
+      [2, 'disk-pressure', () => this.#writeDuringStall()],
       [1, 'disk-pressure', () => this.endPressure()]
     ]
   }
@@ -70,6 +73,21 @@ export class DiskFaults {
       machine.id,
       kind === 'full disk' ? machine.fillDisk(path) : machine.hangSyncs(random.pick([path, '/']))
     )
+  }
+
+  /** Hangs a follower's fsyncs while its push stream is open, and writes again once the stall is detected. */
+  async #writeDuringStall(): Promise<void> {
+    const { cluster, workload, ledger } = this.#scene
+    workload.append(ledger, 1)
+    await cluster.sleep(200)
+    const { leader, isr = [] } = cluster.partition(ledger) ?? {}
+    const follower = isr.find(id => id !== leader && cluster.machines.has(id))
+    if (follower === undefined || this.#pressures.size > 0) return
+    this.addPressure('hanging fsyncs', follower)
+    workload.append(ledger, 1)
+    await cluster.sleep(STALL_MS)
+    workload.append(ledger, 1)
+    await cluster.sleep(100)
   }
 
   endOpenErrors(): void {

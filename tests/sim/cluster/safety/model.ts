@@ -61,6 +61,11 @@ export class BalanceModel {
   /** A request that has timed out may still be applied, until the cluster is quiescent. */
   isUnpinning = false
 
+  /** The request may pin the partition even if it fails. */
+  assignmentRequested(ledger: PartitionLedger): void {
+    if (this.pins.get(ledger) === false) this.pins.delete(ledger)
+  }
+
   assignedExplicitly(ledger: PartitionLedger): void {
     if (!this.isUnpinning) this.pins.set(ledger, true)
   }

@@ -4,7 +4,7 @@ import { PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
-import { LATEST_VERSION, metadataLevelOf } from '../parts.ts'
+import { clusterReassign, LATEST_VERSION, metadataLevelOf } from '../parts.ts'
 import { BALANCE_SWITCH } from './balance-checks.ts'
 import type { Context } from './context.ts'
 import { replicationFactorOf, Setting, type TopicModel } from './model.ts'
@@ -92,6 +92,19 @@ export class Operator {
     const kind = isCancel ? 'cancel reassignment' : isMoving ? 'retarget reassignment' : 'reassign'
     this.#startOn(topic, kind, `partition ${ledger.index} ${isCancel ? '' : `to ${target.join()}`}`, async () => {
       cluster.trace.add(`${kind}: ${await this.#reassign(ledger, isCancel ? null : target)}`)
+    })
+  }
+
+  /** Runs `streambus cluster reassign --brokers`, which must also pin the partitions that are already in place. */
+  assignTopic(topic: TopicModel): void {
+    const { cluster, random, model, plan } = this.#context
+    if (this.isChangingMembers || plan.version !== null) return
+    const brokers = this.#drawReplicas(topic.fewestReplicas + random.below(2)).join()
+    const ledgers = [...topic.partitions]
+    this.#startOn(topic, 'assign topic', `to ${brokers}`, async () => {
+      for (const ledger of ledgers) model.balance.assignmentRequested(ledger)
+      if (await cluster.runCommand(clusterReassign, [topic.ref.name], { brokers }))
+        for (const ledger of ledgers) model.balance.assignedExplicitly(ledger)
     })
   }
 
@@ -311,7 +324,7 @@ export class Operator {
 
   async #reassign(ledger: PartitionLedger, replicas: readonly number[] | null): Promise<string> {
     const { balance } = this.#context.model
-    if (balance.pins.get(ledger) === false) balance.pins.delete(ledger)
+    balance.assignmentRequested(ledger)
     const error = await this.#admin.reassign(ledger, replicas)
     if (error === 'NONE' && replicas !== null) balance.assignedExplicitly(ledger)
     return error

@@ -26,6 +26,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [4, 'reassign', () => operator.reassign(topic, ledger)],
     [2, 'reassign', () => removeAndAdd(scene)],
     [1, 'reassign', () => reassignToStoppedBroker(scene)],
+    [scene.has('delete-records') ? 2 : 0, 'reassign', () => leaveEmptyEpochs(scene)],
     [4, 'throttle', () => addThrottledReplica(scene), 'lasting'],
     [4, 'log-dirs', () => operator.moveReplica(topic, ledger, drawVictim(scene))],
     [5, 'transactions', () => workload.transact(ledger)],
@@ -71,6 +72,23 @@ function removeAndAdd(scene: Scene): void {
     blockLinks(scene, leader, [500])
   }
   operator.removeAndAdd(topic, ledger, id)
+}
+
+/**
+ * The leader begins two epochs without records, and then becomes a follower. Removing a replica begins an epoch, and
+ * DeleteRecords writes the first of them to the checkpoint file.
+ */
+async function leaveEmptyEpochs({ cluster, processes, workload, operator, topic, ledger }: Scene): Promise<void> {
+  const { leader = -1, isr = [] } = cluster.partition(ledger) ?? {}
+  const follower = isr.find(id => id !== leader)
+  if (follower === undefined) return
+  const beginEpoch = (): void => operator.removeAndAdd(topic, ledger, follower)
+  workload.append(ledger, 1)
+  for (const run of [beginEpoch, () => operator.deleteRecords(topic, ledger), beginEpoch]) {
+    run()
+    await cluster.sleep(400)
+  }
+  await processes.stop([leader], 'graceful')
 }
 
 /** The leader appends records that some or all followers do not get. Often it then fails. */

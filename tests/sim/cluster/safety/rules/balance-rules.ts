@@ -3,7 +3,10 @@ import type { PartitionImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { BalanceStep, MetadataRecord, Reassignment } from '../../parts.ts'
 import { improvements, isBalancingEnabled, rackCount, stayingIds } from '../balance-checks.ts'
-import { intercept, isLive, keyOf, type WatchedBroker } from './watched-broker.ts'
+import { intercept, isLive, keyOf, SLACK_MS, type WatchedBroker } from './watched-broker.ts'
+
+/** The balancer observes its moves for this long before it doubles the throttle. */
+const THROTTLE_WINDOW_MS = 10_000
 
 export function watchBalancer(broker: WatchedBroker): void {
   const { local, check } = broker
@@ -30,6 +33,25 @@ export function watchBalancer(broker: WatchedBroker): void {
       const step = decide()
       if (step !== null) check(() => checkStep(broker, step))
       if (step?.state.isPending === false && isPlanCurrent) check(() => checkRoundEnd(broker))
+      return step
+    })
+  )
+}
+
+/** The throttle exceeds the configured rate only while moves run, and at most doubles in each window. */
+export function watchThrottle({ local, cluster, check }: WatchedBroker): void {
+  let windowStartMs = cluster.nowMs
+  intercept(local.cluster, 'rebalance', (run, decide) =>
+    run(() => {
+      const step = decide()
+      if (step === null) return step
+      const [before, { moves, throttleFactor }] = [local.store.image.balance, step.state]
+      if (before.moves.length === 0) windowStartMs = cluster.nowMs
+      const mayDouble = cluster.nowMs + SLACK_MS >= windowStartMs + THROTTLE_WINDOW_MS
+      const factorMax = moves.length === 0 ? 1 : before.throttleFactor * (mayDouble ? 2 : 1)
+      const what = `the balancer sets its throttle to ${throttleFactor} times the rate; the limit is ${factorMax}`
+      check(() => holds(throttleFactor <= factorMax, 'THROTTLE', () => what))
+      if (throttleFactor > before.throttleFactor) windowStartMs = cluster.nowMs
       return step
     })
   )

@@ -10,30 +10,35 @@ type Response = Input<FetchResponse>
 
 /** The probability that a request is preceded by forged copies with a wrong session or broker epoch. */
 const FORGERY_CHANCE = 0.01
-/** A follower that acknowledges each batch within this time keeps up. */
-const PROMPT_MS = 100
+
+interface PushedBatch {
+  readonly endOffset: number
+  readonly bytes: number
+  readonly sentMs: number
+  /** When the latest batch was sent that the follower had acknowledged before this one was sent. */
+  readonly previousRoundMs: number
+}
 
 /** What the leader has sent on one push stream, and what the follower has acknowledged. */
 export class WatchedStream {
   sentOffset: number
-  /** The follower was caught up at this time or later. */
+  /** The leader must count the follower as caught up at this time or later, which is two round trips ago. */
   caughtUpMs = 0
-  unacked: { readonly endOffset: number; readonly bytes: number; readonly sentMs: number }[] = []
-  /** Since when acknowledgements have been prompt and frequent. An idle follower is judged by its fetches. */
-  #promptSinceMs: number
-  #lastAckMs = 0
+  unacked: PushedBatch[] = []
+  #lastAcked: PushedBatch | undefined
 
-  constructor(sentOffset: number, nowMs: number) {
+  constructor(sentOffset: number) {
     this.sentOffset = sentOffset
-    this.#promptSinceMs = nowMs
   }
 
-  acknowledged(offset: number, nowMs: number): void {
-    const [oldest] = this.unacked
-    if (oldest === undefined || nowMs - Math.min(oldest.sentMs, this.#lastAckMs) > PROMPT_MS)
-      this.#promptSinceMs = nowMs
-    else if (nowMs - this.#promptSinceMs > 4 * PROMPT_MS) this.caughtUpMs = nowMs - 2 * PROMPT_MS
-    this.#lastAckMs = nowMs
+  sent(endOffset: number, bytes: number, nowMs: number): void {
+    this.sentOffset = endOffset
+    this.unacked.push({ endOffset, bytes, sentMs: nowMs, previousRoundMs: this.#lastAcked?.sentMs ?? 0 })
+  }
+
+  acknowledged(offset: number): void {
+    this.#lastAcked = this.unacked.findLast(({ endOffset }) => endOffset <= offset) ?? this.#lastAcked
+    this.caughtUpMs = this.#lastAcked?.previousRoundMs ?? 0
     this.unacked = this.unacked.filter(({ endOffset }) => endOffset > offset)
   }
 }

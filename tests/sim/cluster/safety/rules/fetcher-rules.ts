@@ -1,6 +1,6 @@
 // The rules for a broker's connections to its leaders: their sessions, their timeouts, and the pace of new replicas.
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
-import type { FollowerFetchState, LeaderLink } from '../../../broker-parts.ts'
+import type { FollowerFetchState, LeaderLink, MetadataImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import { THROTTLED_BYTES_PER_SECOND } from '../plan.ts'
@@ -21,12 +21,19 @@ interface LinkState {
   ticksLeft: number
 }
 
+interface ThrottledResponse {
+  readonly bytes: number
+  readonly receivedMs: number
+  /** The balancer's state at that time. */
+  readonly balance: MetadataImage['balance']
+}
+
 export class FetcherRules {
   readonly #broker: WatchedBroker
   readonly #followed = new Map<string, FollowerFetchState>()
   readonly #links = new Map<LeaderLink, LinkState>()
-  /** When the throttle allows the next request of a new replica. */
-  readonly #dueMs = new WeakMap<FollowerFetchState, number>()
+  /** Each new replica's last response with records, which the throttle must cover before the next request. */
+  readonly #lastResponses = new WeakMap<FollowerFetchState, ThrottledResponse>()
   /** Per leader, the number of responses that left a new replica still behind, and so measured the bandwidth. */
   readonly #measurements = new Map<number, number>()
 
@@ -46,8 +53,8 @@ export class FetcherRules {
       const bytes = response.records?.length ?? 0
       const step = accept(response)
       if (bytes === 0 || !isNew(following)) return step
-      if (this.#broker.has('throttle'))
-        this.#dueMs.set(following, this.#nowMs + Math.floor((1_000 * bytes) / THROTTLED_BYTES_PER_SECOND) - 10)
+      const { balance } = this.#broker.local.store.image
+      this.#lastResponses.set(following, { bytes, receivedMs: this.#nowMs, balance })
       if (replica.log.logEndOffset < response.highWatermark)
         this.#measurements.set(leader, (this.#measurements.get(leader) ?? 0) + 1)
       return step
@@ -104,7 +111,7 @@ export class FetcherRules {
         session.set(keyOf({ topicId, index }), following?.leader ?? -1)
         if (following === undefined) continue
         // A new session lists every partition at once.
-        if (sessionId === 0 || !isNew(following)) this.#dueMs.delete(following)
+        if (sessionId === 0 || !isNew(following)) this.#lastResponses.delete(following)
         if (!following.isWithdrawn) this.#checkPace(following, partitionMaxBytes)
       }
     }
@@ -114,12 +121,24 @@ export class FetcherRules {
 
   #checkPace(following: FollowerFetchState, bytesMax: number): void {
     const { leader } = following
-    this.#rule(this.#nowMs >= (this.#dueMs.get(following) ?? 0), 'exceeds the throttle')
+    const response = this.#lastResponses.get(following)
+    this.#rule(response === undefined || this.#nowMs >= this.#dueMs(response), 'exceeds the throttle')
     const delaysWrites =
       isNew(following) && [...this.#followed.values()].some(each => each.leader === leader && each.replica.isInIsr)
     if (!delaysWrites) return this.#rule(bytesMax > CATCH_UP_BYTES, 'limits a fetch that delays no write')
     const measuredBytes = CATCH_UP_BYTES * 2 ** (this.#measurements.get(leader) ?? 0)
     this.#rule(bytesMax <= measuredBytes, `requests ${bytesMax} bytes for a new replica on an unmeasured connection`)
+  }
+
+  /** The balancer's rate counts only while its state is unchanged, because a higher rate applies at once. */
+  #dueMs({ bytes, receivedMs, balance }: ThrottledResponse): number {
+    const { has, plan, local } = this.#broker
+    const isBalancing = balance.moves.length > 0 && balance === local.store.image.balance
+    const bytesPerSecond = Math.min(
+      has('throttle') ? THROTTLED_BYTES_PER_SECOND : Number.POSITIVE_INFINITY,
+      isBalancing ? plan.moveBytesPerSecond * balance.throttleFactor : Number.POSITIVE_INFINITY
+    )
+    return receivedMs + Math.floor((1_000 * bytes) / bytesPerSecond) - 10
   }
 
   #rule(condition: boolean, what: string): void {

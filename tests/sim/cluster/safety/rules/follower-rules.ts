@@ -3,7 +3,7 @@ import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
 import type { FollowerFetchState } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
-import type { FollowedPartition, FollowStep, LeaderResponse, Replica } from '../../parts.ts'
+import { EpochCache, type FollowedPartition, type FollowStep, type LeaderResponse, type Replica } from '../../parts.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
 interface LogState {
@@ -32,6 +32,7 @@ export class FollowerRules {
     this.#broker = broker
     this.#replica = replica
     broker.check(() => this.#checkStart(initial))
+    broker.check(() => this.#checkStoredEpochs())
     intercept(following, 'request', (request, bytesMax) => {
       const requested = request(bytesMax)
       if (this.#lastRequest === null) broker.check(() => this.#checkFirstRequest(requested))
@@ -40,8 +41,12 @@ export class FollowerRules {
     })
     intercept(following, 'accept', (accept, response) => {
       const before = stateOf(replica)
+      // With `flush.policy=os`, a follower does not wait for its fsyncs.
+      const isBlocked = replica.directory.isStalled && !following.isDurable && !broker.plan.mayLoseUnflushed
       const step = accept(response)
       broker.check(() => {
+        // An append may roll a segment, whose synchronous fsync would block the event loop.
+        this.#rule(!isBlocked || replica.log.logEndOffset <= before.endOffset, 'appends behind a stalled fsync')
         const isUnchanged = JSON.stringify(before) === JSON.stringify(stateOf(replica))
         if (isWithdrawn) return this.#rule(isUnchanged, 'changes its log after it has withdrawn')
         if (response.errorCode !== 0 || response.divergingEpoch.epoch >= 0) return
@@ -60,6 +65,15 @@ export class FollowerRules {
     if (!isInDoubt) return this.#rule(!isReset, 'resets its log before its first fetch')
     const isStale = latestEpoch < uncleanEpoch && [...log.activeProducers()].length > 0
     this.#rule(!isStale, 'keeps the producer state from before an unclean election')
+  }
+
+  /** After a restart, a stored epoch without records would claim the fetched records of an earlier epoch. */
+  #checkStoredEpochs(): void {
+    const { machine, oracle } = this.#broker
+    if (machine.hasDiskErrors || oracle.faultyId === machine.id) return
+    const { log } = this.#replica
+    const { latestEpoch } = new EpochCache(machine.disk, `${log.directory}/leader-epoch-checkpoint`)
+    this.#rule(latestEpoch <= log.latestEpoch, `keeps the empty leader epoch ${latestEpoch} in its checkpoint file`)
   }
 
   /** A follower with a partial copy of a compacted log will start over, so it must not yet qualify for the ISR. */

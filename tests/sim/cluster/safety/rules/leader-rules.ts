@@ -53,7 +53,6 @@ export class LeaderRules {
       const leaderEnd = leadership.replica.log.logEndOffset
       const almostCaughtUpUntilMs = offset >= (known?.leaderEnd ?? leaderEnd) ? nowMs + JOIN_WAIT_MS + SLACK_MS : 0
       const stream = fetches.partitionOf(contact.brokerId, leadership.replica)?.stream
-      stream?.acknowledged(offset, nowMs)
       const caughtUpMs =
         offset >= leaderEnd ? nowMs : Math.max(known?.caughtUpMs ?? this.#startMs, stream?.caughtUpMs ?? 0)
       this.#reports.set(contact.brokerId, {
@@ -73,6 +72,7 @@ export class LeaderRules {
       const isReplica = inSync?.followerIds.includes(contact.brokerId) || inSync?.isAdding(contact.brokerId) || false
       if (!isReplica) this.#reports.delete(contact.brokerId)
       broker.check(() => this.#rule(isCounted === isReplica, 'FETCH', 'counts exactly the fetches of its replicas'))
+      broker.check(() => this.#checkLag(contact.brokerId, stream?.caughtUpMs ?? 0))
       return isCounted
     })
     intercept(leadership, 'checkFollowers', review => {
@@ -103,6 +103,15 @@ export class LeaderRules {
 
   get #nowMs(): number {
     return this.#broker.replication.clock.monotonicMs()
+  }
+
+  /** Under steady load a follower never acknowledges the log end, but batches in flight must not count as lag. */
+  #checkLag(id: number, caughtUpMs: number): void {
+    if (caughtUpMs === 0) return
+    const { inSync, replica } = this.leadership
+    const offsets = { logEndOffset: replica.log.logEndOffset, highWatermark: replica.highWatermark }
+    const lagMs = [...(inSync?.lags(offsets) ?? [])].find(({ brokerId }) => brokerId === id)?.ms ?? 0
+    this.#rule(lagMs <= this.#nowMs - caughtUpMs + SLACK_MS, 'PUSH', `overstates the lag of ${nameOf(id)}: ${lagMs} ms`)
   }
 
   #checkMembers(proposed: readonly number[]): void {

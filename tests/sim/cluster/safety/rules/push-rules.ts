@@ -31,8 +31,7 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
     rule(endOffset > stream.sentOffset === records.length > 0, connection, 'pushes a wrong end offset')
     if (records.length === 0) return
     oracle.traffic.pushes++
-    stream.sentOffset = endOffset
-    stream.unacked.push({ endOffset, bytes: records.length, sentMs: replication.clock.monotonicMs() })
+    stream.sent(endOffset, records.length, replication.clock.monotonicMs())
     const unackedBytes = stream.unacked.reduce((sum, { bytes }) => sum + bytes, 0)
     rule(unackedBytes <= partition.requested.partitionMaxBytes, connection, 'exceeds the window of a stream')
   }
@@ -57,11 +56,12 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
       for (const field of ['sessionId', 'sessionEpoch', 'logEndOffset'])
         rule(!subscribe(connection, { ...message, [field]: -2 }), connection, `accepts a wrong ${field}`)
     const partition = fetches.partitionOf(connection.peerId, message)
-    const stream = new WatchedStream(message.logEndOffset, replication.clock.monotonicMs())
+    const stream = new WatchedStream(message.logEndOffset)
     if (partition !== undefined) subscriptions.set(message.streamId, { message, partition, stream })
     if (!subscribe(connection, message)) return false
     rule(partition?.hasRecords === true, connection, 'accepts a subscription that follows no records')
     if (partition !== undefined) partition.stream = stream
+    watchAcknowledgements(connection, message, stream)
     rule(!subscribe(connection, message), connection, 'accepts a subscription twice')
     const leadership = machine.running?.partitions.leaderById(message.topicId, message.index)
     if (leadership === undefined || !subscriptions.has(message.streamId)) return true
@@ -69,5 +69,18 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
     const isInSync = isLeader && leadership.inSync?.members.includes(connection.peerId) === true
     rule(isInSync, connection, 'opens a stream outside its epoch or its ISR')
     return true
+  })
+}
+
+function watchAcknowledgements(
+  { outbound }: PushConnection,
+  { streamId }: SubscribeMessage,
+  watched: WatchedStream
+): void {
+  const stream = outbound.get(streamId)
+  if (stream === undefined) return
+  intercept(stream, 'acknowledge', (acknowledge, offset) => {
+    watched.acknowledged(offset)
+    acknowledge(offset)
   })
 }

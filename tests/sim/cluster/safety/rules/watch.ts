@@ -3,7 +3,7 @@
 import { Fetcher, type FollowerFetchState, Leadership } from '../../../broker-parts.ts'
 import { NetworkPeers, TcpLeaderLink } from '../../parts.ts'
 import type { Context } from '../context.ts'
-import { watchBalancer } from './balance-rules.ts'
+import { watchBalancer, watchThrottle } from './balance-rules.ts'
 import { watchController } from './controller-rules.ts'
 import { watchReports } from './election-rules.ts'
 import { FetchRules } from './fetch-rules.ts'
@@ -12,6 +12,7 @@ import { FollowerRules } from './follower-rules.ts'
 import { LeaderRules } from './leader-rules.ts'
 import { watchPushes } from './push-rules.ts'
 import { watchLostRanges } from './read-rules.ts'
+import { watchSizes } from './size-rules.ts'
 import { watchWaits } from './wait-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
@@ -45,6 +46,8 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   const broker = { ...context, machine, peers, replication, local, check }
   watchController(broker)
   watchBalancer(broker)
+  watchThrottle(broker)
+  if (context.has('balance')) watchSizes(broker)
   watchReports(broker)
   watchLostRanges(broker)
   watchFollowers(broker)
