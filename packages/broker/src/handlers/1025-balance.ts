@@ -14,8 +14,8 @@ const UNKNOWN = -1
 export function describeBalanceHandler(
   services: Services<'image' | 'settings' | 'isUpToDate' | 'replicaSizes'>
 ): HandlerOf<typeof describeBalanceApi> {
-  const { image, settings, isUpToDate, replicaSizes = async () => null } = services
-  return handler(describeBalanceApi, async (_, { access }) => {
+  const { image, settings, isUpToDate, replicaSizes = null } = services
+  return handler(describeBalanceApi, async ({ omitsSizes }, { access }) => {
     if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME))
       return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), brokers: [] }
     // With stale metadata, a drain that has just begun would look complete.
@@ -23,7 +23,7 @@ export function describeBalanceHandler(
       return { ...apiError('NOT_CONTROLLER', 'there is no active controller'), brokers: [] }
     const versionProblem = balanceVersionProblem(image)
     if (versionProblem !== null) return { ...apiError('UNSUPPORTED_VERSION', versionProblem), brokers: [] }
-    const loads = await brokerLoads(image, replicaSizes)
+    const loads = await brokerLoads(image, omitsSizes ? null : replicaSizes)
     const status = balanceStatus(image, settings())
     return {
       errorCode: Errors.NONE.code,

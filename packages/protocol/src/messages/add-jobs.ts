@@ -1,5 +1,6 @@
 // Message schemas of AddJobs (1020), which is not a Kafka API: a Produce request for jobs with ids or due times.
-import { api, array, int16, int32, int64, type Message, message, records, responseTo, string } from '../schema/index.ts'
+import { api, array, int32, int64, type Message, message, records, responseTo, string } from '../schema/index.ts'
+import { RESULT } from './result-fields.ts'
 
 /** The maximum length of a job id in UTF-8. */
 export const JOB_ID_BYTES_MAX = 256
@@ -23,9 +24,7 @@ const addJobsRequest = message({
  * is otherwise 0.
  */
 const addJobsResponse = responseTo(addJobsRequest, [
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' }),
+  ...RESULT,
   array('recordErrors', [int32('batchIndex'), string('batchIndexErrorMessage', { nullable: '0+', fallback: null })]),
   int64('baseOffset'),
   array('duplicates', [int32('batchIndex'), int64('offset')]),

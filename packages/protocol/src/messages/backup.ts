@@ -5,7 +5,6 @@ import {
   array,
   boolean,
   bytes,
-  int16,
   int32,
   int64,
   type Message,
@@ -14,6 +13,7 @@ import {
   string,
   uuid
 } from '../schema/index.ts'
+import { RESULT } from './result-fields.ts'
 
 const exportMetadataRequest = message({
   name: 'ExportMetadataRequest',
@@ -27,9 +27,7 @@ export type ExportMetadataRequest = Message<typeof exportMetadataRequest>
  * Partitions are in index order. `records` are the encoded metadata records, secrets included; empty unless requested.
  */
 const exportMetadataResponse = responseTo(exportMetadataRequest, [
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' }),
+  ...RESULT,
   string('clusterId'),
   array('brokerIds', 'int32'),
   array('topics', [
@@ -61,9 +59,7 @@ export type HoldCommitsRequest = Message<typeof holdCommitsRequest>
 
 /** `shards` lists the `__transaction_state` partitions that this broker had loaded when it paused commit markers. */
 const holdCommitsResponse = responseTo(holdCommitsRequest, [
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' }),
+  ...RESULT,
   array('shards', [int32('partitionIndex'), int32('leaderEpoch')])
 ])
 export type HoldCommitsResponse = Message<typeof holdCommitsResponse>

@@ -1,27 +1,16 @@
 // Message schemas of DescribeBalance (1025), AlterBalance (1026) and ApplyReplicaPlan (1027). They are not Kafka APIs.
-import {
-  api,
-  array,
-  boolean,
-  fields,
-  int16,
-  int32,
-  int64,
-  type Message,
-  message,
-  responseTo,
-  string
-} from '../schema/index.ts'
+import { api, array, boolean, int32, int64, type Message, message, responseTo, string } from '../schema/index.ts'
 import { alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse } from './reassignments.ts'
+import { RESULT } from './result-fields.ts'
 
 const VERSIONS = { versions: '0', flexible: '0+' } as const
-const RESULT = fields(
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' })
-)
 
-const describeBalanceRequest = message({ name: 'DescribeBalanceRequest', ...VERSIONS, fields: [] })
+/** With `omitsSizes`, the broker need not request the replicas' sizes from the other brokers. */
+const describeBalanceRequest = message({
+  name: 'DescribeBalanceRequest',
+  ...VERSIONS,
+  fields: [boolean('omitsSizes', { tag: 0, fallback: false })]
+})
 
 /** The broker's `BalanceStatus` and `BrokerLoad` describe the fields. A number that is not known is −1. */
 const describeBalanceResponse = responseTo(describeBalanceRequest, [

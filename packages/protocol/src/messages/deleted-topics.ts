@@ -4,7 +4,6 @@ import {
   array,
   boolean,
   fields,
-  int16,
   int32,
   int64,
   type Message,
@@ -13,13 +12,9 @@ import {
   string,
   uuid
 } from '../schema/index.ts'
+import { RESULT } from './result-fields.ts'
 
 const VERSIONS = { versions: '0', flexible: '0+' } as const
-const RESULT = fields(
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' })
-)
 /** Several deleted topics can have the same name, so the id selects one. The name is what ACLs authorize. */
 const TOPIC = fields(string('name'), uuid('topicId'))
 

@@ -13,16 +13,14 @@ import {
   responseTo,
   string
 } from '../schema/index.ts'
+import { RESULT } from './result-fields.ts'
 
 const VERSIONS = { versions: '0', flexible: '0+' } as const
-/** The broker must lead all of the partitions. */
+/**
+ * The broker must lead all of the partitions. An error in one partition fails the request, because a partial result
+ * would look like a complete one.
+ */
 const QUEUE = fields(string('groupId'), string('topic'), array('partitions', 'int32'))
-/** An error in one partition fails the request, because a partial result would look like a complete one. */
-const RESULT = fields(
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' })
-)
 
 /** Looks up or cancels the job with `jobId` in each partition, or the job at `offset` if `jobId` is null. */
 const controlJobRequest = message({

@@ -1,6 +1,7 @@
 // Message schemas of AcquireJobPermits (1018). It is not a Kafka API: a queue worker with a rate limit sends it to its
 // group's coordinator, and starts one job for each permit.
-import { api, int16, int32, type Message, message, responseTo, string } from '../schema/index.ts'
+import { api, int32, type Message, message, responseTo, string } from '../schema/index.ts'
+import { RESULT } from './result-fields.ts'
 
 /**
  * Requests up to `count` permits, such that the group gets at most `limit` permits in any period of `windowMs`.
@@ -15,12 +16,6 @@ const request = message({
 export type AcquireJobPermitsRequest = Message<typeof request>
 
 /** If no permit was granted, `waitMs` is the time until an earlier one leaves the window. */
-const response = responseTo(request, [
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' }),
-  int32('count'),
-  int32('waitMs')
-])
+const response = responseTo(request, [...RESULT, int32('count'), int32('waitMs')])
 
 export const acquireJobPermitsApi = api(1018, request, response)

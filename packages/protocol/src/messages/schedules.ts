@@ -1,26 +1,10 @@
 // Message schemas of AlterSchedule (1023) and ListSchedules (1024). They are not Kafka APIs.
 import { SCHEDULE_DEFINITION } from '../schedule-definition.ts'
-import {
-  api,
-  array,
-  boolean,
-  fields,
-  int16,
-  int32,
-  int64,
-  message,
-  responseTo,
-  string,
-  struct
-} from '../schema/index.ts'
+import { api, array, boolean, fields, int64, message, responseTo, string, struct } from '../schema/index.ts'
+import { RESULT } from './result-fields.ts'
 
 const VERSIONS = { versions: '0', flexible: '0+' } as const
 const QUEUE = fields(string('groupId'), string('topic'))
-const RESULT = fields(
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' })
-)
 /** `changedMs` is the time of the last change or removal, and `nextMs` the next occurrence. −1 means none. */
 const TIMES = fields(int64('changedMs', { fallback: -1 }), int64('nextMs', { fallback: -1 }))
 

@@ -4,7 +4,6 @@ import {
   api,
   array,
   boolean,
-  fields,
   int16,
   int32,
   int64,
@@ -14,13 +13,9 @@ import {
   string,
   uuid
 } from '../schema/index.ts'
+import { RESULT } from './result-fields.ts'
 
 const VERSIONS = { versions: '0', flexible: '0+' } as const
-const RESULT = fields(
-  int32('throttleTimeMs', { fallback: 0 }),
-  int16('errorCode'),
-  string('errorMessage', { nullable: '0+' })
-)
 
 /**
  * Creates a hidden topic. `restoreId` identifies its content: a request with the same id gets the same topic. A setting

@@ -9,15 +9,7 @@ import {
   balanceVersionProblem,
   isBalanceEnabled
 } from './settings.ts'
-import {
-  allPartitions,
-  type BalanceSurvey,
-  partitionOf,
-  readSizes,
-  type SizeSource,
-  surveyBalance,
-  totalBytes
-} from './survey.ts'
+import { allPartitions, type BalanceSurvey, readSizes, type SizeSource, surveyBalance, totalBytes } from './survey.ts'
 
 export type { BalanceStatus }
 
@@ -73,18 +65,23 @@ function activeVerdict(image: MetadataImage, survey: BalanceSurvey): Verdict {
 }
 
 /** The load of each registered broker, by id. A replica that is being moved counts on both brokers. */
-export async function brokerLoads(image: MetadataImage, source: SizeSource): Promise<BrokerLoad[]> {
-  const partitions = allPartitions(image)
-  const sizeOf = await readSizes(image, source, partitions)
+export async function brokerLoads(image: MetadataImage, source: SizeSource | null): Promise<BrokerLoad[]> {
+  const sizeOf = source && (await readSizes(image, source, allPartitions(image)))
+  const hosted = [...image.topics()].flatMap(({ id: topicId, partitions }) =>
+    partitions.flatMap(({ index, leader, replicas }) =>
+      replicas.map(brokerId => ({ topicId, index, leader, brokerId }))
+    )
+  )
+  const replicasByBroker = Map.groupBy(hosted, ({ brokerId }) => brokerId)
   const loads = Array.from(image.brokers.values(), ({ nodeId: brokerId, rack }): BrokerLoad => {
-    const hosted = partitions.filter(each => partitionOf(image, each)?.replicas.includes(brokerId))
+    const replicas = replicasByBroker.get(brokerId) ?? []
     return {
       brokerId,
       rack,
       isLeaving: image.balance.leavingIds.includes(brokerId),
-      replicas: hosted.length,
-      leaders: hosted.filter(each => partitionOf(image, each)?.leader === brokerId).length,
-      sizeBytes: totalBytes(hosted.map(each => sizeOf(each, brokerId)))
+      replicas: replicas.length,
+      leaders: replicas.filter(({ leader }) => leader === brokerId).length,
+      sizeBytes: totalBytes(replicas.map(each => sizeOf?.(each, brokerId)))
     }
   })
   return loads.sort((a, b) => a.brokerId - b.brokerId)
