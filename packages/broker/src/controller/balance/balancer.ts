@@ -18,8 +18,19 @@ import {
   totalBytes
 } from './survey.ts'
 
-/** The throttle doubles if, for `windowMs`, the bytes left to copy fall by less than `share` of the configured rate. */
-const CATCH_UP = { windowMs: 10_000, share: 0.1, factorMax: 2 ** 30 }
+/**
+ * The throttle doubles if, for `windowMs`, producers write at least `loadMin` of it to the moving partitions, and the
+ * bytes left to copy fall by less than `share` of the configured rate.
+ */
+const CATCH_UP = { windowMs: 10_000, loadMin: 0.5, share: 0.1, factorMax: 2 ** 30 }
+
+/** The running moves and their progress at the start of a CATCH_UP window. */
+interface CatchUpWindow {
+  readonly moves: string
+  readonly bytesLeft: number
+  readonly leaderBytes: number
+  readonly startMs: number
+}
 
 export interface ReplicaBalancerOptions {
   readonly clock: Clock
@@ -36,8 +47,7 @@ export class ReplicaBalancer {
   #queue: MoveQueue | null = null
   /** The state after this balancer's last step. If any other command or controller replaces it, the queue is stale. */
   #knownState: BalanceState | null = null
-  /** The running moves and their bytes left to copy, at the start of the current CATCH_UP window. */
-  #window: { readonly moves: string; readonly bytes: number; readonly startMs: number } | null = null
+  #window: CatchUpWindow | null = null
   #lastStepMs = Number.NEGATIVE_INFINITY
   #isStepping = false
 
@@ -102,6 +112,9 @@ export class ReplicaBalancer {
     // A full broker has not got its share, so the task waits for it.
     const isDone = queue?.isEmptyPlan === true && moves.length === 0 && survey.fullIds.length === 0
     if (isDone) this.#queue = null
+    const factor = this.#throttleFactor(moves, survey.downIds.length > 0 ? null : totalBytes(sizes), sizeOf)
+    // The move that has ended may be the only one that needed a higher throttle.
+    const hasMoveEnded = survey.running.length < image.balance.moves.length
     return {
       reassignments: [...started, ...cancelled.map(move => ({ ...move, replicas: null }))],
       state: {
@@ -109,7 +122,7 @@ export class ReplicaBalancer {
         leavingIds,
         moves,
         remaining,
-        throttleFactor: this.#throttleFactor(moves, survey.downIds.length > 0 ? null : totalBytes(sizes))
+        throttleFactor: hasMoveEnded ? 1 : factor
       }
     }
   }
@@ -135,18 +148,22 @@ export class ReplicaBalancer {
       .map(nodeId => (sizeBytes === undefined ? undefined : Math.max(0, sizeBytes - (sizeOf(move, nodeId) ?? 0))))
   }
 
-  /** A move never completes while producers write faster than the throttle. `bytes` is null if it proves nothing. */
-  #throttleFactor(running: readonly BalanceMove[], bytes: number | null): number {
+  /** A move never completes while producers write faster than the throttle. A null `bytesLeft` proves nothing. */
+  #throttleFactor(running: readonly BalanceMove[], bytesLeft: number | null, sizeOf: Sizes): number {
     const { clock, image, settings } = this.#options
-    const factor = running.length === 0 ? 1 : image.balance.throttleFactor
+    const factor = image.balance.throttleFactor
     const moves = JSON.stringify(running)
     const nowMs = clock.monotonicMs()
     const window = this.#window?.moves === moves ? this.#window : null
-    if (bytes !== null && window !== null && nowMs - window.startMs < CATCH_UP.windowMs) return factor
-    this.#window = bytes === null || running.length === 0 ? null : { moves, bytes, startMs: nowMs }
-    if (bytes === null || window === null) return factor
-    const gainPerSecond = ((window.bytes - bytes) * 1_000) / (nowMs - window.startMs)
-    const isCatchingUp = gainPerSecond >= CATCH_UP.share * settings()['replica.rebalance.bytes.per.second']
-    return isCatchingUp ? factor : Math.min(2 * factor, CATCH_UP.factorMax)
+    if (bytesLeft !== null && window !== null && nowMs - window.startMs < CATCH_UP.windowMs) return factor
+    const leaderBytes = running.reduce((sum, move) => sum + (sizeOf(move) ?? 0), 0)
+    this.#window = bytesLeft === null || running.length === 0 ? null : { moves, bytesLeft, leaderBytes, startMs: nowMs }
+    if (bytesLeft === null || window === null) return factor
+    const configuredBytes = (settings()['replica.rebalance.bytes.per.second'] * (nowMs - window.startMs)) / 1_000
+    const isCatchingUp = window.bytesLeft - bytesLeft >= CATCH_UP.share * configuredBytes
+    // If retention has shrunk the logs, the producers' rate is unknown.
+    const growth = leaderBytes - window.leaderBytes
+    const isLoaded = growth < 0 || growth >= CATCH_UP.loadMin * factor * configuredBytes
+    return isLoaded && !isCatchingUp ? Math.min(2 * factor, CATCH_UP.factorMax) : factor
   }
 }
