@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
+import { INITIAL_BALANCE } from '../../metadata/balance-state.ts'
 import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
 import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
@@ -110,10 +111,8 @@ export function planRestore(request: RestoreRequest): RestorePlan {
         : placeReplicas({ brokers, start: replicasByPartition.size, count: 1, replicationFactor })
     if (replicas.length < formerReplicas.length) reducedCount++
     replicasByPartition.set(`${record.topicId}/${record.index}`, replicas)
-    const directories = replicas.map(directoryIdOf)
-    return [
-      { type, topicId: record.topicId, ...restoredPartition(record, replicas, brokerIds.length === 1), directories }
-    ]
+    const partition = restoredPartition(record, replicas, brokerIds.length === 1)
+    return [{ type, topicId: record.topicId, ...partition, directories: replicas.map(directoryIdOf) }]
   })
   const remoteLogs = origin === undefined ? [] : withOrigin(remoteLogsOf(state), origin)
   const records: MetadataRecord[] = [
@@ -121,6 +120,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     { ...allRecords.find(each => each.type === 'cluster'), type: 'cluster', clusterId },
     ...brokerIds.flatMap(nodeId => brokerRecords(nodeId, { brokerEpoch, state, isSoleBroker: brokerIds.length === 1 })),
     ...retainedRecords,
+    ...(hasSameBrokers ? balanceRecords(state) : []),
     ...remoteRecordsOf(remoteLogs),
     { type: 'producer-ids', next: state.nextProducerId + SKIPPED_PRODUCER_IDS }
   ]
@@ -158,6 +158,15 @@ function restoredPartition(
     : { leader: -1, isr: [], eligible: replicas }
   const epochs = { leaderEpoch: original.leaderEpoch + 1, partitionEpoch: original.partitionEpoch + 1 }
   return { index: original.index, replicas, ...epochs, ...roles, ...(original.isMovable && { isMovable: true }) }
+}
+
+/**
+ * Resumes an unfinished round of balancing. No `cluster leave` command waits for the new cluster, so a decommission is
+ * cancelled, which also starts a round.
+ */
+function balanceRecords({ balance }: MetadataState): MetadataRecord[] {
+  const isPending = balance.isPending || balance.leavingIds.length > 0
+  return isPending ? [{ type: 'balance', ...INITIAL_BALANCE, isPending }] : []
 }
 
 /** Each broker registers its address when it starts, and is fenced until then. */

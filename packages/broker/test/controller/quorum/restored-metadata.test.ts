@@ -2,13 +2,14 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CLEANUP_PAUSE } from '../../../src/config/cleanup-pause.ts'
 import { planRestore, type RestorePlan } from '../../../src/controller/quorum/restored-metadata.ts'
+import { INITIAL_BALANCE } from '../../../src/metadata/balance-state.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
 import { chunksOf, type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
 import { mayHaveDiverged, type RemoteLog } from '../../../src/metadata/remote-table.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
 
-function backupOf(placement: readonly (readonly number[])[]): Buffer {
+function backupOf(placement: readonly (readonly number[])[], ...others: MetadataRecord[]): Buffer {
   const epochs = { leaderEpoch: 7, partitionEpoch: 9 }
   return new RecordCodec().encodeAll([
     { type: 'cluster', clusterId: 'old' },
@@ -20,7 +21,8 @@ function backupOf(placement: readonly (readonly number[])[]): Buffer {
       return { type: 'partition', topicId: 'id', index, leader: -1, ...epochs, replicas, isr: [] }
     }),
     ...['', '5'].map((name): MetadataRecord => ({ type: 'config', resource: 'broker', name, key: 'k', value: 'v' })),
-    { type: 'producer-ids', next: 1_000 }
+    { type: 'producer-ids', next: 1_000 },
+    ...others
   ])
 }
 
@@ -50,6 +52,16 @@ test('brokers that are restored with another restore id or broker count belong t
   expect(plan('a', [1, 2]).records).toEqual(plan('a', [1, 2]).records)
   const ids = [plan('a', [1, 2]), plan('b', [1, 2]), plan('a', [1, 2, 3])].map(({ clusterId }) => clusterId)
   expect(new Set(['old', ...ids]).size).toBe(4)
+})
+
+test.each([
+  [{ isPending: true, throttleFactor: 4 }, BROKERS, true],
+  [{ leavingIds: [5] }, BROKERS, true],
+  [{ isPending: true, leavingIds: [1] }, [1, 2], false],
+  [{}, BROKERS, false]
+])('balancing state %j, restored to brokers %j, starts a round: %s', (balance, brokerIds, isPending) => {
+  const records = backupOf([[1]], { type: 'balance', ...INITIAL_BALANCE, ...balance })
+  expect(stateOf(planRestore({ records, brokerIds, seed: 'a' })).balance).toEqual({ ...INITIAL_BALANCE, isPending })
 })
 
 test('applied lines of scram.users.file stay applied, so that a deleted user does not return', () => {
