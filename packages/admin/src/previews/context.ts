@@ -18,6 +18,8 @@ export interface PartitionImage {
   readonly replicas: readonly number[]
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
+  /** Whether balancing may move the partition. Otherwise it is pinned. */
+  readonly isMovable?: boolean
 }
 
 export interface TopicImage {

@@ -43,7 +43,10 @@ type ReassignChange = ChangeOf<'reassign'>
 export async function planReassignment(context: TaskContext, change: ReassignChange): Promise<Plan> {
   const assignment = assignmentOf(context, change)
   const moves = plannedMoves(assignment, change)
-  if (moves.length === 0) throw new ChangeRejected('Nothing would change: the replicas are already placed this way.')
+  const pins = (change.brokers === null ? [] : unchangedTargets(assignment, change.topics, moves)).filter(
+    ({ topic, index }) => requireTopic(context, topic).partitions[index]?.isMovable === true
+  )
+  if (moves.length === 0) return planPins(context, change, pins)
   const partitionsToCopy = moves.map(({ topic, index, replicas, target }) => {
     const { id: topicId, partitions } = requireTopic(context, topic)
     const copies = target.filter(id => !replicas.includes(id)).length
@@ -61,8 +64,25 @@ export async function planReassignment(context: TaskContext, change: ReassignCha
     basis: [...new Set(partitionsToCopy.map(({ topicId }) => topicId))],
     async apply() {
       await applyTargets(context, moves, change.brokers === null)
-      if (change.brokers !== null) await applyTargets(context, unchangedTargets(assignment, change.topics, moves))
+      await applyTargets(context, pins)
       return `Started the reassignment of ${counted(moves.length, 'partition')}.`
+    }
+  }
+}
+
+/** Plans a reassignment that moves no replica, and only pins partitions to their current brokers. */
+function planPins(context: TaskContext, change: ReassignChange, pins: readonly ReassignmentTarget[]): Plan {
+  if (pins.length === 0) throw new ChangeRejected('Nothing would change: the replicas are already placed this way.')
+  return {
+    change,
+    differences: pins.map(({ topic, index, target }) => {
+      return { name: `${topic}-${index}`, before: 'not pinned', after: `pinned to ${target?.join(', ')}` }
+    }),
+    warnings: ['No replica moves. Automatic balancing will no longer move these partitions.'],
+    basis: [...new Set(pins.map(({ topic }) => requireTopic(context, topic).id))],
+    async apply() {
+      await applyTargets(context, pins)
+      return `Pinned ${counted(pins.length, 'partition')}.`
     }
   }
 }

@@ -80,8 +80,11 @@ async function reassign(call: Call<ReassignOptions>, cluster: ClusterClient, sta
   const isAccepted = isBegun || plan.moves.length === 0
   if (isAccepted) await applyThrottle(call, cluster)
   if (isBegun) await submitReassignments(cluster, plan.moves, { isPlanned: options.brokers === undefined })
-  if (isAccepted && !options.dryRun && options.brokers !== undefined && balance !== null)
+  if (isAccepted && !options.dryRun && options.brokers !== undefined && balance !== null) {
     await submitReassignments(cluster, unchangedTargets(state, call.args, plan.moves))
+    if (!options.json)
+      io.stderr.line('the partitions are pinned: balancing skips them until `streambus cluster balance unpin`')
+  }
   if (isBegun && options.watch) await awaitReassignments(cluster, plan.moves, message => io.stderr.line(message))
   if (options.json) printJson(io.stdout, { ...plan, isBegun })
   else if (plan.moves.length === 0) io.stdout.line('nothing to reassign: the current assignment already matches')

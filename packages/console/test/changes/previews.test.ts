@@ -132,3 +132,12 @@ test('a change is applied only with the fingerprint of its own preview', async (
   expect(await admin.post('apply', { change: TOPIC })).toMatchObject({ status: 400 })
   expect(await admin.apply({ ...preview, change: { ...TOPIC, topic: 'other' } })).toMatchObject({ status: 409 })
 })
+
+test('a reassignment to the current brokers pins the partitions', async () => {
+  await admin.change({ ...TOPIC, topic: 'placed', partitions: 1 })
+  const change = { ...REASSIGN, topics: ['placed'], brokers: [0] }
+  expect((await admin.preview({ ...change, brokers: null })).body.message).toContain('Nothing would change')
+  const { differences } = await admin.change(change)
+  expect(differences).toEqual([{ name: 'placed-0', before: 'not pinned', after: 'pinned to 0' }])
+  expect((await admin.preview(change)).body.message).toContain('Nothing would change')
+})
