@@ -69,7 +69,10 @@ test('`cluster leave` of a broker that is down also moves replicas that it was a
     await cluster.until(() =>
       cluster.image.topicByName('orders')?.partitions[0]?.replicas[0] === 4 ? 'no plan' : null
     )
-    const late = { topic: await cluster.admin.createTopic({ name: 'late', assignment: [[1, 4]] }), index: 0 }
+    // A leaving broker gets a new replica only if too few other brokers exist.
+    const assignment = { numPartitions: 1, replicationFactor: 4 }
+    const late = { topic: await cluster.admin.createTopic({ name: 'late', assignment }), index: 0 }
+    expect(cluster.partition(late)?.replicas).toContain(4)
     expect(await left).toBe(true)
     expect(cluster.partition(late)?.replicas).not.toContain(4)
   }))

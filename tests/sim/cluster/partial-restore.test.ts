@@ -2,8 +2,7 @@
 import { expect, test } from 'vitest'
 import type { PartitionRef } from '../../safety/session.ts'
 import { createPartition, shortenLog, startServing, valuesOf } from './partition-script.ts'
-import { planClusterRestore, restoreBrokers, restorePlanner, savedCut } from './parts.ts'
-import { nextCut } from './remote/backup-script.ts'
+import { nextCut, restoreLastCut } from './remote/backup-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { STORE_URL } from './tiered-topic.ts'
@@ -23,23 +22,12 @@ function afterRestore(
 ): Promise<void> {
   const settings = { 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '1000', 'log.dirs': paths }
   return withSimCluster({ brokers: 3, settings }, async cluster => {
-    const { store, random: prng, ids: brokerIds } = cluster
     const partitions: PartitionRef[] = []
     for (const replicas of assignment)
       partitions.push(await createPartition(cluster, `t${partitions.length}`, replicas))
     for (const partition of partitions) await cluster.produce(partition, ['a'])
     await nextCut(cluster)
-    await cluster.stop('power', ...brokerIds)
-    const clock = cluster.newProcess()
-    const saved = await savedCut({ store: store.open(STORE_URL), openStore: async url => store.open(url), clock })
-    const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds, restoreId: 'test' })
-    for (const [id, machine] of cluster.machines) {
-      machine.wipe()
-      if (!restored.includes(id)) continue
-      const logDirs = new Map([[id, machine.logDirs]])
-      await restoreBrokers({ saved, plan, logDirs, disk: machine.disk, clock, prng, onBytes() {} })
-    }
-    cluster.forgetImage()
+    await restoreLastCut(cluster, restored)
     settings['remote.storage.url'] = `${STORE_URL}-restored`
     await script(cluster, partitions)
   })

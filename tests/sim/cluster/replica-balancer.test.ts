@@ -1,5 +1,5 @@
 // The replica balancer in whole simulated brokers: joins, drains, pins, the pause switch and the throttle.
-import { decommissionBrokers } from '@streambus/admin'
+import { decommissionBrokers, describeBalance } from '@streambus/admin'
 import {
   type AlterBalanceRequest,
   alterBalanceApi,
@@ -9,8 +9,10 @@ import {
 } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { errorName, finalError, retrying, type TopicRef } from '../../safety/session.ts'
+import { nextCut, restoreLastCut } from './remote/backup-script.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'
+import { STORE_URL, TieredPartition } from './tiered-topic.ts'
 
 const LIMIT = { timeout: 120_000 }
 const SWITCH = 'auto.replica.rebalance.enable'
@@ -21,6 +23,12 @@ async function placedTopic(cluster: SimCluster, name: string, numPartitions: num
   const response = await (await cluster.session().client.any()).send(createTopicsApi, { topics, timeoutMs: 5_000 })
   expect(response.topics[0]?.errorCode).toBe(0)
   return { name, id: response.topics[0]?.topicId ?? '' }
+}
+
+/** Creates a partition that a throttled replica needs several fetches to copy. */
+async function largeTopic(cluster: SimCluster, replicas: readonly number[]): Promise<void> {
+  const topic = await cluster.admin.createTopic({ name: 'large', assignment: [replicas] })
+  for (let i = 0; i < 40; i++) await cluster.produce({ topic, index: 0 }, ['x'.repeat(900)])
 }
 
 async function alter(cluster: SimCluster, change: Partial<AlterBalanceRequest>): Promise<string> {
@@ -71,6 +79,8 @@ test('three brokers grow to five across a controller failover, and drain back to
     await cluster.sleep(7_000)
     const brokers = cluster.ids.map(brokerId => ({ brokerId, replicas: 6, leaders: 2, sizeBytes: 6 * 69 }))
     expect(await status(cluster)).toMatchObject({ state: 'balanced', movesLeft: 0, bytesLeft: 0, brokers })
+    const withoutSizes = await describeBalance(cluster.session().client, { omitsSizes: true })
+    expect(withoutSizes.brokers).toMatchObject(brokers.map(broker => ({ ...broker, sizeBytes: null })))
 
     const explicit = await cluster.admin.createTopic({ name: 'explicit', assignment: [[1, 5]] })
     await cluster.stop('graceful', 4)
@@ -146,6 +156,32 @@ test(
     })
 )
 
+const THROTTLED = { 'replica.rebalance.bytes.per.second': '200', 'replica.rebalance.max.moves': '1' }
+
+test('the throttle does not rise for a stalled move without producers', LIMIT, () =>
+  withSimCluster({ brokers: 2, settings: { 'follower.replication.throttled.rate': '1' } }, async cluster => {
+    await largeTopic(cluster, [2])
+    await alter(cluster, { leavingBrokers: [2] })
+    await cluster.sleep(25_000)
+    expect(cluster.image.balance).toMatchObject({ moves: [{ replicas: [1] }], throttleFactor: 1 })
+  })
+)
+
+test('the next move does not inherit a raised throttle', LIMIT, () =>
+  withSimCluster({ brokers: 2, settings: THROTTLED }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 't', assignment: [[2], [2]] })
+    for (let i = 0; i < 5; i++) await cluster.produce({ topic, index: 0 }, ['x'.repeat(500)])
+    await alter(cluster, { leavingBrokers: [2] })
+    for (let second = 0; cluster.image.balance.throttleFactor === 1; second++) {
+      expect(second).toBeLessThan(60)
+      await cluster.produce({ topic, index: 0 }, ['x'.repeat(500)])
+      await cluster.sleep(1_000)
+    }
+    await cluster.until(() => (cluster.image.balance.moves[0]?.index === 1 ? null : 'the second move has not started'))
+    expect(cluster.image.balance.throttleFactor).toBe(1)
+  })
+)
+
 test('an upgraded cluster balances only after it is enabled and its partitions are unpinned', LIMIT, () => {
   const cluster = new SimCluster({ brokers: 1 })
   cluster.machine(1).maxVersion = 4
@@ -168,9 +204,14 @@ test('an upgraded cluster balances only after it is enabled and its partitions a
 })
 
 /** Starts `cluster leave`. The returned function waits for its outcome: `left`, or the error message. */
-function startLeave(cluster: SimCluster, ids: readonly number[], isUnclean: boolean): () => Promise<string> {
+function startLeave(
+  cluster: SimCluster,
+  ids: readonly number[],
+  isUnclean: boolean,
+  restartWaitMs?: number
+): () => Promise<string> {
   for (const id of ids) cluster.machine(id).isLeaving = true
-  const options = { isUnclean, isDryRun: false, confirm: async () => true, notify: () => {} }
+  const options = { isUnclean, restartWaitMs, isDryRun: false, confirm: async () => true, notify: () => {} }
   let outcome = ''
   void decommissionBrokers(cluster.session().client, ids, options).then(
     () => (outcome = 'left'),
@@ -184,11 +225,11 @@ const SLOW_DRAIN = { 'replica.rebalance.interval.ms': '60000' }
 const marked = (cluster: SimCluster) =>
   cluster.until(() => (cluster.image.balance.leavingIds.length > 0 ? null : 'no broker is leaving'))
 
-test('--unclean keeps the records of a broker that restarts during its drain', LIMIT, () =>
+test('--unclean keeps the records of a broker that stays down during its drain', LIMIT, () =>
   withSimCluster({ brokers: 3, settings: SLOW_DRAIN }, async cluster => {
     const topic = await cluster.admin.createTopic({ name: 't', assignment: [[3]] })
     await cluster.produce({ topic, index: 0 }, ['a'])
-    const outcome = startLeave(cluster, [3], true)
+    const outcome = startLeave(cluster, [3], true, 2_000)
     await marked(cluster)
     await cluster.stop('graceful', 3)
     expect(await outcome()).toContain('no other broker has the records of t-0')
@@ -200,7 +241,7 @@ test('--unclean keeps the records of a broker that restarts during its drain', L
 test('cluster leave fails if a broker rejoins while another one is drained', LIMIT, () =>
   withSimCluster({ brokers: 4, settings: SLOW_DRAIN }, async cluster => {
     await cluster.admin.createTopic({ name: 't', assignment: [[4]] })
-    const outcome = startLeave(cluster, [3, 4], false)
+    const outcome = startLeave(cluster, [3, 4], false, 0)
     await marked(cluster)
     await cluster.stop('graceful', 3)
     await cluster.until(() => (cluster.image.brokers.has(3) ? 'broker 3 is registered' : null))
@@ -211,3 +252,86 @@ test('cluster leave fails if a broker rejoins while another one is drained', LIM
     expect(await outcome()).toMatch(/broker 3.*joined again/)
   })
 )
+
+test('a broker that restarts during its drain is unregistered only when it is live again', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings: SLOW_DRAIN }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 't', assignment: [[3, 1]] })
+    const outcome = startLeave(cluster, [3], false)
+    await marked(cluster)
+    await cluster.stop('kill', 3)
+    await cluster.admin.setConfig(null, 'replica.rebalance.interval.ms', '1000')
+    await cluster.sleep(10_000)
+    expect(replicasOf(cluster, topic)).toEqual([[3, 1]])
+    cluster.start(3)
+    expect(await outcome()).toBe('left')
+    const { disk, logDirs } = cluster.machine(3)
+    await cluster.forget(3)
+    expect(disk.exists(`${logDirs[0]}/left-the-cluster`)).toBe(true)
+  })
+)
+
+test('--unclean decommissions a live broker with an offline partition', LIMIT, () =>
+  withSimCluster({ brokers: 5, settings: { 'min.insync.replicas': '1' } }, async cluster => {
+    const partition = { topic: await cluster.admin.createTopic({ name: 't', assignment: [[5, 4]] }), index: 0 }
+    await cluster.produce(partition, ['a'])
+    await cluster.stop('graceful', 4)
+    await cluster.produce(partition, ['lost'])
+    await cluster.stop('kill', 5)
+    cluster.machine(5).wipe()
+    cluster.start(4, 5)
+    await cluster.healed({ isExempt: () => true })
+    expect(await startLeave(cluster, [5], false)()).toContain('there is no leader for t-0')
+    expect(await startLeave(cluster, [5], true)()).toBe('left')
+    expect(await cluster.produce(partition, ['b'])).toBe(1)
+  })
+)
+
+test.each([3, 4])('--cancel keeps broker 4 while its replicas move at once because broker %i is down', LIMIT, downId =>
+  withSimCluster({ brokers: 4, settings: { 'follower.replication.throttled.rate': '1' } }, async cluster => {
+    await largeTopic(cluster, [1, 4])
+    await cluster.stop('graceful', downId)
+    await cluster.sleep(3_000)
+    const outcome = startLeave(cluster, [4], false)
+    await cluster.sleep(3_000)
+    expect(cluster.image.topicByName('large')?.partitions[0]?.removing).toEqual([4])
+    await alter(cluster, { stayingBrokers: [4] })
+    expect(await outcome()).toContain('was cancelled')
+    expect(cluster.image.brokers.has(4)).toBe(true)
+  })
+)
+
+test('a restored cluster resumes its round, and balances and drains tiered partitions', LIMIT, () => {
+  const settings = {
+    'remote.storage.url': STORE_URL,
+    'remote.backup.interval.ms': '1000',
+    'remote.log.manager.task.interval.ms': '1000',
+    'log.retention.check.interval.ms': '1000'
+  }
+  return withSimCluster({ brokers: 1, settings }, async cluster => {
+    await nextCut(cluster)
+    await cluster.admin.setConfig(null, SWITCH, 'false')
+    const partitions: TieredPartition[] = []
+    for (const name of 'abc') {
+      const partition = await TieredPartition.create(cluster, [1], {}, name)
+      await partition.write('abcde')
+      await partition.until(() => partition.localStarts(1), '4')
+      partitions.push(partition)
+    }
+    await alter(cluster, { unpinnedTopics: null })
+    await join(cluster, 2)
+    await nextCut(cluster)
+    await restoreLastCut(cluster)
+    settings['remote.storage.url'] = `${STORE_URL}-restored`
+    cluster.start(...cluster.ids)
+    await cluster.healed()
+    await cluster.admin.setConfig(null, SWITCH, 'true')
+    await balanced(cluster)
+    expect(new Set(partitions.map(({ leader }) => leader))).toEqual(new Set([1, 2, 3]))
+    for (const partition of partitions) await partition.write('fg')
+    expect(await cluster.leave(3)).toBe(true)
+    for (const partition of partitions) {
+      expect(await partition.readLetters()).toBe('abcdefg')
+      await partition.until(() => (partition.remote?.segments.at(-1)?.endOffset ?? 0) > 4, true)
+    }
+  })
+})

@@ -1,12 +1,11 @@
 // Reads and controls the controller's automatic balancing, which also drains the brokers that are marked as leaving.
 import { check } from '@streambus/client'
 import { alterBalanceApi, describeBalanceApi, Errors } from '@streambus/protocol'
-import { BrokerError, type ClusterClient, sleep, WireError } from '@streambus/wire-client'
+import { BrokerError, type ClusterClient, WireError } from '@streambus/wire-client'
 import { counted, formatBytes } from '../format.ts'
 import { ConfigResourceType, type ConfigUpdate } from '../requests/configs.ts'
 import type { BalanceStatus, BrokerLoad } from './balance-status.ts'
-import { type ClusterState, describeCluster } from './cluster-state.ts'
-import { POLL_MS, PROGRESS_INTERVAL_MS } from './reassignments.ts'
+import type { ClusterState } from './cluster-state.ts'
 
 export const BALANCING_SWITCH = 'auto.replica.rebalance.enable'
 
@@ -22,7 +21,10 @@ interface BalanceChange {
 }
 
 /** Throws BrokerError, or WireError if the broker lacks the API. */
-export function describeBalance(cluster: ClusterClient): Promise<Balance> {
+export function describeBalance(
+  cluster: ClusterClient,
+  request: { readonly omitsSizes?: boolean } = {}
+): Promise<Balance> {
   const orNull = (count: number): number | null => (count < 0 ? null : count)
   return cluster.retry(async () => {
     const {
@@ -30,7 +32,7 @@ export function describeBalance(cluster: ClusterClient): Promise<Balance> {
       errorMessage,
       throttleTimeMs: _,
       ...status
-    } = await (await cluster.any()).send(describeBalanceApi, {})
+    } = await (await cluster.any()).send(describeBalanceApi, request)
     check('balancing', { errorCode, errorMessage })
     return {
       ...(status as BalanceStatus),
@@ -76,27 +78,4 @@ export function balancingUpdate(isEnabled: boolean): ConfigUpdate {
 export function remainingText({ movesLeft, bytesLeft }: BalanceStatus): string {
   if (movesLeft === null) return 'not planned yet'
   return `${counted(movesLeft, 'reassignment')}, ${bytesLeft === null ? 'size unknown' : formatBytes(bytesLeft)}`
-}
-
-/**
- * Resolves when the controller has drained all leaving brokers, or when broker `id` is down, which stops the drain.
- * Throws BrokerError if an operator cancels that broker's decommission.
- */
-export async function awaitDrain(
-  cluster: ClusterClient,
-  id: number,
-  onProgress: (message: string) => void
-): Promise<void> {
-  for (let reportedMs = cluster.clock.monotonicMs(); ; await sleep(cluster.clock, POLL_MS)) {
-    const { brokers, drainingPartitions, state, message } = await describeBalance(cluster)
-    if (brokers.some(({ brokerId, isLeaving }) => brokerId === id && !isLeaving))
-      throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, 'its decommission was cancelled')
-    if (drainingPartitions === 0) return
-    if (!(await describeCluster(cluster)).brokers.some(broker => broker.id === id && broker.isThere)) return
-    if (cluster.clock.monotonicMs() - reportedMs < PROGRESS_INTERVAL_MS) continue
-    reportedMs = cluster.clock.monotonicMs()
-    onProgress(
-      `${counted(drainingPartitions, 'partition')} left to reassign${state === 'waiting' ? `: ${message}` : ''}`
-    )
-  }
 }

@@ -4,7 +4,7 @@ import { Errors, unregisterBrokerApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
 import { counted } from '../format.ts'
 import { isInternalTopic } from '../requests/topics.ts'
-import { alterBalance, awaitDrain, leavingIdsOf, readBalance } from './balance.ts'
+import { leavingIdsOf, readBalance } from './balance.ts'
 import {
   type ClusterState,
   describeCluster,
@@ -16,6 +16,7 @@ import {
 } from './cluster-state.ts'
 import { abbreviatedList } from './diagnose-cluster.ts'
 import { electLeaders } from './elections.ts'
+import { LeavingBrokers, type LeavingOptions } from './leaving-brokers.ts'
 import { readQuorum } from './quorum.ts'
 import {
   awaitReassignments,
@@ -27,7 +28,7 @@ import {
 } from './reassignments.ts'
 import { type HeldPartition, type PlannedMove, planReplicas } from './replica-plan.ts'
 
-export interface DecommissionOptions {
+export interface DecommissionOptions extends LeavingOptions {
   /** Accepts the loss of records that only this broker has. */
   readonly isUnclean: boolean
   /** Fails instead of lowering the replication factor of a user's topic, or of returning while a broker is a voter. */
@@ -36,13 +37,12 @@ export interface DecommissionOptions {
   readonly isDryRun: boolean
   /** Asks for confirmation of the plan. Called once, before the first change. */
   readonly confirm: (plan: ReassignmentPlan) => Promise<boolean>
-  /** Receives progress messages and warnings. */
-  readonly notify: (message: string) => void
 }
 
 interface Decommission extends DecommissionOptions {
   /** The brokers that must not get replicas: those of this decommission, and of any other that is in progress. */
   readonly leavingIds: readonly number[]
+  readonly leaving: LeavingBrokers
 }
 
 interface DecommissionResult {
@@ -73,21 +73,23 @@ export async function decommissionBrokers(
 ): Promise<ReadonlyMap<number, DecommissionResult> | null> {
   const state = await readStateForChange(cluster, options.isDryRun)
   const balance = await readBalance(cluster, state)
-  const decommission = { ...options, leavingIds: [...ids, ...leavingIdsOf(balance)] }
+  const leaving = new LeavingBrokers(cluster, options)
+  const decommission = { ...options, leaving, leavingIds: [...ids, ...leavingIdsOf(balance)] }
   const plan = await planDecommission(decommission, cluster, state, ids)
   const memberIds = ids.filter(id => isStillInUse(state, id) || offlinePartitionsOn(state, id).length > 0)
   if (memberIds.length > 0 && !(await options.confirm(plan))) return null
   const liveIds = ids.filter(id => isLive(state, id))
-  // One request marks all of them, so that no replica moves twice.
-  if (balance !== null && liveIds.length > 0) await alterBalance(cluster, { leavingBrokers: liveIds })
+  if (balance !== null) await leaving.mark(ids.filter(id => state.brokers.some(broker => broker.id === id)))
   // A bootstrap broker may exit before the other brokers are decommissioned.
   for (const broker of state.brokers) if (ids.includes(broker.id)) cluster.avoid(broker)
   const moves = [...plan.moves]
   for (const id of memberIds) if (!liveIds.includes(id)) moves.push(...(await removeBroker(decommission, cluster, id)))
+  // The controller drains at the pace of balancing, but only partitions with a leader, and while all brokers are live.
+  const canDrain = balance !== null && liveIds.every(id => offlinePartitionsOn(state, id).length === 0)
   for (const id of liveIds) {
-    // The controller drains at the pace of balancing, but only while all brokers are live.
-    const canDrain = balance !== null && (await describeCluster(cluster)).brokers.every(({ isThere }) => isThere)
-    if (canDrain) await awaitDrain(cluster, id, options.notify)
+    const { brokers } = await describeCluster(cluster)
+    if (canDrain && brokers.every(broker => broker.isThere || broker.id === id)) await leaving.awaitDrain(id)
+    else await leaving.awaitLive(id)
     // A drain can take hours. A restart of the broker during it must not discard records that were available before.
     const isUnclean = options.isUnclean && offlinePartitionsOn(state, id).length > 0
     moves.push(...(await removeBroker({ ...decommission, isUnclean }, cluster, id)))
@@ -118,7 +120,8 @@ async function removeBroker(options: Decommission, cluster: ClusterClient, id: n
     if (round > 0 && !isRegistered && plan.moves.length === 0) return moves
     await reassignReplicas(options, cluster, state, { id, plan })
     moves.push(...plan.moves)
-    if (!isRegistered || (await unregister(cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
+    if (isLive(state, id)) await options.leaving.awaitLive(id)
+    if (!isRegistered || (await unregister(options, cluster, state, { id, isLast: round >= ROUNDS_MAX }))) {
       await awaitVoterRemoval(options, cluster, id)
       if (round >= ROUNDS_MAX || !isStillInUse(await readClusterState(cluster), id)) return moves
     }
@@ -157,9 +160,11 @@ function requireNoOfflinePartition(state: ClusterState, id: number): void {
   const offlinePartitions = offlinePartitionsOn(state, id)
   if (offlinePartitions.length === 0) return
   requireNoOtherReplicaDown(state, offlinePartitions, id)
-  const problem = `it is down, and no other broker has the records of ${abbreviatedList(offlinePartitions.map(partitionName))}`
-  const remedy = 'restart it, or discard these records with --unclean'
-  throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, `${problem}; ${remedy}`)
+  const names = abbreviatedList(offlinePartitions.map(partitionName))
+  const problem = isLive(state, id)
+    ? `there is no leader for ${names}; see \`streambus cluster status\`, or accept the loss of records with --unclean`
+    : `it is down, and no other broker has the records of ${names}; restart it, or discard these records with --unclean`
+  throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, problem)
 }
 
 /** Internal topics are exempt, because their replication factor follows the number of brokers. */
@@ -220,7 +225,7 @@ function offlinePartitionsOn({ partitions }: ClusterState, id: number): readonly
 }
 
 async function reassignReplicas(
-  options: DecommissionOptions,
+  options: Decommission,
   cluster: ClusterClient,
   state: ClusterState,
   { id, plan }: { readonly id: number; readonly plan: ReassignmentPlan }
@@ -228,17 +233,21 @@ async function reassignReplicas(
   // An earlier run may have started some of the reassignments.
   const ongoingRemovals = state.moves.filter(({ removing }) => removing.includes(id))
   if (plan.moves.length + ongoingRemovals.length === 0) return
+  await options.leaving.requireNotCancelled(id)
   await submitReassignments(cluster, plan.moves, { isPlanned: true })
   const offlinePartitions = offlinePartitionsOn(state, id)
   // Unregister the dead broker before the election. While it is registered, the controller waits for it to return with
   // its records and does not elect an empty replica.
-  if (offlinePartitions.length > 0 && !isLive(state, id)) await unregister(cluster, state, { id, isLast: true })
+  if (offlinePartitions.length > 0 && !isLive(state, id))
+    await unregister(options, cluster, state, { id, isLast: true })
   if (offlinePartitions.length > 0) await electLeaders(cluster, offlinePartitions, { isUnclean: true })
   const reassignments = [...plan.moves, ...ongoingRemovals]
   const blockedPartitions =
     isLive(state, id) || otherDownBrokers(state, id).length === 0 ? new Set() : await blockedByDownBrokers(cluster, id)
   const unblockedReassignments = reassignments.filter(each => !blockedPartitions.has(partitionName(each)))
-  await awaitReassignments(cluster, unblockedReassignments, options.notify)
+  await awaitReassignments(cluster, unblockedReassignments, options.notify, () =>
+    options.leaving.requireNotCancelled(id)
+  )
   const count = (await readReassignments(cluster)).filter(each => blockedPartitions.has(partitionName(each))).length
   if (count === 0) return
   const problem = `${counted(count, 'reassignment')} may not complete until the other brokers that are down return or leave`
@@ -260,18 +269,20 @@ async function blockedByDownBrokers(cluster: ClusterClient, id: number): Promise
 
 /** Unregisters the broker. Returns false if it was assigned new partitions in the meantime. */
 async function unregister(
+  { leaving }: Decommission,
   cluster: ClusterClient,
   { brokers }: ClusterState,
   { id, isLast }: { readonly id: number; readonly isLast: boolean }
 ): Promise<boolean> {
+  await leaving.requireNotCancelled(id)
   const { id: otherId } = brokers.find(broker => broker.isThere && broker.id !== id) as { id: number }
   // Send the request to another broker, because the decommissioned broker shuts down when it is unregistered.
   const response = await cluster.retry(async () =>
     (await cluster.node(otherId)).send(unregisterBrokerApi, { brokerId: id })
   )
-  if (response.errorCode === Errors.BROKER_ID_NOT_REGISTERED.code) return true
   if (response.errorCode === Errors.INVALID_REQUEST.code && !isLast) return false
-  check(`broker ${id}`, response)
+  if (response.errorCode !== Errors.BROKER_ID_NOT_REGISTERED.code) check(`broker ${id}`, response)
+  leaving.onUnregistered(id)
   return true
 }
 

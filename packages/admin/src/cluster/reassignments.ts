@@ -176,17 +176,19 @@ export function throttleUpdate(bytesPerSecond: number | null): ConfigUpdate {
   return { type: ConfigResourceType.broker, name: '', changes: [change] }
 }
 
-/** Resolves when the given reassignments are complete. */
+/** Resolves when the given reassignments are complete. `onPoll` can end the wait by throwing. */
 export async function awaitReassignments(
   cluster: ClusterClient,
   partitions: readonly PartitionRef[],
-  onProgress: (message: string) => void
+  onProgress: (message: string) => void,
+  onPoll?: () => Promise<void>
 ): Promise<void> {
   const names = new Set(partitions.map(partitionName))
   let reportedMs = cluster.clock.monotonicMs()
   for (;;) {
     const ongoingReassignments = (await readReassignments(cluster)).filter(move => names.has(partitionName(move)))
     if (ongoingReassignments.length === 0) return
+    await onPoll?.()
     if (cluster.clock.monotonicMs() - reportedMs >= PROGRESS_INTERVAL_MS) {
       reportedMs = cluster.clock.monotonicMs()
       onProgress(

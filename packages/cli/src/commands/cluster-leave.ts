@@ -11,6 +11,7 @@ import { parseInteger, UsageError } from '../usage-error.ts'
 export interface LeaveOptions {
   readonly unclean?: boolean
   readonly strict?: boolean
+  readonly restartWait?: number
   readonly cancel?: boolean
   readonly dryRun?: boolean
   readonly yes?: boolean
@@ -28,6 +29,7 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
     decommissionBrokers(cluster, ids, {
       isUnclean: options.unclean === true,
       isStrict: options.strict === true,
+      restartWaitMs: options.restartWait,
       isDryRun: options.dryRun === true,
       confirm: plan => confirmPlan(call, plan, ids),
       notify: message => io.stderr.line(message)
@@ -43,8 +45,8 @@ export async function clusterLeave(call: Call<LeaveOptions>): Promise<number> {
 
 async function cancelLeave(call: Call<LeaveOptions>, ids: readonly number[]): Promise<number> {
   const { io, options } = call
-  if (options.unclean || options.strict || options.dryRun)
-    throw new UsageError('--cancel cannot be combined with --unclean, --strict or --dry-run')
+  if (options.unclean || options.strict || options.restartWait !== undefined || options.dryRun)
+    throw new UsageError('--cancel cannot be combined with --unclean, --strict, --restart-wait or --dry-run')
   await withCluster(call, cluster => alterBalance(cluster, { stayingBrokers: ids }))
   if (options.json) printJson(io.stdout, { cancelled: ids })
   else for (const id of ids) io.stdout.line(`broker ${id} stays in the cluster`)

@@ -137,6 +137,11 @@ function defineLeave(definition: Definition, cluster: Command): void {
       'proceed even if the broker is lost and held the only replica of a partition; its records are lost'
     )
     .option('--strict', "fail if a topic's replication factor would fall, or the broker remains a voter")
+    .option(
+      '--restart-wait <ms>',
+      'how long to wait for a broker that stops while it is leaving (default: 300000)',
+      integerOption('--restart-wait', 0)
+    )
     .option('--cancel', 'keep a broker that is still being drained')
     .option('--dry-run', 'print the plan without executing it')
     .option('-y, --yes', 'skip the confirmation prompt')

@@ -42,7 +42,10 @@ describe('on five brokers', { timeout: 120_000 }, () => {
     await balance('unpin orders --yes')
     await output('cluster reassign orders --brokers 3,4,5 --dry-run')
     expect(await balance()).toMatchObject({ pinnedPartitions: 0 })
-    expect(await output('cluster reassign orders --brokers 3,4,5')).toContain('nothing to reassign')
+    const { exitCode, stdout, stderr } = await cli('cluster reassign orders --brokers 3,4,5')
+    expect(exitCode).toBe(0)
+    expect(stdout.toString()).toContain('nothing to reassign')
+    expect(stderr).toContain('the partitions are pinned')
     expect(await balance()).toMatchObject({ pinnedPartitions: 5 })
     expect(await balance('unpin orders --yes')).toMatchObject({ pinnedPartitions: 0 })
   })
@@ -53,6 +56,7 @@ describe('on five brokers', { timeout: 120_000 }, () => {
     ['cluster balance unpin missing --yes', 1, 'missing'],
     ['cluster leave 4, --yes', 2, 'broker id'],
     ['cluster leave 4 --cancel --dry-run', 2, 'cannot be combined'],
+    ['cluster leave 4 --cancel --restart-wait 0', 2, 'cannot be combined'],
     ['cluster leave 1,2,3,4,5 --yes', 1, 'no live broker would remain'],
     ['cluster leave 3,4,5 --strict --yes', 1, 'replication factor of orders']
   ])('%s is rejected, and marks no broker', async (command, exitCode, problem) => {

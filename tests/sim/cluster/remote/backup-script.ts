@@ -1,6 +1,7 @@
 // Helpers for scripts with the continuous backup.
 import { leasedCutKey } from '@streambus/tiered-storage'
 import type { PartitionRef } from '../../../safety/session.ts'
+import { planClusterRestore, restoreBrokers, restorePlanner, savedCut } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'
 import { StoredCut } from './stored-cuts.ts'
@@ -16,6 +17,22 @@ export async function nextCut(cluster: SimCluster, timeoutMs = 45_000): Promise<
   await cluster.until(() => (isTaken() ? null : 'there is no new cut'), timeoutMs)
   const key = keysOf(cluster, 'cuts/').findLast(each => leasedCutKey(each) === null)
   return new StoredCut(cluster.store, STORE_URL, key ?? '')
+}
+
+/** Stops and wipes all brokers, and restores those in `restored` without starting them. */
+export async function restoreLastCut(cluster: SimCluster, restored: readonly number[] = cluster.ids): Promise<void> {
+  const { store, random: prng, ids: brokerIds } = cluster
+  await cluster.stop('power', ...brokerIds)
+  const clock = cluster.newProcess()
+  const saved = await savedCut({ store: store.open(STORE_URL), openStore: async url => store.open(url), clock })
+  const plan = planClusterRestore(saved, { planner: restorePlanner, brokerIds, restoreId: 'test' })
+  for (const [id, machine] of cluster.machines) {
+    machine.wipe()
+    if (!restored.includes(id)) continue
+    const logDirs = new Map([[id, machine.logDirs]])
+    await restoreBrokers({ saved, plan, logDirs, disk: machine.disk, clock, prng, onBytes() {} })
+  }
+  cluster.forgetImage()
 }
 
 export function activeController(cluster: SimCluster): number {
