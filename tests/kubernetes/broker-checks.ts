@@ -143,6 +143,15 @@ export function checkGrowingCluster(plane: ControlPlane, step: Step): Promise<vo
       )
       await poll(() => release.isHealthyWith([0, 1, 2, 3, 4]))
     })
+    await step('the rollback after a scale-down has timed out ends its Job, and keeps all brokers', async () => {
+      await release.cli('config set broker default replica.rebalance.interval.ms=60000')
+      const upgrade = (): Promise<string> => release.upgrade({ replicas: 3 }, '--atomic', '--timeout=20s')
+      assert.deepEqual(await release.deletedBy(() => assert.rejects(upgrade, /rolled back/)), [])
+      await release.kubectl('wait', '--for=condition=Failed', `job/${release.name}-pre-upgrade`)
+      assert.doesNotMatch(await release.cli('cluster balance'), /leaving/)
+      await release.cli('config delete broker default replica.rebalance.interval.ms')
+      await poll(() => release.isHealthyWith([0, 1, 2, 3, 4]))
+    })
     await step('a scale-down to three decommissions two brokers, and restarts no other', async () => {
       assert.deepEqual(new Set(await release.deletedBy(() => release.upgrade({ replicas: 3 }))), new Set([3, 4]))
       await poll(() => release.isHealthyWith([0, 1, 2]))

@@ -2,8 +2,10 @@
 Decommissions the brokers that an upgrade or a rollback removes, before Helm changes the StatefulSet.
 
 A rollback runs the hooks that were rendered for its target revision, and `helm template` cannot look up the StatefulSet.
-In both cases the Job reads the current size from a ConfigMap, which Helm updates only after the hook. The Job connects
-to the brokers only for a scale-down, so that a cluster that is down can still be upgraded or rolled back.
+In both cases the Job reads the current size from a ConfigMap, which Helm updates only after the hook. The Job needs
+the brokers only for a scale-down, so that a cluster that is down can still be upgraded or rolled back.
+
+The Job of an upgrade continues after Helm's timeout. A rollback ends that Job by cancelling the decommission.
 */}}
 {{- $name := include "streambus.name" . }}
 {{- $replicas := int .Values.replicas }}
@@ -55,6 +57,9 @@ spec:
             - sh
             - -ec
             - |
+              {{- if eq $operation "rollback" }}
+              streambus "$@" cluster leave {{ until $replicas | join "," }} --cancel || echo 'no decommission was cancelled'
+              {{- end }}
               ids=$(seq -s, {{ $replicas }} $((${CURRENT_REPLICAS:-0} - 1)))
               [ -z "$ids" ] || exec streambus "$@" cluster leave "$ids" --strict --yes
             - decommission
