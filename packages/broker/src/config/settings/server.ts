@@ -109,7 +109,7 @@ export const SERVER_SETTINGS = {
     default: 32 * 1024 * 1024,
     min: 1,
     dynamic: 'cluster',
-    doc: 'Bytes per second that a broker copies while the controller balances replicas or drains a leaving broker. The controller doubles the rate after each 10 s in which the moves do not catch up with producers, up to follower.replication.throttled.rate.'
+    doc: 'Bytes per second that a broker copies while the controller balances replicas or drains a leaving broker. The controller doubles the rate after each 10 s in which producers write too fast for the moves to catch up, up to follower.replication.throttled.rate, and resets it when a move ends.'
   }),
   'replica.rebalance.max.moves': long({
     default: 10,
