@@ -3,6 +3,7 @@ import { parentPort, Worker } from 'node:worker_threads'
 import { assert } from '../assert.ts'
 
 const IDLE_MS = 60_000
+const PING_INTERVAL_MS = 5_000
 
 /** The functions that a thread serves. Their argument and their result are copied by structured cloning. */
 type Tasks<T> = Record<keyof T, (input: never) => unknown>
@@ -10,10 +11,12 @@ type Tasks<T> = Record<keyof T, (input: never) => unknown>
 /** An error's own properties. Structured cloning would drop those that its class adds. */
 export type ErrorData = Readonly<Record<string, unknown>> & { readonly name: string; readonly message: string }
 
+type Call = { readonly id: number; readonly task: PropertyKey; readonly input: unknown }
 /** The message `null` makes the thread exit. */
-type ToWorker = { readonly id: number; readonly task: PropertyKey; readonly input: unknown } | null
+type ToWorker = Call | 'ping' | null
 
 type FromWorker =
+  | { readonly kind: 'pong' }
   | { readonly kind: 'event'; readonly event: unknown }
   | { readonly kind: 'result'; readonly id: number; readonly result: unknown }
   | { readonly kind: 'error'; readonly id: number; readonly error: ErrorData }
@@ -28,6 +31,8 @@ export interface WorkerThreadOptions<Event> {
   readonly onEvent?: (event: Event) => void
   /** How long the thread stays without a call. Default: a minute. */
   readonly idleMs?: number
+  /** A thread whose event loop is blocked for this long is treated as crashed. Default: no limit. */
+  readonly blockedMsMax?: number
 }
 
 /** If the thread crashes, its calls reject, and the next call starts another. When idle, it keeps no process alive. */
@@ -71,11 +76,13 @@ export class WorkerThread<T extends Tasks<T>, Event = never> {
     worker.on('message', (message: FromWorker) => this.#onMessage(worker, message))
     worker.on('error', error => onLost(`failed: ${String(error)}`))
     worker.on('exit', code => onLost(this.#isStopped ? 'was stopped' : `exited with code ${code}`))
+    const { blockedMsMax } = this.#options
+    if (blockedMsMax !== undefined) watchEventLoop(worker, blockedMsMax, onLost)
     return worker
   }
 
   #onMessage(worker: Worker, message: FromWorker): void {
-    if (this.#worker !== worker) return
+    if (this.#worker !== worker || message.kind === 'pong') return
     if (message.kind === 'event') return this.#options.onEvent?.(message.event as Event)
     const call = this.#calls.get(message.id)
     this.#calls.delete(message.id)
@@ -101,10 +108,27 @@ export class WorkerThread<T extends Tasks<T>, Event = never> {
   }
 }
 
+/** Counts missed pings instead of elapsed time, so that a pause of the whole process does not count as blocking. */
+function watchEventLoop(worker: Worker, blockedMsMax: number, onBlocked: (reason: string) => void): void {
+  let missedPings = 0
+  const timer = setInterval(() => {
+    if (missedPings++ * PING_INTERVAL_MS < blockedMsMax) return worker.postMessage('ping' satisfies ToWorker)
+    clearInterval(timer)
+    // A system call cannot be interrupted, so the thread exits only once that call returns.
+    worker.postMessage(null)
+    worker.unref()
+    onBlocked(`was blocked for ${blockedMsMax / 1000} s`)
+  }, PING_INTERVAL_MS).unref()
+  worker.on('message', ({ kind }: FromWorker) => {
+    if (kind === 'pong') missedPings = 0
+  })
+  worker.on('exit', () => clearInterval(timer))
+}
+
 /** In a worker thread: runs the calls of its WorkerThread. Asynchronous tasks run concurrently. */
 export function serveTasks<T extends Tasks<T>>(tasks: T): void {
   assert(parentPort !== null, 'tasks are served in a worker thread')
-  const run = async ({ id, task, input }: NonNullable<ToWorker>): Promise<void> => {
+  const run = async ({ id, task, input }: Call): Promise<void> => {
     try {
       post({ kind: 'result', id, result: await tasks[task as keyof T](input as never) })
     } catch (error) {
@@ -112,8 +136,12 @@ export function serveTasks<T extends Tasks<T>>(tasks: T): void {
       post({ kind: 'error', id, error: { ...properties, name, message } })
     }
   }
-  // In a worker thread, process.exit ends only that thread.
-  parentPort.on('message', (message: ToWorker) => (message === null ? process.exit() : void run(message)))
+  parentPort.on('message', (message: ToWorker) => {
+    // In a worker thread, process.exit ends only that thread.
+    if (message === null) process.exit()
+    else if (message === 'ping') post({ kind: 'pong' })
+    else void run(message)
+  })
 }
 
 /** In a worker thread: sends `event` to `onEvent`. Events and results arrive in the order in which they were sent. */

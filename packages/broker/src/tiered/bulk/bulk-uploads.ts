@@ -13,6 +13,8 @@ const INLINE_BYTES_MIN = 512
 const SLICE_MS = 2
 /** After the thread fails, the event loop uploads for this long, because a new thread may fail too. */
 const FALLBACK_MS = 600_000
+/** The thread reads synchronously, so one hung read stops the uploads of all log directories. */
+const BLOCKED_MS_MAX = 60_000
 
 export interface BulkUploads extends UploadTasks {
   /** The size of the smallest range to pass to a task. Infinite while the thread must not be used. */
@@ -26,7 +28,8 @@ export function workerUploads(onRequest: (request: StoreRequest) => void, clock:
     url: new URL('./worker-main.ts', import.meta.url),
     errorOf: ({ name, kind, message }) =>
       name === 'StoreError' ? new StoreError(kind as StoreErrorKind, message) : new Error(message),
-    onEvent: onRequest
+    onEvent: onRequest,
+    blockedMsMax: BLOCKED_MS_MAX
   })
   let fallbackUntilMs = Number.NEGATIVE_INFINITY
   // The attempt still fails, because its PUT may yet arrive, so the retry needs another key.
