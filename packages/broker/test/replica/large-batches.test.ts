@@ -37,9 +37,14 @@ test.for<[CodecName, Partial<TopicSettings>, string]>([
   expect(result).toEqual(await append(validateLargeBatch, codec, settings))
 })
 
-test('if the thread fails, the failure is reported and the batch is still appended', async () => {
+test('if the thread fails, the failure is reported and the event loop validates for a minute', async () => {
   const failures: string[] = []
-  vi.spyOn(WorkerThread.prototype, 'call').mockRejectedValueOnce(new Error('crashed'))
-  const validate = workerValidator(({ message }) => void failures.push(message))
+  const call = vi.spyOn(WorkerThread.prototype, 'call').mockRejectedValue(new Error('crashed'))
+  const clock = new ManualClock()
+  const validator = workerValidator(({ message }) => void failures.push(message))
+  const validate: LargeBatchValidator = (batch, rules) => validator(batch, rules, clock)
   expect([(await append(validate, 'zstd')).error, failures]).toEqual(['NONE', ['crashed']])
+  expect([(await append(validate, 'zstd')).error, call.mock.calls.length]).toEqual(['NONE', 1])
+  clock.advance(60_000)
+  expect([(await append(validate, 'zstd')).error, call.mock.calls.length]).toEqual(['NONE', 2])
 })

@@ -211,7 +211,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     settings,
     ...(context.hasBulkThreads === true && {
       validateLarge: workerValidator(err => {
-        const message = 'the validation thread failed, so a large batch is validated on the event loop'
+        const message = 'the validation thread failed, so large batches are validated on the event loop for a minute'
         const fields = { event: 'validation_thread_failed', err }
         repeated.remind('validation thread', { log, level: 'warn', message, fields })
       })
