@@ -100,7 +100,7 @@ function parseS3(text: string): S3Location {
   const parameters = parseParameters(query)
   const prefix = parsePrefix(encodedPath)
   const search = Object.entries(parameters)
-    .map(([name, value]) => `${name}=${value}`)
+    .map(([name, value]) => `${name}=${value.replace(/[%&+]/g, encodeURIComponent)}`)
     .join('&')
   return {
     kind: 's3',

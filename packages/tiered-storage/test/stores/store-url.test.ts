@@ -48,6 +48,11 @@ test("options survive in a store's URL in any order, and do not change its canon
   )
 })
 
+test.each(['a&b', 'a+b', 'a%2Fb', 'a%40b', 'a b', 'a&sse=b'])('the endpoint path %s survives normalization', path => {
+  const location = parseStoreUrl(`s3://bucket?endpoint=http://host/${encodeURIComponent(path)}`)
+  expect(parseStoreUrl(location.url)).toEqual(location)
+})
+
 test('the addressing style can be chosen, but a virtual host needs a DNS name', () => {
   expect(bucketAddress('logs', 'r', undefined, 'path').path).toBe('/logs')
   const virtual = (bucket: string, endpoint: string) => bucketAddress(bucket, 'r', new URL(endpoint), 'virtual')
