@@ -88,6 +88,33 @@ test('npm start runs a bundle on the first start and after an edit, and otherwis
   expect(npmStart(), 'after an installation').toMatch(/^setup: bundling failed.*\nsources two/)
 })
 
+function bundledWordFiles(): string[] {
+  const names = fs.globSync('node_modules/.cache/streambus/parts/cli-word-*.js', { cwd: clone.path })
+  return names.map(name => path.join(clone.path, name))
+}
+
+test('npm start replaces a bundle that has an empty or missing file', () => {
+  npmStart()
+  const [file = ''] = bundledWordFiles()
+  fs.truncateSync(file)
+  expect(npmStart()).toMatch(/^bundle one/)
+  fs.rmSync(file)
+  expect(npmStart()).toMatch(/^bundle one/)
+})
+
+test('the retention time of a bundle starts when it is replaced', () => {
+  const bundleWith = (word: string): string[] => {
+    write('packages/cli/src/word.ts', `export const word: string = '${word}'`)
+    run('tools/package/for-clone.mjs')
+    return bundledWordFiles()
+  }
+  const [file = ''] = bundleWith('one')
+  fs.utimesSync(file, 1, 1)
+  for (const word of ['two', 'three']) expect(bundleWith(word)).toContain(file)
+  fs.utimesSync(file, 1, 1)
+  expect(bundleWith('four')).not.toContain(file)
+})
+
 test.skipIf(process.platform === 'win32')("npm start bundles a read-only clone into the user's cache", () => {
   // A file in place of the folder also stops root, which file modes would not.
   write('node_modules/.cache', '')

@@ -8,7 +8,7 @@ import { bundleFolders } from './in-clone.mjs'
 
 const PACKAGES = fileURLToPath(new URL('../../packages/', import.meta.url))
 const LIBRARIES = path.join(PACKAGES, '../node_modules')
-/** Earlier bundles are kept this long, because a running broker loads some parts only when it first needs them. */
+/** A replaced bundle is kept this long, because a running broker loads some parts only on demand. */
 const KEPT_MS = 30 * 24 * 3_600_000
 
 function writableFolder() {
@@ -34,11 +34,30 @@ function writeAtomically(file, text) {
   fs.renameSync(`${file}.${process.pid}`, file)
 }
 
+function currentOutputs(folder) {
+  try {
+    return JSON.parse(fs.readFileSync(path.join(folder, 'sources.json'), 'utf8')).outputs.map(([name]) => name)
+  } catch {
+    return []
+  }
+}
+
+/** Touches the files of the bundle that is being replaced, so that their retention time starts now. */
+function deleteExpiredBundles(folder, nowMs) {
+  const current = new Set(currentOutputs(folder).map(name => path.join(folder, name)))
+  for (const file of fs.globSync('**/*.js', { cwd: folder }).map(name => path.join(folder, name))) {
+    try {
+      if (current.has(file)) fs.utimesSync(file, new Date(nowMs), new Date(nowMs))
+      else if (fs.statSync(file).mtimeMs < nowMs - KEPT_MS) fs.rmSync(file)
+    } catch {
+      // A concurrent bundler has deleted the file, or it belongs to another user.
+    }
+  }
+}
+
 const folder = writableFolder()
 const startedMs = Date.now()
-for (const file of fs.globSync('**/*.js', { cwd: folder }).map(name => path.join(folder, name))) {
-  if (fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs < startedMs - KEPT_MS) fs.rmSync(file, { force: true })
-}
+deleteExpiredBundles(folder, startedMs)
 // The manifests and the bundler's options also determine the bundle.
 const sources = new Set(
   fs
@@ -66,4 +85,6 @@ const files = Array.from(sources, file => {
 const entries = Object.fromEntries(
   output.filter(({ isEntry }) => isEntry).map(part => [`${part.name}.ts`, part.fileName])
 )
-writeAtomically(path.join(folder, 'sources.json'), JSON.stringify({ entries, files }))
+// A power loss can leave files empty. Checking their sizes at each start is cheaper than hundreds of fsyncs here.
+const outputs = output.map(({ fileName, code }) => [fileName, Buffer.byteLength(code)])
+writeAtomically(path.join(folder, 'sources.json'), JSON.stringify({ entries, files, outputs }))

@@ -25,18 +25,20 @@ export function bundleFolders() {
   return cache && process.platform !== 'win32' ? [inClone, path.join(cache, 'streambus', SOURCES)] : [inClone]
 }
 
-/** The URL of a bundled entry point. Null if there is no bundle, or a source has changed since. */
+/** The URL of a bundled entry point. Null if there is no complete bundle, or a source has changed since. */
 export function bundleOf(source) {
   const isSame = ([file, size, changedMs]) => {
     const found = statSync(SOURCES + file)
     return found.size === size && found.mtimeMs === changedMs
   }
   for (const folder of bundleFolders()) {
+    const isComplete = ([file, size]) => statSync(path.join(folder, file)).size === size
     try {
-      const { entries, files } = JSON.parse(readFileSync(path.join(folder, 'sources.json'), 'utf8'))
-      if (source in entries && files.every(isSame)) return pathToFileURL(path.join(folder, entries[source])).href
+      const { entries, files, outputs } = JSON.parse(readFileSync(path.join(folder, 'sources.json'), 'utf8'))
+      if (source in entries && files.every(isSame) && outputs.every(isComplete))
+        return pathToFileURL(path.join(folder, entries[source])).href
     } catch {
-      // This folder has no bundle, or a source was deleted.
+      // This folder has no bundle, or a source or a bundled file was deleted.
     }
   }
   return null
