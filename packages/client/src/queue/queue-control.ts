@@ -12,7 +12,6 @@ const ACL_HINT = 'getJob and cancel require the Read ACL on the topic and the gr
 export class QueueControl<Data> {
   readonly #context: WorkerContext<Data>
   readonly #control: JobControl
-  readonly #pendingCalls = new Set<Promise<unknown>>()
   #setupPromise: Promise<void> | null = null
 
   constructor(context: WorkerContext<Data>) {
@@ -37,24 +36,15 @@ export class QueueControl<Data> {
     return this.#call(() => this.#control.counts())
   }
 
-  /** Waits for the pending calls. Never rejects. */
-  async flush(): Promise<void> {
-    await Promise.allSettled(this.#pendingCalls)
-  }
-
   async #call<T>(request: () => Promise<T>): Promise<T> {
     this.#setupPromise ??= this.#setUp()
-    const call = this.#setupPromise.then(request)
-    this.#pendingCalls.add(call)
     try {
-      return await call
+      return await this.#setupPromise.then(request)
     } catch (cause) {
       // The group may have been deleted, so the next call checks it again.
       this.#setupPromise = null
       if (isDenied(cause)) throw new QueueError(cause.errorName, `${cause.message}; ${ACL_HINT}`, { cause })
       throw toQueueError(cause)
-    } finally {
-      this.#pendingCalls.delete(call)
     }
   }
 

@@ -290,7 +290,7 @@ export class CloseDeadline {
   }
 
   /** Resolves when the work is done, or `marginMs` after the deadline. Only one call may be pending. */
-  async wait(work: Promise<void> | undefined, marginMs: number): Promise<void> {
+  async wait(work: Promise<unknown> | undefined, marginMs: number): Promise<void> {
     const timeout = Promise.withResolvers<void>()
     const startTimer = () => {
       const remainingMs = this.#atMs + marginMs - this.#clock.monotonicMs()

@@ -51,6 +51,7 @@ export class Queue<Data = unknown> {
   readonly #writer: JobWriter
   readonly #control: QueueControl<Data>
   readonly #workers = new Set<Worker>()
+  readonly #pendingCalls = new Set<Promise<unknown>>()
   readonly #deadline: CloseDeadline
   #closing: Promise<void> | null = null
   #acceptsJobs = true
@@ -98,39 +99,33 @@ export class Queue<Data = unknown> {
   }
 
   /** Creates or changes a repeating job. The broker adds each occurrence once, however many processes declare it. */
-  async schedule(name: string, options: ScheduleOptions<Data>): Promise<DeclaredSchedule> {
-    if (!this.#acceptsJobs) throw this.#closedError()
-    return declareSchedule(this.#context, name, options)
+  schedule(name: string, options: ScheduleOptions<Data>): Promise<DeclaredSchedule> {
+    return this.#call(() => declareSchedule(this.#context, name, options))
   }
 
   /** Removes a schedule, and resolves to whether it existed. Occurrences that are already due still run. */
-  async unschedule(name: string): Promise<boolean> {
-    if (!this.#acceptsJobs) throw this.#closedError()
-    return removeSchedule(this.#context, name)
+  unschedule(name: string): Promise<boolean> {
+    return this.#call(() => removeSchedule(this.#context, name))
   }
 
   /** The queue's schedules, sorted by name. */
-  async schedules(): Promise<Schedule<Data>[]> {
-    if (!this.#acceptsJobs) throw this.#closedError()
-    return readSchedules(this.#context)
+  schedules(): Promise<Schedule<Data>[]> {
+    return this.#call(() => readSchedules(this.#context))
   }
 
   /** Resolves to null if the job is finished, cancelled or unknown. */
-  async getJob(job: JobReference): Promise<UnfinishedJob<Data> | null> {
-    if (!this.#acceptsJobs) throw this.#closedError()
-    return this.#control.getJob(job)
+  getJob(job: JobReference): Promise<UnfinishedJob<Data> | null> {
+    return this.#call(() => this.#control.getJob(job))
   }
 
   /** Resolves to true if the job will never start again, and to false if it may be running, is finished or unknown. */
-  async cancel(job: JobReference): Promise<boolean> {
-    if (!this.#acceptsJobs) throw this.#closedError()
-    return this.#control.cancel(job)
+  cancel(job: JobReference): Promise<boolean> {
+    return this.#call(() => this.#control.cancel(job))
   }
 
   /** The unfinished jobs by state. Rejects if a partition is unavailable. */
-  async counts(): Promise<JobCounts> {
-    if (!this.#acceptsJobs) throw this.#closedError()
-    return this.#control.counts()
+  counts(): Promise<JobCounts> {
+    return this.#call(() => this.#control.counts())
   }
 
   /** Starts a worker, which runs until it or the queue is closed. */
@@ -141,7 +136,7 @@ export class Queue<Data = unknown> {
     return worker
   }
 
-  /** Closes the workers gracefully, waits for pending `add` calls and disconnects. Never rejects. */
+  /** Closes the workers gracefully, waits for pending calls and disconnects. Never rejects. */
   close(options: CloseOptions = {}): Promise<void> {
     this.#deadline.limit(closeTimeoutOf(options))
     const workerShutdowns = [...this.#workers].map(worker => worker.close(options))
@@ -153,13 +148,21 @@ export class Queue<Data = unknown> {
     return this.close()
   }
 
+  /** Runs a call that `close` waits for. */
+  async #call<T>(run: () => Promise<T>): Promise<T> {
+    if (!this.#acceptsJobs) throw this.#closedError()
+    const call = run()
+    this.#pendingCalls.add(call)
+    return call.finally(() => this.#pendingCalls.delete(call))
+  }
+
   async #shutDown(workerShutdowns: readonly Promise<void>[]): Promise<void> {
     // Running handlers may still add follow-up jobs.
     if (workerShutdowns.length > 0) await Promise.all(workerShutdowns)
     this.#acceptsJobs = false
     await this.#deadline.wait(this.#writer.flush(), CLOSE_MARGIN_MS)
     this.#writer.abort(new QueueError('CLOSED', `queue ${this.name} was closed, and its timeout has passed`))
-    await this.#deadline.wait(this.#control.flush(), CLOSE_MARGIN_MS)
+    await this.#deadline.wait(Promise.allSettled(this.#pendingCalls), CLOSE_MARGIN_MS)
     await this.#deadline.wait(this.#context.client.close(), CLOSE_MARGIN_MS)
   }
 

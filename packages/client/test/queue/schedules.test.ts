@@ -42,6 +42,15 @@ test('a worker receives the job of a schedule in real time', async () => {
   expect(await new Promise(resolve => queue.work(resolve))).toMatchObject(job)
 })
 
+test('close waits for pending schedule calls', async () => {
+  const [declaring, listing, removing] = [open(), open(), open()]
+  const [declared] = await Promise.all([declaring.schedule('report', { cron }), declaring.close()])
+  const [listed] = await Promise.all([listing.schedules(), listing.close()])
+  const [wasRemoved] = await Promise.all([removing.unschedule('report'), removing.close()])
+  expect([listed, wasRemoved]).toMatchObject([[declared], true])
+  await expect(removing.unschedule('report')).rejects.toMatchObject({ code: 'CLOSED' })
+})
+
 test('advanceTime adds each occurrence once, however many queues declare it, until it is removed', async () => {
   const queue = open()
   const { nextRunAt } = await queue.schedule('report', { cron })
