@@ -1,10 +1,13 @@
 // `npm run released`: records new exports, types, commands, metrics and settings as released.
+import { suppressWarnings } from '../../tools/drill/warnings.ts'
 import { breakingChanges } from './breaking-changes.ts'
 import { packageDeclarations } from './declarations.ts'
 import { readDeclarations, readPromises, unlisted, writeDeclarations, writePromises } from './promises.ts'
 import { ROOT, surface } from './surface.ts'
 import { unneededExports } from './unneeded-exports.ts'
 
+// The request queue of KafkaJS sets a timer with a negative delay.
+suppressWarnings(new Set(['TimeoutNegativeWarning']))
 const added = unlisted(await surface())
 const declarations = packageDeclarations(ROOT)
 const problems = [...breakingChanges(readDeclarations(), declarations), ...unneededExports(ROOT, added, declarations)]
