@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { type ClientCommand, KAFKA as GROUP, javaCommand, pythonCommand, SLF4J } from '../../tests/client-commands.ts'
-import { Cleanup } from '../../tests/durability/cleanup.ts'
+import { type Cleanup, withCleanup } from '../../tests/durability/cleanup.ts'
 import { count, runBench } from '../command-line.ts'
 import { BARE, KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
 import { Client } from './client.ts'
@@ -155,12 +155,4 @@ async function measure(options: Options, cleanup: Cleanup): Promise<void> {
   if (passes.failures > 0) process.exitCode = 1
 }
 
-await runBench(HELP, readOptions, async options => {
-  const cleanup = new Cleanup()
-  cleanup.onSignals()
-  try {
-    await measure(options, cleanup)
-  } finally {
-    await cleanup.run()
-  }
-})
+await runBench(HELP, readOptions, options => withCleanup(cleanup => measure(options, cleanup)))

@@ -70,3 +70,15 @@ export class Cleanup {
     }
   }
 }
+
+/** Calls `run` with a new Cleanup, whose steps run when `run` settles or on a signal. */
+export async function withCleanup<T>(run: (cleanup: Cleanup) => Promise<T>): Promise<T> {
+  const cleanup = new Cleanup()
+  const stopListening = cleanup.onSignals()
+  try {
+    return await run(cleanup)
+  } finally {
+    await cleanup.run()
+    stopListening()
+  }
+}

@@ -1,7 +1,7 @@
 // Runs the durability tests on real brokers and file systems (`npm run test:long durability`).
 
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
-import { Cleanup } from './cleanup.ts'
+import { withCleanup } from './cleanup.ts'
 import { fullDiskRig } from './full-disk.ts'
 import { killRig } from './kill.ts'
 import { powerCutRig } from './power-cut.ts'
@@ -51,14 +51,9 @@ for (const name of names) {
 process.exit(failures === 0 ? 0 : 1)
 
 async function runOne(rig: Rig): Promise<RigReport> {
-  const cleanup = new Cleanup()
-  const stopListening = cleanup.onSignals()
   try {
-    return await rig({ seed, cycles, cleanup, say: line => console.error(line) })
+    return await withCleanup(cleanup => rig({ seed, cycles, cleanup, say: line => console.error(line) }))
   } catch (error) {
     return { verdict: 'failed', lines: [(error as Error).stack ?? String(error)] }
-  } finally {
-    await cleanup.run()
-    stopListening()
   }
 }

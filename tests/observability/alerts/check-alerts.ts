@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { hasAlertmanager } from '../../alerts/live-alertmanager.ts'
 import { root, rules } from '../../alerts/shipped.ts'
-import { Cleanup } from '../../durability/cleanup.ts'
+import { type Cleanup, withCleanup } from '../../durability/cleanup.ts'
 import { hasProgram } from '../../stack/files.ts'
 import type { Act } from './act.ts'
 import { acts, nothingScraped } from './acts/index.ts'
@@ -34,10 +34,8 @@ export function whyNotAlerts(): string | null {
  * Provokes each alert on real brokers. Alertmanager must report it to a webhook as firing, and as resolved after the
  * repair. Returns one message per problem.
  */
-export async function checkAlerts({ say, folder, words = [] }: AlertsOptions): Promise<string[]> {
-  const cleanup = new Cleanup()
-  const forget = cleanup.onSignals()
-  try {
+export function checkAlerts({ say, folder, words = [] }: AlertsOptions): Promise<string[]> {
+  return withCleanup(async cleanup => {
     const isWanted = ({ name }: Act): boolean => words.length === 0 || words.some(word => name.includes(word))
     const theatre = await AlertHarness.open(path.join(root, 'alerts'), folder, cleanup)
     const problems: string[] = []
@@ -62,10 +60,7 @@ export async function checkAlerts({ say, folder, words = [] }: AlertsOptions): P
       for (const { alert, why } of unprovoked()) say(`not provoked: ${alert}, ${why}`)
     }
     return problems
-  } finally {
-    await cleanup.run()
-    forget()
-  }
+  })
 }
 
 function unprovoked(): { alert: string; why: string }[] {

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { startBroker } from '../../durability/broker.ts'
-import { Cleanup } from '../../durability/cleanup.ts'
+import { type Cleanup, withCleanup } from '../../durability/cleanup.ts'
 import { hasProgram } from '../../stack/files.ts'
 import type { ScrapeConfig } from '../../stack/scrape-config.ts'
 import { LivePrometheus } from '../prometheus.ts'
@@ -32,10 +32,8 @@ export function whyNotLoad(): string | null {
  * Runs the load twice on a new broker. The scraped metrics must equal the test's counts, and the comparison must fail
  * if a metric is renamed or nothing was scraped. Returns one message per problem.
  */
-export async function checkWholeLoad({ say, folder }: WholeLoadOptions): Promise<string[]> {
-  const cleanup = new Cleanup()
-  const forget = cleanup.onSignals()
-  try {
+export function checkWholeLoad({ say, folder }: WholeLoadOptions): Promise<string[]> {
+  return withCleanup(async cleanup => {
     const proxy = await CountingProxy.start()
     cleanup.add('proxy', () => proxy.close())
     const config = { ...LOAD_CONFIG, 'advertised.listeners': proxy.advertised }
@@ -69,10 +67,7 @@ export async function checkWholeLoad({ say, folder }: WholeLoadOptions): Promise
       `negative controls: ${missed.length} numbers differ where ${RENAMED} is renamed, ${expected.length - unnoticed} of ${expected.length} where nothing was scraped`
     )
     return problems
-  } finally {
-    await cleanup.run()
-    forget()
-  }
+  })
 }
 
 function rename(metric: string): object {

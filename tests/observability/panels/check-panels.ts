@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Cleanup } from '../../durability/cleanup.ts'
+import { type Cleanup, withCleanup } from '../../durability/cleanup.ts'
 import { hasProgram, inRepository } from '../../stack/files.ts'
 import type { ScrapeConfig } from '../../stack/scrape-config.ts'
 import { LivePrometheus } from '../prometheus.ts'
@@ -37,15 +37,8 @@ export function whyNotPanels(): string | null {
  * Runs all scenes on a broker that Prometheus scrapes every second. Every panel and recording rule must have data, and
  * the negative controls must detect missing data. Returns one message per problem.
  */
-export async function checkPanels(options: PanelsOptions): Promise<string[]> {
-  const cleanup = new Cleanup()
-  const forget = cleanup.onSignals()
-  try {
-    return await check(options, cleanup)
-  } finally {
-    await cleanup.run()
-    forget()
-  }
+export function checkPanels(options: PanelsOptions): Promise<string[]> {
+  return withCleanup(cleanup => check(options, cleanup))
 }
 
 async function check({ say, folder }: PanelsOptions, cleanup: Cleanup): Promise<string[]> {
