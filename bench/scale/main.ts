@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs, promisify } from 'node:util'
 import { describeBalanceApi } from '@streambus/protocol'
 import { pythonCommand } from '../../tests/client-commands.ts'
-import { Cleanup } from '../../tests/durability/cleanup.ts'
+import { type Cleanup, withCleanup } from '../../tests/durability/cleanup.ts'
 import { bootstrapOf, discardBrokers, startBrokers, startMember } from '../broker-cluster.ts'
 import type { BrokerProcess } from '../broker-process.ts'
 import { count, runBench } from '../command-line.ts'
@@ -118,12 +118,4 @@ async function measure({ partitions, rate, seconds, warmUpSeconds }: Options, cl
   )
 }
 
-await runBench(HELP, readOptions, async options => {
-  const cleanup = new Cleanup()
-  cleanup.onSignals()
-  try {
-    await measure(options, cleanup)
-  } finally {
-    await cleanup.run()
-  }
-})
+await runBench(HELP, readOptions, options => withCleanup(cleanup => measure(options, cleanup)))
