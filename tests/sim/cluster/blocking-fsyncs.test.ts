@@ -22,6 +22,10 @@ function watchBlockingFsyncs(disk: Disk, onFsync: (path: string) => void): void 
   }
 }
 
+function replicaDirectories(disk: Disk): string[] {
+  return disk.list('/data').flatMap(({ name }) => (name.startsWith('orders-0') ? name : []))
+}
+
 const settings = { 'log.flush.offset.checkpoint.interval.ms': '500', 'log.retention.check.interval.ms': '700' }
 
 test('across checkpoints, retention and a leader change, only segment rolls fsync on the event loop', () =>
@@ -56,4 +60,62 @@ test('across checkpoints, retention and a leader change, only segment rolls fsyn
       expect(disk.exists('/data/orders-0/00000000000000000000.log')).toBe(false)
       expect(disk.exists('/data/replication-offset-checkpoint')).toBe(true)
     }
+  }))
+
+test('a reassignment creates and deletes its replicas without an fsync on the event loop', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const topic = await cluster.admin.createTopic({
+      name: 'orders',
+      assignment: [
+        [1, 2],
+        [3, 2]
+      ]
+    })
+    // A broker's first write creates its journal.
+    for (const index of [0, 1]) await cluster.produce({ topic, index }, ['a'])
+    const stacks: unknown[] = []
+    for (const id of cluster.ids)
+      watchBlockingFsyncs(cluster.machine(id).disk, path => stacks.push(new Error(path).stack))
+    await cluster.admin.reassign({ topic, index: 0 }, [3, 2])
+    await cluster.until(() => replicaDirectories(cluster.machine(1).disk)[0] ?? null)
+    await cluster.produce({ topic, index: 0 }, ['b'])
+    expect(replicaDirectories(cluster.machine(3).disk)).toEqual(['orders-0'])
+    expect(stacks).toEqual([])
+  }))
+
+/** Delays the asynchronous fsyncs of the log directory until the returned function is called. */
+function holdDirectoryFsyncs(disk: Disk): () => void {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const sync = disk.syncDirectorySoon.bind(disk)
+  disk.syncDirectorySoon = (path, done) =>
+    path === '/data' ? void promise.then(() => sync(path, done)) : sync(path, done)
+  return resolve
+}
+
+test('the files of a reassigned replica stay until the rename of its directory is durable', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 'orders', assignment: [[1, 3]] })
+    await cluster.produce({ topic, index: 0 }, ['a'])
+    const { disk } = cluster.machine(3)
+    const release = holdDirectoryFsyncs(disk)
+    await cluster.admin.reassign({ topic, index: 0 }, [1, 2])
+    await cluster.sleep(1_000)
+    expect(disk.exists(`/data/orders-0.${topic.id}-delete/00000000000000000000.log`)).toBe(true)
+    release()
+    await cluster.until(() => replicaDirectories(disk)[0] ?? null)
+  }))
+
+test('a reassignment that is reverted while its new replica is created leaves no directory', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 'orders', assignment: [[1, 2]] })
+    const { disk } = cluster.machine(3)
+    const release = holdDirectoryFsyncs(disk)
+    const requests = [cluster.admin.reassign({ topic, index: 0 }, [1, 3])]
+    await cluster.sleep(500)
+    requests.push(cluster.admin.reassign({ topic, index: 0 }, [1, 2]))
+    await cluster.sleep(500)
+    expect(replicaDirectories(disk)).toEqual(['orders-0'])
+    release()
+    await Promise.all(requests)
+    await cluster.until(() => replicaDirectories(disk)[0] ?? null)
   }))

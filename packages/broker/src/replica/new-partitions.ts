@@ -1,9 +1,9 @@
-// Creates the directories of new partitions, many at a time, before the partitions are opened.
+// Creates the directories of new and reassigned partitions, many at a time, before the partitions are opened.
 
 import { type Disk, DiskError, type DiskWork, syncedDirectory } from '@streambus/base'
 import { runInLockstep } from '@streambus/base/scheduling'
 import { beginLog, type LogDirectory } from '@streambus/storage-log'
-import type { MetadataImage } from '../metadata/image.ts'
+import type { MetadataImage, Placement } from '../metadata/image.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
 import { deletionPath, topicIdFile } from './partition-files.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
@@ -15,34 +15,48 @@ interface NewPartition {
   readonly topicId: string
 }
 
+interface LocalPartitions {
+  /** Whether this broker has the partition. */
+  readonly isOpen: (topic: string, index: number) => boolean
+  /** Chooses the log directory of a replica that a reassignment adds, because the controller assigns none. */
+  readonly placement: Placement
+}
+
 /**
  * Creates missing partition directories in advance, because creating one while opening it would block the event loop on
  * several fsyncs. Each is built under a temporary name and renamed when its files are durable; broker startup deletes
- * leftovers. After a failure, opening the partition creates the directory. Returns null if none is missing. `isOpen`:
- * this broker has the partition.
+ * leftovers. After a failure, opening the partition creates the directory. Returns null if none is missing.
  */
 export function createPartitionDirectories(
   options: ReplicaOpenerOptions,
   image: MetadataImage,
   topics: Iterable<string>,
-  isOpen: (topic: string, index: number) => boolean
+  { isOpen, placement }: LocalPartitions
 ): Promise<void> | null {
-  const { directories, idOf, nodeId } = options
+  const { disk, directories, idOf, nodeId } = options
   const newPartitions: NewPartition[] = []
   for (const name of topics) {
     const topic = image.topicByName(name)
     // An empty directory must not take the place of a retained or lost one.
     if (topic?.undeletions !== undefined) continue
-    for (const { index, replicas, directories: ids } of topic?.partitions ?? []) {
+    for (const { index, replicas, adding, directories: ids } of topic?.partitions ?? []) {
       if (isOpen(name, index)) continue
-      const logDir = directories.find(directory => idOf(directory) === ids?.[replicas.indexOf(nodeId)])
+      const assignedId = ids?.[replicas.indexOf(nodeId)]
+      const isAbsent = (): boolean => directories.every(each => !disk.exists(each.partitionPath(name, index)))
+      const isAdded = assignedId === '' && adding?.includes(nodeId) === true && tryDisk(isAbsent) === true
+      const id = isAdded ? placement(nodeId) : assignedId
+      const logDir = directories.find(directory => idOf(directory) === id)
       if (logDir !== undefined) newPartitions.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
     }
   }
-  return newPartitions.length === 0 ? null : createAll(options, newPartitions)
+  return newPartitions.length === 0 ? null : createAll(options, image, newPartitions)
 }
 
-async function createAll({ disk, clock }: ReplicaOpenerOptions, newPartitions: readonly NewPartition[]): Promise<void> {
+async function createAll(
+  { disk, clock, nodeId }: ReplicaOpenerOptions,
+  image: MetadataImage,
+  newPartitions: readonly NewPartition[]
+): Promise<void> {
   for (const logDir of new Set(newPartitions.map(partition => partition.logDir))) {
     const partitions = newPartitions.filter(partition => partition.logDir === logDir)
     const createdPaths: string[] = []
@@ -51,6 +65,12 @@ async function createAll({ disk, clock }: ReplicaOpenerOptions, newPartitions: r
       const tasks = partitions.map(partition => createDirectory(disk, partition, createdPaths))
       await runInLockstep(clock, tasks)
       if (createdPaths.length > 0) await syncedDirectory(disk, logDir.path)
+      // A reassignment may have been cancelled during the fsyncs.
+      for (const { topic, topicId, partition } of partitions) {
+        const isRemoved = image.topicById(topicId)?.partitions[partition]?.replicas.includes(nodeId) === false
+        const path = logDir.partitionPath(topic, partition)
+        if (isRemoved && createdPaths.includes(path)) disk.removeDirectory(path)
+      }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       for (const path of createdPaths) tryDisk(() => disk.removeDirectory(path))
@@ -66,7 +86,8 @@ function* createDirectory(
 ): DiskWork {
   const path = logDir.partitionPath(topic, partition)
   if (disk.exists(path)) return
-  const temporaryPath = deletionPath(path, topicId)
+  // The prefix avoids the name under which an earlier replica of this partition may still be being deleted.
+  const temporaryPath = deletionPath(path, `new.${topicId}`)
   try {
     if (disk.exists(temporaryPath)) disk.removeDirectory(temporaryPath)
     yield* beginLog(disk, temporaryPath, topicIdFile(topicId))

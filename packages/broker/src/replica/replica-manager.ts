@@ -266,12 +266,18 @@ export class ReplicaManager {
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
     // Creating a partition discards the journal entries with its name, which a deleted topic may still need.
     const newTopics = this.retained.isCurrent(image) ? topics : []
-    const directoriesCreated = createPartitionDirectories(this.#options, image, newTopics, (topic, index) => {
+    const isOpen = (topic: string, index: number): boolean => {
       const isAssigned = this.#isAssigned(topic, index)
       if (!isAssigned) this.retained.addCandidate(topic, index)
       return isAssigned
-    })
-    const apply = (): Promise<void> | null => runSliced(clock, this.applySteps(image, topics))
+    }
+    const placement = this.placement()
+    const directoriesCreated = createPartitionDirectories(this.#options, image, newTopics, { isOpen, placement })
+    const apply = (): Promise<void> | null => {
+      const applied = runSliced(clock, this.applySteps(image, topics))
+      // The next change may add a removed replica again, so it waits until the removal is durable.
+      return applied?.then(() => this.#remover.finishDeletions() ?? undefined) ?? this.#remover.finishDeletions()
+    }
     return directoriesCreated === null ? apply() : directoriesCreated.then(apply).then(() => {})
   }
 
@@ -279,6 +285,7 @@ export class ReplicaManager {
   apply(image: MetadataImage, topics: Iterable<string>): void {
     const steps = this.applySteps(image, topics)
     while (steps.next().done !== true);
+    this.#remover.finishDeletionsNow()
   }
 
   /**

@@ -1,6 +1,6 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
 
-import type { Disk, Timer } from '@streambus/base'
+import { type Disk, parentOf, syncedDirectory, type Timer } from '@streambus/base'
 import { BackgroundTasks } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
@@ -33,6 +33,8 @@ export class ReplicaRemover {
   readonly #deletedPartitions: DeletedPartitions
   /** The number of replica directories that still have to be renamed, for each deleted topic id. */
   readonly #pendingRenames = new Map<string, number>()
+  /** The directories that `deleteReplica` has renamed without an fsync. */
+  readonly #renamedReplicas: { readonly path: string; readonly topicId: string }[] = []
   #isStopped = false
 
   constructor(options: ReplicaOpenerOptions) {
@@ -89,12 +91,37 @@ export class ReplicaRemover {
     }
   }
 
-  /** Deletes a closed replica that was reassigned to other brokers, one directory per step. */
+  /** Renames a closed replica that was reassigned, one directory per step. `finishDeletions` must follow. */
   *deleteReplica(entry: TopicEntry, index: number, paths: readonly string[]): Generator<void, void> {
     this.#forgetCleanerOffset(entry, index)
-    for (const path of paths) {
-      this.#deletedPartitions.add(setAsideDurably(this.#options.disk, path, entry.id, 'deleted'), entry.id)
+    const { disk } = this.#options
+    for (const oldPath of paths) {
+      const path = setAside(disk, oldPath, entry.id, 'deleted')
+      // The unfinished deletion of an earlier replica with this name would not wait for `finishDeletions`.
+      if (this.#deletedPartitions.remaining.has(path)) disk.syncDirectory(parentOf(path))
+      this.#renamedReplicas.push({ path, topicId: entry.id })
       yield
+    }
+  }
+
+  /**
+   * Fsyncs the renames of `deleteReplica` off the event loop, and then deletes the files. Returns null if there are
+   * none. Rejects with DiskError.
+   */
+  finishDeletions(): Promise<void> | null {
+    const replicas = this.#renamedReplicas.splice(0)
+    if (replicas.length === 0) return null
+    const logDirs = new Set(replicas.map(({ path }) => parentOf(path)))
+    return Promise.all(Array.from(logDirs, path => syncedDirectory(this.#options.disk, path))).then(() => {
+      if (!this.#isStopped) for (const { path, topicId } of replicas) this.#deletedPartitions.add(path, topicId, 0)
+    })
+  }
+
+  /** The blocking form of `finishDeletions`. Throws DiskError. */
+  finishDeletionsNow(): void {
+    for (const { path, topicId } of this.#renamedReplicas.splice(0)) {
+      this.#options.disk.syncDirectory(parentOf(path))
+      this.#deletedPartitions.add(path, topicId)
     }
   }
 
@@ -186,11 +213,11 @@ class DeletedPartitions {
     return this.#remainingDirs
   }
 
-  /** Starts deleting `directory`, which must no longer be in use. */
-  add(directory: string, topicId: string): void {
+  /** Starts deleting `directory`, which must no longer be in use. Deletes up to `syncFilesMax` files at once. */
+  add(directory: string, topicId: string, syncFilesMax = SYNC_DELETE_FILES_MAX): void {
     this.#remainingDirs.set(directory, topicId)
     const removalSteps = this.#remove(directory)
-    for (let step = 0; step < SYNC_DELETE_FILES_MAX; step++) if (removalSteps.next().done === true) return
+    for (let step = 0; step < syncFilesMax; step++) if (removalSteps.next().done === true) return
     this.#backgroundTasks.add(directory, removalSteps)
   }
 
