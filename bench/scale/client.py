@@ -55,7 +55,8 @@ def consume():
             continue
         received = time.monotonic()
         number, due_ms = HEADER.unpack_from(record.value())
-        records.append((number, record.partition(), record.offset(), due_ms, received * 1000 - due_ms))
+        latency_ms = received * 1000 - due_ms
+        records.append((number, record.partition(), record.offset(), due_ms, latency_ms, record.leader_epoch()))
     return {"records": records}
 
 

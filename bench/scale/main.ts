@@ -100,8 +100,10 @@ async function measure({ partitions, rate, seconds, warmUpSeconds }: Options, cl
   await sleep(warmUpSeconds * 1000)
   await phase('three brokers')
   await phase('growing', async () => {
-    for (const id of NEW_IDS) brokers.push(await startMember(id, { main }, seed))
-    await untilBalanced(seed, brokers.length)
+    await phase('growing: startup only', async () => {
+      for (const id of NEW_IDS) brokers.push(await startMember(id, { main }, seed))
+    })
+    await phase('growing: balancing only', () => untilBalanced(seed, brokers.length))
   })
   await phase('five brokers')
   await phase('shrinking', async () => {
