@@ -24,6 +24,9 @@ const RECHECK_MS = 20
 /** The bounds of the retry backoff. */
 const BACKOFF_MS_MIN = 20
 const BACKOFF_MS_MAX = 1_000
+/** The first backoff if the leader has not applied its new epoch yet. That takes milliseconds, and delays commits. */
+const NEW_EPOCH_BACKOFF_MS = 2
+const NEW_EPOCH_CODES: readonly number[] = [Errors.UNKNOWN_LEADER_EPOCH.code, Errors.NOT_LEADER_OR_FOLLOWER.code]
 
 /** A connection to the leader's broker. */
 export interface LeaderLink {
@@ -291,7 +294,7 @@ export class Fetcher {
     const { logEndOffset } = replica.log
     const byteCount = response.records?.length ?? 0
     this.#catchUpLimit.count(byteCount, isBeingAdded(fetchState) && logEndOffset < response.highWatermark)
-    if (step === 'later') return this.#requestAfterBackoff(fetchState)
+    if (step === 'later') return this.#requestAfterBackoff(fetchState, response.errorCode)
     fetchState.backoffMs = 0
     const isAppended = logEndOffset > fetchOffset && replica.truncationCount === truncationCount
     if (isAppended && replica.isInIsr && byteCount <= PUSH_BYTES_MAX && this.#subscribe(fetchState, fetchOffset)) return
@@ -330,9 +333,10 @@ export class Fetcher {
     this.#subscriptions.delete(fetchState)
   }
 
-  #requestAfterBackoff(fetchState: FollowerFetchState): void {
+  #requestAfterBackoff(fetchState: FollowerFetchState, errorCode: number = Errors.NONE.code): void {
     this.#unsubscribe(fetchState)
-    fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs)
+    const minMs = NEW_EPOCH_CODES.includes(errorCode) ? NEW_EPOCH_BACKOFF_MS : BACKOFF_MS_MIN
+    fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs, minMs)
     this.#requestAfter(fetchState, fetchState.backoffMs)
   }
 
@@ -380,6 +384,6 @@ function isBeingAdded({ replica }: FollowerFetchState): boolean {
   return replica.isAdding && !replica.isInIsr
 }
 
-function nextBackoffMs(backoffMs: number): number {
-  return Math.min(Math.max(BACKOFF_MS_MIN, backoffMs * 2), BACKOFF_MS_MAX)
+function nextBackoffMs(backoffMs: number, minMs = BACKOFF_MS_MIN): number {
+  return Math.min(Math.max(minMs, backoffMs * 2), BACKOFF_MS_MAX)
 }

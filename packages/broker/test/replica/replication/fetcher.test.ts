@@ -63,6 +63,26 @@ test('a response that arrives during a process pause does not time out', async (
   fetcher.close()
 })
 
+test.each([
+  ['UNKNOWN_LEADER_EPOCH', 2],
+  ['NOT_LEADER_OR_FOLLOWER', 2],
+  ['KAFKA_STORAGE_ERROR', 20]
+] as const)('after %s, the backoff starts at %i ms and doubles', async (error, firstMs) => {
+  const clock = new ManualClock()
+  const { link, offsets, respond } = manualLink()
+  const fetcher = fetcherOver(link, clock)
+  fetcher.add(new FollowerFetchState(newReplica(clock).replica, LEADER))
+  for (const count of [1, 2]) {
+    await respond({ ...EMPTY_RESPONSE, errorCode: Errors[error].code })
+    clock.advance(count * firstMs - 1)
+    expect(offsets.flat()).toHaveLength(count)
+    clock.advance(1)
+    expect(offsets.flat()).toHaveLength(count + 1)
+    await respond()
+  }
+  fetcher.close()
+})
+
 test('the first response of a session is not delayed, so that later partitions need not wait', async () => {
   const clock = new ManualClock()
   const requested: Input<FetchRequest>[] = []
