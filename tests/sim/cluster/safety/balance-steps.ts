@@ -109,7 +109,8 @@ async function restartDuringDrain(scene: Scene, disks: DiskFaults): Promise<void
   cluster.trace.add(`OPERATOR: leave --unclean ${ids.join()}`)
   operator.isChangingMembers = true
   for (const each of ids) cluster.machine(each).isLeaving = true
-  const command = cluster.runCommand(clusterLeave, [ids.join()], { unclean: true }).then(hasLeft => {
+  const options = { unclean: true, restartWait: random.pick([0, 0, 0, 10_000]) }
+  const command = cluster.runCommand(clusterLeave, [ids.join()], options).then(hasLeft => {
     const isMissed = hasLeft && isRegistered() && cluster.nowMs > rejoinedMs + NOTICE_MS
     holds(!isMissed, 'REJOINED', () => `cluster leave succeeds, although broker ${id} has joined again`)
   })
