@@ -119,3 +119,29 @@ test('a reassignment that is reverted while its new replica is created leaves no
     await Promise.all(requests)
     await cluster.until(() => replicaDirectories(disk)[0] ?? null)
   }))
+
+test('a reassignment that is reverted during the fsync of another log directory leaves no directory', () =>
+  withSimCluster({ brokers: 3, settings: { 'log.dirs': '/data,/second' } }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 'orders', assignment: [[1], [1]] })
+    const other = await cluster.admin.createTopic({ name: 'other', assignment: [[1]] })
+    const { disk } = cluster.machine(3)
+    const requests: Promise<unknown>[] = []
+    const reassign = async (index: number, replicas: number[]): Promise<void> => {
+      requests.push(cluster.admin.reassign({ topic, index }, replicas))
+      await cluster.sleep(300)
+    }
+    // While the broker creates the replica of `other`, the next two reassignments merge into one metadata change.
+    const releaseFirst = holdDirectoryFsyncs(disk)
+    requests.push(cluster.admin.reassign({ topic: other, index: 0 }, [1, 3]))
+    await cluster.sleep(300)
+    for (const index of [0, 1]) await reassign(index, [1, 3])
+    const releaseSecond = holdDirectoryFsyncs(disk)
+    releaseFirst()
+    await cluster.sleep(300)
+    await reassign(0, [1])
+    expect(disk.exists('/second/orders-0')).toBe(true)
+    releaseSecond()
+    await Promise.all(requests)
+    await cluster.sleep(1_000)
+    expect(disk.list('/second').filter(({ name }) => name.startsWith('orders-0'))).toEqual([])
+  }))

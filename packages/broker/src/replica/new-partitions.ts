@@ -8,7 +8,7 @@ import { tryDisk } from './log-dirs/disk-failure.ts'
 import { deletionPath, topicIdFile } from './partition-files.ts'
 import type { ReplicaOpenerOptions } from './replica-opener.ts'
 
-interface NewPartition {
+export interface NewPartition {
   readonly logDir: LogDirectory
   readonly topic: string
   readonly partition: number
@@ -25,14 +25,15 @@ interface LocalPartitions {
 /**
  * Creates missing partition directories in advance, because creating one while opening it would block the event loop on
  * several fsyncs. Each is built under a temporary name and renamed when its files are durable; broker startup deletes
- * leftovers. After a failure, opening the partition creates the directory. Returns null if none is missing.
+ * leftovers. After a failure, opening the partition creates the directory. Resolves to the partitions whose
+ * directories it has created. Returns null if none is missing.
  */
 export function createPartitionDirectories(
   options: ReplicaOpenerOptions,
   image: MetadataImage,
   topics: Iterable<string>,
   { isOpen, placement }: LocalPartitions
-): Promise<void> | null {
+): Promise<NewPartition[]> | null {
   const { disk, directories, idOf, nodeId } = options
   const newPartitions: NewPartition[] = []
   for (const name of topics) {
@@ -49,40 +50,37 @@ export function createPartitionDirectories(
       if (logDir !== undefined) newPartitions.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
     }
   }
-  return newPartitions.length === 0 ? null : createAll(options, image, newPartitions)
+  return newPartitions.length === 0 ? null : createAll(options, newPartitions)
 }
 
 async function createAll(
-  { disk, clock, nodeId }: ReplicaOpenerOptions,
-  image: MetadataImage,
+  { disk, clock }: ReplicaOpenerOptions,
   newPartitions: readonly NewPartition[]
-): Promise<void> {
+): Promise<NewPartition[]> {
+  const created: NewPartition[] = []
   for (const logDir of new Set(newPartitions.map(partition => partition.logDir))) {
     const partitions = newPartitions.filter(partition => partition.logDir === logDir)
-    const createdPaths: string[] = []
+    const createdPaths = new Set<string>()
     try {
       logDir.forgetCheckpoints(partitions)
       const tasks = partitions.map(partition => createDirectory(disk, partition, createdPaths))
       await runInLockstep(clock, tasks)
-      if (createdPaths.length > 0) await syncedDirectory(disk, logDir.path)
-      // A reassignment may have been cancelled during the fsyncs.
-      for (const { topic, topicId, partition } of partitions) {
-        const isRemoved = image.topicById(topicId)?.partitions[partition]?.replicas.includes(nodeId) === false
-        const path = logDir.partitionPath(topic, partition)
-        if (isRemoved && createdPaths.includes(path)) disk.removeDirectory(path)
-      }
+      if (createdPaths.size > 0) await syncedDirectory(disk, logDir.path)
+      for (const each of partitions)
+        if (createdPaths.has(logDir.partitionPath(each.topic, each.partition))) created.push(each)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       for (const path of createdPaths) tryDisk(() => disk.removeDirectory(path))
     }
   }
+  return created
 }
 
 /** Adds the partition's path to `createdPaths`, unless it exists already or cannot be created. */
 function* createDirectory(
   disk: Disk,
   { logDir, topic, partition, topicId }: NewPartition,
-  createdPaths: string[]
+  createdPaths: Set<string>
 ): DiskWork {
   const path = logDir.partitionPath(topic, partition)
   if (disk.exists(path)) return
@@ -92,7 +90,7 @@ function* createDirectory(
     if (disk.exists(temporaryPath)) disk.removeDirectory(temporaryPath)
     yield* beginLog(disk, temporaryPath, topicIdFile(topicId))
     disk.rename(temporaryPath, path)
-    createdPaths.push(path)
+    createdPaths.add(path)
   } catch (error) {
     if (!(error instanceof DiskError)) throw error
     tryDisk(() => disk.removeDirectory(temporaryPath))

@@ -21,7 +21,7 @@ import {
 } from './hosted-partition.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
-import { createPartitionDirectories } from './new-partitions.ts'
+import { createPartitionDirectories, type NewPartition } from './new-partitions.ts'
 import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
@@ -273,12 +273,22 @@ export class ReplicaManager {
     }
     const placement = this.placement()
     const directoriesCreated = createPartitionDirectories(this.#options, image, newTopics, { isOpen, placement })
-    const apply = (): Promise<void> | null => {
-      const applied = runSliced(clock, this.applySteps(image, topics))
+    const apply = (created: readonly NewPartition[]): Promise<void> | null => {
+      const applied = runSliced(clock, this.#deltaSteps(image, topics, created))
       // The next change may add a removed replica again, so it waits until the removal is durable.
       return applied?.then(() => this.#remover.finishDeletions() ?? undefined) ?? this.#remover.finishDeletions()
     }
-    return directoriesCreated === null ? apply() : directoriesCreated.then(apply).then(() => {})
+    return directoriesCreated === null ? apply([]) : directoriesCreated.then(apply).then(() => {})
+  }
+
+  /** Runs `applySteps`, then deletes the new directories whose reassignment was cancelled before they were opened. */
+  *#deltaSteps(image: MetadataImage, topics: Iterable<string>, created: Iterable<NewPartition>): Generator<void, void> {
+    yield* this.applySteps(image, topics)
+    for (const { logDir, topic, topicId, partition } of created) {
+      const entry = this.#topicsByName.get(topic)
+      if (this.#isClosed || entry?.id !== topicId || this.#isAssigned(topic, partition)) continue
+      yield* this.#remover.deleteReplica(entry, partition, [logDir.partitionPath(topic, partition)])
+    }
   }
 
   /** Opens, deletes and reconfigures the replicas of `topics` to match `image`. */
