@@ -335,3 +335,27 @@ test('a restored cluster resumes its round, and balances and drains tiered parti
     }
   })
 })
+
+test('two dead brokers leave together although the replication factor must fall', LIMIT, () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 't', assignment: [[1, 2, 3, 4]] })
+    await cluster.stop('graceful', 4, 5)
+    await cluster.sleep(3_000)
+    expect(await startLeave(cluster, [4, 5], false)()).toBe('left')
+    expect(replicasOf(cluster, topic)).toEqual([[1, 2, 3]])
+  })
+)
+
+test('two leaving brokers leave although the second one dies during the drain', LIMIT, () =>
+  withSimCluster({ brokers: 5, settings: SLOW_DRAIN }, async cluster => {
+    const topic = await cluster.admin.createTopic({ name: 't', assignment: [[1, 4, 5]] })
+    const outcome = startLeave(cluster, [4, 5], false, 2_000)
+    await marked(cluster)
+    await cluster.stop('kill', 5)
+    await cluster.admin.setConfig(null, 'replica.rebalance.interval.ms', '1000')
+    await cluster.sleep(15_000)
+    expect(cluster.image.brokers.has(5)).toBe(false)
+    expect(await outcome()).toBe('left')
+    expect(new Set(replicasOf(cluster, topic)?.[0])).toEqual(new Set([1, 2, 3]))
+  })
+)

@@ -86,10 +86,11 @@ export async function decommissionBrokers(
   for (const id of memberIds) if (!liveIds.includes(id)) moves.push(...(await removeBroker(decommission, cluster, id)))
   // The controller drains at the pace of balancing, but only partitions with a leader, and while all brokers are live.
   const canDrain = balance !== null && liveIds.every(id => offlinePartitionsOn(state, id).length === 0)
-  for (const id of liveIds) {
+  for (let remainingIds = liveIds; remainingIds.length > 0; ) {
     const { brokers } = await describeCluster(cluster)
-    if (canDrain && brokers.every(broker => broker.isThere || broker.id === id)) await leaving.awaitDrain(id)
-    else await leaving.awaitLive(id)
+    const isDraining = canDrain && brokers.every(broker => broker.isThere || remainingIds.includes(broker.id))
+    const id = await leaving.awaitNext(remainingIds, { isDraining })
+    remainingIds = remainingIds.filter(each => each !== id)
     // A drain can take hours. A restart of the broker during it must not discard records that were available before.
     const isUnclean = options.isUnclean && offlinePartitionsOn(state, id).length > 0
     moves.push(...(await removeBroker({ ...decommission, isUnclean }, cluster, id)))

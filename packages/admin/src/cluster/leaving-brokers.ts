@@ -15,7 +15,7 @@ export interface LeavingOptions {
   readonly notify: (message: string) => void
 }
 
-/** The methods that wait throw BrokerError if an operator cancels the decommission of broker `id`. */
+/** The methods that wait throw BrokerError if an operator cancels the decommission. */
 export class LeavingBrokers {
   readonly #cluster: ClusterClient
   readonly #options: LeavingOptions
@@ -41,12 +41,18 @@ export class LeavingBrokers {
     if (this.#markedIds.has(id)) await this.#readBalance(id)
   }
 
-  /** Resolves when the controller has drained all leaving brokers, or when broker `id` is dead or unregistered. */
-  async awaitDrain(id: number): Promise<void> {
+  /**
+   * Resolves with the broker to remove next. A dead or unregistered broker comes first, because a dead one blocks the
+   * drain. Otherwise it is the first of `ids`: with `isDraining`, after the controller has drained all leaving brokers.
+   */
+  async awaitNext(ids: readonly number[], { isDraining }: { readonly isDraining: boolean }): Promise<number> {
     const { clock } = this.#cluster
-    for (let reportedMs = clock.monotonicMs(); await this.awaitLive(id); await sleep(clock, POLL_MS)) {
-      const { drainingPartitions, state, message } = await this.#readBalance(id)
-      if (drainingPartitions === 0) return
+    const firstId = ids[0] as number
+    for (let reportedMs = clock.monotonicMs(); ; await sleep(clock, POLL_MS)) {
+      for (const id of ids) if (!(await this.awaitLive(id))) return id
+      if (!isDraining) return firstId
+      const { drainingPartitions, state, message } = await this.#readBalance(firstId)
+      if (drainingPartitions === 0) return firstId
       if (clock.monotonicMs() - reportedMs < PROGRESS_INTERVAL_MS) continue
       reportedMs = clock.monotonicMs()
       const reason = state === 'waiting' ? `: ${message}` : ''
