@@ -100,6 +100,7 @@ test('a lockstep queue runs every task, at most eight at a time', async () => {
   }
   for (const done of [30, 60]) {
     for (let i = 0; i < 30; i++) enqueue(task())
-    await expect.poll(() => counts).toEqual({ running: 0, runningMax: 8, done })
+    await new Promise(resolve => setImmediate(resolve))
+    expect(counts).toEqual({ running: 0, runningMax: 8, done })
   }
 })
