@@ -212,7 +212,13 @@ export class Driver {
   }
 
   restartAt(offset: number): void {
-    this.#step(`restart at ${offset}`, () => this.#cut(() => this.log.restartAt(offset)), true)
+    const restart = (): void => {
+      this.#cut(() => this.log.restartAt(offset))
+      // The next records may have an earlier epoch than the deleted ones, so the log forgets all epochs.
+      must(this.log.latestEpoch === -1, () => `the restarted log has epoch ${this.log.latestEpoch}`)
+      this.#set({ epochs: [] })
+    }
+    this.#step(`restart at ${offset}`, restart, true)
   }
 
   restartClean(): void {
