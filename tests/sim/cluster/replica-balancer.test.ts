@@ -359,3 +359,21 @@ test('two leaving brokers leave although the second one dies during the drain', 
     expect(new Set(replicasOf(cluster, topic)?.[0])).toEqual(new Set([1, 2, 3]))
   })
 )
+
+test.each([
+  { ids: [4, 5], expected: /broker 5.*was cancelled/ },
+  { ids: [4], expected: /^left$/ }
+])('cluster leave $ids keeps the replicas of broker 5 after its --cancel', LIMIT, ({ ids, expected }) =>
+  withSimCluster({ brokers: 5, settings: SLOW_DRAIN }, async cluster => {
+    await cluster.admin.createTopic({ name: 'drained', assignment: [[4]] })
+    const topic = await cluster.admin.createTopic({ name: 't', assignment: [[1, 2, 3, 4, 5]] })
+    await alter(cluster, { leavingBrokers: [5] })
+    await cluster.sleep(1_000)
+    const outcome = startLeave(cluster, ids, false)
+    await cluster.until(() => (cluster.image.balance.leavingIds.includes(4) ? null : 'broker 4 is not leaving'))
+    await alter(cluster, { stayingBrokers: [5] })
+    await cluster.admin.setConfig(null, 'replica.rebalance.interval.ms', '1000')
+    expect(await outcome()).toMatch(expected)
+    expect(new Set(replicasOf(cluster, topic)[0])).toEqual(new Set([1, 2, 3, 5]))
+  })
+)

@@ -73,7 +73,7 @@ export async function decommissionBrokers(
 ): Promise<ReadonlyMap<number, DecommissionResult> | null> {
   const state = await readStateForChange(cluster, options.isDryRun)
   const balance = await readBalance(cluster, state)
-  const leaving = new LeavingBrokers(cluster, options)
+  const leaving = new LeavingBrokers(cluster, options, leavingIdsOf(balance))
   const decommission = { ...options, leaving, leavingIds: [...ids, ...leavingIdsOf(balance)] }
   const plan = await planDecommission(decommission, cluster, state, ids)
   const memberIds = ids.filter(id => isStillInUse(state, id) || offlinePartitionsOn(state, id).length > 0)
@@ -116,7 +116,8 @@ async function removeBroker(options: Decommission, cluster: ClusterClient, id: n
   const moves: PlannedMove[] = []
   for (let round = 0; ; round++) {
     const state = await readStateForChange(cluster)
-    const plan = await planDecommission(options, cluster, state, [id])
+    const leavingIds = [id, ...(await options.leaving.withoutCancelled(options.leavingIds))]
+    const plan = await planDecommission({ ...options, leavingIds }, cluster, state, [id])
     const isRegistered = state.brokers.some(broker => broker.id === id)
     if (round > 0 && !isRegistered && plan.moves.length === 0) return moves
     await reassignReplicas(options, cluster, state, { id, plan })

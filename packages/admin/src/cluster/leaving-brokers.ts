@@ -19,11 +19,13 @@ export interface LeavingOptions {
 export class LeavingBrokers {
   readonly #cluster: ClusterClient
   readonly #options: LeavingOptions
-  readonly #markedIds = new Set<number>()
+  readonly #markedIds: Set<number>
 
-  constructor(cluster: ClusterClient, options: LeavingOptions) {
+  /** `markedIds` are the brokers that are already leaving. */
+  constructor(cluster: ClusterClient, options: LeavingOptions, markedIds: readonly number[]) {
     this.#cluster = cluster
     this.#options = options
+    this.#markedIds = new Set(markedIds)
   }
 
   /** One request marks all brokers, so that no replica moves twice. */
@@ -35,6 +37,13 @@ export class LeavingBrokers {
   /** An unregistered broker that joins again has no mark, which must not look like a cancellation. */
   onUnregistered(id: number): void {
     this.#markedIds.delete(id)
+  }
+
+  /** Omits the brokers whose decommission was cancelled. */
+  async withoutCancelled(ids: readonly number[]): Promise<readonly number[]> {
+    if (this.#markedIds.size === 0) return ids
+    const balance = await describeBalance(this.#cluster, { omitsSizes: true })
+    return ids.filter(id => !(this.#markedIds.has(id) && isStaying(balance, id)))
   }
 
   async requireNotCancelled(id: number): Promise<void> {
@@ -80,8 +89,12 @@ export class LeavingBrokers {
 
   async #readBalance(id: number): Promise<Balance> {
     const balance = await describeBalance(this.#cluster, { omitsSizes: true })
-    if (balance.brokers.some(({ brokerId, isLeaving }) => brokerId === id && !isLeaving))
+    if (isStaying(balance, id))
       throw new BrokerError(Errors.INVALID_REQUEST, `broker ${id}`, 'its decommission was cancelled')
     return balance
   }
+}
+
+function isStaying({ brokers }: Balance, id: number): boolean {
+  return brokers.some(({ brokerId, isLeaving }) => brokerId === id && !isLeaving)
 }
