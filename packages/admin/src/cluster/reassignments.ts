@@ -199,11 +199,12 @@ export async function awaitReassignments(
   }
 }
 
-/** The share (0 … 1) of the partition that its new replicas have copied. */
+/** The share (0 … 1) of the partition that its new replicas have copied. NaN if no leader reports a size. */
 export function fractionCopied({ partitions }: ClusterState, sizes: ReplicaSizes, move: OngoingReassignment): number {
   if (move.adding.length === 0) return 1
-  const { replicas = [] } = partitions.find(each => each.topic === move.topic && each.index === move.index) ?? {}
-  const fullSize = largestReplicaSize(sizes, move, replicas)
+  const partition = partitions.find(each => each.topic === move.topic && each.index === move.index)
+  if (partition === undefined || sizes(move, partition.leader, -1) < 0) return Number.NaN
+  const fullSize = largestReplicaSize(sizes, move, partition.replicas)
   if (fullSize === 0) return 1
   const copiedBytes = move.adding.reduce((sum, id) => sum + Math.min(fullSize, sizes(move, id)), 0)
   return copiedBytes / (fullSize * move.adding.length)

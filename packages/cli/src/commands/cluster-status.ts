@@ -184,13 +184,15 @@ function printReassignments(sink: Sink, { state, sizes }: Status): void {
   if (moves.length === 0) return
   const rows = moves.slice(0, REASSIGNMENT_ROWS_MAX)
   const ids = (brokers: readonly number[]): string => brokers.join(',') || '-'
+  const percent = (fraction: number): string => (Number.isNaN(fraction) ? '?' : `${Math.floor(fraction * 100)} %`)
   sink.line('')
   printTable<OngoingReassignment>(sink, rows, [
     { title: 'REASSIGNING', value: partitionName, canTruncate: true },
     { title: 'ADDING', value: ({ adding }) => ids(adding) },
     { title: 'REMOVING', value: ({ removing }) => ids(removing) },
-    { title: 'COPIED', value: move => `${Math.floor(fractionCopied(state, sizes, move) * 100)} %`, align: 'right' }
+    { title: 'COPIED', value: move => percent(fractionCopied(state, sizes, move)), align: 'right' }
   ])
   const copiedFraction = moves.reduce((sum, move) => sum + fractionCopied(state, sizes, move), 0) / moves.length
-  sink.line(`${counted(moves.length, 'partition')} being reassigned, ${Math.floor(copiedFraction * 100)} % copied`)
+  const progress = Number.isNaN(copiedFraction) ? 'progress unknown' : `${percent(copiedFraction)} copied`
+  sink.line(`${counted(moves.length, 'partition')} being reassigned, ${progress}`)
 }

@@ -59,3 +59,14 @@ test('two dead brokers leave one after the other, each giving up only its own re
   expect((await cli('cluster', 'leave', '4', '--yes')).exitCode).toBe(0)
   expect(await held()).toEqual({ 1: 1, 2: 1, 3: 1 })
 })
+
+test('the progress of a reassignment is unknown while its only source is down', { timeout: 120_000 }, async () => {
+  cluster = await startCluster(3, { memory: true })
+  await createOn('t', '3')
+  await kill(3)
+  expect(await cli('cluster', 'reassign', 't', '--brokers', '1', '--yes')).toMatchObject({ exitCode: 0 })
+  const status = async () => (await cli('cluster', 'status')).stdout.toString()
+  await expect.poll(status, { timeout: 60_000 }).toContain('being reassigned')
+  expect(await status()).toMatch(/t-0 +1 +3 +\?\n1 partition being reassigned, progress unknown/)
+  expect(await json('cluster', 'status')).toMatchObject({ moves: [{ copied: null }] })
+})
