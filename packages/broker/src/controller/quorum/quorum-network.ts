@@ -94,7 +94,8 @@ export class QuorumNetwork {
       greeting: options.onHandshake,
       receive: message => {
         if (isLost(options.lostVoters, message.from)) return
-        this.#lastContact.set(message.from, clock.monotonicMs())
+        // An exited process may have sent this message. Only a new connection shows that the peer has restarted.
+        if (this.lastContactOf(message.from) !== 'gone') this.#lastContact.set(message.from, clock.monotonicMs())
         this.#traffic.onReceived(message)
         this.#listener?.receive(message)
       },
