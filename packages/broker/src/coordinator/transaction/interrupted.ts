@@ -1,7 +1,6 @@
 // Stores in the metadata how a transaction has ended whose topic was deleted, and so could not get its marker.
 
 import type { Commands } from '../../controller/controller.ts'
-import { completeReplicas } from '../../controller/election.ts'
 import { isHidden } from '../../metadata/hidden-topics.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
@@ -92,9 +91,10 @@ export async function mustFenceProducer(
 ): Promise<boolean | null> {
   if (transaction.version >= 2) return false
   const { image } = controller
-  // A former leader may have missed its replacement too. Its log matters only if an undeletion can elect it.
+  // A former leader may have missed its replacement too. Even outside the ISR and ELR, it can win the
+  // election after an undeletion, if its log continues theirs.
   const replicaIds = interruptedTopics(image, transaction).flatMap(({ topic: { name, partitions } }) =>
-    partitions.filter(({ index }) => transaction.partitions.get(name)?.has(index)).flatMap(completeReplicas)
+    partitions.filter(({ index }) => transaction.partitions.get(name)?.has(index)).flatMap(({ replicas }) => replicas)
   )
   await controller.applied()
   const otherIds = [...new Set(replicaIds)].filter(id => id !== nodeId && image.brokers.has(id))
