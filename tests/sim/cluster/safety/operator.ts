@@ -332,7 +332,9 @@ export class Operator {
 
   async #create(name: string): Promise<void> {
     const { cluster, random, model, plan, has } = this.#context
-    const size = Math.min(cluster.ids.length, random.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4]))
+    // A sole replica with `flush.policy=os` commits a transaction marker during its append.
+    const commitsOnAppend = plan.mayLoseUnflushed && has('transactions') && random.fork(`topic ${name}`).chance(0.4)
+    const size = Math.min(commitsOnAppend ? 1 : cluster.ids.length, random.pick([1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4]))
     const first = this.#drawReplicas(size)
     // Partitions with the same leader share their followers' fetch sessions.
     const explicit = [
@@ -354,7 +356,7 @@ export class Operator {
     const configs: Configs = {
       'segment.bytes': segmentBytes,
       ...(has('unclean') && random.chance(0.25) && { 'unclean.leader.election.enable': 'true' }),
-      ...(plan.mayLoseUnflushed && random.chance(0.5) && { 'flush.policy': 'os' }),
+      ...(plan.mayLoseUnflushed && (random.chance(0.5) || commitsOnAppend) && { 'flush.policy': 'os' }),
       ...(isCompacted && {
         'cleanup.policy': random.pick(['compact', 'compact,delete']),
         'delete.retention.ms': random.pick(['100', '400']),

@@ -131,7 +131,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     lagMsMax: has('throttle', 'bandwidth') ? 30_000 : random.pick([1_000, 30_000, 30_000]),
     checkpointMs: random.pick([700, 60_000]),
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
-    mayLoseUnflushed: !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : 0.04),
+    mayLoseUnflushed:
+      !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : has('transactions') ? 0.2 : 0.04),
     fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
     isFetchOnly: !has('push') && new Random(seed).fork('push').chance(0.35),
     purgeWaitMsMax: random.pick([-1, 700]),

@@ -11,8 +11,10 @@ import {
   readProducerId,
   readRecordCount
 } from '@streambus/protocol/records'
+import { holds } from '../../kit/violation.ts'
 import type { Replica } from '../parts.ts'
 import { type LogWrite, takeWrites } from './log-writes.ts'
+import { checkReadsBeforeLoss } from './rules/read-rules.ts'
 
 /** One offset of one batch. All replicas that have it share the object. */
 export interface StoredRecord {
@@ -59,6 +61,7 @@ export class ReplicaState {
   /** The high watermark before the last `refresh`. */
   formerHighWatermark = 0
   #truncationCount = 0
+  #hasHadTransactions = false
 
   /** `recordsByKey` interns the partition's records, so that all replicas share the same objects. */
   constructor(id: number, recordsByKey: Map<string, StoredRecord>) {
@@ -92,7 +95,20 @@ export class ReplicaState {
     this.wasOpened = true
     this.formerHighWatermark = this.highWatermark
     Object.assign(this, { replica, highWatermark, leaderEpoch, startOffset: logStartOffset, endOffset: logEndOffset })
+    this.#checkAvailability(replica)
     return true
+  }
+
+  /** A replica withholds committed records only for a transaction, or for corruption that is still in its log. */
+  #checkAvailability(replica: Replica): void {
+    const { log, topic, index, highWatermark, lastStableOffset } = replica
+    const name = `${topic}-${index} on broker ${this.id}`
+    checkReadsBeforeLoss(replica, name)
+    this.#hasHadTransactions ||= log.hasTransactions
+    if (lastStableOffset === highWatermark) return
+    this.#hasHadTransactions ||= [...this.#recordsByKey.values()].some(({ kind }) => kind !== 'plain')
+    const what = `${name} has no transactions, but its last stable offset ${lastStableOffset} is not ${highWatermark}`
+    holds(this.#hasHadTransactions, 'LAST_STABLE_OFFSET', () => what)
   }
 
   /** Called when the disk is rolled back to a snapshot that had `records`. */

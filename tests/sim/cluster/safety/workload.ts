@@ -10,8 +10,10 @@ import {
 } from '../../../safety/producers.ts'
 import { errorName, labelOf, type Session } from '../../../safety/session.ts'
 import { probeLeader } from '../../../safety/verify-replica.ts'
+import type { Random } from '../../kit/random.ts'
 import { holds, type Violation } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
+import { sendInvalidRequests } from './invalid-requests.ts'
 import { SessionConsumer } from './session-consumer.ts'
 import { Tasks } from './tasks.ts'
 
@@ -26,6 +28,7 @@ export class Workload {
   readonly #context: Context
   readonly #session: ProducerSession
   readonly #reader: Session
+  readonly #invalidRandom: Random
   readonly #transactional: TransactionalProducer
   readonly #producers = new Map<PartitionLedger, { readonly producer: IdempotentProducer; backlog: number }>()
   readonly tasks = new Tasks()
@@ -41,6 +44,7 @@ export class Workload {
   constructor(context: Context) {
     const { cluster, checks, random, count } = context
     this.#context = context
+    this.#invalidRandom = random.fork('invalid requests')
     let lastError = ''
     this.#session = {
       ...cluster.session(),
@@ -104,6 +108,8 @@ export class Workload {
           if (!(error instanceof AppendError)) throw error
         }
       }
+      if (batches > 0 && !ledger.isAbandoned && this.#invalidRandom.chance(0.2))
+        sendInvalidRequests(leadership, PRODUCE_VERSION)
     }
   }
 

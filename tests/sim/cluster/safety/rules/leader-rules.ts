@@ -3,6 +3,7 @@ import type { IsrProposal, IsrResponse, IsrTracker, Leadership } from '../../../
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { FetchRules } from './fetch-rules.ts'
+import { MembershipRules } from './membership-rules.ts'
 import { StuckRules } from './stuck-rules.ts'
 import { intercept, isLive, SLACK_MS, type WatchedBroker } from './watched-broker.ts'
 
@@ -25,8 +26,13 @@ interface Report {
   readonly almostCaughtUpUntilMs: number
 }
 
+function hasElr({ members, electableFollowers }: IsrTracker): boolean {
+  return electableFollowers.some(id => !members.includes(id))
+}
+
 export class LeaderRules {
   readonly leadership: Leadership
+  readonly membership: MembershipRules
   readonly #broker: WatchedBroker
   readonly #fetches: FetchRules
   readonly #startOffset: number
@@ -36,12 +42,17 @@ export class LeaderRules {
   readonly #lagging = new Map<number, { readonly offset: number; readonly sinceMs: number }>()
   /** The last proposal. `failedMs` is Infinity while it is in flight, and after it has been applied or superseded. */
   #lastProposal = { partitionEpoch: -1, failedMs: 0 }
+  /** The followers in the last proposal. */
+  #proposedIds: readonly number[] = []
+  /** When the leader last checked its followers. */
+  #reviewedMs = 0
   readonly #stuckRules: StuckRules
   /** Whether each follower was live at its last fetch or at the leader's last periodic check. */
   readonly #wasLive = new Map<number, boolean>()
 
   constructor(broker: WatchedBroker, leadership: Leadership, fetches: FetchRules) {
     this.leadership = leadership
+    this.membership = new MembershipRules(broker, leadership)
     this.#broker = broker
     this.#fetches = fetches
     this.#startOffset = leadership.replica.log.logEndOffset
@@ -76,6 +87,7 @@ export class LeaderRules {
       return isCounted
     })
     intercept(leadership, 'checkFollowers', review => {
+      this.#reviewedMs = this.#nowMs
       for (const id of this.#wasLive.keys()) this.#wasLive.set(id, isLive(broker, id))
       this.#stuckRules.review(review, id => this.#reports.get(id)?.offset ?? -1)
       broker.check(() => this.#checkFollowers())
@@ -94,10 +106,13 @@ export class LeaderRules {
     )
     const last = { partitionEpoch, failedMs: Number.POSITIVE_INFINITY }
     this.#lastProposal = last
+    this.#proposedIds = proposal.isr.map(({ brokerId }) => brokerId).filter(id => id !== this.#broker.machine.id)
     const failed = (): void => void (last.failedMs = this.#nowMs)
     response.then(each => {
+      this.membership.responded(each)
       if (each.kind === 'refused' || (each.kind === 'accepted' && each.partitionEpoch === partitionEpoch)) failed()
     }, failed)
+    this.#checkPendingCommit()
     if (isRetry !== true) this.#checkMembers(proposal.isr.map(({ brokerId }) => brokerId))
   }
 
@@ -147,16 +162,30 @@ export class LeaderRules {
     return repairState === 'withdrawn' || repairState === 'resigned'
   }
 
-  /** Without a pending proposal, only the ISR and the followers that are about to join it may delay a commit. */
-  #checkCommit({ members, electableFollowers }: IsrTracker): void {
-    const { replica, minInSync } = this.leadership
-    if (members.length < minInSync || electableFollowers.length >= members.length) return
+  /** Only the ISR, the members of a pending proposal and the followers that are about to join may delay a commit. */
+  #awaitedOffset({ electableFollowers }: IsrTracker, proposedIds: readonly number[]): number {
+    const { highWatermark, log } = this.leadership.replica
     const joining = [...this.#reports.values()].filter(
-      ({ offset, almostCaughtUpUntilMs }) => offset >= replica.highWatermark || this.#nowMs < almostCaughtUpUntilMs
+      ({ offset, almostCaughtUpUntilMs }) => offset >= highWatermark || this.#reviewedMs < almostCaughtUpUntilMs
     )
-    const awaited = [...joining, ...electableFollowers.map(id => this.#reports.get(id))]
-    const offset = Math.min(replica.log.durableEndOffset, ...awaited.map(report => report?.offset ?? -1))
+    const awaited = [...joining, ...[...electableFollowers, ...proposedIds].map(id => this.#reports.get(id))]
+    return Math.min(log.durableEndOffset, ...awaited.map(report => report?.offset ?? -1))
+  }
+
+  #checkCommit(inSync: IsrTracker, proposedIds: readonly number[]): void {
+    const { replica, minInSync } = this.leadership
+    if (inSync.size < minInSync || hasElr(inSync)) return
+    const offset = this.#awaitedOffset(inSync, proposedIds)
     this.#rule(replica.highWatermark >= offset, 'NO_PROGRESS', `does not commit up to ${offset}, which the ISR has`)
+  }
+
+  /** Most proposals are decided before the next write, so this asks what the leader could commit meanwhile. */
+  #checkPendingCommit(): void {
+    const { inSync, replica } = this.leadership
+    if (inSync === null || hasElr(inSync)) return
+    const offset = this.#awaitedOffset(inSync, this.#proposedIds)
+    const isCommittable = inSync.ackedOffset(replica.log.durableEndOffset, 1) >= offset
+    this.#rule(isCommittable, 'NO_PROGRESS', 'waits for a follower that is in neither the old nor the proposed ISR')
   }
 
   #isHealthy(id: number): boolean {
@@ -183,7 +212,8 @@ export class LeaderRules {
     const isFree =
       (isApplied && partitionEpoch > this.#lastProposal.partitionEpoch) ||
       nowMs > this.#lastProposal.failedMs + BACKOFF_MS.max
-    if (isFree) this.#checkCommit(inSync)
+    this.membership.check(inSync)
+    this.#checkCommit(inSync, isFree ? [] : this.#proposedIds)
     for (const id of inSync.followerIds) {
       const { offset = -1, advancedMs = this.#startMs } = this.#reports.get(id) ?? {}
       const { logEndOffset } = replica.log

@@ -15,10 +15,11 @@ import { watchLostRanges } from './read-rules.ts'
 import { watchSizes } from './size-rules.ts'
 import { watchWaits } from './wait-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
+import { watchWrites } from './write-rules.ts'
 
 let seed: Context | null = null
 /** Keyed by each broker process's Replication object. */
-const onLeadership = new WeakMap<object, (leadership: Leadership) => void>()
+const onLeadership = new WeakMap<object, (leadership: Leadership) => LeaderRules>()
 /** The fetcher rules of each broker's latest process, by broker id. */
 const fetchers = new Map<number, FetcherRules>()
 /** Set while a broker begins to follow a leader. */
@@ -56,9 +57,13 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   const leaders = new Map<string, LeaderRules>()
   onLeadership.set(replication, leadership => {
     const key = keyOf(leadership.replica)
-    if (leaders.get(key)?.leadership === leadership) return
-    leaders.set(key, new LeaderRules(broker, leadership, fetches))
+    const known = leaders.get(key)
+    if (known?.leadership === leadership) return known
+    const rules = new LeaderRules(broker, leadership, fetches)
+    leaders.set(key, rules)
     watchWaits(broker, leadership)
+    watchWrites(broker, leadership)
+    return rules
   })
   intercept(replication, 'alterIsr', (alterIsr, proposal) => {
     const response = alterIsr(proposal)
@@ -97,7 +102,7 @@ NetworkPeers.prototype.connect = function (this: NetworkPeers, local) {
   return connect.call(this, local)
 }
 Leadership.prototype.update = function (this: Leadership, roles, host) {
-  onLeadership.get(host)?.(this)
+  onLeadership.get(host)?.(this).membership.updating(roles)
   update.call(this, roles, host)
 }
 Fetcher.prototype.add = function (this: Fetcher, following) {
