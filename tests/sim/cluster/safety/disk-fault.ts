@@ -43,7 +43,7 @@ export class DiskFaults {
         'metadata-damage',
         () => this.#corruptStopped(({ class: kind }) => kind === 'metadata' || kind === 'identity')
       ],
-      [6, 'rollback', () => (this.#copy === null ? this.#snapshotDisk() : this.#rollBack())],
+      [6, 'rollback', () => (this.#copy === null ? this.#snapshotDisk() : this.rollBack())],
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
       [1, 'open-errors', () => this.endOpenErrors()],
       [2, 'disk-pressure', () => this.addPressure('full disk'), 'lasting'],
@@ -157,6 +157,24 @@ export class DiskFaults {
     return target.class === 'segment' && target.directory === directoryOf(this.#scene.ledger)
   }
 
+  /** Removes the log tail of a stopped broker, which stays down. */
+  shortenLog(id: number): void {
+    if (!this.#mayLoseData) return
+    this.#scene.oracle.observe()
+    this.#reportStoppedFault(id, this.#loseTail(id))
+  }
+
+  /** Deletes the partition's directory on a stopped broker, which stays down. */
+  deleteLog(id: number): void {
+    const { cluster, oracle, ledger, count } = this.#scene
+    const target = cluster.files(id).find(({ path }) => path.endsWith(`/${directoryOf(ledger)}`))
+    if (!this.#mayLoseData || target === undefined) return
+    oracle.observe()
+    count('lost log')
+    cluster.damage(id, { kind: 'delete', path: target.path })
+    this.#reportStoppedFault(id, [target])
+  }
+
   /** Truncates the last segment, and deletes the checkpoints and journal so that recovery cannot detect the loss. */
   #loseTail(id: number): Target[] {
     const { cluster, random, count } = this.#scene
@@ -240,29 +258,35 @@ export class DiskFaults {
 
   /** Simulates a volume snapshot, taken after a graceful shutdown or while the broker runs. */
   async #snapshotDisk(): Promise<void> {
-    const { cluster, random, oracle, processes, workload, ledger } = this.#scene
+    const { cluster, random, processes, workload, ledger } = this.#scene
     const id = drawVictim(this.#scene)
     if (!this.#mayLoseData) return
     if (random.chance(0.7)) await processes.stop([id], 'graceful')
-    oracle.observe()
-    cluster.trace.add(`the disk of ${nameOf(id)} is copied`)
-    const records = new Map(oracle.histories.map(history => [history, history.stateOf(id).records.slice()]))
-    this.#copy = { id, disk: cluster.machine(id).copyDisk(), records }
+    this.copyDisk(id)
     await processes.startAndWait(id)
     await cluster.sleep(300)
     workload.append(ledger, 2)
   }
 
+  /** Takes the snapshot that `rollBack` restores. */
+  copyDisk(id: number): void {
+    const { cluster, oracle } = this.#scene
+    oracle.observe()
+    cluster.trace.add(`the disk of ${nameOf(id)} is copied`)
+    const records = new Map(oracle.histories.map(history => [history, history.stateOf(id).records.slice()]))
+    this.#copy = { id, disk: cluster.machine(id).copyDisk(), records }
+  }
+
   /**
    * Restores the disk snapshot. Raft cannot detect a rolled-back voter, so all other voters must have the entries that
-   * it loses: see "Durability" in docs/CLUSTER.md.
+   * it loses: see "Durability" in docs/CLUSTER.md. With `isBlackout`, all brokers stop first.
    */
-  async #rollBack(): Promise<void> {
+  async rollBack(isBlackout = false): Promise<void> {
     const { cluster, random, oracle, processes, count } = this.#scene
     const { id = -1, disk, records } = this.#copy ?? {}
     if (!this.#mayLoseData || disk === undefined || cluster.voterIds.length < 3) return
     if (!cluster.isQuorumSettled || !this.#sparesInternalTopics(id, WHOLE_DISK)) return
-    await processes.stop(random.chance(0.6) ? cluster.ids : [id], random.pick(['kill', 'power']))
+    await processes.stop(isBlackout || random.chance(0.6) ? cluster.ids : [id], random.pick(['kill', 'power']))
     oracle.observe()
     count('rollback')
     cluster.machine(id).restoreDisk(disk)
@@ -298,9 +322,8 @@ export class DiskFaults {
     oracle.observe()
   }
 
-  /** Reports the fault to the oracle. Often starts the faulty broker, once or twice, before the other replicas. */
-  async #afterStoppedFault(id: number, targets: readonly Target[]): Promise<void> {
-    const { cluster, random, oracle, processes, ledger } = this.#scene
+  #reportStoppedFault(id: number, targets: readonly Target[]): void {
+    const { oracle } = this.#scene
     const isWhole = targets.includes(WHOLE_DISK)
     oracle.suspect(id)
     oracle.diskFailed(id, {
@@ -308,6 +331,12 @@ export class DiskFaults {
       destroys: ref => targets.some(target => destroys(target, ref))
     })
     if (isWhole || targets.some(({ path }) => /start/.test(path))) this.#forgetDeletions(id, targets)
+  }
+
+  /** Reports the fault to the oracle. Often starts the faulty broker, once or twice, before the other replicas. */
+  async #afterStoppedFault(id: number, targets: readonly Target[]): Promise<void> {
+    const { cluster, random, processes, ledger } = this.#scene
+    this.#reportStoppedFault(id, targets)
     if (random.chance(0.15)) return
     const { replicas = [] } = cluster.partition(ledger) ?? {}
     const early = cluster.ids.filter(each => each !== id && !replicas.includes(each))

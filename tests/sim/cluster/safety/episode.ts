@@ -3,6 +3,7 @@
 import { shuffled } from '../../kit/random.ts'
 import { balanceSteps } from './balance-steps.ts'
 import { DiskFaults } from './disk-fault.ts'
+import { playOpening } from './election-openings.ts'
 import type { Forfeit } from './forfeits.ts'
 import { journalStep } from './journal-step.ts'
 import { glitch, networkSteps } from './network-steps.ts'
@@ -39,6 +40,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
   const weighted = enabled.flatMap(step => Array.from({ length: step[0] }, () => step))
   workload.append(ledger, random.between(0, 5))
   await cluster.sleep(random.pick([0, 100]))
+  await playOpening(scene, disks)
   for (let left = random.between(6, 20); left > 0 && forfeits.length === 0; left--) {
     while (random.chance(plan.glitchChance)) glitch(scene)
     const [, , run, kind] = random.pick(weighted)

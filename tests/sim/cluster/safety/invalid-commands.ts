@@ -1,4 +1,4 @@
-// Sends the controller commands that it must reject. The checks in rules/ verify most of the responses.
+// Sends the controller commands that it must reject or ignore. The checks in rules/ verify most of the responses.
 import type { PartitionLedger } from '../../../safety/ledger.ts'
 import { errorName } from '../../../safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
@@ -39,6 +39,7 @@ export async function sendInvalidCommands({ cluster, count }: Context, ledger: P
   expect(await commands.electLeaders([name], true), 'ELECTION_NOT_NEEDED')
   expect([errorName((await commands.unregister(leader)).errorCode)], 'INVALID_REQUEST')
   expect([errorName((await commands.unregister(UNKNOWN)).errorCode)], 'BROKER_ID_NOT_REGISTERED')
+  await commands.changeBrokerState({ nodeId: leader, isFenced: false, isStopping: false })
   const proposal = (nodeId: number, members: readonly number[]): IsrChange => {
     return {
       ...name,

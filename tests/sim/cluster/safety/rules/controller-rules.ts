@@ -23,6 +23,9 @@ export function watchController(broker: WatchedBroker): void {
   intercept(local.cluster, 'reportDiskFull', (run, space) => withCommand({ space }, () => run(space)))
   intercept(local.cluster, 'alterPartition', (run, proposals) => withCommand({ proposals }, () => run(proposals)))
   intercept(local.cluster, 'reassign', (run, reassignments) => withCommand({ reassignments }, () => run(reassignments)))
+  intercept(local.cluster, 'electLeaders', (run, partitions, isUnclean) =>
+    withCommand(isUnclean ? {} : { preferred: partitions }, () => run(partitions, isUnclean))
+  )
   watchPeriodicTasks(broker)
   watchPromotions(broker)
   const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()
@@ -167,9 +170,11 @@ function checkBrokers({ local }: WatchedBroker, { state, space }: Command, recor
   const { brokers } = local.store.image
   for (const record of records) {
     if (record.type !== 'broker-state') continue
-    const { isFull = false, epoch } = brokers.get(record.nodeId) ?? {}
+    const { isFull = false, isFenced, isStopping, epoch } = brokers.get(record.nodeId) ?? {}
     const isReported = (record.isFull ?? false) === (space?.isFull ?? isFull)
     holds(isReported, 'BROKER_STATE', () => `broker ${record.nodeId} has not reported this: ${JSON.stringify(record)}`)
+    const isRepeated = state !== undefined && record.isFenced === isFenced && record.isStopping === isStopping
+    holds(!isRepeated, 'BROKER_STATE', () => `the unchanged state of broker ${record.nodeId} is written again`)
     const isCurrent = (state?.brokerEpoch ?? epoch) === epoch
     holds(isCurrent, 'STALE_REQUEST', () => `a request of an earlier process changes broker ${record.nodeId}`)
   }
@@ -200,9 +205,10 @@ function checkProposal(
   const members = isr.map(({ brokerId }) => brokerId)
   if (!members.includes(nodeId)) {
     const isOut = !completeReplicas(after).includes(nodeId) && after.partitionEpoch > partitionEpoch
-    const isWanted = members.length > 0 && members.join() === before.isr.filter(id => id !== nodeId).join()
     // Without a comparison of logs, an eligible replica may replace the last ISR member.
     const hasSuccessor = members.length > 0 || (!comparesLogs && before.eligible?.some(isLive) === true)
+    const isCurrent = before.isr.length > 0 && members.join() === before.isr.filter(id => id !== nodeId).join()
+    const isWanted = isCurrent && hasSuccessor
     return rule(result === 'NONE' ? isOut && hasSuccessor : !isWanted, 'ISR_CHANGE', `a resignation gets ${result}`)
   }
   if (nodeId !== before.leader || members.some(id => !before.replicas.includes(id)))

@@ -5,13 +5,30 @@ import type { LogReport } from '../../parts.ts'
 import type { Change } from './partition-rules.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
-/** Checks that a log that stayed open since it was in the ISR counts as verified, so that no election is delayed. */
-export function watchReports({ replication, oracle, machine, check }: WatchedBroker): void {
+/** Checks each log report, and the state of the replica that it describes. */
+export function watchReports({ replication, local, oracle, machine, check }: WatchedBroker): void {
   intercept(replication, 'describeLog', (describe, topicId, index) => {
     const report = describe(topicId, index)
-    const { wasInIsr = false } = oracle.find(topicId, index)?.stateOf(machine.id).replica ?? {}
-    const what = `broker ${machine.id} doubts a log that has been in the ISR since it was opened`
-    check(() => holds(!wasInIsr || report?.condition !== 'intact', 'ELECTION', () => what))
+    const replica = oracle.find(topicId, index)?.stateOf(machine.id).replica
+    if (report === null || replica == null) return report
+    const rule = (condition: boolean, what: string): void =>
+      check(() => holds(condition, 'ELECTION', () => `broker ${machine.id} ${what}: ${JSON.stringify(report)}`))
+    // Such a doubt would delay the election.
+    rule(
+      !replica.wasInIsr || report.condition !== 'intact',
+      'doubts a log that has been in the ISR since it was opened'
+    )
+    rule(
+      report.epochs.every(([, startOffset]) => startOffset >= 0 && startOffset < report.endOffset),
+      'reports a leader epoch that starts at an offset that its log never had'
+    )
+    if (replica.isClosed || !machine.isServing) return report
+    rule(!replica.isLeader, 'acts as the leader of a leaderless partition')
+    const topic = local.store.image.topicById(topicId)
+    // An undeletion also makes the replicas of running brokers unverified, and they apply it later than the image.
+    if (topic?.undeletions !== undefined) return report
+    const { unverified = [] } = topic?.partitions[index] ?? {}
+    rule(replica.isUnverified || !unverified.includes(machine.id), 'trusts a log that the controller doubts')
     return report
   })
 }
@@ -22,6 +39,8 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   const rule = (condition: boolean, what: string): void =>
     change.rule(condition, 'ELECTION', condition ? '' : `${what}, with the reports ${JSON.stringify([...reports])}`)
   rule(before.leader < 0, 'logs are compared although there is a leader')
+  // For any other event, the controller's own invariants reject a clean winner from outside the ELR.
+  rule(change.command.event === 'recover_leaders', 'logs are compared outside a leader recovery')
   const conditionOf = (id: number): LogReport['condition'] | undefined => {
     const { lastEpoch = -1, condition } = reports.get(id) ?? {}
     return lastEpoch > before.leaderEpoch ? 'unreadable' : condition

@@ -106,6 +106,9 @@ export class FollowerRules {
       this.#rule(step === (needsSync ? 'sync' : 'fetch'), `takes the step "${step}" after an append`)
     } else if ((response.records?.length ?? 0) === 0 && !isSaving) {
       const hasUpdates = logStartOffset > before.startOffset
+      // An ISR member moves its log start in a background task, which triggers the next fetch itself. That task ends
+      // within the response if the offset was already stored in the previous leader epoch.
+      if (hasUpdates && step === 'wait' && this.#replica.isInIsr) return
       this.#rule(step === (hasUpdates ? 'fetch' : 'wait'), `takes the step "${step}" after a response without records`)
     }
   }

@@ -1,6 +1,6 @@
 // The rules for how a command changes a partition's metadata: it makes every required change, and no other.
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../broker-parts.ts'
-import type { ControllerEvent, IsrChange, LocalMetadata, Reassignment } from '../../parts.ts'
+import type { ControllerEvent, IsrChange, LocalMetadata, PartitionName, Reassignment } from '../../parts.ts'
 import { completeReplicas } from '../model.ts'
 
 type Commands = LocalMetadata['cluster']
@@ -13,6 +13,8 @@ export interface Command {
   readonly space?: Parameters<Commands['reportDiskFull']>[0]
   readonly proposals?: readonly IsrChange[]
   readonly reassignments?: readonly Reassignment[]
+  /** The partitions of a preferred leader election. */
+  readonly preferred?: readonly PartitionName[]
 }
 
 export interface Change {
@@ -42,6 +44,7 @@ export function checkChange(change: Change): void {
   if (change.brokers.size === 1 && change.command.registration !== undefined) return
   checkIsr(change)
   checkLeader(change)
+  checkPreferredLeader(change)
   checkEligible(change)
   checkRestart(change)
   checkUndeletionEpoch(change)
@@ -90,6 +93,13 @@ function checkLeader({ command, before, after, brokers, rule }: Change): void {
   rule(isNewEpoch === (!isSame || hasRemoved), 'LEADER_EPOCH', 'an epoch begins with a new leader or a removed replica')
   const hasLogStart = ({ logStart, leaderEpoch }: PartitionImage): boolean => logStart?.leaderEpoch === leaderEpoch
   rule(!isSame || hasLogStart(after) === hasLogStart(before), 'LEADER_EPOCH', 'the log start of the election changes')
+}
+
+function checkPreferredLeader({ command, topic, before, after, brokers, rule }: Change): void {
+  if (command.preferred?.some(({ topicId, index }) => topicId === topic.id && index === before.index) !== true) return
+  const [id = -1] = before.replicas
+  const canLead = after.isr.includes(id) && brokers.get(id)?.isFull !== true
+  rule(!canLead || after.leader === id, 'ELECTION', 'the preferred leader is in the ISR, but is not elected')
 }
 
 function checkEligible({ command, before, after, comparesLogs, rule }: Change): void {

@@ -12,6 +12,7 @@ import { FollowerRules } from './follower-rules.ts'
 import { LeaderRules } from './leader-rules.ts'
 import { watchPushes } from './push-rules.ts'
 import { watchLostRanges } from './read-rules.ts'
+import { watchResignations } from './resignation-rules.ts'
 import { watchSizes } from './size-rules.ts'
 import { watchWaits } from './wait-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
@@ -50,6 +51,7 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   watchThrottle(broker)
   if (context.has('balance')) watchSizes(broker)
   watchReports(broker)
+  watchResignations(broker)
   watchLostRanges(broker)
   watchFollowers(broker)
   const fetches = new FetchRules(broker)
