@@ -23,6 +23,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [1, 'delete-records', () => deleteBeforeFailover(scene)],
     [random.chance(0.2) ? 1 : 0, 'delete-records', () => operator.setRetention(topic)],
     [4, 'unclean', () => electUnclean(scene)],
+    [scene.has('delete-records') ? 5 : 0, 'unclean', () => reuseDeletedOffsets(scene)],
     [4, 'reassign', () => operator.reassign(topic, ledger)],
     [2, 'reassign', () => removeAndAdd(scene)],
     [1, 'reassign', () => reassignToStoppedBroker(scene)],
@@ -31,6 +32,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [4, 'log-dirs', () => operator.moveReplica(topic, ledger, drawVictim(scene))],
     [5, 'transactions', () => workload.transact(ledger)],
     [random.chance(0.2) ? 1 : 0, 'transactions', () => workload.abandonTransaction(ledger)],
+    [scene.has('delete-records') ? 4 : 0, 'transactions', () => deleteOpenTransaction(scene)],
     [4, 'compaction', () => compact(scene)],
     [2, 'compaction', () => interruptCopy(scene)],
     [4, 'restore', () => fillSegments(scene)],
@@ -158,6 +160,57 @@ async function electUnclean(scene: Scene): Promise<void> {
   await processes.startAndWait(id)
   operator.elect(topic, ledger, 'unclean')
   await cluster.sleep(300)
+}
+
+/** Returns whether the leader's log is empty. That can take several requests, because their offsets are random. */
+async function deleteAllRecords({ cluster, oracle, operator, topic, ledger }: Scene): Promise<boolean> {
+  const history = oracle.historyOf(ledger)
+  for (let left = 5; left > 0 && history.image.leader >= 0; left--) {
+    const leader = history.stateOf(history.image.leader)
+    operator.deleteRecords(topic, ledger)
+    await cluster.sleep(200)
+    if (leader.startOffset === leader.endOffset) return true
+  }
+  return false
+}
+
+/** The ISR deletes all its records. A stale replica is then elected uncleanly, and writes at the deleted offsets. */
+async function reuseDeletedOffsets(scene: Scene): Promise<void> {
+  const { cluster, random, processes, workload, operator, topic, ledger } = scene
+  const replicas = cluster.partition(ledger)?.replicas.filter(id => cluster.machines.has(id)) ?? []
+  const [stale, ...others] = shuffled(random, replicas)
+  const keepsQuorum = 2 * cluster.voterIds.filter(id => others.includes(id)).length < cluster.voterIds.length
+  if (stale === undefined || others.length === 0 || !keepsQuorum) return
+  if (topic.configs['cleanup.policy'] === 'compact') return
+  processes.start(...cluster.ids)
+  await cluster.sleep(500)
+  await processes.stop([stale], 'graceful')
+  await cluster.sleep(300)
+  workload.append(ledger, 2)
+  await cluster.sleep(200)
+  if (!(await deleteAllRecords(scene))) return
+  await processes.stop(others, 'graceful')
+  await processes.startAndWait(stale)
+  for (let left = 3; left > 0 && cluster.partition(ledger)?.leader !== stale; left--) {
+    operator.elect(topic, ledger, 'unclean')
+    await cluster.sleep(400)
+  }
+  workload.append(ledger, 8)
+  for (const id of others) await processes.startAndWait(id)
+  await cluster.sleep(300)
+}
+
+/** Deletes the records of an open transaction, and restarts a replica, which must keep that transaction open. */
+async function deleteOpenTransaction(scene: Scene): Promise<void> {
+  const { cluster, processes, workload, ledger } = scene
+  workload.endTransaction()
+  await cluster.sleep(200)
+  workload.transact(ledger)
+  await cluster.sleep(300)
+  if (!(await deleteAllRecords(scene))) return
+  const id = drawVictim(scene)
+  await processes.stop([id])
+  await processes.startAndWait(id)
 }
 
 /** Such a reassignment cannot complete. Often the old leader then fails, and the operator picks another target. */

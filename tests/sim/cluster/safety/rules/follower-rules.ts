@@ -4,6 +4,7 @@ import type { FollowerFetchState } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import { EpochCache, type FollowedPartition, type FollowStep, type LeaderResponse, type Replica } from '../../parts.ts'
+import { forgeLogStart, forgeResponses } from './forged-responses.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
 interface LogState {
@@ -18,6 +19,9 @@ interface InitialState {
   readonly latestEpoch: number
 }
 
+/** The replicas whose quarantine copies are checked. A replica outlives its leader epochs. */
+const watchedReplicas = new WeakSet<Replica>()
+
 function stateOf({ log, truncationCount }: Replica): LogState {
   return { startOffset: log.logStartOffset, endOffset: log.logEndOffset, truncationCount }
 }
@@ -26,6 +30,8 @@ export class FollowerRules {
   readonly #broker: WatchedBroker
   readonly #replica: Replica
   #lastRequest: FollowedPartition | null = null
+  /** The log was empty at some response in this leader epoch, so all its records come from this leader. */
+  #wasEmpty = false
 
   constructor(broker: WatchedBroker, following: FollowerFetchState, initial: InitialState) {
     const { replica, isWithdrawn } = following
@@ -33,9 +39,13 @@ export class FollowerRules {
     this.#replica = replica
     broker.check(() => this.#checkStart(initial))
     broker.check(() => this.#checkStoredEpochs())
+    this.#watchQuarantine()
+    if (isWithdrawn) forgeLogStart(broker, following)
+    else forgeResponses(broker, following)
     intercept(following, 'request', (request, bytesMax) => {
       const requested = request(bytesMax)
-      if (this.#lastRequest === null) broker.check(() => this.#checkFirstRequest(requested))
+      if (isWithdrawn) broker.check(() => this.#checkWithdrawal(requested))
+      else if (this.#lastRequest === null) broker.check(() => this.#checkFirstRequest(requested))
       this.#lastRequest = requested
       return requested
     })
@@ -43,6 +53,7 @@ export class FollowerRules {
       const before = stateOf(replica)
       // With `flush.policy=os`, a follower does not wait for its fsyncs.
       const isBlocked = replica.directory.isStalled && !following.isDurable && !broker.plan.mayLoseUnflushed
+      this.#wasEmpty ||= before.startOffset === before.endOffset
       const step = accept(response)
       broker.check(() => {
         // An append may roll a segment, whose synchronous fsync would block the event loop.
@@ -83,6 +94,23 @@ export class FollowerRules {
     this.#rule(isUnfinished === logStartOffset < 0, `reports the log start ${logStartOffset}`)
   }
 
+  /** A corrupt follower reports an empty log that cannot qualify for the ISR. */
+  #checkWithdrawal({ lastFetchedEpoch, logStartOffset }: FollowedPartition): void {
+    this.#rule(lastFetchedEpoch < 0 && logStartOffset < 0, 'reports a usable log after it has withdrawn')
+  }
+
+  /** A quarantine copy tells the operator that acknowledged records may be lost, so it must not be a false alarm. */
+  #watchQuarantine(): void {
+    const replica = this.#replica
+    if (watchedReplicas.has(replica)) return
+    watchedReplicas.add(replica)
+    intercept(replica, 'discardFrom', (discardFrom, offset) => {
+      const mayLoseRecords = replica.uncleanEpoch >= 0 && offset < replica.log.logEndOffset
+      this.#broker.check(() => this.#rule(mayLoseRecords, `quarantines its log from ${offset} without a cause`))
+      return discardFrom(offset)
+    })
+  }
+
   /** Checks that a log reset is justified when the response has neither an error nor a diverging epoch. */
   #checkReset({ endOffset }: LogState, { records, logStartOffset, compaction }: LeaderResponse): void {
     const { fetchOffset, logStartOffset: reportedStart = -1, lastFetchedEpoch = -1 } = this.#lastRequest ?? {}
@@ -102,6 +130,8 @@ export class FollowerRules {
     // Before a reset, the follower saves the records that an unclean election may have lost, some per response.
     const isSaving = uncleanEpoch >= 0 && logEndOffset === response.logStartOffset && logStartOffset < logEndOffset
     if (logEndOffset > before.endOffset) {
+      const missesTombstones = !this.#wasEmpty && before.endOffset < response.compaction.purgedOffset
+      this.#rule(!missesTombstones, 'continues a log whose tombstones and markers the leader may have purged')
       const needsSync = settings.flushPolicy !== 'os' && durableEndOffset < logEndOffset
       this.#rule(step === (needsSync ? 'sync' : 'fetch'), `takes the step "${step}" after an append`)
     } else if ((response.records?.length ?? 0) === 0 && !isSaving) {
