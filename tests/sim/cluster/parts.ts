@@ -19,6 +19,7 @@ export {
 } from '../../../packages/backup/src/topic/index.ts'
 export type { SourceLog, TopicSource } from '../../../packages/backup/src/topic/source.ts'
 export { readUnfinishedRestore, runResumable } from '../../../packages/backup/src/unfinished-restore.ts'
+export { AlterPartitionBatcher } from '../../../packages/broker/src/cluster/alter-partition-batcher.ts'
 export { type ClusterBootstrapOptions, findCluster } from '../../../packages/broker/src/cluster/cluster-bootstrap.ts'
 export { NetworkPeers } from '../../../packages/broker/src/cluster/network-peers.ts'
 export { remoteViewOf } from '../../../packages/broker/src/cluster-view/remote-view.ts'
@@ -53,7 +54,12 @@ export type {
 } from '../../../packages/broker/src/replica/replication/follower-fetch-state.ts'
 export { TcpLeaderLink } from '../../../packages/broker/src/replica/replication/leader-links.ts'
 export type { PushConnection } from '../../../packages/broker/src/replica/replication/push-connection.ts'
-export type { PushMessage, SubscribeMessage } from '../../../packages/broker/src/replica/replication/push-messages.ts'
+export {
+  PUSH_BYTES_MAX,
+  type PushMessage,
+  type SubscribeMessage
+} from '../../../packages/broker/src/replica/replication/push-messages.ts'
+export type { PushStream } from '../../../packages/broker/src/replica/replication/push-stream.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export {
   BALANCING_VERSION,

@@ -46,6 +46,10 @@ export function enableFaultSites(random: Random | null): void {
   sites = random === null ? null : { random, byName: new Map() }
 }
 
+export function areFaultSitesEnabled(): boolean {
+  return sites !== null
+}
+
 /** Each site has its own generator, so that adding one does not change when the others fire. */
 function fire(name: string, chance: number): Random | null {
   if (sites === null) return null

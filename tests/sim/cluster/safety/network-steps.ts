@@ -1,5 +1,6 @@
 // Injects the network faults of the features `partitions`, `connections`, `bandwidth` and `push`.
 import { nameOf } from '../machine.ts'
+import { backoffSteps } from './backoff-steps.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
 /** The bandwidth of each slow connection. Fetching one segment of bulk data takes three seconds. */
@@ -46,6 +47,7 @@ export function networkSteps(scene: Scene): Step[] {
     [1, 'connections', () => restartBehindFirewall(scene), 'lasting'],
     [2, 'connections', () => stallReconnection(scene)],
     [2, 'connections', () => cluster.reconnect()],
+    ...backoffSteps(scene),
     [4, 'bandwidth', () => fallBehindOnSlowLink(scene)],
     [1, 'push', () => writeSteadily(scene, 1_500)],
     [4, 'push', () => void writeSteadily(scene, 150)],

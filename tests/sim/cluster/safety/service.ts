@@ -6,6 +6,7 @@ import { readReplica } from '../../../safety/read-replica.ts'
 import { errorName, labelOf, type Session } from '../../../safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
+import { writeLargeBatches } from './large-batches.ts'
 import { isProtected } from './protection.ts'
 import type { Workload } from './workload.ts'
 
@@ -32,6 +33,7 @@ export async function checkService(context: Context, workload: Workload, session
   await eventually(() => readProblem(context, session, ledger))
   await eventually(() => writeProblem(context, workload))
   if (!ledger.isCompacted && context.has('delete-records')) await eventually(() => deletionProblem(context, ledger))
+  if (context.has('push')) await writeLargeBatches(context, session, ledger)
 }
 
 async function readProblem({ oracle }: Context, { client }: Session, ledger: PartitionLedger): Promise<string | null> {

@@ -1,44 +1,54 @@
 // The rules for the Fetch requests that a broker gets from its followers, and for its responses.
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import { errorName } from '../../../../safety/session.ts'
+import type { Leadership, ResponseContext } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import type { FollowedPartition, PartitionName } from '../../parts.ts'
-import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
+import { intercept, isLive, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 type Response = Input<FetchResponse>
 
-/** The probability that a request is preceded by forged copies with a wrong session or broker epoch. */
+/** The probability that a request is preceded by forged copies with a wrong session, broker epoch or connection. */
 const FORGERY_CHANCE = 0.01
 
 interface PushedBatch {
   readonly endOffset: number
   readonly bytes: number
   readonly sentMs: number
-  /** When the latest batch was sent that the follower had acknowledged before this one was sent. */
-  readonly previousRoundMs: number
+  /** The stream's `caughtUpMs` once this batch is acknowledged. */
+  readonly caughtUpMs: number
 }
 
 /** What the leader has sent on one push stream, and what the follower has acknowledged. */
 export class WatchedStream {
   sentOffset: number
-  /** The leader must count the follower as caught up at this time or later, which is two round trips ago. */
+  /** The leader must count the follower as caught up at this time or later, which is at most two round trips ago. */
   caughtUpMs = 0
   unacked: PushedBatch[] = []
+  /** Whether the last batch was sent while another was unacknowledged. */
+  #isPipelined = false
   #lastAcked: PushedBatch | undefined
 
   constructor(sentOffset: number) {
     this.sentOffset = sentOffset
   }
 
+  /** Whether the whole window is free: the last batch was the only one in flight, and it is acknowledged. */
+  get isWindowFree(): boolean {
+    return this.unacked.length === 0 && !this.#isPipelined
+  }
+
   sent(endOffset: number, bytes: number, nowMs: number): void {
     this.sentOffset = endOffset
-    this.unacked.push({ endOffset, bytes, sentMs: nowMs, previousRoundMs: this.#lastAcked?.sentMs ?? 0 })
+    this.#isPipelined = this.unacked.length > 0
+    const caughtUpMs = this.#isPipelined ? (this.#lastAcked?.sentMs ?? 0) : nowMs
+    this.unacked.push({ endOffset, bytes, sentMs: nowMs, caughtUpMs })
   }
 
   acknowledged(offset: number): void {
     this.#lastAcked = this.unacked.findLast(({ endOffset }) => endOffset <= offset) ?? this.#lastAcked
-    this.caughtUpMs = this.#lastAcked?.previousRoundMs ?? 0
+    this.caughtUpMs = this.#lastAcked?.caughtUpMs ?? 0
     this.unacked = this.unacked.filter(({ endOffset }) => endOffset > offset)
   }
 }
@@ -50,6 +60,11 @@ export interface SessionPartition {
   /** The follower had been sent the records at this offset before, and has not appended them. */
   readonly isRepeated: boolean
   hasRecords: boolean
+  recordBytes: number
+  /** The follower has received neither records, an error nor a diverging epoch. */
+  isWaiting: boolean
+  /** When this broker stopped leading the partition, if it has done so since the request. */
+  leadershipEndMs?: number
   /** The push stream that has continued those records. */
   stream?: WatchedStream
   highWatermark: number
@@ -68,27 +83,48 @@ export class FetchRules {
   /** Keyed by follower id. */
   readonly #sessions = new Map<number, FetchSession>()
   #requestCount = 0
+  #isStopped = false
 
   constructor(broker: WatchedBroker) {
     const { replication, plan, cluster, check } = broker
     const random = cluster.random.fork(`forgeries ${broker.machine.id} ${cluster.nowMs}`)
     this.#broker = broker
+    intercept(replication, 'stop', stop => {
+      this.#isStopped = true
+      stop()
+    })
     intercept(replication, 'handleFetch', (respond, sent, context) => {
       // Lowers the size limits, because a simulation never writes enough to reach the broker's own.
       const request = plan.fetchBytesMax === null ? sent : withBytesMax(sent, plan.fetchBytesMax)
       const { replicaId } = request.replicaState
       const number = ++this.#requestCount
-      if (request.sessionId !== 0 && random.chance(FORGERY_CHANCE))
+      if (request.sessionId !== 0 && random.chance(FORGERY_CHANCE)) {
         for (const forged of forgeriesOf(request)) check(() => this.#checkRejected(replicaId, respond(forged, context)))
+        const session = this.#sessions.get(replicaId)
+        const fullFetch = { ...request, sessionId: 0, sessionEpoch: 0 }
+        if (session?.brokerEpoch === request.replicaState.replicaEpoch)
+          check(() => this.#checkRejected(replicaId, respond(fullFetch, connectionBefore(session))))
+      }
       const response = respond(request, context)
       if (response === null) return response
       const isDelayed = response instanceof Promise
       check(() => {
         if (isDelayed || response.errorCode === 0) this.#onAccepted(request, context.session?.connectionId ?? 0)
+        this.#checkUnregistered(request, isDelayed ? null : response)
         if (!isDelayed) this.#checkRanges(replicaId, response)
       })
       void Promise.resolve(response).then(own => check(() => this.#onResponse(request, own, number)))
       return response
+    })
+  }
+
+  watchEnd(leadership: Leadership): void {
+    intercept(leadership, 'end', (end, error) => {
+      for (const followerId of this.#sessions.keys()) {
+        const partition = this.partitionOf(followerId, leadership.replica)
+        if (partition !== undefined) partition.leadershipEndMs ??= this.#broker.cluster.nowMs
+      }
+      end(error)
     })
   }
 
@@ -103,7 +139,7 @@ export class FetchRules {
 
   #checkRejected(followerId: number, response: Response | Promise<Response> | null): void {
     const isRejected = !(response instanceof Promise) && response?.errorCode !== 0
-    this.#rule(isRejected, 'STALE_REQUEST', followerId, 'accepts a fetch with a wrong session or broker epoch')
+    this.#rule(isRejected, 'STALE_REQUEST', followerId, 'accepts a fetch with a wrong session, epoch or connection')
   }
 
   #onAccepted({ replicaState, sessionId, topics, forgottenTopicsData }: FetchRequest, connectionId: number): void {
@@ -128,7 +164,7 @@ export class FetchRules {
           stream === undefined &&
           last?.fetchOffset === fetchOffset &&
           last.currentLeaderEpoch === currentLeaderEpoch
-        const sent = { hasRecords: false, highWatermark, logStartOffset }
+        const sent = { hasRecords: false, recordBytes: 0, isWaiting: true, highWatermark, logStartOffset }
         session.partitions.set(keyOf({ topicId, index }), {
           requested,
           requestNumber: this.#requestCount,
@@ -142,6 +178,30 @@ export class FetchRules {
       const isBoth = named.some(({ partition }) => partitions.includes(partition))
       this.#rule(!isBoth, 'FETCH', replicaId, 'gets a request that both names and forgets a partition')
       for (const index of partitions) session.partitions.delete(keyOf({ topicId, index }))
+    }
+  }
+
+  /**
+   * After an unclean election, only the metadata shows whether an empty follower may keep its offset. So the follower
+   * must retry until the leader knows its registration. `response` is null if the leader delays it.
+   */
+  #checkUnregistered({ replicaState, topics }: FetchRequest, response: Response | null): void {
+    const { replicaId, replicaEpoch } = replicaState
+    const { local, machine } = this.#broker
+    if (local.store.image.brokers.get(replicaId)?.epoch === replicaEpoch && isLive(this.#broker, replicaId)) return
+    for (const { topicId, partitions } of topics) {
+      for (const { partition: index, currentLeaderEpoch, lastFetchedEpoch, fetchOffset } of partitions) {
+        const leadership = machine.running?.partitions.leaderById(topicId, index, currentLeaderEpoch)
+        if (lastFetchedEpoch >= 0 || typeof leadership !== 'object' || leadership.inSync === null) continue
+        const { uncleanEpoch, sharedLogStart, log } = leadership.replica
+        if (uncleanEpoch < 0 || fetchOffset <= sharedLogStart || fetchOffset > log.logEndOffset) continue
+        const topic = response?.responses.find(each => each.topicId === topicId)
+        const result = topic?.partitions.find(each => each.partitionIndex === index)
+        // A response omits the partition if it is full, or has a session error.
+        const isRetried =
+          result === undefined ? response !== null : errorName(result.errorCode) === 'OFFSET_NOT_AVAILABLE'
+        this.#rule(isRetried, 'FETCH', replicaId, 'accepts or resets an empty log without knowing its registration')
+      }
     }
   }
 
@@ -178,6 +238,18 @@ export class FetchRules {
     const isWithin = sizes.length <= 1 || sizes.reduce((sum, bytes) => sum + bytes) <= maxBytes
     this.#rule(isWithin, 'FETCH', replicaState.replicaId, `exceeds the limit of ${maxBytes} bytes`)
     this.#checkIncremental(replicaState.replicaId, responses, number)
+    if (errorCode === 0 && partitions.length === 0) this.#checkEmptyResponse(replicaState.replicaId, number)
+  }
+
+  /** A former leader must return an error to a waiting follower. Only a shutdown ends the fetch without one. */
+  #checkEmptyResponse(followerId: number, number: number): void {
+    if (this.#isStopped) return
+    const { nowMs } = this.#broker.cluster
+    for (const partition of this.#sessions.get(followerId)?.partitions.values() ?? []) {
+      const { isWaiting, requestNumber, leadershipEndMs = nowMs } = partition
+      const isErrorDue = isWaiting && requestNumber <= number && leadershipEndMs < nowMs
+      this.#rule(!isErrorDue, 'FETCH', followerId, 'does not report the end of its leadership')
+    }
   }
 
   /** KIP-227: a response has only the partitions with something that the follower does not know. */
@@ -186,11 +258,19 @@ export class FetchRules {
       for (const { partitionIndex: index, highWatermark, logStartOffset = -1, ...rest } of partitions) {
         const known = this.partitionOf(followerId, { topicId, index })
         if (known === undefined || known.requestNumber > number) continue
-        const hasRecords = (rest.records?.length ?? 0) > 0
+        const recordBytes = rest.records?.length ?? 0
+        const hasRecords = recordBytes > 0
+        const isFinal = hasRecords || rest.errorCode !== 0 || rest.divergingEpoch !== undefined
         const hasMoved = highWatermark > known.highWatermark || logStartOffset > known.logStartOffset
-        const hasUpdates = hasRecords || hasMoved || rest.errorCode !== 0 || rest.divergingEpoch !== undefined
+        const hasUpdates = isFinal || hasMoved
         this.#rule(hasUpdates && !known.hasRecords, 'FETCH', followerId, 'responds for a partition without news')
-        Object.assign(known, { hasRecords, highWatermark, logStartOffset })
+        Object.assign(known, {
+          hasRecords,
+          recordBytes,
+          isWaiting: known.isWaiting && !isFinal,
+          highWatermark,
+          logStartOffset
+        })
       }
     }
   }
@@ -213,6 +293,11 @@ function withBytesMax(request: FetchRequest, maxBytes: number): FetchRequest {
     }))
   }))
   return { ...request, maxBytes, topics }
+}
+
+/** The context of a delayed request, on a connection that the follower had abandoned before it began the session. */
+function connectionBefore({ connectionId }: FetchSession): ResponseContext {
+  return { session: { connectionId: connectionId - 1 }, bytesAtOnce: 0, afterWrite: run => run(), unpark() {} }
 }
 
 function forgeriesOf(request: FetchRequest): FetchRequest[] {

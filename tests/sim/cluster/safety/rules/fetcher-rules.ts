@@ -1,5 +1,6 @@
 // The rules for a broker's connections to its leaders: their sessions, their timeouts, and the pace of new replicas.
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
+import { errorName } from '../../../../safety/session.ts'
 import type { FollowerFetchState, LeaderLink, MetadataImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
@@ -12,6 +13,10 @@ const TICK_MS = 500
 const SILENT_TICKS_MAX = { afterResponse: 6, afterPart: 11 }
 /** The first fetch size of a new replica that shares its connection with an ISR member. */
 const CATCH_UP_BYTES = 16 * 1024
+/** The bounds of a partition's retry backoff. */
+const BACKOFF_MS = { min: 20, max: 1_000 }
+/** A new leader returns these errors until it has applied its epoch, so the first retry comes sooner. */
+const NEW_LEADER_ERRORS = new Set(['UNKNOWN_LEADER_EPOCH', 'NOT_LEADER_OR_FOLLOWER'])
 
 interface LinkState {
   /** The leader of each partition in the connection's fetch session. */
@@ -36,6 +41,8 @@ export class FetcherRules {
   readonly #lastResponses = new WeakMap<FollowerFetchState, ThrottledResponse>()
   /** Per leader, the number of responses that left a new replica still behind, and so measured the bandwidth. */
   readonly #measurements = new Map<number, number>()
+  /** The partitions whose last response must be retried, with its error and the backoff before it. */
+  readonly #failures = new WeakMap<FollowerFetchState, { readonly error: string; readonly previousMs: number }>()
 
   constructor(broker: WatchedBroker) {
     this.#broker = broker
@@ -51,7 +58,10 @@ export class FetcherRules {
     })
     intercept(following, 'accept', (accept, response) => {
       const bytes = response.records?.length ?? 0
+      this.#failures.delete(following)
       const step = accept(response)
+      if (step === 'later')
+        this.#failures.set(following, { error: errorName(response.errorCode), previousMs: following.backoffMs })
       if (bytes === 0 || !isNew(following)) return step
       const { balance } = this.#broker.local.store.image
       this.#lastResponses.set(following, { bytes, receivedMs: this.#nowMs, balance })
@@ -103,6 +113,7 @@ export class FetcherRules {
   #checkRequest(session: LinkState['session'], request: Input<FetchRequest>): void {
     const { sessionId, topics, forgottenTopicsData = [] } = request
     if (sessionId === 0) session.clear()
+    this.#rule(sessionId !== 0 || forgottenTopicsData.length === 0, 'forgets a partition in a new session')
     for (const { topicId = '', partitions } of forgottenTopicsData)
       for (const index of partitions) session.delete(keyOf({ topicId, index }))
     for (const { topicId = '', partitions } of topics) {
@@ -110,6 +121,7 @@ export class FetcherRules {
         const following = this.#followed.get(keyOf({ topicId, index }))
         session.set(keyOf({ topicId, index }), following?.leader ?? -1)
         if (following === undefined) continue
+        this.#checkBackoff(following)
         // A new session lists every partition at once.
         if (sessionId === 0 || !isNew(following)) this.#lastResponses.delete(following)
         if (!following.isWithdrawn) this.#checkPace(following, partitionMaxBytes)
@@ -117,6 +129,18 @@ export class FetcherRules {
     }
     for (const [key, leader] of session)
       this.#rule(this.#followed.get(key)?.leader === leader, 'keeps a partition in a session that it does not follow')
+  }
+
+  /** Checks the chosen backoff, not the elapsed time: a new session or log start causes an earlier request. */
+  #checkBackoff(following: FollowerFetchState): void {
+    const failure = this.#failures.get(following)
+    if (failure === undefined) return
+    const { backoffMs } = following
+    const { error, previousMs } = failure
+    const isShort = backoffMs < BACKOFF_MS.min
+    const suitsError = NEW_LEADER_ERRORS.has(error) ? isShort || previousMs > 0 : !isShort
+    const hasGrown = backoffMs > previousMs || backoffMs === BACKOFF_MS.max
+    this.#rule(suitsError && hasGrown, `changes its backoff from ${previousMs} to ${backoffMs} ms after ${error}`)
   }
 
   #checkPace(following: FollowerFetchState, bytesMax: number): void {

@@ -1,7 +1,14 @@
 // The rules for a leader's push streams: which subscriptions it accepts, what it sends, and when it may end a stream.
+import { areFaultSitesEnabled } from '../../../kit/points.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
-import type { PushConnection, PushMessage, SubscribeMessage } from '../../parts.ts'
+import {
+  PUSH_BYTES_MAX,
+  type PushConnection,
+  type PushMessage,
+  type PushStream,
+  type SubscribeMessage
+} from '../../parts.ts'
 import { type FetchRules, type SessionPartition, WatchedStream } from './fetch-rules.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
@@ -15,11 +22,10 @@ interface Subscription {
 }
 
 export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
-  const { replication, cluster, machine, check, oracle } = broker
+  const { replication, cluster, machine, oracle } = broker
   const random = cluster.random.fork(`push forgeries ${machine.id} ${cluster.nowMs}`)
   const byConnection = new WeakMap<PushConnection, Map<number, Subscription>>()
-  const rule = (condition: boolean, { peerId }: PushConnection, what: string): void =>
-    check(() => holds(condition, 'PUSH', () => `as the leader of ${nameOf(peerId)}, ${nameOf(machine.id)} ${what}`))
+  const rule = ruleOf(broker)
 
   const onSent = (connection: PushConnection, sent: PushMessage): void => {
     if (sent.kind === 'end') byConnection.get(connection)?.delete(sent.streamId)
@@ -30,6 +36,7 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
     const { endOffset, records } = sent
     rule(endOffset > stream.sentOffset === records.length > 0, connection, 'pushes a wrong end offset')
     if (records.length === 0) return
+    rule(records.length <= PUSH_BYTES_MAX, connection, 'exceeds the size limit of a message')
     oracle.traffic.pushes++
     stream.sent(endOffset, records.length, replication.clock.monotonicMs())
     const unackedBytes = stream.unacked.reduce((sum, { bytes }) => sum + bytes, 0)
@@ -60,27 +67,50 @@ export function watchPushes(broker: WatchedBroker, fetches: FetchRules): void {
     if (partition !== undefined) subscriptions.set(message.streamId, { message, partition, stream })
     if (!subscribe(connection, message)) return false
     rule(partition?.hasRecords === true, connection, 'accepts a subscription that follows no records')
-    if (partition !== undefined) partition.stream = stream
-    watchAcknowledgements(connection, message, stream)
+    if (partition === undefined) return true
+    rule(partition.recordBytes <= PUSH_BYTES_MAX, connection, 'gets a subscription after a response too large to push')
+    partition.stream = stream
+    watchStream(broker, connection, { message, partition, stream })
     rule(!subscribe(connection, message), connection, 'accepts a subscription twice')
     const leadership = machine.running?.partitions.leaderById(message.topicId, message.index)
     if (leadership === undefined || !subscriptions.has(message.streamId)) return true
-    const isLeader = typeof leadership === 'object' && leadership.epoch === partition?.requested.currentLeaderEpoch
+    const isLeader = typeof leadership === 'object' && leadership.epoch === partition.requested.currentLeaderEpoch
     const isInSync = isLeader && leadership.inSync?.members.includes(connection.peerId) === true
     rule(isInSync, connection, 'opens a stream outside its epoch or its ISR')
     return true
   })
 }
 
-function watchAcknowledgements(
-  { outbound }: PushConnection,
-  { streamId }: SubscribeMessage,
-  watched: WatchedStream
-): void {
-  const stream = outbound.get(streamId)
+/** Checks that an open stream continues in the steady state, and ends when its follower has left the ISR. */
+function watchStream(broker: WatchedBroker, connection: PushConnection, subscription: Subscription): void {
+  const { machine, oracle } = broker
+  const { message, partition, stream: watched } = subscription
+  const stream = connection.outbound.get(message.streamId) as PushStream | undefined
   if (stream === undefined) return
+  const isOpen = (): boolean => connection.outbound.has(message.streamId)
+  const leadership = machine.running?.partitions.leaderById(message.topicId, message.index)
+  const rule = ruleOf(broker)
   intercept(stream, 'acknowledge', (acknowledge, offset) => {
     watched.acknowledged(offset)
     acknowledge(offset)
+    if (typeof leadership !== 'object') return
+    const isInSync = leadership.inSync?.members.includes(connection.peerId) === true
+    rule(isInSync || !isOpen(), connection, 'keeps a stream outside its ISR')
   })
+  if (typeof leadership !== 'object') return
+  intercept(stream, 'appended', (appended, batches) => {
+    const { partitionMaxBytes, logStartOffset } = partition.requested
+    const isIdle = isOpen() && watched.isWindowFree && !connection.isBackpressured
+    const fits = batches !== null && batches.length <= Math.min(PUSH_BYTES_MAX, partitionMaxBytes)
+    appended(batches)
+    if (isOpen() || !isIdle || !fits) return
+    const mayFail = areFaultSitesEnabled() || machine.hasDiskErrors || oracle.faultyId === machine.id
+    const hasNewLogStart = leadership.replica.sharedLogStart > logStartOffset
+    rule(mayFail || hasNewLogStart, connection, `does not push ${batches.length} bytes on an idle stream`)
+  })
+}
+
+function ruleOf({ machine, check }: WatchedBroker) {
+  return (condition: boolean, { peerId }: PushConnection, what: string): void =>
+    check(() => holds(condition, 'PUSH', () => `as the leader of ${nameOf(peerId)}, ${nameOf(machine.id)} ${what}`))
 }

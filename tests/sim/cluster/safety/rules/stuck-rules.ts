@@ -68,18 +68,19 @@ export class StuckRules {
   }
 
   checkYield(): void {
-    const { inSync, replica, minInSync } = this.#leadership
+    const { inSync, replica, minInSync, isAppendFailing } = this.#leadership
     const { machine, replication } = this.#broker
     const nowMs = this.#nowMs + SLACK_MS
     const live = (inSync?.followerIds ?? []).filter(id => isLive(this.#broker, id))
     const fetching = live.filter(id => nowMs - this.#fetches.requestedMs(id) < replication.sessionTimeoutMs())
     const isUnable = replica.needsRepair || machine.hasDiskErrors || fetching.length + 1 < minInSync
     this.#rule(isUnable, 'yields although it can serve')
-    this.#rule(
-      live.length >= (replica.needsRepair ? 1 : minInSync),
-
-      'yields although no other leader could commit'
-    )
+    const { members = [], electableFollowers = [] } = inSync ?? {}
+    const canWrite = !isAppendFailing && !replica.directory.isStalled
+    this.#rule(!canWrite || members.length < minInSync, 'yields although it has a working disk and a minimum ISR')
+    const hasSuccessor = electableFollowers.some(id => isLive(this.#broker, id))
+    this.#rule(hasSuccessor, 'yields although no live follower is in the ISR or the ELR')
+    this.#rule(live.length >= (replica.needsRepair ? 1 : minInSync), 'yields although no other leader could commit')
     const waitMs =
       yieldOffsets.get(replica) === replica.highWatermark ? 2 * YIELD_MS : replica.directory.isStalled ? 0 : YIELD_MS
     this.#rule(nowMs - this.#yieldedMs >= waitMs, `yields within ${waitMs} ms`)

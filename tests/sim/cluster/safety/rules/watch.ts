@@ -1,7 +1,7 @@
 // Applies the protocol rules to every broker process of a seed. Each rule checks a single decision, so it detects a
 // wrong one even without the further faults that would make it lose a record.
 import { Fetcher, type FollowerFetchState, Leadership } from '../../../broker-parts.ts'
-import { NetworkPeers, TcpLeaderLink } from '../../parts.ts'
+import { AlterPartitionBatcher, NetworkPeers, TcpLeaderLink } from '../../parts.ts'
 import type { Context } from '../context.ts'
 import { watchBalancer, watchThrottle } from './balance-rules.ts'
 import { watchController } from './controller-rules.ts'
@@ -12,7 +12,7 @@ import { FollowerRules } from './follower-rules.ts'
 import { LeaderRules } from './leader-rules.ts'
 import { watchPushes } from './push-rules.ts'
 import { watchLostRanges } from './read-rules.ts'
-import { watchResignations } from './resignation-rules.ts'
+import { checkResignation, watchResignations } from './repair-rules.ts'
 import { watchSizes } from './size-rules.ts'
 import { watchWaits } from './wait-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
@@ -23,6 +23,8 @@ let seed: Context | null = null
 const onLeadership = new WeakMap<object, (leadership: Leadership) => LeaderRules>()
 /** The fetcher rules of each broker's latest process, by broker id. */
 const fetchers = new Map<number, FetcherRules>()
+/** Each broker's latest process, by broker id. */
+const brokers = new Map<number, WatchedBroker>()
 /** Set while a broker begins to follow a leader. */
 let onFollowing: ((following: FollowerFetchState) => void) | null = null
 
@@ -30,6 +32,7 @@ let onFollowing: ((following: FollowerFetchState) => void) | null = null
 export function applyRules(context: Context | null): void {
   seed = context
   fetchers.clear()
+  brokers.clear()
 }
 
 function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['local']): void {
@@ -46,6 +49,7 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
     }
   }
   const broker = { ...context, machine, peers, replication, local, check }
+  brokers.set(machine.id, broker)
   watchController(broker)
   watchBalancer(broker)
   watchThrottle(broker)
@@ -63,6 +67,7 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
     if (known?.leadership === leadership) return known
     const rules = new LeaderRules(broker, leadership, fetches)
     leaders.set(key, rules)
+    fetches.watchEnd(leadership)
     watchWaits(broker, leadership)
     watchWrites(broker, leadership)
     return rules
@@ -93,11 +98,12 @@ function watchFollowers(broker: WatchedBroker): void {
 }
 
 // oxlint-disable-next-line unbound-method -- each is applied to its object below
-const [{ connect }, { update }, { add }, { fetch }] = [
+const [{ connect }, { update }, { add }, { fetch }, { submit }] = [
   NetworkPeers.prototype,
   Leadership.prototype,
   Fetcher.prototype,
-  TcpLeaderLink.prototype
+  TcpLeaderLink.prototype,
+  AlterPartitionBatcher.prototype
 ]
 NetworkPeers.prototype.connect = function (this: NetworkPeers, local) {
   if (seed !== null) watch(seed, this, local)
@@ -110,6 +116,11 @@ Leadership.prototype.update = function (this: Leadership, roles, host) {
 Fetcher.prototype.add = function (this: Fetcher, following) {
   onFollowing?.(following)
   add.call(this, following)
+}
+AlterPartitionBatcher.prototype.submit = function (this: AlterPartitionBatcher, change) {
+  const broker = brokers.get(change.nodeId)
+  broker?.check(() => checkResignation(broker, change))
+  return submit.call(this, change)
 }
 TcpLeaderLink.prototype.fetch = function (this: TcpLeaderLink, request) {
   const response = fetch.call(this, request)
