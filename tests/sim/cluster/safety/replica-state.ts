@@ -14,7 +14,6 @@ import {
 import { holds } from '../../kit/violation.ts'
 import type { Replica } from '../parts.ts'
 import { type LogWrite, takeWrites } from './log-writes.ts'
-import { checkReadsBeforeLoss } from './rules/read-rules.ts'
 
 /** One offset of one batch. All replicas that have it share the object. */
 export interface StoredRecord {
@@ -148,5 +147,21 @@ function recordOf(header: Buffer, offset: number): StoredRecord {
     header,
     wasCommitted: false,
     isDeletable: false
+  }
+}
+
+/** A lost range must not fail a read that ends before it. This read is empty, so it does not touch the disk. */
+function checkReadsBeforeLoss(replica: Replica, name: string): void {
+  const { logStartOffset, logEndOffset, lostRanges } = replica.log
+  for (const { fromOffset } of lostRanges) {
+    const isInOtherRange = lostRanges.some(range => range.fromOffset < fromOffset && fromOffset < range.untilOffset)
+    if (fromOffset < logStartOffset || fromOffset > logEndOffset || isInOtherRange) continue
+    try {
+      replica.read({ fromOffset, untilOffset: fromOffset, bytesMax: 1, minOneBatch: true }).release()
+    } catch (error) {
+      // After a failed truncation, the log refuses all reads.
+      const what = `${name} refuses a read that ends before the lost offset ${fromOffset}`
+      holds(!String(error).includes('are missing from its files'), 'LOST_RANGE', () => what)
+    }
   }
 }

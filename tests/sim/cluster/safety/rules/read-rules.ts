@@ -5,9 +5,6 @@ import { nameOf } from '../../machine.ts'
 import type { Replica } from '../../parts.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
-const READ_LIMITS = { bytesMax: 1 << 16, minOneBatch: true, bytesAtOnce: 1 << 16 }
-const LOST_RANGE_MESSAGE = 'are missing from its files'
-
 /** Reads each offset once, the first time that a replica with a known lost range has no leader to follow. */
 export function watchLostRanges({ replication, machine, check }: WatchedBroker): void {
   const checked = new WeakSet<Replica>()
@@ -26,28 +23,12 @@ export function watchLostRanges({ replication, machine, check }: WatchedBroker):
   })
 }
 
-/** A lost range must not fail a read that ends before it. This read is empty, so it does not touch the disk. */
-export function checkReadsBeforeLoss(replica: Replica, name: string): void {
-  const { logStartOffset, logEndOffset, lostRanges } = replica.log
-  for (const { fromOffset } of lostRanges) {
-    const isInOtherRange = lostRanges.some(range => range.fromOffset < fromOffset && fromOffset < range.untilOffset)
-    if (fromOffset < logStartOffset || fromOffset > logEndOffset || isInOtherRange) continue
-    try {
-      replica.read({ ...READ_LIMITS, fromOffset, untilOffset: fromOffset }).release()
-    } catch (error) {
-      // After a failed truncation, the log refuses all reads.
-      const what = `${name} refuses a read that ends before the lost offset ${fromOffset}`
-      holds(!String(error).includes(LOST_RANGE_MESSAGE), 'LOST_RANGE', () => what)
-    }
-  }
-}
-
 function readProblem(replica: Replica, fromOffset: number): string | null {
   const { log, settings } = replica
   const { logEndOffset: untilOffset } = log
   const lostFrom = log.lostRanges.find(range => fromOffset < range.untilOffset)?.fromOffset ?? untilOffset
   try {
-    const read = replica.read({ ...READ_LIMITS, fromOffset, untilOffset })
+    const read = replica.read({ fromOffset, untilOffset, bytesMax: 1 << 16, minOneBatch: true, bytesAtOnce: 1 << 16 })
     const isEmpty = read.buffer === null
     read.release()
     if (isEmpty) return lostFrom < untilOffset ? 'gets neither records nor an error' : null
@@ -56,6 +37,6 @@ function readProblem(replica: Replica, fromOffset: number): string | null {
     if (!isUnreadable(error)) throw error
     // In a compacted log, the offsets before the range may be a gap.
     const mayStop = settings.isCompacted ? lostFrom < untilOffset : lostFrom <= fromOffset
-    return mayStop || !error.message.includes(LOST_RANGE_MESSAGE) ? null : 'is refused'
+    return mayStop || !error.message.includes('are missing from its files') ? null : 'is refused'
   }
 }
