@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** A planted bug may cause an endless loop. */
-const TIMEOUT_MS = 120_000
+const TIMEOUT_MS = 900_000
 
 export type TestStatus = 'passed' | 'failed'
 

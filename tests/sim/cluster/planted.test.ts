@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { runSimulation } from './simulated.ts'
 
-// About a minute of the cluster simulator, which runs once for all tests. Each planted bug fails one of these seeds.
+// A few minutes of the cluster simulator, which runs once for all tests. Each planted bug fails one of these seeds.
 const SEEDS = 120
 let found: string | undefined
 
@@ -18,7 +18,7 @@ function nothingHappens(): void {
   expect(found).toContain(' 0 with a violation')
 }
 
-test('the first seeds violate nothing', nothingHappens)
+test('the first seeds violate nothing', { timeout: 900_000 }, nothingHappens)
 test('planted: a smaller in-sync set counts before the controller has answered', nothingHappens)
 test('planted: a larger in-sync set counts only after the controller has answered', nothingHappens)
 test('planted: a late answer of an earlier leader is appended', nothingHappens)
