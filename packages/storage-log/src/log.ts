@@ -109,6 +109,7 @@ export class Log {
       context,
       lowerRecoveryPoint,
       recoveryPoint: options.recoveryPoint ?? 0,
+      keepsCheckpoints: options.recoveryPoint !== undefined,
       logStartOffset: options.logStartOffset ?? 0,
       firstDirtyOffset: options.firstDirtyOffset ?? 0,
       producerIdExpirationMs: config.producerIdExpirationMs,

@@ -42,3 +42,12 @@ test.for<[string, number, (log: Log) => void]>([
     expect(after.equals(before.subarray(0, after.length))).toBe(true)
   }
 })
+
+test('a log that was offline at a clean shutdown recovers its unsaved leader epochs', () => {
+  const disk = newDisk()
+  const { log } = openLog(disk)
+  log.assignEpoch(1)
+  for (const leaderEpoch of [1, 4]) append(log, {}, { leaderEpoch, origin: 'client' })
+  const { log: recovered } = openLog(disk, { cleanStart: true, recoveryPoint: 0 })
+  expect([recovered.epochOf(0), recovered.epochOf(1)]).toEqual([1, 4])
+})

@@ -106,6 +106,8 @@ export class ReplicaOpener {
     const checkedLog = this.#options.checkedLog?.(directory)
     const log = Log.open({
       ...this.#logOptions(logDir, topic.name, index, settings),
+      // A log without a checkpoint was not open at the last shutdown, so a clean shutdown marker does not vouch for it.
+      recoveryPoint: 0,
       ...logDir.checkpointOf(topic.name, index),
       // An undeleted log is opened after startup; see `syncingNow`.
       ...(undeleted && { recoveryPoint: undeleted.recoveryPoint, syncsLater: false }),

@@ -32,6 +32,8 @@ export interface RecoverOptions
   extends Pick<LogOptions, 'probe' | 'cleanStart' | 'onChecked' | 'syncsLater' | 'storesLostRanges'> {
   readonly context: SegmentContext
   readonly recoveryPoint: number
+  /** False if the caller has passed no recovery point, so that only `cleanStart` vouches for the log. */
+  readonly keepsCheckpoints: boolean
   readonly logStartOffset: number
   readonly firstDirtyOffset: number
   readonly producerIdExpirationMs: number
@@ -93,8 +95,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
     if (recoveryPoint > start.offset) recordLostTail({ ...options, lost }, start.offset, recoveryPoint)
     segments.push(createSegment(context, start.offset, nowMs))
   } else active.isActive = true
-  const isTailUntouched =
-    active !== undefined && plan.activeMode === 'trust' && endsAtCheckpoint(active, plan, options.recoveryPoint)
+  const isTailUntouched = active !== undefined && plan.activeMode === 'trust' && endsAtCheckpoint(active, plan, options)
   const isSynced = active === undefined || isTailUntouched || recoverActive(active, plan, { ...options, ...files })
 
   const endOffset = (segments.at(-1) as Segment).endOffset
@@ -251,16 +252,16 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
 }
 
 /**
- * Whether, after a clean shutdown, the segment's indexes load and it ends at the checkpointed recovery point (0 if
- * unknown). A higher end offset may come from a corrupt base offset, which no CRC covers. Any mismatch is handled like
- * an unclean shutdown.
+ * Whether, after a clean shutdown, the segment's indexes load and it ends at the checkpointed recovery point. A
+ * higher end offset means that the log was offline at the shutdown, so that its leader epochs may be unsaved, or comes
+ * from a corrupt base offset, which no CRC covers. Any mismatch is handled like an unclean shutdown.
  */
-function endsAtCheckpoint(active: Segment, plan: RecoveryPlan, checkpoint: number): boolean {
+function endsAtCheckpoint(active: Segment, plan: RecoveryPlan, options: RecoverOptions): boolean {
   try {
     active.load()
-    if (checkpoint === 0) return active.endOffset >= plan.recoveryPoint
+    if (!options.keepsCheckpoints) return active.endOffset >= plan.recoveryPoint
     // `plan.recoveryPoint` ignores a checkpoint at or below the log start offset, so use the higher of the two.
-    return active.endOffset === Math.max(plan.recoveryPoint, checkpoint)
+    return active.endOffset === Math.max(plan.recoveryPoint, options.recoveryPoint)
   } catch (error) {
     if (error instanceof LogCorrupt) return false
     throw error
