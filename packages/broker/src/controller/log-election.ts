@@ -20,8 +20,8 @@ export interface LogElection {
 interface Candidate extends LogReport {
   readonly nodeId: number
   readonly isEligible: boolean
-  /** Whether this empty log may be stale, and so loses to an eligible log with records; see `isOutranked`. */
-  readonly isOutranked?: boolean
+  /** Set if this empty log may be stale, and so loses to an eligible log with records; see `doubtAbout`. */
+  readonly doubt?: 'outranked' | 'contested' | undefined
 }
 
 /** Returns the partition with its new leader, or the same object if no safe election is possible yet. */
@@ -72,22 +72,27 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
     const isDoubtful = report.condition === 'verified' && unverified.includes(nodeId)
     return [isDoubtful ? { ...candidate, condition: 'intact' } : candidate]
   })
-  const ranked = candidates.map(log => ({ ...log, isOutranked: isOutranked(log, candidates, partition) }))
+  const ranked = candidates.map(log => ({ ...log, doubt: doubtAbout(log, candidates, partition) }))
   return withoutStale(ranked, partition)
 }
 
 /**
- * Whether an ELR member's empty log loses the election. Its disk may have been rolled back to before an unclean
- * election that reused its offsets. It loses to a non-empty ELR log that is known to have lost nothing (`verified`),
- * has an end offset at least as high, or has a leader epoch that proves the offsets were reused.
+ * Judges an ELR member's empty log, whose disk may have been rolled back to before an unclean election. It is compared
+ * with the non-empty ELR logs. It is `outranked` by one that has lost nothing (`verified`) or ends no earlier, and
+ * by any if its deleted records are ones that the election gave up. If it has no leader epoch and ends beyond all other
+ * logs, it is `contested`: either it is stale, or they have lost their tails.
  */
-function isOutranked(log: Candidate, otherLogs: readonly Candidate[], { uncleanEpoch = -1 }: PartitionImage): boolean {
+function doubtAbout(log: Candidate, logs: readonly Candidate[], partition: PartitionImage): Candidate['doubt'] {
+  const { uncleanEpoch = -1, uncleanEnd } = partition
   const { isEligible, condition, lastEpoch, deletedEpoch = -1, endOffset } = log
-  if (!isEligible || condition !== 'intact' || lastEpoch >= 0 || deletedEpoch >= uncleanEpoch) return false
-  const reusedOffsets = (other: Candidate): boolean => deletedEpoch >= 0 && other.lastEpoch >= uncleanEpoch
-  return otherLogs
-    .filter(other => other.isEligible && isIntact(other) && other.lastEpoch >= 0)
-    .some(other => other.condition === 'verified' || other.endOffset >= endOffset || reusedOffsets(other))
+  if (!isEligible || condition !== 'intact' || lastEpoch >= 0 || deletedEpoch >= uncleanEpoch) return undefined
+  const others = logs.filter(other => other !== log && other.isEligible && isIntact(other))
+  const rivals = others.filter(other => other.lastEpoch >= 0)
+  if (rivals.length === 0) return undefined
+  if (rivals.some(rival => rival.condition === 'verified' || rival.endOffset >= endOffset)) return 'outranked'
+  if (deletedEpoch < 0) return others.every(other => other.endOffset < endOffset) ? 'contested' : undefined
+  const endsBeyondWinner = uncleanEnd?.leaderEpoch === uncleanEpoch && endOffset > uncleanEnd.endOffset
+  return endsBeyondWinner || rivals.some(rival => rival.lastEpoch >= uncleanEpoch) ? 'outranked' : undefined
 }
 
 /**
@@ -134,6 +139,11 @@ function findComplete(
   mark('no eligible log is verified')
   const needed = Math.max(2, election.mayLoseUnflushed ? (partition.eligible?.length ?? 0) : 0)
   if (eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))) return undefined
+  // A third ELR log shows which of two contradicting logs is on the bad disk.
+  const isContested = eligible.length < 3 && intact.some(({ doubt }) => doubt === 'contested')
+  const isAwaited = (nodeId: number): boolean =>
+    !election.isRemoved(nodeId) && eligible.every(log => log.nodeId !== nodeId)
+  if (isContested && partition.eligible?.some(isAwaited)) return undefined
   if (intact.length > 1) return best
   mark('an eligible log is compared with the others')
   // With only one intact ELR log, check whether a replica outside the ELR has records that this log has lost.
@@ -244,7 +254,7 @@ function isReadable(log: LogReport): boolean {
  */
 function furthestOf(logs: readonly Candidate[]): readonly Candidate[] {
   const lastEpoch = Math.max(...logs.map(log => log.lastEpoch))
-  const latestEpochLogs = logs.filter(log => !log.isOutranked && (log.lastEpoch === lastEpoch || log.lastEpoch === -1))
+  const latestEpochLogs = logs.filter(log => !log.doubt && (log.lastEpoch === lastEpoch || log.lastEpoch === -1))
   const endOffset = Math.max(...latestEpochLogs.map(log => log.endOffset))
   return latestEpochLogs.filter(log => log.endOffset === endOffset)
 }

@@ -264,3 +264,26 @@ describe('a log outside the ELR whose records all precede an unclean election', 
     expect(run(partition, { 2: emptyAt(6), 3: current }, { isUncleanAllowed: true }).leader).toBe(3)
   })
 })
+
+describe('after an unclean election, an empty eligible log that ends beyond a log with records', () => {
+  const partition = { ...ALL, uncleanEpoch: 1 }
+  const empty = { ...reportOf([]), logStartOffset: 9, endOffset: 9 }
+
+  test('is judged by a third eligible log', () => {
+    expect(run(partition, { 1: empty, 2: FULL }).leader).toBe(-1)
+    expect(run(partition, { 1: empty, 2: FULL, 3: FULL }).leader).toBe(2)
+    expect(run(partition, { 1: empty, 2: FULL, 3: empty }).leader).toBe(1)
+  })
+
+  test('loses if there is no third eligible log', () => {
+    expect(run({ ...partition, eligible: [1, 2] }, { 1: empty, 2: FULL }).leader).toBe(2)
+    expect(run(partition, { 1: empty, 2: FULL }, { isRemoved: id => id === 3 }).leader).toBe(2)
+  })
+
+  test('loses if that election gave up its deleted records', () => {
+    const reports = { 1: { ...empty, deletedEpoch: 0 }, 2: SHORT }
+    const leaderAfter = (endOffset: number): number =>
+      run({ ...partition, uncleanEnd: { leaderEpoch: 1, lastEpoch: 0, endOffset } }, reports).leader
+    expect([1, 9].map(leaderAfter)).toEqual([2, 1])
+  })
+})

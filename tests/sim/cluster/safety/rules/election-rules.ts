@@ -56,8 +56,17 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   const isShort = (id: number): boolean => (reports.get(id)?.endOffset ?? 0) < (history?.requiredEnd(before) ?? 0)
   rule(!proven.some(isShort), 'a log that has lost committed records counts as verified')
   const isCompared = eligible.filter(isKnown).length >= Math.max(2, mayLoseUnflushed ? eligible.length : 0)
+  const needsThirdLog =
+    !isProven &&
+    eligible.filter(isKnown).length === 2 &&
+    eligible.some(id => !isKnown(id) && !broker.peers.isRemoved(id)) &&
+    isUndecidable(
+      change,
+      intact.map(id => reports.get(id) as LogReport)
+    )
   const isSafe =
     intact.length > 0 &&
+    !needsThirdLog &&
     (isProven || isCompared || (haveAllReported && eligible.every(id => conditionOf(id) !== 'offline')))
   if (after.leader < 0) return rule(!isSafe, 'a safe election is not held')
   const isUnclean = after.uncleanEpoch !== before.uncleanEpoch
@@ -74,6 +83,13 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   rule(haveAllReported && eligible.every(isKnown), 'a leader is elected while a longer log may be down')
   const isCorruptElrMember = eligible.includes(after.leader) && conditionOf(after.leader) === 'damaged'
   rule(isUnclean !== isCorruptElrMember, 'followers keep their logs only for a damaged leader that was eligible')
+}
+
+/** After an unclean election, an empty log without a leader epoch ends beyond a log with records. */
+function isUndecidable({ before }: Change, logs: readonly LogReport[]): boolean {
+  const empty = logs.find(log => (log.deletedEpoch ?? log.lastEpoch) < 0)
+  const isShorter = (log: LogReport): boolean => log.lastEpoch >= 0 && log.endOffset < (empty?.endOffset ?? 0)
+  return before.uncleanEpoch !== undefined && logs.some(isShorter)
 }
 
 /** The winner was emptied before the previous unclean election, and another replica has records that survived it. */
@@ -101,8 +117,9 @@ function checkWinner(
   const winner = logOf(after.leader)
   if (intact.includes(after.leader)) {
     const isBehind = ({ lastEpoch, deletedEpoch = -1, endOffset }: LogReport): boolean => {
-      const epoch = deletedEpoch < (before.uncleanEpoch ?? -1) ? Math.max(lastEpoch, deletedEpoch) : lastEpoch
-      return endOffset <= winner.endOffset || (epoch >= 0 && epoch < winner.lastEpoch)
+      // An empty log may be from before an unclean election. If it was not, the oracle finds the reused offsets.
+      const mayBeStale = lastEpoch < 0 && deletedEpoch < (before.uncleanEpoch ?? -1) && winner.lastEpoch >= 0
+      return mayBeStale || endOffset <= winner.endOffset || (lastEpoch >= 0 && lastEpoch < winner.lastEpoch)
     }
     const rivals = intact.filter(id => id !== after.leader).map(logOf)
     const isVouchedFor = proven.includes(after.leader) || rivals.length === 0 || rivals.some(isBehind)
