@@ -78,9 +78,9 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
 
 /**
  * Judges an ELR member's empty log, whose disk may have been rolled back to before an unclean election. It is compared
- * with the non-empty ELR logs. It is `outranked` by one that has lost nothing (`verified`) or ends no earlier, and
- * by any if its deleted records are ones that the election gave up. If it has no leader epoch and ends beyond all other
- * logs, it is `contested`: either it is stale, or they have lost their tails.
+ * with the non-empty ELR logs. It is `outranked` by one that has lost nothing (`verified`) or ends no earlier, by two
+ * shorter ones, and by any if the election gave up its deleted records. If it has no leader epoch and no other log
+ * confirms its end offset, it is `contested`: either it is stale, or the one shorter log has lost its tail.
  */
 function doubtAbout(log: Candidate, logs: readonly Candidate[], partition: PartitionImage): Candidate['doubt'] {
   const { uncleanEpoch = -1, uncleanEnd } = partition
@@ -90,7 +90,11 @@ function doubtAbout(log: Candidate, logs: readonly Candidate[], partition: Parti
   const rivals = others.filter(other => other.lastEpoch >= 0)
   if (rivals.length === 0) return undefined
   if (rivals.some(rival => rival.condition === 'verified' || rival.endOffset >= endOffset)) return 'outranked'
-  if (deletedEpoch < 0) return others.every(other => other.endOffset < endOffset) ? 'contested' : undefined
+  const isWitness = (other: Candidate): boolean =>
+    others.includes(other) || (isIntact(other) && (other.deletedEpoch ?? other.lastEpoch) >= uncleanEpoch)
+  const isConfirmed = logs.some(other => isWitness(other) && other.endOffset >= endOffset)
+  if (!isConfirmed && others.length > 1) return 'outranked'
+  if (deletedEpoch < 0) return isConfirmed ? undefined : 'contested'
   const endsBeyondWinner = uncleanEnd?.leaderEpoch === uncleanEpoch && endOffset > uncleanEnd.endOffset
   return endsBeyondWinner || rivals.some(rival => rival.lastEpoch >= uncleanEpoch) ? 'outranked' : undefined
 }
@@ -116,7 +120,7 @@ function findSuccessor(
   const intact = candidates.filter(each => each.isEligible && isIntact(each))
   const otherLogs = intact.filter(({ nodeId }) => nodeId !== avoided)
   if (otherLogs.some(isVerified)) return otherLogs.find(isVerified)
-  if (otherLogs.length > 1 && !mayLoseUnflushed) return furthestOf(otherLogs)[0]
+  if (otherLogs.filter(log => !log.doubt).length > 1 && !mayLoseUnflushed) return furthestOf(otherLogs)[0]
   return intact.some(isVerified) ? furthestOf(intact).find(each => otherLogs.includes(each)) : undefined
 }
 
@@ -139,11 +143,8 @@ function findComplete(
   mark('no eligible log is verified')
   const needed = Math.max(2, election.mayLoseUnflushed ? (partition.eligible?.length ?? 0) : 0)
   if (eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))) return undefined
-  // A third ELR log shows which of two contradicting logs is on the bad disk.
-  const isContested = eligible.length < 3 && intact.some(({ doubt }) => doubt === 'contested')
-  const isAwaited = (nodeId: number): boolean =>
-    !election.isRemoved(nodeId) && eligible.every(log => log.nodeId !== nodeId)
-  if (isContested && partition.eligible?.some(isAwaited)) return undefined
+  // A third log can show which of two contradicting logs is on the bad disk.
+  if (intact.some(isContested) && (isAnyOffline || !haveAllReported(partition, election))) return undefined
   if (intact.length > 1) return best
   mark('an eligible log is compared with the others')
   // With only one intact ELR log, check whether a replica outside the ELR has records that this log has lost.
@@ -238,6 +239,10 @@ function hasDiverged(log: LogReport, other: LogReport): boolean {
   return (
     other.lastEpoch >= 0 && log.highWatermark <= startOffset && startOffset < Math.min(log.endOffset, other.endOffset)
   )
+}
+
+function isContested({ doubt }: Candidate): boolean {
+  return doubt === 'contested'
 }
 
 function isIntact({ condition }: LogReport): boolean {

@@ -104,16 +104,15 @@ export class ReplicaOpener {
     const undeleted = this.#undeletedOffsets.get(directory)
     this.#undeletedOffsets.delete(directory)
     const checkedLog = this.#options.checkedLog?.(directory)
+    const checkpoint = logDir.checkpointOf(topic.name, index)
+    // A log without a recovery point was not open at the last shutdown, so the clean shutdown marker does not cover it.
+    const wasClosed = (undeleted ?? checkpoint).recoveryPoint !== undefined && !this.#uncleanLogPaths.has(directory)
     const log = Log.open({
       ...this.#logOptions(logDir, topic.name, index, settings),
-      // A log without a checkpoint was not open at the last shutdown, so a clean shutdown marker does not vouch for it.
-      recoveryPoint: 0,
-      ...logDir.checkpointOf(topic.name, index),
+      ...checkpoint,
       // An undeleted log is opened after startup; see `syncingNow`.
       ...(undeleted && { recoveryPoint: undeleted.recoveryPoint, syncsLater: false }),
-      ...(checkedLog == null
-        ? { cleanStart: logDir.cleanStart && !this.#uncleanLogPaths.has(directory) }
-        : { ...checkedLog, cleanStart: true })
+      ...(checkedLog == null ? { cleanStart: logDir.cleanStart && wasClosed } : { ...checkedLog, cleanStart: true })
     })
     this.#uncleanLogPaths.delete(directory)
     this.recoverySyncs.add(log)

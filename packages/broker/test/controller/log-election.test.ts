@@ -275,8 +275,15 @@ describe('after an unclean election, an empty eligible log that ends beyond a lo
     expect(run(partition, { 1: empty, 2: FULL, 3: empty }).leader).toBe(1)
   })
 
-  test('loses if there is no third eligible log', () => {
-    expect(run({ ...partition, eligible: [1, 2] }, { 1: empty, 2: FULL }).leader).toBe(2)
+  test('is judged by a log outside the ELR, and also after a leader has yielded', () => {
+    const pair = { ...partition, eligible: [1, 2] }
+    expect(run(pair, { 1: empty, 2: FULL }).leader).toBe(-1)
+    expect(run(pair, { 1: empty, 2: FULL, 3: { ...FULL, endOffset: 9 } }).leader).toBe(1)
+    expect(run(partition, { 1: empty, 2: FULL }, { avoided: 3 }).leader).toBe(-1)
+  })
+
+  test('loses if no other log confirms its end', () => {
+    expect(run(partition, { 1: { ...empty, deletedEpoch: 0 }, 2: SHORT, 3: SHORT }).leader).toBe(2)
     expect(run(partition, { 1: empty, 2: FULL }, { isRemoved: id => id === 3 }).leader).toBe(2)
   })
 

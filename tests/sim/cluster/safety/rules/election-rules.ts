@@ -56,18 +56,10 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   const isShort = (id: number): boolean => (reports.get(id)?.endOffset ?? 0) < (history?.requiredEnd(before) ?? 0)
   rule(!proven.some(isShort), 'a log that has lost committed records counts as verified')
   const isCompared = eligible.filter(isKnown).length >= Math.max(2, mayLoseUnflushed ? eligible.length : 0)
-  const needsThirdLog =
-    !isProven &&
-    eligible.filter(isKnown).length === 2 &&
-    eligible.some(id => !isKnown(id) && !broker.peers.isRemoved(id)) &&
-    isUndecidable(
-      change,
-      intact.map(id => reports.get(id) as LogReport)
-    )
+  const isDecided = isCompared && !isUndecidable(change, reports, intact, replicas.filter(isIntact))
   const isSafe =
     intact.length > 0 &&
-    !needsThirdLog &&
-    (isProven || isCompared || (haveAllReported && eligible.every(id => conditionOf(id) !== 'offline')))
+    (isProven || isDecided || (haveAllReported && eligible.every(id => conditionOf(id) !== 'offline')))
   if (after.leader < 0) return rule(!isSafe, 'a safe election is not held')
   const isUnclean = after.uncleanEpoch !== before.uncleanEpoch
   const isKept = (id: number): boolean => after.eligible?.includes(id) === true
@@ -85,11 +77,22 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   rule(isUnclean !== isCorruptElrMember, 'followers keep their logs only for a damaged leader that was eligible')
 }
 
-/** After an unclean election, an empty log without a leader epoch ends beyond a log with records. */
-function isUndecidable({ before }: Change, logs: readonly LogReport[]): boolean {
-  const empty = logs.find(log => (log.deletedEpoch ?? log.lastEpoch) < 0)
-  const isShorter = (log: LogReport): boolean => log.lastEpoch >= 0 && log.endOffset < (empty?.endOffset ?? 0)
-  return before.uncleanEpoch !== undefined && logs.some(isShorter)
+/**
+ * After an unclean election, one of two eligible logs is empty, has no leader epoch and ends beyond the other one's
+ * records. No log with records from after that election confirms its end.
+ */
+function isUndecidable(
+  { before: { uncleanEpoch } }: Change,
+  reports: ReadonlyMap<number, LogReport>,
+  eligible: readonly number[],
+  replicas: readonly number[]
+): boolean {
+  const logOf = (id: number): LogReport => reports.get(id) as LogReport
+  const epochOf = (log: LogReport): number => log.deletedEpoch ?? log.lastEpoch
+  const empty = eligible.map(logOf).find(log => epochOf(log) < 0)
+  if (uncleanEpoch === undefined || empty === undefined || eligible.length !== 2) return false
+  const isConfirmed = replicas.map(logOf).some(log => epochOf(log) >= uncleanEpoch && log.endOffset >= empty.endOffset)
+  return !isConfirmed && eligible.map(logOf).some(log => log.lastEpoch >= 0 && log.endOffset < empty.endOffset)
 }
 
 /** The winner was emptied before the previous unclean election, and another replica has records that survived it. */
