@@ -165,6 +165,7 @@ export class Broker {
     this.#subsystems?.lag.stop()
     this.#subsystems?.deletedTopics.stop()
     this.#subsystems?.remote?.stop()
+    this.#subsystems?.mirrors.stop()
     await Promise.all(stopPromises)
     // Throw a failure only after the cleanup, so that another broker can start on the same directories and ports.
     const failure = await this.#stopStorage(isClean).catch((error: unknown) => error ?? null)
@@ -234,7 +235,10 @@ export class Broker {
       if (warning !== null) context.log.warn(warning, { event: 'setting_ignored' })
     }
     await logChecks.run(controller.image, signal)
-    const onChanged = (): void => context.diagnosis.onMetadata(controller.image)
+    const onChanged = (): void => {
+      context.diagnosis.onMetadata(controller.image)
+      subsystems.mirrors.onMetadata()
+    }
     onChanged()
     const publisher = new MetadataPublisher({ ...context, ...subsystems, applySettings, onChanged })
     this.#publisher = publisher
@@ -248,6 +252,7 @@ export class Broker {
     subsystems.mover.start()
     subsystems.deletedTopics.start()
     subsystems.remote?.start()
+    subsystems.mirrors.start()
     return subsystems
   }
 

@@ -93,7 +93,13 @@ const STREAMBUS_APIS = [
   messages.listSchedulesApi,
   messages.describeBalanceApi,
   messages.alterBalanceApi,
-  messages.applyReplicaPlanApi
+  messages.applyReplicaPlanApi,
+  messages.alterMirrorApi,
+  messages.controlMirrorApi,
+  messages.describeMirrorsApi,
+  messages.promoteMirrorApi,
+  messages.moveMirrorGroupApi,
+  messages.reverseMirrorApi
 ] as const
 
 const byKey: ReadonlyMap<number, AnyApi> = new Map(

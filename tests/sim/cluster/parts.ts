@@ -2,6 +2,7 @@
 // because a simulated event must not wait for real I/O.
 // oxlint-disable import/no-unassigned-import -- they are only preloaded
 import '../../../packages/broker/src/server/wiring/remote.ts'
+import '../../../packages/broker/src/server/wiring/mirror.ts'
 import '@streambus/schema-registry'
 
 export { withLeasedCut } from '../../../packages/backup/src/bucket/leased-cut.ts'

@@ -20,6 +20,7 @@ export type ControllerEvent =
   | 'recover_leaders'
   | 'change_remote_logs'
   | 'change_remote_store'
+  | 'change_mirror'
 
 /** After an `unclean` election the leader may lack records. The last three types replace a live leader. */
 export type ElectionType = 'clean' | 'unclean' | 'preferred' | 'controlled_shutdown' | 'full_disk'

@@ -12,6 +12,7 @@ import {
   type TopicImage
 } from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
+import { mirrorFieldRecords } from '../metadata/mirror-table.ts'
 import type { ConfigResource, MetadataRecord, Retention } from '../metadata/records.ts'
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
 import { collisionKey, INTERNAL_TOPICS, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
@@ -61,6 +62,7 @@ export interface NewTopic {
   readonly configs: ReadonlyMap<string, string>
   /** If set, the topic is created hidden; see `TopicImage.restoreId`. */
   readonly restoreId?: string
+  readonly mirror?: TopicImage['mirror']
 }
 
 interface NewPartitions extends Pick<NewTopic, 'name' | 'partitionCount' | 'assignments'> {
@@ -381,6 +383,7 @@ export class Controller {
       records: [
         { type: 'topic', name: topic.name, id },
         ...(restoreId === undefined ? [] : [{ type: 'topic-restore', topicId: id, restoreId } as const]),
+        ...mirrorFieldRecords(id, topic),
         ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, ...origin })),
         ...this.#newConfigs({ ...topic, configs }, replicas)
       ]

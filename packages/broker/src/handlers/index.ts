@@ -74,6 +74,7 @@ import { addJobsHandler } from './1020-add-jobs.ts'
 import { controlJobHandler, countJobsHandler } from './1021-job-control.ts'
 import { alterScheduleHandler, listSchedulesHandler } from './1023-schedules.ts'
 import { alterBalanceHandler, describeBalanceHandler } from './1025-balance.ts'
+import { mirrorHandlers } from './1028-mirrors.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -103,6 +104,7 @@ export function createRegistry(
     ...jobControlHandlers(services),
     ...transactionHandlers(services),
     ...adminHandlers(services),
+    ...mirrorHandlers(services),
     ...hiddenTopicHandlers({ ...services, controller, image: controller.image })
   ])
   return registry

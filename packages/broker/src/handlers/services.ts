@@ -18,6 +18,7 @@ import type { InternalTopic } from '../coordinator/runtime/internal-topic.ts'
 import type { Transactions } from '../coordinator/transaction/transactions.ts'
 import type { JobIds } from '../job-ids/job-ids.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import type { Mirrors } from '../mirror/mirrors.ts'
 import type { FetchPositions } from '../partition-access/backlog/fetch-positions.ts'
 import type { PartitionReader } from '../partition-access/partition-access.ts'
 import type { DelayedFetches } from '../replica/fetch-watchers.ts'
@@ -85,6 +86,7 @@ export interface HandlerServices {
   readonly leaderQueues?: Pick<LeaderQueues, 'count'>
   readonly shares?: SharePartitions
   readonly jobIds?: JobIds
+  readonly mirrors?: { load(): Promise<Mirrors> }
 
   readonly groups: GroupCoordinator
   readonly scheduler: Pick<Scheduler, 'alter' | 'list'>

@@ -1,10 +1,17 @@
 // The current state of the cluster's metadata, built by applying the metadata records in order.
 
 import { RuleSet } from '@streambus/admin/acl'
-import { assert, unreachable } from '@streambus/base'
+import { assert } from '@streambus/base'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
 import { type BalanceState, INITIAL_BALANCE, withoutBroker } from './balance-state.ts'
+import {
+  type MirrorFieldRecord,
+  MirrorTable,
+  type MirrorTableRecord,
+  mirrorFieldOf,
+  mirrorFieldRecords
+} from './mirror-table.ts'
 import type {
   BrokerInfo,
   BrokerState,
@@ -49,6 +56,7 @@ export interface MetadataImage {
   /** Also has the remote logs of retained topics. */
   readonly remote: RemoteTable
   readonly retained: RetainedTopics
+  readonly mirrors: MirrorTable
   /** Each change replaces the object. */
   readonly balance: BalanceState
   topicByName(name: string): TopicImage | undefined
@@ -99,6 +107,7 @@ export class MetadataState implements MetadataImage {
   readonly quotas = new QuotaTable()
   readonly remote = new RemoteTable()
   readonly retained = new RetainedTopics()
+  readonly mirrors = new MirrorTable()
   readonly #byName = new Map<string, TopicImage>()
   readonly #nameById = new Map<string, string>()
   /** The ids of deleted topics, oldest first, so that a broker that was down can learn of the deletions. */
@@ -212,8 +221,8 @@ export class MetadataState implements MetadataImage {
     }
     if (this.balance !== INITIAL_BALANCE) records.push({ type: 'balance', ...this.balance })
     if (this.nextProducerId > 0) records.push({ type: 'producer-ids', next: this.nextProducerId })
-    for (const record of this.remote.records()) {
-      if (withRetained || record.type !== 'remote-log' || this.#nameById.has(record.topicId)) records.push(record)
+    for (const record of [...this.remote.records(), ...this.mirrors.records()]) {
+      if (withRetained || !('topicId' in record) || this.#nameById.has(record.topicId)) records.push(record)
     }
     return records
   }
@@ -236,6 +245,7 @@ export class MetadataState implements MetadataImage {
       this.#deletedTopicIds,
       this.#drafts,
       this.retained,
+      this.mirrors,
       this.#brokerConfigs,
       this.#groupConfigs
     ]
@@ -311,8 +321,15 @@ export class MetadataState implements MetadataImage {
       case 'remote-log':
         return this.#setRemoteLog(record)
       default:
-        return unreachable(record)
+        return this.#applyMirrorRecord(record)
     }
+  }
+
+  #applyMirrorRecord(record: MirrorTableRecord | MirrorFieldRecord): string | null {
+    if (!('topicId' in record) || record.type === 'mirror-partition') return this.mirrors.apply(record)
+    const topic = this.topicById(record.topicId)
+    assert(topic !== undefined, 'a mirror record belongs to a topic')
+    return Object.assign(this.#editableTopic(topic), mirrorFieldOf(record)).name
   }
 
   #addTopic({ name, id, undeletions }: Extract<MetadataRecord, { type: 'topic' }>): string {
@@ -447,6 +464,7 @@ export class MetadataState implements MetadataImage {
   #erase(topicId: string): void {
     this.#rememberDeleted(topicId)
     this.remote.removeTopic(topicId)
+    this.mirrors.sourceLogs.delete(topicId)
     this.topicsVersion++
   }
 
@@ -483,9 +501,11 @@ export class MetadataState implements MetadataImage {
 }
 
 /** The records that create this topic. */
-export function topicRecords({ name, id, partitions, configs, automatic, undeletions }: TopicImage): MetadataRecord[] {
+export function topicRecords(topic: TopicImage): MetadataRecord[] {
+  const { name, id, partitions, configs, automatic, undeletions } = topic
   return [
     { type: 'topic', name, id, ...(undeletions && { undeletions }) },
+    ...mirrorFieldRecords(id, topic),
     ...partitions.map((partition): MetadataRecord => ({ type: 'partition', topicId: id, ...partition })),
     ...configRecords('topic', name, configs, automatic)
   ]

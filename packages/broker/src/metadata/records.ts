@@ -16,6 +16,7 @@ import {
 import type { QuotaEntity, QuotaKey } from '../security/quota/quota-table.ts'
 import type { ScramCredential, ScramMechanism } from '../security/sasl/scram-credential.ts'
 import type { BalanceState } from './balance-state.ts'
+import type { MirrorFieldRecord, MirrorFields, MirrorTableRecord } from './mirror-table.ts'
 import type { RemoteLogRecord, RemoteStoreRecord } from './remote-table.ts'
 
 export interface PartitionImage {
@@ -82,7 +83,7 @@ export interface BrokerInfo extends Endpoint {
   readonly hasEpochMarker?: boolean
 }
 
-export interface TopicImage {
+export interface TopicImage extends MirrorFields {
   readonly name: string
   /** The topic id, as 22 characters of base64url. A recreated topic gets a new id. */
   readonly id: string
@@ -170,6 +171,8 @@ export type MetadataRecord =
   | ({ readonly type: 'balance' } & BalanceState)
   | RemoteStoreRecord
   | RemoteLogRecord
+  | MirrorTableRecord
+  | MirrorFieldRecord
 
 export type ConfigResource = 'topic' | 'broker' | 'group'
 

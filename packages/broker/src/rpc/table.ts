@@ -4,6 +4,12 @@
 import * as backup from './backup-shapes.ts'
 import { clientsResponse } from './client-shapes.ts'
 import { diagnosisResponse, findingsReport } from './diagnosis-shapes.ts'
+import { partitionProgress, sourceLog } from './mirror/copy-shapes.ts'
+import { topicCut } from './mirror/cut-shapes.ts'
+import { importRequest, importResponse, movedGroup } from './mirror/group-shapes.ts'
+import { mirrorLink, topicMirror } from './mirror/link-shapes.ts'
+import { rewind } from './mirror/rewind-shapes.ts'
+import { mirrorReport } from './mirror/status-shapes.ts'
 import {
   array,
   boolean,
@@ -44,8 +50,10 @@ export const JOB_CONTROL_VERSION = 4
 export const PUSH_VERSION = 5
 /** Version 5: the controller balances replicas, and the metadata records which assignments are explicit. */
 export const BALANCING_VERSION = 5
+/** Version 6: mirrors of another cluster's topics. */
+export const MIRROR_VERSION = 6
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
-export const LATEST_VERSION = 5
+export const LATEST_VERSION = 6
 
 /** Marks the handshake of a push connection. Other application connections carry Kafka requests. */
 export const PUSH_SERVICE = 'push'
@@ -165,7 +173,13 @@ export const RECORDS = {
     shape: struct({ ...remoteStore, former: since(TOPIC_RECOVERY_VERSION, struct(remoteStore)) })
   },
   'remote-log': { since: 3, shape: remoteLog },
-  balance: { since: BALANCING_VERSION, shape: balance }
+  balance: { since: BALANCING_VERSION, shape: balance },
+  'mirror-link': { since: 6, shape: struct({ name: string, link: nullable(mirrorLink) }) },
+  'mirror-topic': { since: 6, shape: struct({ topicId: string, mirror: nullable(topicMirror) }) },
+  'mirror-partition': { since: 6, shape: struct({ topicId: string, index: number, source: nullable(sourceLog) }) },
+  'mirror-group': { since: 6, shape: struct({ link: string, groupId: string, group: nullable(movedGroup) }) },
+  'mirror-cut': { since: 6, shape: struct({ topicId: string, cut: nullable(topicCut) }) },
+  'topic-rewinds': { since: 6, shape: struct({ topicId: string, rewinds: array(rewind) }) }
 } as const
 
 const recordHeader = struct({ type: string })
@@ -216,7 +230,8 @@ const newTopic = struct({
   replicationFactor: number,
   assignments,
   configs: map(string),
-  restoreId: since(TOPIC_RECOVERY_VERSION, string)
+  restoreId: since(TOPIC_RECOVERY_VERSION, string),
+  mirror: since(MIRROR_VERSION, topicMirror)
 })
 const topic = struct({
   name: string,
@@ -499,6 +514,11 @@ export const RPCS = {
     { since: 3 }
   ),
   awaitPacking: rpc('awaitPacking', [string], nullable(array(backup.packedRange)), { since: 3 }),
+
+  // Served by any broker, for a mirror.
+  mirrorProgress: rpc('mirrorProgress', [string], array(partitionProgress), { ...IDEMPOTENT, since: 6 }),
+  mirrorReport: rpc('mirrorReport', [string], mirrorReport, { ...IDEMPOTENT, since: 6 }),
+  importMirrorOffsets: rpc('importMirrorOffsets', [importRequest], importResponse, { since: 6 }),
 
   // Served by any broker.
   wallClock: rpc('wallClock', [], number),

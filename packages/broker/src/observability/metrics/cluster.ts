@@ -34,7 +34,8 @@ const CONTROLLER_EVENTS: readonly ControllerEvent[] = [
   'raise_version',
   'recover_leaders',
   'change_remote_logs',
-  'change_remote_store'
+  'change_remote_store',
+  'change_mirror'
 ]
 
 /** Reports controller events, and updates the gauges of the metadata quorum before each scrape. */

@@ -17,6 +17,7 @@ import type { DiskProbe } from '../../http/disk-probe.ts'
 import type { Health } from '../../http/health.ts'
 import type { HistoryBackend } from '../../http/history/history-store.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
+import type { SourceOptions } from '../../mirror/source.ts'
 import { openFilesMax, segmentFilesThatFit } from '../../net/descriptor-limit.ts'
 import type { PipelineContext } from '../../net/pipeline/context.ts'
 import type { AuditEvents } from '../../observability/audit/audit-events.ts'
@@ -37,7 +38,7 @@ const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
 /** The minimum is small because a Fetch response holds one buffer per partition, often for a single small batch. */
 const FETCH_BUFFER_BYTES_MIN = 2 * 1024
 
-export interface BrokerOptions {
+export interface BrokerOptions extends Pick<SourceOptions, 'dialSource'> {
   readonly config: Config
   readonly disk: Disk
   readonly clock: Clock

@@ -199,6 +199,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     leaderQueues: running.leaderQueues,
     shares: running.shares,
     jobIds: running.jobIds,
+    mirrors: running.mirrors,
     fetchSessions: running.fetchSessions,
     fetchPositions: running.lag.local.fetchPositions,
     schemas: context.schemas.checks,

@@ -31,6 +31,7 @@ import type { SharePartitions } from '../../share/share-partitions.ts'
 import type { RemoteReader } from '../../tiered/remote-reader.ts'
 import type { Stores } from '../../tiered/stores.ts'
 import type { Uploader } from '../../tiered/uploader.ts'
+import type { MirrorLoader } from './mirror-loader.ts'
 
 export interface RunningSubsystems extends MetadataParts {
   readonly directories: readonly LogDirectory[]
@@ -57,6 +58,7 @@ export interface RunningSubsystems extends MetadataParts {
   readonly replicaSizes: ReplicaSizeReader
   readonly peers: Peers
   readonly data: DataAccess
+  readonly mirrors: MirrorLoader
   /** Null without `remote.storage.url`. */
   readonly remote: RemoteStorage | null
 }

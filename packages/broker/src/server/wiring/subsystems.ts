@@ -22,6 +22,7 @@ import { servicesOf } from '../../rpc/other-brokers.ts'
 import { createMetadata, createPeers } from './cluster.ts'
 import type { StorageContext } from './context.ts'
 import { createCoordinators, createDataAccess, createDeletedTopics, createQueues } from './coordinators.ts'
+import { MirrorLoader } from './mirror-loader.ts'
 import type { MetadataParts, RunningSubsystems } from './running.ts'
 import { createScheduler } from './schedules.ts'
 import {
@@ -84,7 +85,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   peers.serve(servicesOf(settingsServices(configs)))
   const data = createDataAccess({ ...context, controller, partitions, coordinators, peers })
   const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance, remote }
-  return {
+  return withMirrors(context, {
     ...metadata,
     ...storage,
     deletedTopics: createDeletedTopics({ ...remoteParts, coordinators }),
@@ -101,7 +102,15 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     timelines,
     peers,
     clusterView: context.cluster
-  }
+  })
+}
+
+function withMirrors(context: StorageContext, subsystems: Omit<RunningSubsystems, 'mirrors'>): RunningSubsystems {
+  const mirrors = new MirrorLoader(subsystems.controller.image, async () =>
+    (await import('./mirror.ts')).startMirrors({ ...context, ...subsystems })
+  )
+  subsystems.peers.serve(mirrors.services())
+  return { ...subsystems, mirrors }
 }
 
 function createJobIds({ clock, prng, settings, metrics }: StorageContext): JobIds {

@@ -1,0 +1,90 @@
+// The mirrors of other clusters, with their moved groups and the source's leader epochs.
+import type { SourceLog } from '../rpc/mirror/copy-shapes.ts'
+import type { TopicCut } from '../rpc/mirror/cut-shapes.ts'
+import type { MovedGroup } from '../rpc/mirror/group-shapes.ts'
+import type { MirrorLink, TopicMirror } from '../rpc/mirror/link-shapes.ts'
+import type { Rewind } from '../rpc/mirror/rewind-shapes.ts'
+
+/** Each record replaces an entry, or with null removes it. */
+export type MirrorTableRecord =
+  | { readonly type: 'mirror-link'; readonly name: string; readonly link: MirrorLink | null }
+  | {
+      readonly type: 'mirror-group'
+      readonly link: string
+      readonly groupId: string
+      readonly group: MovedGroup | null
+    }
+  | {
+      readonly type: 'mirror-partition'
+      readonly topicId: string
+      readonly index: number
+      readonly source: SourceLog | null
+    }
+
+/** Each record replaces one of a topic's `MirrorFields`. */
+export type MirrorFieldRecord =
+  | { readonly type: 'mirror-topic'; readonly topicId: string; readonly mirror: TopicMirror | null }
+  | { readonly type: 'mirror-cut'; readonly topicId: string; readonly cut: TopicCut | null }
+  | { readonly type: 'topic-rewinds'; readonly topicId: string; readonly rewinds: readonly Rewind[] }
+
+export interface MirrorFields {
+  readonly mirror?: TopicMirror | undefined
+  /** Where the readable records of a standby's topic end. */
+  readonly cut?: TopicCut | undefined
+  /** Oldest first. */
+  readonly rewinds?: readonly Rewind[] | undefined
+}
+
+export function isReadOnly(topic: MirrorFields | undefined): boolean {
+  return topic?.mirror !== undefined && topic.mirror.state !== 'promoted'
+}
+
+export function mirrorFieldOf(record: MirrorFieldRecord): MirrorFields {
+  if (record.type === 'mirror-topic') return { mirror: record.mirror ?? undefined }
+  return record.type === 'mirror-cut' ? { cut: record.cut ?? undefined } : { rewinds: record.rewinds }
+}
+
+export function* mirrorFieldRecords(
+  topicId: string,
+  { mirror, cut, rewinds }: MirrorFields
+): Generator<MirrorFieldRecord> {
+  if (mirror !== undefined) yield { type: 'mirror-topic', topicId, mirror }
+  if (cut !== undefined) yield { type: 'mirror-cut', topicId, cut }
+  if (rewinds !== undefined) yield { type: 'topic-rewinds', topicId, rewinds }
+}
+
+export class MirrorTable {
+  readonly links = new Map<string, MirrorLink>()
+  /** By mirror name and group id. */
+  readonly movedGroups = new Map<string, Map<string, MovedGroup>>()
+  /** By topic id and partition index. */
+  readonly sourceLogs = new Map<string, Map<number, SourceLog>>()
+
+  apply(record: MirrorTableRecord): null {
+    if (record.type === 'mirror-group') setNested(this.movedGroups, record.link, record.groupId, record.group)
+    else if (record.type === 'mirror-partition') setNested(this.sourceLogs, record.topicId, record.index, record.source)
+    else if (record.link !== null) this.links.set(record.name, record.link)
+    else for (const table of [this.links, this.movedGroups]) table.delete(record.name)
+    return null
+  }
+
+  *records(): Generator<MirrorTableRecord> {
+    for (const [name, link] of this.links) yield { type: 'mirror-link', name, link }
+    for (const [link, groups] of this.movedGroups)
+      for (const [groupId, group] of groups) yield { type: 'mirror-group', link, groupId, group }
+    for (const [topicId, logs] of this.sourceLogs)
+      for (const [index, source] of logs) yield { type: 'mirror-partition', topicId, index, source }
+  }
+
+  clear(): void {
+    for (const table of [this.links, this.movedGroups, this.sourceLogs]) table.clear()
+  }
+}
+
+function setNested<Key, Value>(table: Map<string, Map<Key, Value>>, name: string, key: Key, value: Value | null): void {
+  const entries = table.get(name) ?? new Map<Key, Value>()
+  if (value === null) entries.delete(key)
+  else entries.set(key, value)
+  if (entries.size === 0) table.delete(name)
+  else table.set(name, entries)
+}

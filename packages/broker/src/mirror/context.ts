@@ -1,0 +1,79 @@
+// What the parts of the mirror share on one broker.
+import type { Clock, Prng } from '@streambus/base'
+import type { ClusterClient } from '@streambus/wire-client'
+import type { ConfigValues } from '../config/schema.ts'
+import type { TopicSettings } from '../config/topic.ts'
+import { type ApiError, NO_ERROR } from '../controller/command-queue.ts'
+import type { Commands } from '../controller/controller.ts'
+import type { Coordinators } from '../coordinator/coordinators.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
+import type { DataAccess } from '../partition-access/cluster-access.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { MirrorLink, TopicMirror } from '../rpc/mirror/link-shapes.ts'
+import type { MirrorProblem } from '../rpc/mirror/status-shapes.ts'
+import type { OtherBrokers } from '../rpc/other-brokers.ts'
+
+export interface MirrorContext {
+  readonly nodeId: number
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly log: Record<
+    'info' | 'warn' | 'error',
+    (message: string, fields: Record<string, string | number | Error>) => void
+  >
+  readonly settings: () => ConfigValues
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
+  readonly image: MetadataImage
+  readonly controller: Commands
+  readonly isActiveController: () => boolean
+  readonly partitions: ReplicaManager
+  readonly coordinators: Coordinators
+  readonly data: DataAccess
+  readonly peers: OtherBrokers & { isUpToDate(): Promise<boolean> }
+  /** The mirror's shared client of the source. Call it for each use, and do not close the client. */
+  readonly source: (link: MirrorLink) => ClusterClient
+  /** Replaces the problems that the part named `reporter` has with a mirror on this broker. */
+  readonly report: (link: string, reporter: string, problems: readonly MirrorProblem[]) => void
+}
+
+export interface MirrorPart {
+  /** Called after each metadata change, and a few times a second. */
+  tick(): void
+  stop(): void
+}
+
+export type MirroredTopic = TopicImage & { readonly mirror: TopicMirror }
+
+export function topicsOf(image: MetadataImage, link: string): MirroredTopic[] {
+  return [...image.topics()].filter((topic): topic is MirroredTopic => topic.mirror?.link === link)
+}
+
+/** Commits the records that `decide` derives from the current metadata. `decide` may run several times. */
+export function changeMetadata(
+  { controller }: Pick<MirrorContext, 'controller'>,
+  decide: () => readonly MetadataRecord[] | ApiError
+): Promise<ApiError> {
+  return controller.execute(
+    'change_mirror',
+    () => {
+      const plan = decide()
+      return 'errorCode' in plan ? { records: [], respond: () => plan } : { records: plan, respond: () => NO_ERROR }
+    },
+    rejection => rejection
+  )
+}
+
+/** Stops copying topics, by id. Skips a topic that is no longer being copied. */
+export function failTopics(
+  context: Pick<MirrorContext, 'controller' | 'image'>,
+  failures: ReadonlyMap<string, NonNullable<TopicMirror['failure']>>
+): Promise<ApiError> {
+  return changeMetadata(context, () =>
+    [...failures].flatMap(([topicId, failure]): MetadataRecord[] => {
+      const mirror = context.image.topicById(topicId)?.mirror
+      if (mirror?.state !== 'mirroring') return []
+      return [{ type: 'mirror-topic', topicId, mirror: { ...mirror, state: 'failed', failure } }]
+    })
+  )
+}

@@ -1,0 +1,10 @@
+// What the metadata records about the promotion of a mirrored topic.
+import { array, boolean, number, struct, type ValueOf } from '../shape.ts'
+
+export const promotion = struct({
+  atMs: number,
+  isForced: boolean,
+  /** For each partition, the offset below which its records are the source's. */
+  endOffsets: array(number)
+})
+export type Promotion = ValueOf<typeof promotion>

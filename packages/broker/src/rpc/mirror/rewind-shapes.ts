@@ -1,0 +1,6 @@
+// A rewind removes the end of a topic's logs on all replicas.
+import { array, number, struct, type ValueOf } from '../shape.ts'
+
+/** For each partition: the records from `offset` on are void if their leader epoch is below `leaderEpoch`. */
+export const rewind = array(struct({ leaderEpoch: number, offset: number }))
+export type Rewind = ValueOf<typeof rewind>
