@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto'
 import type { Timeline } from './kit/timeline.ts'
 
+export type TraceView = Pick<Trace, 'add' | 'lines' | 'digest'>
+
 /** Hashes every line, and keeps the last `linesMax` lines for debugging. */
 export class Trace {
   readonly #hash = createHash('sha256')
@@ -19,6 +21,11 @@ export class Trace {
     this.#hash.update(`${line}\n`)
     this.#lines.push(line)
     if (this.#lines.length > 2 * this.#linesMax + 64) this.#lines = this.lines()
+  }
+
+  /** A view that starts each line that it adds with `prefix`. */
+  prefixed(prefix: string): TraceView {
+    return { add: text => this.add(`${prefix}: ${text}`), lines: () => this.lines(), digest: () => this.digest() }
   }
 
   lines(): string[] {

@@ -1,8 +1,7 @@
 // The connections of a simulated client, which uses the product's own client.
 import type { Clock } from '@streambus/base'
 import { connectToPeer, type Socket, type Sockets } from '@streambus/raft/network'
-import { type Address, ClusterClient, Connection } from '@streambus/wire-client'
-import { addressOf, nameOf } from './machine.ts'
+import { type Address, ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
 
 /** A response may still arrive after this timeout. */
 const REQUEST_TIMEOUT_MS = 2_000
@@ -11,7 +10,7 @@ export interface ClientOptions {
   readonly id: number
   readonly clock: Clock
   readonly sockets: Sockets
-  readonly brokers: readonly number[]
+  readonly bootstrap: readonly string[]
 }
 
 /** Clients connect to the inter-broker listener, where the same requests reach the same handlers. */
@@ -28,11 +27,10 @@ export function dialerOf(id: number, sockets: Sockets): (address: Address) => Pr
   return async ({ host, port }) => (await connectToPeer(`${host}:${port}`, hello, sockets)).socket
 }
 
-export function openClient({ id, clock, sockets, brokers }: ClientOptions): ClusterClient {
+export function openClient({ id, clock, sockets, bootstrap }: ClientOptions): ClusterClient {
   const dial = dialerOf(id, sockets)
-  const port = Number(addressOf(0).split(':')[1])
   return new ClusterClient({
-    bootstrap: brokers.map(broker => ({ host: nameOf(broker), port })),
+    bootstrap: parseBootstrap(bootstrap.join()),
     clock,
     open: address =>
       Connection.open({

@@ -2,10 +2,10 @@
 import { createRequire } from 'node:module'
 import { PassThrough, Readable } from 'node:stream'
 import { expect, test } from 'vitest'
-import { addressOf } from './machine.ts'
 import { createPartition, startServing, valuesOf } from './partition-script.ts'
 import { clusterElect, Sink } from './parts.ts'
 import type * as simulation from './sim-cluster.ts'
+import { addressOf } from './world.ts'
 
 const { SimCluster } = createRequire(import.meta.url)('./sim-cluster.ts') as typeof simulation
 

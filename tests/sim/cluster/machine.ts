@@ -10,9 +10,12 @@ import type { SimStore } from '../kit/sim-store.ts'
 import type { SimTcp } from '../kit/tcp.ts'
 import type { Timeline } from '../kit/timeline.ts'
 import type { Trace } from '../trace.ts'
+import { dialerOf } from './client.ts'
 import type { RunningSubsystems } from './parts.ts'
+import { addressOf, nameOf, remoteNameOf, type World } from './world.ts'
 
-const PORT = 9_000
+export { nameOf }
+
 const RESTART_MS = 2_000
 export const LOG_DIR = '/data'
 
@@ -31,7 +34,9 @@ export interface MachineOptions {
   readonly id: number
   readonly rack?: string | undefined
   readonly timeline: Timeline
-  readonly trace: Trace
+  readonly trace: Pick<Trace, 'add'>
+  readonly world: World
+  readonly port: number
   readonly random: Random
   readonly tcp: SimTcp
   readonly store: SimStore
@@ -51,14 +56,6 @@ interface OpenFault {
 
 /** The contents of a disk by path; null for a directory. */
 export type DiskCopy = ReadonlyMap<string, Buffer | null>
-
-export function nameOf(id: number): string {
-  return `n${id}`
-}
-
-export function addressOf(id: number): string {
-  return `${nameOf(id)}:${PORT}`
-}
 
 export class Machine {
   readonly id: number
@@ -117,6 +114,7 @@ export class Machine {
     const { timeline, random, tcp } = this.#options
     const life = new ProcessClock(timeline)
     tcp.powered(nameOf(this.id))
+    for (const other of this.#otherNetworks()) other.powered(remoteNameOf(this.id))
     this.#trace('starts')
     this.#process = life
     this.hasDiskErrors = this.#openFault !== null || this.isHanging || this.#disk.isNearlyFull
@@ -124,13 +122,13 @@ export class Machine {
   }
 
   async #run(life: ProcessClock, prng: Random): Promise<void> {
-    const { timeline, tcp, seeds, rack, onAlarm } = this.#options
+    const { timeline, tcp, world, rack, onAlarm } = this.#options
     const settings = { ...this.#options.settings, ...(rack !== undefined && { 'broker.rack': rack }) }
     const name = nameOf(this.id)
     const log = this.#createLog(life)
     const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }
     try {
-      const config = await identified(await configOf(this.id, seeds(), settings), { ...common, log: () => log })
+      const config = await identified(await configOf({ ...this.#options, settings }), { ...common, log: () => log })
       const broker = new Broker({
         ...common,
         config,
@@ -139,6 +137,7 @@ export class Machine {
         version: '0.0.0-sim',
         compaction: inlineRunner(this.#disk, life),
         openStore: async (url, options) => this.#options.store.open(url, options, life),
+        dialSource: dialerOf(this.id, world.socketsOf(remoteNameOf(this.id), life)),
         onFatal: error => this.#exit(life, `exits: ${error.message}`),
         onLeft: () => {
           if (!this.isLeaving) onAlarm(`${name} left the cluster unasked`)
@@ -239,6 +238,7 @@ export class Machine {
     if (how === 'power') this.#disk.crash({ choice: { kind: 'random', index: random.u32() } })
     else this.#disk.kill()
     tcp.ended(nameOf(this.id), life, how)
+    for (const other of this.#otherNetworks()) other.ended(remoteNameOf(this.id), life, how)
   }
 
   /** Starts a graceful shutdown, as SIGTERM does. */
@@ -276,6 +276,10 @@ export class Machine {
     Object.assign(running.cluster, {
       register: (own: Parameters<typeof register>[0]) => register({ ...own, maxVersion })
     })
+  }
+
+  #otherNetworks(): SimTcp[] {
+    return this.#options.world.networks.filter(each => each !== this.#options.tcp)
   }
 
   #newDisk(): TimedDisk {
@@ -331,17 +335,19 @@ const CONFIGS = new Map<string, Config>()
 const CONFIGS_MAX = 1_000
 
 /** Clients connect through the simulated inter-broker listener, so that no real port is opened. */
-async function configOf(id: number, seeds: readonly number[], settings: MachineOptions['settings']): Promise<Config> {
+async function configOf({ id, port, seeds, settings }: MachineOptions): Promise<Config> {
   const flags = {
     ...SETTINGS,
     'node.id': String(id),
-    'cluster.listener': addressOf(id),
-    'cluster.join': seeds.map(addressOf).join(','),
+    'cluster.listener': addressOf(id, port),
+    'cluster.join': seeds()
+      .map(seed => addressOf(seed, port))
+      .join(','),
     ...settings
   }
   const key = JSON.stringify(flags)
   const config = CONFIGS.get(key) ?? (await loadConfig({ flags }))
   if (CONFIGS.size >= CONFIGS_MAX) CONFIGS.clear()
   CONFIGS.set(key, config)
-  return { ...config, listeners: [], protocols: [], advertised: [{ host: nameOf(id), port: PORT }] }
+  return { ...config, listeners: [], protocols: [], advertised: [{ host: nameOf(id), port }] }
 }

@@ -11,10 +11,5 @@ export async function withSimCluster(
   script: (cluster: simulation.SimCluster) => Promise<void>
 ): Promise<void> {
   const cluster = new SimCluster(options)
-  try {
-    await cluster.run(script)
-  } catch (error) {
-    if (error instanceof Error) error.message += `\n${cluster.trace.lines().join('\n')}`
-    throw error
-  }
+  await cluster.world.withTrace(cluster.run(script))
 }

@@ -1,25 +1,28 @@
 // Whole brokers on simulated disks, clocks and network, driven by an async script. Time passes while the script waits.
 import { Readable, Writable } from 'node:stream'
+import type { ApiSchema, Input } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { Connection } from '@streambus/wire-client'
 import { Admin } from '../../safety/admin.ts'
 import { applyDamage, type Damage, describeDamage, type Target, targetsIn } from '../../safety/damage.ts'
 import { initProducerId, produce } from '../../safety/producers.ts'
 import { type ReplicaView, readReplica } from '../../safety/read-replica.ts'
 import { type PartitionRef, retrying, type Session } from '../../safety/session.ts'
 import type { MetadataImage, PartitionImage } from '../broker-parts.ts'
-import { EventLoop } from '../kit/event-loop.ts'
+import type { EventLoop } from '../kit/event-loop.ts'
 import { SimNetwork, uniformLatency } from '../kit/network.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import { Random } from '../kit/random.ts'
 import { SimStore } from '../kit/sim-store.ts'
 import { SimTcp } from '../kit/tcp.ts'
-import { Timeline } from '../kit/timeline.ts'
+import type { Timeline } from '../kit/timeline.ts'
 import { holds, Violation } from '../kit/violation.ts'
-import { Trace } from '../trace.ts'
+import type { TraceView } from '../trace.ts'
 import { dialerOf, openClient } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
-import { addressOf, Machine, type MachineOptions, nameOf } from './machine.ts'
+import { Machine, type MachineOptions, nameOf } from './machine.ts'
 import { type Body, clusterLeave, type RunningSubsystems, Sink } from './parts.ts'
+import { addressOf, World, type WorldOptions } from './world.ts'
 
 /** Longer than `replica.lag.time.max.ms`. */
 export const HEAL_MS_MAX = 45_000
@@ -37,25 +40,24 @@ export interface ClientProcess extends Session {
   readonly end: (how: 'kill' | 'power') => void
 }
 
-export interface SimClusterOptions {
+export interface SimClusterOptions extends WorldOptions {
+  /** Distinguishes the clusters of one world, in the trace and in their random choices. */
+  readonly name?: string
   /** The number of brokers. Their ids start at 1. */
   readonly brokers: number
   /** The rack of each broker, including those that join later, as one letter per broker id. */
   readonly racks?: string
-  readonly seed?: number
-  readonly wallStartMs?: number
   readonly settings?: Readonly<Record<string, string>>
   /** Upper bounds of the latency of the network and of an fsync. Default: 1. */
   readonly delayMsMax?: number
   readonly diskMsMax?: number
   /** The operating system whose file system rules the disks follow. */
   readonly platform?: MachineOptions['platform']
-  /** How many lines of the trace are kept. */
-  readonly linesMax?: number
 }
 
 export class SimCluster {
-  readonly trace: Trace
+  readonly world: World
+  readonly trace: TraceView
   readonly seed: number
   readonly random: Random
   readonly loop: EventLoop
@@ -69,8 +71,8 @@ export class SimCluster {
   diskMsMax: number
   readonly #options: SimClusterOptions
   readonly #timeline: Timeline
-  readonly #session: Session
-  #clientCount = 0
+  readonly #session: ClientProcess
+  readonly #port: number
   #lastId = 0
   #latestMetadata: {
     readonly index: number
@@ -78,21 +80,22 @@ export class SimCluster {
     readonly quorum: RunningSubsystems['quorum']
   } | null = null
 
-  constructor(options: SimClusterOptions) {
-    const { seed = 1, delayMsMax = 1, diskMsMax = 1, linesMax = 80 } = options
+  constructor(options: SimClusterOptions, world = new World(options)) {
+    const { seed = 1, delayMsMax = 1, diskMsMax = 1, name } = options
+    const { timeline, trace } = world
+    this.world = world
     this.#options = options
     this.seed = seed
-    this.random = new Random(seed)
+    this.random = name === undefined ? new Random(seed) : new Random(seed).fork(name)
     this.diskMsMax = diskMsMax
-    const timeline = new Timeline(this.random.fork('ties'))
-    timeline.wallStartMs = options.wallStartMs ?? timeline.wallStartMs
     this.#timeline = timeline
-    this.trace = new Trace(timeline, linesMax)
+    this.trace = name === undefined ? trace : trace.prefixed(name)
     this.tcp = new SimTcp(
       new SimNetwork({ timeline, random: this.random.fork('network'), faults: uniformLatency(delayMsMax) })
     )
     this.store = new SimStore(new ProcessClock(timeline))
-    this.loop = new EventLoop(timeline)
+    this.#port = world.addNetwork(this.tcp)
+    this.loop = world.loop
     this.loop.afterEach(() => this.#afterEvent())
     for (let count = 0; count < options.brokers; count++) this.addMachine()
     this.#session = this.session()
@@ -109,6 +112,11 @@ export class SimCluster {
 
   get ids(): number[] {
     return [...this.machines.keys()]
+  }
+
+  /** The addresses of the brokers that are not leaving. */
+  get bootstrap(): string[] {
+    return this.ids.filter(id => !this.machine(id).isLeaving).map(id => addressOf(id, this.#port))
   }
 
   /** The most recent metadata that any broker has had. */
@@ -179,6 +187,8 @@ export class SimCluster {
       rack: this.#options.racks?.[id - 1],
       timeline: this.#timeline,
       trace: this.trace,
+      world: this.world,
+      port: this.#port,
       random: this.random.fork(`machine ${id}`),
       tcp: this.tcp,
       store: this.store,
@@ -294,7 +304,7 @@ export class SimCluster {
 
   /** A client with connections of its own. */
   session(): ClientProcess {
-    const id = this.#clientCount++
+    const id = this.world.clientCount++
     const clock = this.newProcess()
     const name = `client ${id}`
     const sockets = this.tcp.socketsOf(name, clock)
@@ -306,8 +316,18 @@ export class SimCluster {
       clock.isOver = true
       this.tcp.ended(name, clock, how)
     }
-    const client = openClient({ id, clock, sockets, brokers })
+    const client = openClient({ id, clock, sockets, bootstrap: brokers.map(each => addressOf(each, this.#port)) })
     return { name, client, clock, random: this.random.fork(name), dial: dialerOf(id, sockets), end }
+  }
+
+  /** Sends one request on a new connection, by default to the first broker that serves clients. Does not retry. */
+  async send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>, id?: number): Promise<Res> {
+    const serves = (each: number): boolean =>
+      this.machine(each).isServing && this.machine(each).life?.isPaused === false
+    const address = { host: nameOf(id ?? this.ids.find(serves) ?? 1), port: this.#port }
+    const { clock, dial } = this.#session
+    const connection = await Connection.open({ address, clock, clientId: 'script', dial: () => dial(address) })
+    return connection.send(api, body).finally(() => connection.destroy())
   }
 
   /** Writes one idempotent batch with acks=all, retrying until it is acknowledged. Resolves with its base offset. */
@@ -338,17 +358,16 @@ export class SimCluster {
     own: Options,
     clock = this.newProcess()
   ): Promise<boolean> {
-    const client = this.#clientCount++
+    const client = this.world.clientCount++
     const write = (line: Buffer, _: unknown, done: () => void): void => {
       this.trace.add(`${command.name}: ${line.toString().trim()}`)
       done()
     }
     const output = new Sink(new Writable({ write }))
-    const dial = dialerOf(client, this.tcp.socketsOf(`client ${client}`, clock))
+    const dial = dialerOf(client, this.world.socketsOf(`client ${client}`, clock))
     const streams = { stdin: new Readable(), stdout: output, stderr: output }
     const io = { ...streams, env: {}, clock, dial, onInterrupt: () => () => {} }
-    const bootstrap = this.ids.filter(id => !this.machine(id).isLeaving).map(addressOf)
-    const options = { bootstrap: bootstrap.join(), timeout: 2_000, yes: true, json: true, ...own }
+    const options = { bootstrap: this.bootstrap.join(), timeout: 2_000, yes: true, json: true, ...own }
     const exitCode = await command({ io, args, options }).catch((error: Error) => {
       if (error instanceof TypeError) throw error
       this.trace.add(`${command.name} fails: ${error.message}`)

@@ -33,6 +33,8 @@ export class SimTcp {
   readonly #connections = new Set<Connection>()
   /** Firewall rules, as `from>to`. */
   readonly blocked = new Set<string>()
+  /** Hosts whose connections drop all packets. `unblock` does not affect them. */
+  readonly blockedHosts = new Set<string>()
   /** For each slow machine, the bytes per second of each of its connections to other brokers. */
   readonly slowLinks = new Map<string, number>()
   /** For each `from>to` direction, the number of client writes after which a new connection stalls. */
@@ -109,7 +111,9 @@ export class SimTcp {
     this.#sockets.add(client)
     let connection: Connection | null = null
     const isStalled = (): boolean =>
-      connection?.isStalled === true || (this.blocked.size > 0 && this.blocked.has(`${machine}>${host}`))
+      connection?.isStalled === true ||
+      this.blockedHosts.has(machine) ||
+      (this.blocked.size > 0 && this.blocked.has(`${machine}>${host}`))
     const toClient = this.#stream({ from: host, to: machine, isStalled }, client)
     const onSyn = (): void => {
       // The kernel does not retransmit the SYN of a process that has ended.

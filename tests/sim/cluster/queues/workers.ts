@@ -7,9 +7,9 @@ import type { Group } from '../../../queues/groups.ts'
 import { attempt, type WorkerContext, work } from '../../../queues/handler.ts'
 import type { JobData } from '../../../queues/jobs.ts'
 import { Violation } from '../../kit/violation.ts'
-import { addressOf } from '../machine.ts'
 import { RUNTIME } from '../parts.ts'
 import type { ClientProcess, SimCluster } from '../sim-cluster.ts'
+import { addressOf } from '../world.ts'
 import { NaiveWorker } from './naive-worker.ts'
 
 export class Worker {
@@ -81,7 +81,7 @@ function dataOf(value: string | Buffer | null): JobData {
 /** A `streambus/queue` on the clock and network of a simulated process. */
 export function queueOf({ ids, trace }: SimCluster, process: ClientProcess, { id, topic }: Group): Queue<JobData> {
   const options = {
-    bootstrap: ids.map(addressOf),
+    bootstrap: ids.map(id => addressOf(id)),
     group: id,
     onError: (error: Error) => trace.add(`${process.name}: ${error.message}`),
     [RUNTIME]: { clock: process.clock, prng: process.random, dial: dialOf(process) }
@@ -92,7 +92,7 @@ export function queueOf({ ids, trace }: SimCluster, process: ClientProcess, { id
 /** A client with the default timeouts. */
 export function clientOf(process: ClientProcess, ids: readonly number[]): ClusterClient {
   const { name: clientId, clock } = process
-  return createClient({ bootstrap: ids.map(addressOf).join(), clientId, clock, dial: dialOf(process) })
+  return createClient({ bootstrap: ids.map(id => addressOf(id)).join(), clientId, clock, dial: dialOf(process) })
 }
 
 /** Connections fail with WireError, as real ones do. */
