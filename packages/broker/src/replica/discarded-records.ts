@@ -1,4 +1,4 @@
-// Saves the records that a replica must truncate after an unclean election. They may have been acknowledged.
+// Saves the records that a replica must truncate after an unclean election or a rewind. They may have been acknowledged.
 
 import { type Disk, DiskError, makeDurableDirectory, replaceWhole } from '@streambus/base'
 import { readBaseOffset } from '@streambus/protocol/records'
@@ -38,9 +38,10 @@ export class DiscardedRecords {
   readonly #replica: Replica
   #nextOffset: number
 
-  constructor(disk: Disk, replica: Replica, fromOffset: number) {
+  /** `leaderEpoch`: the leader epoch that began without these records. */
+  constructor(disk: Disk, replica: Replica, fromOffset: number, leaderEpoch = replica.uncleanEpoch) {
     // An interrupted copy is overwritten by the next attempt.
-    this.path = discardedPath(replica.log.directory, replica.topicId, replica.uncleanEpoch, fromOffset)
+    this.path = discardedPath(replica.log.directory, replica.topicId, leaderEpoch, fromOffset)
     this.fromOffset = fromOffset
     this.#disk = disk
     this.#replica = replica

@@ -2,7 +2,7 @@
 
 import { assert, DiskError, mark } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
-import { isUnreadable } from '@streambus/storage-log'
+import { isUnreadable, LogCorrupt } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import type { NotLeaderError } from './commit-queue.ts'
@@ -12,6 +12,7 @@ import type { IsrHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
+import { pendingRewind, type RewindableReplica, type RewindHost, rewindSteps } from './rewinds.ts'
 
 /** The replication interface that partitions use. */
 export interface ReplicationHost extends IsrHost {
@@ -21,8 +22,7 @@ export interface ReplicationHost extends IsrHost {
   unfollow(replica: Replica): void
 }
 
-export interface HostedPartition {
-  readonly replica: Replica
+export interface HostedPartition extends RewindableReplica {
   /** The leader state, or null if this broker is not the leader. */
   leadership: Leadership | null
   /** The epoch of the leader that the replica follows, or −1 if it is not a follower. */
@@ -58,6 +58,7 @@ export function applyRole(
   const { replica } = partition
   const { leader, leaderEpoch } = roles
   const isLeader = leader === nodeId
+  partition.appliedEpoch = leaderEpoch
   replica.updateRoles(roles, nodeId)
   if (isLeader) replica.resetRepairState()
   let markers: readonly EndMarker[] = []
@@ -81,6 +82,31 @@ export function applyRole(
   else if (isLeader) partition.leadership?.update(roles, replication)
   else if (isFollower) replication.follow(replica, leader, leaderEpoch)
   if (partition.leadership !== null) appendMissedMarkers(partition.leadership, markers)
+}
+
+/** Ends the replica's role and truncates its log, if a rewind requires that. Throws DiskError or LogCorrupt. */
+export function* applyRewind(
+  partition: HostedPartition,
+  topic: TopicImage,
+  host: RoleHost & RewindHost
+): Generator<void, void> {
+  const rewind = pendingRewind(partition, topic, host.nodeId)
+  if (rewind === null) return
+  partition.leadership?.end('NOT_LEADER_OR_FOLLOWER')
+  partition.leadership = null
+  partition.followedEpoch = -1
+  endFollowerReader(partition, 'NOT_LEADER_OR_FOLLOWER')
+  host.replication?.unfollow(partition.replica)
+  yield* rewindSteps(partition.replica, rewind, host)
+}
+
+/** Like `applyRewind`, but ignores a failure. The caller then repeats the rewind, and takes the replica offline. */
+export function* tryRewind(...args: Parameters<typeof applyRewind>): Generator<void, void> {
+  try {
+    yield* applyRewind(...args)
+  } catch (error) {
+    if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
+  }
 }
 
 /** Moves a new leader's log start to `offset`. Another replica deleted the earlier records, so they are committed. */
@@ -188,4 +214,20 @@ export interface TopicEntry {
   readonly partitions: (HostedPartition | null | undefined)[]
   /** The number of partitions of the topic in the whole cluster. */
   partitionCount: number
+}
+
+/** Implements `ReplicaManager.leader` for one topic. */
+export function leaderIn(
+  { partitions, partitionCount }: TopicEntry,
+  index: number,
+  epoch: number
+): Leadership | NotLeaderError {
+  const hosted = partitions[index]
+  if (hosted === undefined)
+    return index >= 0 && index < partitionCount ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION'
+  if (hosted === null) return 'KAFKA_STORAGE_ERROR'
+  const { leadership } = hosted
+  if (leadership === null) return 'NOT_LEADER_OR_FOLLOWER'
+  if (epoch < 0 || epoch === leadership.epoch) return leadership
+  return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
 }

@@ -12,12 +12,15 @@ import { nextRepairStep, type RepairStep } from './corruption.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import { FollowerReader } from './follower-reader.ts'
 import {
+  applyRewind,
   applyRole,
   endFollowerReader,
   type HostedPartition,
+  leaderIn,
   type ReplicationHost,
   type RoleHost,
-  type TopicEntry
+  type TopicEntry,
+  tryRewind
 } from './hosted-partition.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
@@ -28,12 +31,14 @@ import type { Replica } from './replica.ts'
 import { type RecoverySyncs, ReplicaOpener } from './replica-opener.ts'
 import { ReplicaRemover } from './replica-remover.ts'
 import { isNeeded, RetainedReplicas, type RetainedReplicasOptions } from './retained-replicas.ts'
+import { pendingRewind, type RewindHost } from './rewinds.ts'
 import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
 
 export type { ReplicationHost }
 
 export interface ReplicaManagerOptions
   extends RetainedReplicasOptions,
+    Pick<RewindHost, 'onRewound'>,
     Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
   readonly probe: PartitionProbe
   /** A topic's effective settings. */
@@ -203,6 +208,7 @@ export class ReplicaManager {
     const entry = this.#topicsById.get(topicId)
     const hosted = entry?.partitions[index]
     if (entry?.image.partitions[index]?.leader !== -1 || hosted === undefined) return null
+    if (hosted !== null && pendingRewind(hosted, entry.image, this.#options.nodeId) !== null) return null
     if (hosted !== null)
       return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
     const corruptLog = this.#corruptLogs.get(partitionKey(entry, { index }))
@@ -398,8 +404,11 @@ export class ReplicaManager {
     if (settings.log.flushMs < LOG_CONFIG_DEFAULTS.flushMs) this.#topicsWithFlushMs.add(entry)
     else this.#topicsWithFlushMs.delete(entry)
     for (const partition of topic.partitions) {
-      if (this.#isClosed) return
       const { index } = partition
+      const open = entry.partitions[index]
+      // Rewind an open replica in steps, because saving its void records may take long.
+      if (topic.rewinds !== undefined && open != null && !this.#isClosed) yield* tryRewind(open, topic, this.#options)
+      if (this.#isClosed) return
       const hosted = entry.partitions[index]
       if (!partition.replicas.includes(this.#options.nodeId)) {
         if (hosted !== undefined) yield* this.#remove(entry, partition, hosted)
@@ -480,6 +489,7 @@ export class ReplicaManager {
   /** Makes the replica leader or follower. Returns null if that takes it offline. */
   #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
+      Array.from(applyRewind(hosted, entry.image, this.#options))
       applyRole(hosted, { ...image, undeletions: entry.image.undeletions }, this.#options, this.#leadersWithWaiters)
       return hosted
     } catch (error) {
@@ -572,22 +582,6 @@ export class ReplicaManager {
     this.#options.replication?.unfollow(replica)
     if (!keepsLogOpen) replica.log.closeUnclean()
   }
-}
-
-/** Implements `ReplicaManager.leader` for one topic. */
-function leaderIn(
-  { partitions, partitionCount }: TopicEntry,
-  index: number,
-  epoch: number
-): Leadership | NotLeaderError {
-  const hosted = partitions[index]
-  if (hosted === undefined)
-    return index >= 0 && index < partitionCount ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION'
-  if (hosted === null) return 'KAFKA_STORAGE_ERROR'
-  const { leadership } = hosted
-  if (leadership === null) return 'NOT_LEADER_OR_FOLLOWER'
-  if (epoch < 0 || epoch === leadership.epoch) return leadership
-  return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
 }
 
 function partitionKey({ id }: { readonly id: string }, { index }: { readonly index: number }): string {

@@ -1,7 +1,24 @@
-// Plans the rewind of a topic.
+// Plans the rewind of a topic. Each replica applies it in replica/rewinds.ts.
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 
-/** The records that start a new leader epoch in every partition, in which its log ends at most at `endOffsets`. */
-export function rewindRecords(_topic: TopicImage, _endOffsets: readonly number[]): MetadataRecord[] {
-  throw new Error('NOT BUILT')
+/**
+ * The records that start a new leader epoch in every partition, in which its log ends at most at `endOffsets`. A
+ * partition without an end offset becomes empty. Neither compaction nor tiering may have passed these offsets.
+ */
+export function rewindRecords(topic: TopicImage, endOffsets: readonly number[]): MetadataRecord[] {
+  const { id: topicId, partitions, rewinds = [] } = topic
+  const rewind = partitions.map(each => ({ leaderEpoch: each.leaderEpoch + 1, offset: endOffsets[each.index] ?? 0 }))
+  // Earlier rewinds stay, because a replica may have been offline since before them.
+  return [{ type: 'topic-rewinds', topicId, rewinds: [...rewinds, rewind] }, ...newEpochRecords(topic)]
+}
+
+/** The records that start a new leader epoch in every partition, with the same leader. */
+export function newEpochRecords({ id: topicId, partitions }: TopicImage): MetadataRecord[] {
+  return partitions.map(partition => ({
+    type: 'partition',
+    topicId,
+    ...partition,
+    leaderEpoch: partition.leaderEpoch + 1,
+    partitionEpoch: partition.partitionEpoch + 1
+  }))
 }

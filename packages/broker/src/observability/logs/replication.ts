@@ -120,7 +120,10 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
 export function quarantineLines(
   log: Log
 ): Required<
-  Pick<ReplicaManagerOptions, 'onRemoteRestart' | 'onDivergedSaved' | 'onStray' | 'onEvicted' | 'onDirectorySkipped'>
+  Pick<
+    ReplicaManagerOptions,
+    'onRemoteRestart' | 'onDivergedSaved' | 'onRewound' | 'onStray' | 'onEvicted' | 'onDirectorySkipped'
+  >
 > {
   return {
     onRemoteRestart: ({ topic, index: partition, remote }, logEndOffset) =>
@@ -134,6 +137,11 @@ export function quarantineLines(
     onDivergedSaved: ({ topic, index: partition }, fromOffset, directory) => {
       const message =
         'after an unclean election the leader discards records that its remote log may lack, and has saved a copy: delete the directory when you no longer need it'
+      log.warn(message, { event: 'records_quarantined', topic, partition, from_offset: fromOffset, directory })
+    },
+    onRewound: ({ topic, index: partition }, fromOffset, directory) => {
+      const message =
+        'after a forced failover of a mirror the replica truncates its log, and has saved a copy: delete the directory when you no longer need it'
       log.warn(message, { event: 'records_quarantined', topic, partition, from_offset: fromOffset, directory })
     },
     onEvicted: ({ name: topic, id }, directory) =>
