@@ -12,15 +12,12 @@ import {
 import {
   type CheckpointedLog,
   type EpochEnd,
-  findUnread,
   type Log,
   LogCorrupt,
   type LostRange,
   type ReadOptions,
   type ReadResult,
   type RecordCount,
-  RecordCounts,
-  type SearchedLog,
   type Unread
 } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
@@ -31,9 +28,11 @@ import { isRetentionShorter, localRetention } from './local-retention.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { tryRead } from './log-dirs/disk-failure.ts'
 import { gapEnd } from './log-gaps.ts'
+import type { PartitionCut } from './partition-cut.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
 import { ReplicaState } from './replica-state.ts'
+import { UnreadRecords } from './unread-records.ts'
 import { initialWatermark, type Watermark } from './watermark.ts'
 
 export interface ReplicaOptions {
@@ -100,9 +99,8 @@ export class Replica extends ReplicaState {
    * which would cause another upload.
    */
   #isRollPostponed = false
-  /** Cached record counts for consumer lag; null until the first count. */
-  #recordCounts: RecordCounts | null = null
-  #countsWithAborted: RecordCounts | null = null
+  #unread: UnreadRecords | null = null
+  #cut: PartitionCut | null = null
 
   constructor(options: ReplicaOptions) {
     super()
@@ -158,7 +156,7 @@ export class Replica extends ReplicaState {
     return { topic, partition, recoveryPoint, logStartOffset, ...(isSoleReplica ? null : { highWatermark }) }
   }
 
-  /** Notifies a Leadership when an fsync completes and when the log start moves. */
+  /** Notifies a Leadership when an fsync completes and when the log start or the cut moves. */
   attachLeader(onDurable: () => void, onLogStart: () => void): void {
     this.#onDurable = onDurable
     this.#onLogStart = onLogStart
@@ -179,7 +177,7 @@ export class Replica extends ReplicaState {
     if (this.#onDurable === onDurable) this.#onDurable = null
   }
 
-  /** Notifies a FollowerReader when the high watermark or the log start moves. */
+  /** Notifies a FollowerReader when the high watermark, the log start or the cut moves. */
   attachReader(onCommitted: () => void): void {
     this.#onCommitted = onCommitted
   }
@@ -198,8 +196,7 @@ export class Replica extends ReplicaState {
     this.#log = log
     this.#directory = directory
     this.#truncationCount++
-    this.#recordCounts = null
-    this.#countsWithAborted = null
+    this.#unread = null
     log.onDurable(() => this.#onDurable?.())
     if (!this.isSoleReplica) this.watchCorruption()
     // The reopened log starts later if a pending DeleteRecords request had already stored its new log start.
@@ -212,8 +209,23 @@ export class Replica extends ReplicaState {
     return this.watermark.highWatermark
   }
 
+  /** The high watermark that clients, retention and compaction see. On a standby, it stops at the stored cut. */
+  get clientHighWatermark(): number {
+    return this.#limitToCut(this.highWatermark, this.#cut?.endOffset)
+  }
+
   get lastStableOffset(): number {
-    return this.watermark.lastStableOffset(this.#log.firstUndecidedOffset)
+    return this.#limitToCut(this.watermark.lastStableOffset(this.#log.firstUndecidedOffset), this.#cut?.stableOffset)
+  }
+
+  #limitToCut(offset: number, cutOffset: number | undefined): number {
+    return cutOffset === undefined ? offset : Math.min(offset, Math.max(cutOffset, this.#log.logStartOffset))
+  }
+
+  updateCut(cut: PartitionCut | null): void {
+    const hasMoved = cut?.endOffset !== this.#cut?.endOffset || cut?.stableOffset !== this.#cut?.stableOffset
+    this.#cut = cut
+    if (hasMoved) this.#boundsMoved()
   }
 
   /** Compaction keeps the tombstones and transaction markers from this offset on: another replica may lack them. */
@@ -390,13 +402,13 @@ export class Replica extends ReplicaState {
     const { clientLogStart } = this
     this.#remote = remote
     this.#isRollPostponed = true
-    if (this.clientLogStart !== clientLogStart) this.#logStartMoved()
+    if (this.clientLogStart !== clientLogStart) this.#boundsMoved()
     this.#onDeletable()
   }
 
   /** The offset at which a consumer's read ends. */
   readableEndOffset(isolation: Isolation): number {
-    return isolation === 'committed' ? this.lastStableOffset : this.highWatermark
+    return isolation === 'committed' ? this.lastStableOffset : this.clientHighWatermark
   }
 
   updateSettings(settings: TopicSettings): void {
@@ -466,10 +478,10 @@ export class Replica extends ReplicaState {
     this.#log.restartAt(offset)
     this.watermark.truncated(offset)
     this.watermark.advance(offset, offset)
-    this.#logStartMoved()
+    this.#boundsMoved()
   }
 
-  #logStartMoved(): void {
+  #boundsMoved(): void {
     this.#onLogStart?.()
     this.#onCommitted?.()
   }
@@ -489,7 +501,7 @@ export class Replica extends ReplicaState {
   }
 
   #onRecordsDeleted(): void {
-    this.#logStartMoved()
+    this.#boundsMoved()
     // Write a second copy of the log start offset file: a replica that lost the file could be elected and serve the
     // deleted records again.
     if (!this.isSoleReplica) this.#log.copyLogStart()
@@ -512,7 +524,7 @@ export class Replica extends ReplicaState {
 
   #rollIfDue(nowMs: number): void {
     const { tiering } = this.#settings
-    if (tiering !== null) tryRead(() => this.#log.rollIfExpired(nowMs, this.highWatermark, tiering.local))
+    if (tiering !== null) tryRead(() => this.#log.rollIfExpired(nowMs, this.clientHighWatermark, tiering.local))
     this.#log.maybeRoll(nowMs)
   }
 
@@ -523,7 +535,7 @@ export class Replica extends ReplicaState {
     const offset = target()
     if (this.isClosed || this.#directory.isStalled || offset <= this.#log.logStartOffset) return
     this.#log.deleteRecordsBefore(offset)
-    this.#logStartMoved()
+    this.#boundsMoved()
     yield
   }
 
@@ -533,7 +545,7 @@ export class Replica extends ReplicaState {
 
   /** The offset below which local retention may delete. In a tiered partition, records must be uploaded first. */
   get #deletableEnd(): number {
-    const { remote, highWatermark } = this
+    const { remote, clientHighWatermark: highWatermark } = this
     if (this.#settings.tiering === null && (remote === null || remote.segments.length === 0)) return highWatermark
     return remote === null ? 0 : Math.min(highWatermark, remote.endOffset)
   }
@@ -553,7 +565,7 @@ export class Replica extends ReplicaState {
       if (!this.isSoleReplica) this.markCorrupt(error, this.#log.logEndOffset)
       return false
     } finally {
-      if (this.#log.logStartOffset !== logStartOffset) this.#logStartMoved()
+      if (this.#log.logStartOffset !== logStartOffset) this.#boundsMoved()
     }
   }
 
@@ -562,9 +574,9 @@ export class Replica extends ReplicaState {
    * valid. Null if the records cannot be read now. `withAborted`: the consumer is read_uncommitted.
    */
   findUnread(fromOffset: number, cachedResult: Unread | null, withAborted = false): Unread | null {
-    const { highWatermark: untilOffset, lastStableOffset } = this
-    const log = withAborted ? withoutAborts(this.#log) : this.#log
-    const result = tryRead(() => findUnread(log, { fromOffset, untilOffset, lastStableOffset }, cachedResult))
+    const { clientHighWatermark: untilOffset, lastStableOffset } = this
+    this.#unread ??= new UnreadRecords(this.#log)
+    const result = this.#unread.find({ fromOffset, untilOffset, lastStableOffset }, cachedResult, withAborted)
     this.#sawTransactions ||= result?.sawTransactions === true
     return result
   }
@@ -581,15 +593,7 @@ export class Replica extends ReplicaState {
    */
   countRecords(fromOffset: number, untilOffset: number, withAborted = false): RecordCount | null {
     const lastStableOffset = Math.min(this.lastStableOffset, untilOffset)
-    const counts = withAborted
-      ? (this.#countsWithAborted ??= new RecordCounts())
-      : (this.#recordCounts ??= new RecordCounts())
-    const log = withAborted ? withoutAborts(this.#log) : this.#log
-    return tryRead(() => counts.count(log, { fromOffset, untilOffset, lastStableOffset }))
+    this.#unread ??= new UnreadRecords(this.#log)
+    return this.#unread.count({ fromOffset, untilOffset, lastStableOffset }, withAborted)
   }
-}
-
-/** The log as a read_uncommitted consumer sees it: no transaction is aborted. */
-function withoutAborts(log: Log): SearchedLog {
-  return { logStartOffset: log.logStartOffset, lookUp: find => log.lookUp(find), abortedTransactions: () => [] }
 }

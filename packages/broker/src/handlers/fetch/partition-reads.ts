@@ -55,7 +55,8 @@ export class PartitionReads {
     } catch (error) {
       // While remote data is loading, respond without records. At the high watermark, return an error instead, because
       // an empty response there would imply that the client's epoch was validated.
-      if (isLoading(error) && request.fetchOffset < replica.highWatermark) return this.#withoutRecords(request, replica)
+      if (isLoading(error) && request.fetchOffset < replica.clientHighWatermark)
+        return this.#withoutRecords(request, replica)
       return emptyResponse(request, Errors[readErrorOf(error, replica, this.#services)].code, replica)
     }
   }
@@ -151,7 +152,7 @@ function emptyResponse(
   return {
     partitionIndex: partition,
     errorCode,
-    highWatermark: replica?.highWatermark ?? -1,
+    highWatermark: replica?.clientHighWatermark ?? -1,
     lastStableOffset: replica?.lastStableOffset ?? -1,
     logStartOffset: replica?.clientLogStart ?? -1,
     abortedTransactions: null,

@@ -2,5 +2,17 @@
 import { array, number, struct, type ValueOf } from '../shape.ts'
 import { groupOffsets } from './group-shapes.ts'
 
-export const topicCut = struct({ endOffsets: array(number), groups: array(groupOffsets) })
+/** The source's offsets, by partition index. A partition that is not listed had no records at the cut. */
+export const topicCut = struct({
+  startOffsets: array(number),
+  /** Every transaction that begins below this offset has its marker below the end offset. */
+  stableOffsets: array(number),
+  endOffsets: array(number),
+  groups: array(groupOffsets)
+})
 export type TopicCut = ValueOf<typeof topicCut>
+
+/** The cut of a topic that joins a standby, with logs that have no open transaction at `endOffsets`. */
+export function initialCut(endOffsets: readonly number[] = []): TopicCut {
+  return { startOffsets: [], stableOffsets: endOffsets, endOffsets, groups: [] }
+}

@@ -1,0 +1,20 @@
+// The offsets at which a standby's stored cut limits one partition. A forced failover removes the records beyond it.
+import type { MirrorFields } from '../metadata/mirror-table.ts'
+
+export interface PartitionCut {
+  /** The mirror follows the source's log start only this far, because the cut's groups may need later records. */
+  readonly startOffset: number
+  readonly stableOffset: number
+  readonly endOffset: number
+}
+
+/** Null if no cut limits the partition. */
+export function partitionCut({ mirror, cut }: MirrorFields, index: number): PartitionCut | null {
+  if (cut === undefined || mirror === undefined || mirror.state === 'promoted' || mirror.state === 'demoted')
+    return null
+  return {
+    startOffset: cut.startOffsets[index] ?? 0,
+    stableOffset: cut.stableOffsets[index] ?? 0,
+    endOffset: cut.endOffsets[index] ?? 0
+  }
+}
