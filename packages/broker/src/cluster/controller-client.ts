@@ -153,6 +153,7 @@ export class ControllerClient {
       onImage: (listener, known) => controller.onImage(listener, known),
       execute: (event, decide, errorResponse) => this.#execute(event, decide).catch(onRejected(errorResponse)),
       planUndeletion: (retained, request) => controller.planUndeletion(retained, request),
+      planPartitions: request => controller.planPartitions(request),
       applied: () => controller.applied(),
       settled: () => controller.settled()
     }

@@ -12,11 +12,12 @@ import {
   type TopicImage
 } from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
-import { mirrorFieldRecords } from '../metadata/mirror-table.ts'
+import { isActive, mirrorFieldRecords } from '../metadata/mirror-table.ts'
 import type { ConfigResource, MetadataRecord, Retention } from '../metadata/records.ts'
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
 import { collisionKey, INTERNAL_TOPICS, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
 import { randomUuid } from '../metadata/uuid.ts'
+import { initialCut } from '../rpc/mirror/cut-shapes.ts'
 import { BALANCING_VERSION } from '../rpc/table.ts'
 import { AutoCreation } from './auto-creation.ts'
 import { balanceSettingError } from './balance/settings.ts'
@@ -273,7 +274,7 @@ export class Controller {
     return this.#queue.run(
       'create_partitions',
       () => {
-        const plan = this.#planPartitions(request)
+        const plan = this.planPartitions(request)
         const isRejected = 'errorCode' in plan
         const result = isRejected ? plan : NO_ERROR
         return { records: isRejected || request.validateOnly ? [] : plan.records, respond: () => result }
@@ -360,6 +361,9 @@ export class Controller {
   #planTopic(topic: NewTopic, plannedTotals: PlannedTotals, collisions: NameCollisions): CommandPlan {
     const nameError = this.#nameError(topic.name)
     if (nameError !== null) return nameError
+    const link = topic.mirror && this.#state.mirrors.links.get(topic.mirror.link)
+    if (topic.mirror !== undefined && !isActive(link))
+      return apiError('INVALID_REQUEST', `mirror ${topic.mirror.link} has been paused, promoted or deleted`)
     const collision = collisions.problemOf(topic.name)
     if (collision !== null) return apiError('INVALID_TOPIC_EXCEPTION', collision)
     const diskSpaceProblem = this.#options.spaceProblem()
@@ -383,7 +387,7 @@ export class Controller {
       records: [
         { type: 'topic', name: topic.name, id },
         ...(restoreId === undefined ? [] : [{ type: 'topic-restore', topicId: id, restoreId } as const]),
-        ...mirrorFieldRecords(id, topic),
+        ...mirrorFieldRecords(id, { mirror: topic.mirror, cut: link?.isStandby ? initialCut() : undefined }),
         ...replicas.map((nodes, index) => this.#newPartition(id, { index, nodes, ...origin })),
         ...this.#newConfigs({ ...topic, configs }, replicas)
       ]
@@ -434,7 +438,8 @@ export class Controller {
     return this.#assignReplicas({ start, count, replicationFactor: this.replicasFor(topic.replicationFactor) })
   }
 
-  #planPartitions(request: NewPartitions): CommandPlan {
+  /** The records that add partitions, for `execute`, or the error that prevents it. */
+  planPartitions(request: Omit<NewPartitions, 'validateOnly'>): CommandPlan {
     const { name, partitionCount, assignments } = request
     const topic = this.#state.topicByName(name)
     if (topic === undefined || isHidden(topic))

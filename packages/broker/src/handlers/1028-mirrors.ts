@@ -37,7 +37,7 @@ export function mirrorHandlers({ image, mirrors: loader }: Services<'image' | 'm
       alterMirrorApi,
       'ALTER',
       (mirrors, request) => mirrors.links.alter(request),
-      error => error
+      error => ({ ...error, findings: [] })
     ),
     mirrorHandler(
       controlMirrorApi,

@@ -39,6 +39,11 @@ export function isReadOnly(topic: MirrorFields | undefined): boolean {
   return topic?.mirror !== undefined && topic.mirror.state !== 'promoted'
 }
 
+/** Whether the mirror exists and copies from its source. */
+export function isActive(link: MirrorLink | undefined): boolean {
+  return link !== undefined && !link.isPaused && !link.isPromoted
+}
+
 export function mirrorFieldOf(record: MirrorFieldRecord): MirrorFields {
   if (record.type === 'mirror-topic') return { mirror: record.mirror ?? undefined }
   return record.type === 'mirror-cut' ? { cut: record.cut ?? undefined } : { rewinds: record.rewinds }

@@ -19,7 +19,8 @@ export class Sources {
     this.#options = options
   }
 
-  clientOf({ name, bootstrap }: MirrorLink): ClusterClient {
+  clientOf({ bootstrap }: MirrorLink): ClusterClient {
+    const name = bootstrap.join()
     const { clock, dialSource } = this.#options
     const open = (address: Address): Promise<Connection> =>
       Connection.open({

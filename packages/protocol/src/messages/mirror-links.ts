@@ -23,7 +23,12 @@ const alterMirrorRequest = message({
     boolean('isStandby', { fallback: false })
   ]
 })
-const alterMirrorResponse = responseTo(alterMirrorRequest, [...RESULT])
+const alterMirrorResponse = responseTo(alterMirrorRequest, [
+  ...RESULT,
+  string('sourceClusterId', { fallback: '' }),
+  // `outcome` is copied, skipped (by design), denied (an ACL is missing at the source) or failed.
+  array('findings', [string('resource'), string('name'), string('outcome'), string('message')])
+])
 export type AlterMirrorRequest = Message<typeof alterMirrorRequest>
 export type AlterMirrorResponse = Message<typeof alterMirrorResponse>
 

@@ -1,0 +1,86 @@
+// Validates the definition of a mirror, and builds the records that store it.
+import type { AlterMirrorRequest } from '@streambus/protocol'
+import { formatAddress, parseBootstrap } from '@streambus/wire-client'
+import { patternOfSetting } from '../../config/name-pattern.ts'
+import { type ApiError, apiError } from '../../controller/command-queue.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import { errorText } from './finding.ts'
+
+/** The name of a mirror or of a credentials file. It cannot be a path. */
+export const PLAIN_NAME = /^\w[\w.-]{0,99}$/
+const NAME_RULE = 'up to 100 letters, digits, ".", "_" and "-", and does not begin with "." or "-"'
+
+/** The requested mirror, whose `sourceClusterId` is still empty. */
+export function parseDefinition(request: AlterMirrorRequest, image: MetadataImage): MirrorLink | ApiError {
+  const problem = definitionProblem(request, image)
+  if (problem !== null) return apiError('INVALID_REQUEST', problem)
+  const { name, credentials, topics, excludedTopics, groups, schemaRegistry, copiesAcls, copiesQuotas } = request
+  return {
+    name,
+    bootstrap: parseBootstrap(request.bootstrap.join()).map(formatAddress),
+    sourceClusterId: '',
+    credentials,
+    topics,
+    excludedTopics,
+    groups,
+    schemaRegistry,
+    replicationFactor: request.replicationFactor === -1 ? null : request.replicationFactor,
+    bytesPerSecond: request.bytesPerSecond === -1 ? null : request.bytesPerSecond,
+    copiesAcls,
+    copiesQuotas,
+    isStandby: request.isStandby,
+    isPaused: false,
+    isPromoted: false
+  }
+}
+
+function definitionProblem(request: AlterMirrorRequest, { brokers }: MetadataImage): string | null {
+  const { name, credentials, replicationFactor, bytesPerSecond, schemaRegistry } = request
+  if (!PLAIN_NAME.test(name)) return `the name of a mirror has ${NAME_RULE}`
+  if (credentials !== null && !PLAIN_NAME.test(credentials))
+    return `the credentials are the name of a file in mirror.credentials.dir, not a path: it has ${NAME_RULE}`
+  if (replicationFactor !== -1 && (replicationFactor < 1 || replicationFactor > brokers.size))
+    return `replication factor ${replicationFactor} is outside 1…${brokers.size}, the number of brokers`
+  if (bytesPerSecond !== -1 && bytesPerSecond < 1) return 'the throttle must be at least 1 byte per second'
+  if (request.topics === '') return 'the topic pattern is empty; .* selects all topics'
+  if ([...request.bootstrap, schemaRegistry].some(address => address?.includes('@')))
+    return 'an address must not contain a login: put the login into the credentials file'
+  if (schemaRegistry !== null && !(/^https?:\/\/[^\s?#]+$/.test(schemaRegistry) && URL.canParse(schemaRegistry)))
+    return "the source's schema registry must be an http:// or https:// URL without a query"
+  const parsers = {
+    "the source's address": () => parseBootstrap(request.bootstrap.join()),
+    'the topic pattern': () => patternOfSetting(request.topics),
+    'the pattern of excluded topics': () => patternOfSetting(request.excludedTopics ?? ''),
+    'the group pattern': () => patternOfSetting(request.groups)
+  }
+  for (const [field, parse] of Object.entries(parsers)) {
+    try {
+      parse()
+    } catch (error) {
+      return `${field} is invalid: ${errorText(error)}`
+    }
+  }
+  return null
+}
+
+export function unknownMirror(name: string): ApiError {
+  return apiError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`)
+}
+
+/** The records that create a mirror, or that replace its definition and keep its state. */
+export function definitionRecords(image: MetadataImage, link: MirrorLink, isNew: boolean): MetadataRecord[] | ApiError {
+  const { name } = link
+  const current = image.mirrors.links.get(name)
+  if (current === undefined) return isNew ? [{ type: 'mirror-link', name, link }] : unknownMirror(name)
+  if (isNew) return apiError('DUPLICATE_RESOURCE', `mirror ${name} exists: change it with \`streambus mirror alter\``)
+  if (link.isStandby !== current.isStandby)
+    return apiError('INVALID_REQUEST', 'whether a mirror is a standby cannot be changed')
+  if (link.sourceClusterId !== current.sourceClusterId) {
+    const clusters = `cluster ${link.sourceClusterId}, but mirror ${name} copies cluster ${current.sourceClusterId}`
+    return apiError('INCONSISTENT_CLUSTER_ID', `${link.bootstrap.join()} is ${clusters}`)
+  }
+  const { isPaused, isPromoted } = current
+  return [{ type: 'mirror-link', name, link: { ...current, ...link, isPaused, isPromoted } }]
+}

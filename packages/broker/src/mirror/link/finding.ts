@@ -1,0 +1,62 @@
+// The result of copying one resource of the source, or of a dry run.
+import { errorByCode } from '@streambus/protocol'
+import { BrokerError, formatAddress, WireError } from '@streambus/wire-client'
+import { isActive } from '../../metadata/mirror-table.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import { changeMetadata, type MirrorContext } from '../context.ts'
+
+export interface Finding {
+  readonly resource: 'topic' | 'setting' | 'group' | 'acl' | 'quota' | 'schema' | 'cut'
+  /** A topic, also for its settings, or '' for all resources of the type. */
+  readonly name: string
+  /** `skipped` is by design. `denied`, a missing ACL at the source, and `failed` need an operator. */
+  readonly outcome: 'copied' | 'skipped' | 'denied' | 'failed'
+  readonly message: string
+}
+
+/** One comparison of a mirror's source with this cluster. */
+export interface Pass extends MirrorContext {
+  readonly link: MirrorLink
+  readonly isDryRun: boolean
+}
+
+export function finding(
+  resource: Finding['resource'],
+  name: string,
+  outcome: Finding['outcome'],
+  message: string
+): Finding {
+  return { resource, name, outcome, message }
+}
+
+export function isDenied(error: unknown): boolean {
+  return error instanceof BrokerError && errorByCode(error.code).name.endsWith('_AUTHORIZATION_FAILED')
+}
+
+export function missingAcl(operation: string, resource: string): string {
+  return `the mirror's user needs ${operation} on ${resource} at the source`
+}
+
+/** Replaces the wire client's remedy for a refused connection, which is meant for the CLI. */
+export function errorText(error: unknown): string {
+  if (error instanceof WireError && error.failure === 'refused')
+    return `no broker of the source listens on ${formatAddress(error.address)}`
+  return error instanceof Error ? error.message : String(error)
+}
+
+export function problemsOf(findings: readonly Finding[]): MirrorProblem[] {
+  return findings
+    .filter(({ outcome }) => outcome === 'denied' || outcome === 'failed')
+    .map(({ resource, name, message }) => ({ kind: `${resource}_not_copied`, subject: name, message }))
+}
+
+/** Commits the records of `decide`, unless the pass is a dry run or its mirror has stopped. Rejects on an error. */
+export async function commit(pass: Pass, decide: Parameters<typeof changeMetadata>[1]): Promise<void> {
+  if (pass.isDryRun) return
+  const { errorCode, errorMessage } = await changeMetadata(pass, () => {
+    const current = pass.image.mirrors.links.get(pass.link.name)
+    return isActive(current) && current?.sourceClusterId === pass.link.sourceClusterId ? decide() : []
+  })
+  if (errorCode !== 0) throw new Error(errorMessage)
+}

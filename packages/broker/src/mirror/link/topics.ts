@@ -1,0 +1,199 @@
+// Creates the source's topics and partitions in this cluster, and copies their settings.
+import { isBrokerManagedTopic, readConfigs, viaAnyBroker } from '@streambus/admin'
+import { isAuthorized } from '@streambus/admin/acl'
+import { metadataApi, ZERO_UUID } from '@streambus/protocol'
+import type { TopicMetadata } from '@streambus/wire-client'
+import { patternOfSetting } from '../../config/name-pattern.ts'
+import type { NewTopic } from '../../controller/controller.ts'
+import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
+import type { MirrorLink, TopicMirror } from '../../rpc/mirror/link-shapes.ts'
+import { commit, errorText, type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { copiedSettings, settingRecords } from './topic-settings.ts'
+
+/** A command blocks the controller's event loop while it plans its topics. */
+const TOPICS_PER_COMMAND = 100
+
+export type SourceTopic = TopicMetadata & { readonly name: string }
+type ConfiguredTopic = SourceTopic & { readonly configs: ReadonlyMap<string, string> }
+
+/** Returns a function that says whether the mirror's patterns select a topic name. Throws PatternError. */
+export function topicSelector(link: Pick<MirrorLink, 'topics' | 'excludedTopics'>): (name: string) => boolean {
+  const included = patternOfSetting(link.topics)
+  const excluded = patternOfSetting(link.excludedTopics ?? '')
+  return name => !isBrokerManagedTopic(name) && included.matches(name) && !excluded.matches(name)
+}
+
+/** The source's topics that the mirror's user may describe, without internal ones. */
+export async function readSourceTopics({ source, link }: Pass): Promise<SourceTopic[]> {
+  const request = { topics: null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }
+  const { topics } = await source(link).sendToAny(metadataApi, request)
+  return topics.filter(
+    (each): each is SourceTopic => each.name !== null && !each.isInternal && each.partitions.length > 0
+  )
+}
+
+/** Returns a finding for each topic of the source that is selected or already mirrored. */
+export async function copyTopics(pass: Pass): Promise<Finding[]> {
+  const { image, link } = pass
+  const isSelected = topicSelector(link)
+  const findings: Finding[] = []
+  const missing: SourceTopic[] = []
+  for (const topic of await readSourceTopics(pass)) {
+    const local = image.topicByName(topic.name)
+    if (local?.mirror?.link !== link.name && !isSelected(topic.name)) continue
+    if (local === undefined) missing.push(topic)
+    else findings.push(await followTopic(pass, topic, local))
+  }
+  return [...findings, ...(await createTopics(pass, missing))]
+}
+
+/** Creates the mirrored topics that can be copied, and returns a finding for each of `topics`. */
+async function createTopics(pass: Pass, topics: readonly SourceTopic[]): Promise<Finding[]> {
+  const findings: Finding[] = []
+  const configured = await readCopyable(pass, topics, findings)
+  for (let start = 0; start < configured.length; start += TOPICS_PER_COMMAND) {
+    const batch = configured.slice(start, start + TOPICS_PER_COMMAND)
+    const newTopics = batch.map(topic => newTopicOf(pass, topic))
+    const results = await pass.controller.createTopics(newTopics, { validateOnly: pass.isDryRun })
+    for (const [i, result] of results.entries()) {
+      const topic = batch[i] as SourceTopic
+      // A concurrent pass may have created the topic.
+      if ('topic' in result || copyOf(pass, topic) !== undefined) findings.push(copied(topic))
+      else findings.push(finding('topic', topic.name, 'failed', `cannot create ${topic.name}: ${result.errorMessage}`))
+    }
+  }
+  return findings
+}
+
+function newTopicOf({ link, isDryRun }: Pass, { name, topicId, partitions, configs }: ConfiguredTopic): NewTopic {
+  const mirror: TopicMirror = {
+    link: link.name,
+    sourceTopicId: topicId,
+    state: 'mirroring',
+    failure: null,
+    promotion: null
+  }
+  const layout = { partitionCount: partitions.length, replicationFactor: link.replicationFactor ?? -1 }
+  return { name, ...layout, assignments: null, configs, ...(!isDryRun && { mirror }) }
+}
+
+/** Adds the source's new partitions to a topic that exists here, if it is a copy. */
+async function followTopic(pass: Pass, topic: SourceTopic, { mirror, partitions }: TopicImage): Promise<Finding> {
+  const { name } = topic
+  if (mirror?.state === 'promoted' && mirror.sourceTopicId === topic.topicId)
+    return finding('topic', name, 'skipped', 'it has been promoted')
+  if (mirror?.link !== pass.link.name) {
+    const owner = mirror === undefined || mirror.state === 'promoted' ? '' : ` and belongs to mirror ${mirror.link}`
+    return finding(
+      'topic',
+      name,
+      'failed',
+      `${name} exists in this cluster${owner}: delete it, or use --exclude-topics`
+    )
+  }
+  if (mirror.state !== 'mirroring') return finding('topic', name, 'skipped', `its state is ${mirror.state}`)
+  if (mirror.sourceTopicId !== topic.topicId) return finding('topic', name, 'skipped', 'the source has re-created it')
+  const partitionCount = topic.partitions.length
+  if (partitionCount <= partitions.length) return obstacleOf(topic) ?? copied(topic)
+  return commit(pass, () => {
+    if (partitionCount <= (copyOf(pass, topic)?.partitions.length ?? partitionCount)) return []
+    const plan = pass.controller.planPartitions({ name, partitionCount, assignments: null })
+    return 'records' in plan ? plan.records : plan
+  }).then(
+    () => copied(topic),
+    (error: unknown) => finding('topic', name, 'failed', `cannot add partitions to ${name}: ${errorText(error)}`)
+  )
+}
+
+/** Applies the source's current settings to the topics that are being copied. */
+export async function copySettings(pass: Pass): Promise<Finding[]> {
+  const findings: Finding[] = []
+  const mirrored = (await readSourceTopics(pass)).filter(topic => copyOf(pass, topic) !== undefined)
+  const plan = (topic: ConfiguredTopic): MetadataRecord[] | string => {
+    const local = copyOf(pass, topic)
+    return local === undefined ? [] : settingRecords(local, topic.configs, pass.settings())
+  }
+  const changed: ConfiguredTopic[] = []
+  for (const topic of await readSettings(pass, mirrored, findings)) {
+    const records = plan(topic)
+    if (typeof records === 'string')
+      findings.push(finding('setting', topic.name, 'failed', `cannot copy the settings of ${topic.name}: ${records}`))
+    else if (records.length > 0) changed.push(topic)
+  }
+  if (changed.length > 0)
+    await commit(pass, () => changed.map(plan).flatMap(each => (typeof each === 'string' ? [] : each)))
+  return findings
+}
+
+/** Returns the topics whose records and settings the mirror can read, and adds a finding for each other one. */
+export async function readCopyable(
+  pass: Pass,
+  topics: readonly SourceTopic[],
+  findings: Finding[]
+): Promise<ConfiguredTopic[]> {
+  for (const topic of topics) {
+    const obstacle = obstacleOf(topic)
+    if (obstacle !== null) findings.push(obstacle)
+  }
+  return readSettings(
+    pass,
+    topics.filter(topic => obstacleOf(topic) === null),
+    findings
+  )
+}
+
+async function readSettings(
+  pass: Pass,
+  topics: readonly SourceTopic[],
+  findings: Finding[]
+): Promise<ConfiguredTopic[]> {
+  if (topics.length === 0) return []
+  const errors = new Map<string, Error>()
+  const names = topics.map(({ name }) => name)
+  const settings = await readConfigs(viaAnyBroker(pass.source(pass.link)), 'topic', names, (name, error) =>
+    errors.set(name, error)
+  )
+  // DescribeConfigs has no topic ids. The retention of a re-created topic must not apply to the copy of the former one.
+  const currentIds = new Set((await readSourceTopics(pass)).map(({ topicId }) => topicId))
+  return topics
+    .filter(({ topicId }) => currentIds.has(topicId))
+    .flatMap(topic => {
+      const { name } = topic
+      const source = settings.get(name)
+      if (source === undefined) {
+        const error = errors.get(name)
+        if (isDenied(error))
+          findings.push(finding('setting', name, 'denied', missingAcl('DescribeConfigs', `topic ${name}`)))
+        else findings.push(finding('setting', name, 'failed', errorText(error)))
+        return []
+      }
+      const { configs, skipped } = copiedSettings(source, pass.settings())
+      for (const reason of skipped) findings.push(finding('setting', name, 'skipped', reason))
+      return [{ ...topic, configs }]
+    })
+}
+
+function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: SourceTopic): Finding | null {
+  if (topicId === ZERO_UUID)
+    return finding('topic', name, 'failed', `${name} has no topic id: upgrade the source to Kafka 2.8 or newer`)
+  const missing = [
+    ...(isAuthorized(operations, 'READ') ? [] : ['Read']),
+    ...(isAuthorized(operations, 'DESCRIBE_CONFIGS') ? [] : ['DescribeConfigs'])
+  ]
+  return missing.length === 0
+    ? null
+    : finding('topic', name, 'denied', missingAcl(missing.join(' and '), `topic ${name}`))
+}
+
+/** The topic into which the mirror is copying the source's topic. */
+function copyOf({ image, link }: Pass, { name, topicId }: SourceTopic): TopicImage | undefined {
+  const local = image.topicByName(name)
+  const mirror = local?.mirror
+  return mirror?.link === link.name && mirror.sourceTopicId === topicId && mirror.state === 'mirroring'
+    ? local
+    : undefined
+}
+
+function copied({ name, partitions: { length } }: SourceTopic): Finding {
+  return finding('topic', name, 'copied', length === 1 ? '1 partition' : `${length} partitions`)
+}
