@@ -1,2 +1,11 @@
+export {
+  alterMirror,
+  controlMirror,
+  describeMirror,
+  describeMirrors,
+  type MirrorChange,
+  moveMirrorGroup,
+  promoteMirror
+} from './requests.ts'
 export { type GroupResult, groupsOf, verifyGroups } from './verify-groups.ts'
 export { type Mirror, type PartitionResult, topicsOf, verifyTopics } from './verify-topics.ts'

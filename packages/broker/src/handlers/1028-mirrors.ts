@@ -49,7 +49,7 @@ export function mirrorHandlers({ image, mirrors: loader }: Services<'image' | 'm
       describeMirrorsApi,
       'DESCRIBE',
       (mirrors, request) => mirrors.status.describe(request),
-      error => error
+      error => ({ ...error, mirrors: [] })
     ),
     mirrorHandler(
       promoteMirrorApi,

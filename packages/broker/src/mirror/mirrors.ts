@@ -26,6 +26,6 @@ export function createMirrors(options: Omit<MirrorContext, 'report'>): Mirrors {
   const standby = new Standby({ ...context, copier, links, groups })
   const promoter = new Promoter({ ...context, copier, links, groups, standby })
   const reverser = new Reverser({ ...context, copier, links, groups, promoter })
-  const status = new Status({ ...context, copier, links, groups, standby, promoter })
+  const status = new Status({ ...context, copier, standby, promoter })
   return { copier, links, groups, standby, promoter, reverser, status }
 }

@@ -8,6 +8,7 @@ import { defineConsume } from './consume.ts'
 import type { Definition } from './define.ts'
 import { defineDoctor, defineTop } from './diagnostics.ts'
 import { defineGroup } from './group.ts'
+import { defineMirror } from './mirror.ts'
 import { defineProduce } from './produce.ts'
 import { defineQueues, defineRedrive } from './queues.ts'
 import { defineQuota } from './quota.ts'
@@ -45,6 +46,7 @@ export function defineAll(definition: Definition): void {
     defineVerifyAudit,
     defineVerifyMirror,
     defineBackup,
+    defineMirror,
     defineCompletion
   ]
   for (const define of defineFunctions) define(definition)

@@ -1,14 +1,60 @@
 // Message schemas of DescribeMirrors (1030), which Kafka does not have.
-import { api, type Message, message, responseTo, string } from '../schema/index.ts'
+import {
+  api,
+  array,
+  boolean,
+  fields,
+  int32,
+  int64,
+  type Message,
+  message,
+  responseTo,
+  string,
+  struct
+} from '../schema/index.ts'
 import { RESULT } from './result-fields.ts'
 
+/** A null `name` selects all mirrors. `includesBlockers` runs the checks of a promotion, which read the source. */
 const describeMirrorsRequest = message({
   name: 'DescribeMirrorsRequest',
   versions: '0',
   flexible: '0+',
-  fields: [string('name', { nullable: '0+', fallback: null })]
+  fields: [string('name', { nullable: '0+', fallback: null }), boolean('includesBlockers', { fallback: false })]
 })
-const describeMirrorsResponse = responseTo(describeMirrorsRequest, [...RESULT])
+
+const PROBLEM = fields(string('kind'), string('subject'), string('message'))
+const PROGRESS = fields(int64('offsetsLeft'), int64('bytesLeft'), int64('bytesPerSecond'), int64('lagMs'))
+
+/** The admin package's `MirrorStatus` describes the fields. A number that is unknown or not set is −1. */
+const describeMirrorsResponse = responseTo(describeMirrorsRequest, [
+  ...RESULT,
+  array('mirrors', [
+    string('name'),
+    string('state'),
+    string('sourceClusterId'),
+    struct('definition', [
+      array('bootstrap', 'string'),
+      string('credentials', { nullable: '0+' }),
+      string('topics'),
+      string('excludedTopics', { nullable: '0+' }),
+      string('groups'),
+      string('schemaRegistry', { nullable: '0+' }),
+      int32('replicationFactor'),
+      int64('bytesPerSecond'),
+      boolean('copiesAcls'),
+      boolean('copiesQuotas'),
+      boolean('isStandby')
+    ]),
+    ...PROGRESS,
+    int64('timeLeftMs'),
+    int64('cutAgeMs'),
+    array('topics', [string('name'), string('state'), int32('partitions'), ...PROGRESS]),
+    array('movedGroups', 'string'),
+    array('problems', PROBLEM),
+    array('blockers', PROBLEM, { nullable: '0+' }),
+    array('missingBrokers', 'int32')
+  ])
+])
 export type DescribeMirrorsRequest = Message<typeof describeMirrorsRequest>
 export type DescribeMirrorsResponse = Message<typeof describeMirrorsResponse>
 

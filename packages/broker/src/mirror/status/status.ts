@@ -1,39 +1,140 @@
 // Gathers the progress and the problems of mirrors from all brokers.
-
+import { encodeMirrorStatus, type MirrorStatus } from '@streambus/admin/requests'
 import type { DescribeMirrorsRequest, DescribeMirrorsResponse, Input } from '@streambus/protocol'
-import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import { apiError, NO_ERROR } from '../../controller/command-queue.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { MirrorProblem, MirrorReport } from '../../rpc/mirror/status-shapes.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
-import type { MirrorContext, MirrorPart } from '../context.ts'
+import { type MirrorContext, type MirrorPart, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
-import type { Groups } from '../groups/groups.ts'
-import type { Links } from '../link/links.ts'
 import type { Promoter } from '../promotion/promoter.ts'
 import type { Standby } from '../standby/standby.ts'
+import { Monitor } from './monitor.ts'
+import { summarize } from './summary.ts'
 
-// NOT BUILT
+/** The status is needed most while the source is down, so it does not wait for the source's client to give up. */
+const BLOCKERS_TIMEOUT_MS = 3_000
+
+interface StatusContext extends MirrorContext {
+  readonly copier: Copier
+  readonly standby: Standby
+  readonly promoter: Promoter
+}
+
+type Problems = readonly MirrorProblem[]
+
 export class Status implements MirrorPart {
-  readonly services: Partial<RpcHandlers> = {}
+  readonly services: Partial<RpcHandlers> = { mirrorReport: async link => this.#localReport(link) }
+  readonly #context: StatusContext
+  /** By mirror name and reporter. */
+  readonly #problems = new Map<string, Map<string, Problems>>()
+  readonly #monitors = new Map<string, Monitor>()
+  /** The promotion checks in progress. Concurrent requests share one, so that polling cannot overload the source. */
+  readonly #checks = new Map<string, Promise<Problems>>()
 
-  constructor(
-    _context: MirrorContext & {
-      readonly copier: Copier
-      readonly links: Links
-      readonly groups: Groups
-      readonly standby: Standby
-      readonly promoter: Promoter
+  constructor(context: StatusContext) {
+    this.#context = context
+  }
+
+  /** The last sampled status of each mirror. Empty unless this broker is the active controller. */
+  get sampled(): MirrorStatus[] {
+    return [...this.#monitors.values()].flatMap(({ status }) => status ?? [])
+  }
+
+  tick(): void {
+    const { image, clock, log, isActiveController } = this.#context
+    const { links } = image.mirrors
+    for (const table of [this.#problems, this.#monitors])
+      for (const name of table.keys()) if (!links.has(name)) table.delete(name)
+    if (!isActiveController()) return this.stop()
+    for (const name of links.keys()) {
+      const monitor =
+        this.#monitors.get(name) ??
+        new Monitor({ clock, log, read: includesBlockers => this.#read(name, includesBlockers) })
+      this.#monitors.set(name, monitor)
+      void monitor.sampleIfDue()
     }
-  ) {}
+  }
 
-  tick(): void {}
+  stop(): void {
+    this.#monitors.clear()
+  }
 
-  stop(): void {}
+  async describe({ name, includesBlockers }: DescribeMirrorsRequest): Promise<Input<DescribeMirrorsResponse>> {
+    // With stale metadata, a failed topic would look healthy, and `mirror alter` would restore an old definition.
+    if (!(await this.#context.peers.isUpToDate()))
+      return { ...apiError('NOT_CONTROLLER', 'there is no active controller'), mirrors: [] }
+    const mirrors = (await this.list(name, includesBlockers)).map(encodeMirrorStatus)
+    const isMissing = name !== null && mirrors.length === 0
+    return { ...(isMissing ? apiError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`) : NO_ERROR), mirrors }
+  }
 
-  async describe(_request: DescribeMirrorsRequest): Promise<Input<DescribeMirrorsResponse>> {
-    throw new Error('NOT BUILT')
+  /** A null `name` selects all mirrors. */
+  async list(name: string | null, includesBlockers: boolean): Promise<MirrorStatus[]> {
+    const names = name === null ? [...this.#context.image.mirrors.links.keys()].toSorted() : [name]
+    const statuses = await Promise.all(names.map(each => this.#read(each, includesBlockers)))
+    return statuses.filter(status => status !== null)
   }
 
   /** See `MirrorContext.report`. */
-  report(_link: string, _reporter: string, _problems: readonly MirrorProblem[]): void {
-    return
+  report(link: string, reporter: string, problems: Problems): void {
+    this.#problems.set(link, (this.#problems.get(link) ?? new Map<string, Problems>()).set(reporter, problems))
+  }
+
+  async #read(name: string, includesBlockers: boolean): Promise<MirrorStatus | null> {
+    const { image, copier } = this.#context
+    const link = image.mirrors.links.get(name)
+    if (link === undefined) return null
+    const topics = topicsOf(image, name)
+    const brokerIds = [...image.brokers].filter(([, broker]) => !broker.isFenced).map(([id]) => id)
+    const [progress, reports, blockers] = await Promise.all([
+      copier.progress(name),
+      Promise.all(brokerIds.map(id => this.#reportOf(id, name))),
+      includesBlockers ? this.#blockers(link) : null
+    ])
+    return summarize({
+      link,
+      topics,
+      progress,
+      reports: reports.filter(report => report !== null),
+      movedGroups: [...(image.mirrors.movedGroups.get(name)?.keys() ?? [])].toSorted(),
+      blockers,
+      missingBrokers: brokerIds.filter((_, index) => reports[index] === null)
+    })
+  }
+
+  async #reportOf(brokerId: number, link: string): Promise<MirrorReport | null> {
+    const { nodeId, peers } = this.#context
+    if (brokerId === nodeId) return this.#localReport(link)
+    return (peers.call(brokerId, 'mirrorReport', [link]) as Promise<MirrorReport>).catch(() => null)
+  }
+
+  #localReport(link: string): MirrorReport {
+    return {
+      problems: [...(this.#problems.get(link)?.values() ?? [])].flat(),
+      catchUpRate: this.#monitors.get(link)?.catchUpRate ?? null,
+      cutAgeMs: null
+    }
+  }
+
+  #blockers(link: MirrorLink): Promise<Problems> {
+    const { clock, promoter } = this.#context
+    const unchecked = (cause: string): Problems => [
+      { kind: 'unchecked', subject: '', message: `the checks did not complete: ${cause}` }
+    ]
+    const check =
+      this.#checks.get(link.name) ??
+      promoter
+        .blockers(link)
+        .catch((error: Error) => unchecked(error.message))
+        .finally(() => this.#checks.delete(link.name))
+    this.#checks.set(link.name, check)
+    const timeout = Promise.withResolvers<Problems>()
+    const timer = clock.after(BLOCKERS_TIMEOUT_MS, () =>
+      timeout.resolve(
+        unchecked('the source or a broker is slow or unreachable; `mirror promote --dry-run` waits longer')
+      )
+    )
+    return Promise.race([check, timeout.promise]).finally(() => timer.cancel())
   }
 }

@@ -1,0 +1,81 @@
+// Sends the requests that describe and change mirrors. Each function throws BrokerError if the broker rejects it.
+import { check } from '@streambus/client'
+import {
+  type AlterMirrorResponse,
+  type ApiSchema,
+  alterMirrorApi,
+  type ControlMirrorRequest,
+  type ControlMirrorResponse,
+  controlMirrorApi,
+  type DescribeMirrorsRequest,
+  describeMirrorsApi,
+  Errors,
+  type Input,
+  type MoveMirrorGroupRequest,
+  moveMirrorGroupApi,
+  type PromoteMirrorRequest,
+  type PromoteMirrorResponse,
+  promoteMirrorApi
+} from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
+import { decodeMirrorStatus, type MirrorDefinition, type MirrorStatus } from '../requests/mirror-status.ts'
+import type { ResourceResult } from '../requests/sender.ts'
+
+export interface MirrorChange extends Partial<MirrorDefinition> {
+  readonly name: string
+  readonly bootstrap: readonly string[]
+  readonly topics: string
+  readonly isNew: boolean
+  readonly validateOnly?: boolean
+}
+
+export async function describeMirrors(
+  cluster: ClusterClient,
+  request: Input<DescribeMirrorsRequest> = {}
+): Promise<MirrorStatus[]> {
+  return (await send(cluster, describeMirrorsApi, request)).mirrors.map(decodeMirrorStatus)
+}
+
+export async function describeMirror(cluster: ClusterClient, name: string): Promise<MirrorStatus> {
+  return (await describeMirrors(cluster, { name }))[0] as MirrorStatus
+}
+
+/** Creates a mirror or replaces its whole definition. */
+export function alterMirror(cluster: ClusterClient, change: MirrorChange): Promise<AlterMirrorResponse> {
+  const numbers = { replicationFactor: change.replicationFactor ?? -1, bytesPerSecond: change.bytesPerSecond ?? -1 }
+  return send(cluster, alterMirrorApi, { ...change, ...numbers })
+}
+
+export function controlMirror(
+  cluster: ClusterClient,
+  request: Input<ControlMirrorRequest>
+): Promise<ControlMirrorResponse> {
+  return send(cluster, controlMirrorApi, request)
+}
+
+export function promoteMirror(
+  cluster: ClusterClient,
+  request: Input<PromoteMirrorRequest>
+): Promise<PromoteMirrorResponse> {
+  return send(cluster, promoteMirrorApi, request)
+}
+
+export async function moveMirrorGroup(cluster: ClusterClient, request: Input<MoveMirrorGroupRequest>): Promise<void> {
+  await send(cluster, moveMirrorGroupApi, request)
+}
+
+async function send<Req, Res extends ResourceResult>(
+  cluster: ClusterClient,
+  api: ApiSchema<Req, Res>,
+  request: Input<Req> & { readonly name?: string | null | undefined }
+): Promise<Res> {
+  const subject = request.name ? `mirror ${request.name}` : 'mirrors'
+  const result = await cluster.retry(async () => {
+    const response = await (await cluster.any()).send(api, request)
+    // Only a controller failover is retried. Other retriable codes, such as an unknown topic, are final here.
+    if (response.errorCode === Errors.NOT_CONTROLLER.code) check(subject, response)
+    return response
+  })
+  check(subject, result)
+  return result
+}

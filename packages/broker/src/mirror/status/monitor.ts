@@ -1,0 +1,64 @@
+// Samples the status of one mirror on the active controller, for the metrics, the log and the time to finish.
+import type { MirrorStatus } from '@streambus/admin/requests'
+import type { MirrorContext } from '../context.ts'
+
+const SAMPLE_INTERVAL_MS = 5_000
+/** The checks of a promotion read the source, so they run less often. */
+const BLOCKERS_INTERVAL_MS = 60_000
+/** The catch-up rate is measured over this many samples. */
+const RATE_SAMPLES = 7
+
+interface MonitorOptions extends Pick<MirrorContext, 'clock' | 'log'> {
+  readonly read: (includesBlockers: boolean) => Promise<MirrorStatus | null>
+}
+
+export class Monitor {
+  /** Null until the first sample. */
+  status: MirrorStatus | null = null
+  readonly #options: MonitorOptions
+  #samples: readonly { readonly atMs: number; readonly bytesLeft: number }[] = []
+  #sampleDueMs = 0
+  #blockersDueMs: number
+
+  constructor(options: MonitorOptions) {
+    this.#options = options
+    // The first sample does not wait for the source, so that a controller failover leaves no gap in the metrics.
+    this.#blockersDueMs = options.clock.monotonicMs() + SAMPLE_INTERVAL_MS
+  }
+
+  /** How fast the bytes left decrease, per second. */
+  get catchUpRate(): number | null {
+    const [first, last] = [this.#samples[0], this.#samples.at(-1)]
+    if (first === undefined || last === undefined || first === last) return null
+    return ((first.bytesLeft - last.bytesLeft) / (last.atMs - first.atMs)) * 1000
+  }
+
+  async sampleIfDue(): Promise<void> {
+    const { clock, read } = this.#options
+    const atMs = clock.monotonicMs()
+    if (atMs < this.#sampleDueMs) return
+    this.#sampleDueMs = Number.POSITIVE_INFINITY
+    const includesBlockers = atMs >= this.#blockersDueMs
+    if (includesBlockers) this.#blockersDueMs = atMs + BLOCKERS_INTERVAL_MS
+    const status = await read(includesBlockers)
+    this.#sampleDueMs = atMs + SAMPLE_INTERVAL_MS
+    if (status === null) return
+    const { bytesLeft, state } = status
+    this.#samples =
+      bytesLeft === null || state === 'paused' ? [] : [...this.#samples, { atMs, bytesLeft }].slice(-RATE_SAMPLES)
+    this.#logChanges(status)
+    this.status = { ...status, blockers: status.blockers ?? this.status?.blockers ?? null }
+  }
+
+  /** Logs one line for each kind of problem, because an outage of the source affects every topic. */
+  #logChanges({ name: mirror, problems }: MirrorStatus): void {
+    const { log } = this.#options
+    const earlierKinds = new Set(this.status?.problems.map(({ kind }) => kind))
+    for (const [reason, [first]] of Map.groupBy(problems, ({ kind }) => kind)) {
+      if (earlierKinds.delete(reason) || first === undefined) continue
+      log.warn(first.message, { event: 'mirror_problem', mirror, reason, subject: first.subject })
+    }
+    for (const reason of earlierKinds)
+      log.info('a problem of the mirror has ended', { event: 'mirror_problem_ended', mirror, reason })
+  }
+}

@@ -1,0 +1,41 @@
+// `streambus mirror pause`, `resume`, `recopy`, `delete` and `move-group`.
+import { printable } from '@streambus/admin/format'
+import { controlMirror, describeMirror, moveMirrorGroup } from '@streambus/admin/mirror'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { nameList } from '../output/mirror-problems.ts'
+import { printResult } from '../output/table.ts'
+import { confirmChange } from '../prompt.ts'
+
+type ConfirmedCall = Call<{ readonly yes?: boolean }>
+
+export const mirrorPause = (call: Call): Promise<number> => control(call, 'pause', 'is paused')
+export const mirrorResume = (call: Call): Promise<number> => control(call, 'resume', 'has resumed')
+
+export async function mirrorRecopy(call: ConfirmedCall): Promise<number> {
+  const topics = call.args.slice(1).join(', ')
+  const question = `delete ${topics} in this cluster, including records that the source no longer has, and copy again?`
+  return (await confirmChange(call, question)) ? control(call, 'recopy', `copies ${topics} again`) : ExitCode.failure
+}
+
+export async function mirrorDelete(call: ConfirmedCall): Promise<number> {
+  const { name, topics } = await withCluster(call, cluster => describeMirror(cluster, call.args[0] as string))
+  const readOnly = topics.filter(({ state }) => state !== 'promoted').map(topic => topic.name)
+  const note = readOnly.length === 0 ? '' : ` (these topics stay read-only: ${nameList(readOnly)})`
+  if (!(await confirmChange(call, `delete mirror ${name}${note}?`, 'deleted'))) return ExitCode.failure
+  return control(call, 'delete', `is deleted${note}`)
+}
+
+export async function mirrorMoveGroup(call: Call<{ readonly force?: boolean }>): Promise<number> {
+  const [name, groupId] = call.args as [string, string]
+  await withCluster(call, cluster => moveMirrorGroup(cluster, { name, groupId, isForced: call.options.force === true }))
+  return printResult(call, { name, groupId }, `group ${printable(groupId)} has moved to this cluster`)
+}
+
+async function control(call: Call, action: string, outcome: string): Promise<number> {
+  const [name = '', ...topics] = call.args
+  const request = { name, action, topics: topics.length === 0 ? null : topics }
+  await withCluster(call, cluster => controlMirror(cluster, request))
+  return printResult(call, request, `mirror ${name} ${outcome}`)
+}

@@ -1,0 +1,73 @@
+// `streambus mirror status`: the progress and problems of mirrors, and what blocks their promotion.
+import { formatBytes, formatCount, formatDuration, partialNotice, UNKNOWN } from '@streambus/admin/format'
+import { describeMirrors } from '@streambus/admin/mirror'
+import type { MirrorStatus } from '@streambus/admin/requests'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { nameList, printProblems } from '../output/mirror-problems.ts'
+import { printFields, printJson, printTable } from '../output/table.ts'
+import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
+import type { Sink } from '../sink.ts'
+
+export async function mirrorStatus(call: Call<WatchOptions>): Promise<number> {
+  const { io, args, options } = call
+  const request = { name: args[0] ?? null, includesBlockers: true }
+  if (isWatching(call)) {
+    return watchCluster(call, 'mirrors', async cluster => {
+      const current = await describeMirrors(cluster, request)
+      return printedLines(io.stdout, sink => printMirrors(sink, current))
+    })
+  }
+  const mirrors = await withCluster(call, cluster => describeMirrors(cluster, request))
+  if (options.json) printJson(io.stdout, request.name === null ? mirrors : mirrors[0])
+  else printMirrors(io.stdout, mirrors)
+  const isHealthy = mirrors.every(({ problems, missingBrokers }) => problems.length + missingBrokers.length === 0)
+  return isHealthy ? ExitCode.ok : ExitCode.failure
+}
+
+function printMirrors(sink: Sink, mirrors: readonly MirrorStatus[]): void {
+  if (mirrors.length === 0) sink.line('this cluster has no mirrors; `streambus mirror create` starts one')
+  for (const [index, mirror] of mirrors.entries()) {
+    if (index > 0) sink.line('')
+    printFields(sink, fieldsOf(mirror))
+    for (const line of partialNotice(mirror.missingBrokers)) sink.line(line)
+    printProblems(sink, 'Problems', mirror.problems)
+    printProblems(sink, 'Promotion is blocked by', mirror.blockers ?? [])
+    sink.line('')
+    printTable(sink, mirror.topics, [
+      { title: 'TOPIC', value: row => row.name, canTruncate: true },
+      { title: 'STATE', value: row => row.state },
+      { title: 'PARTITIONS', value: row => row.partitions, align: 'right', canOmit: true },
+      { title: 'OFFSETS LEFT', value: row => orUnknown(row.offsetsLeft, formatCount), align: 'right' },
+      { title: 'BYTES LEFT', value: row => orUnknown(row.bytesLeft, formatBytes), align: 'right' },
+      { title: 'LAG', value: row => orUnknown(row.lagMs, formatDuration), align: 'right' }
+    ])
+  }
+}
+
+function fieldsOf(mirror: MirrorStatus): [string, string][] {
+  const { bootstrap, topics, excludedTopics, bytesPerSecond: throttle, isStandby } = mirror.definition
+  const fields: [string, string][] = [
+    [isStandby ? 'standby' : 'mirror', mirror.name],
+    ['state', mirror.state],
+    ['source', `${bootstrap.join(', ')} (cluster ${mirror.sourceClusterId})`],
+    ['topics', excludedTopics === null ? topics : `${topics} except ${excludedTopics}`],
+    ['moved groups', nameList(mirror.movedGroups) || 'none']
+  ]
+  if (mirror.state === 'promoted') return fields
+  const rateText = (rate: number): string => `${formatBytes(rate)}/s`
+  const throttleText = throttle === null ? '' : ` (throttle ${rateText(throttle)})`
+  fields.push(
+    ['bytes left', orUnknown(mirror.bytesLeft, formatBytes)],
+    ['rate', `${orUnknown(mirror.bytesPerSecond, rateText)}${throttleText}`],
+    ['time to finish', orUnknown(mirror.timeLeftMs, formatDuration)],
+    ['lag', orUnknown(mirror.lagMs, formatDuration)]
+  )
+  if (isStandby) fields.push(['recovery point', orUnknown(mirror.cutAgeMs, ms => `${formatDuration(ms)} ago`)])
+  return [...fields, ['promotion', mirror.blockers?.length === 0 ? 'ready' : 'blocked']]
+}
+
+function orUnknown(value: number | null, format: (value: number) => string): string {
+  return value === null ? UNKNOWN : format(value)
+}
