@@ -26,6 +26,7 @@ import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import type { ProduceResult } from '../partition-access/local-access.ts'
 import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { AppendedBatch, Leadership } from '../replica/leadership.ts'
+import { mirrorRejection } from '../replica/read-only.ts'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
@@ -179,6 +180,10 @@ class ProduceCall {
     const batch = withoutTrailingBytes(records)
     const writeError = this.#validateWrite(leader, batch)
     if (writeError !== null) return this.#reject(response, writeError, leader.replica)
+
+    // Every producer retries this error. It is expected during a cut-over, so the topic's metrics do not count it.
+    const mirrorProblem = mirrorRejection(leader.replica, batch)
+    if (mirrorProblem !== null) return this.#reject(response, errorFields('NOT_ENOUGH_REPLICAS', mirrorProblem))
 
     try {
       const result = this.#customAppend?.bind(null, leader) ?? this.#append(leader, batch)

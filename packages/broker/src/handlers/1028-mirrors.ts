@@ -55,7 +55,7 @@ export function mirrorHandlers({ image, mirrors: loader }: Services<'image' | 'm
       promoteMirrorApi,
       'ALTER',
       (mirrors, request) => mirrors.promoter.promote(request),
-      error => error
+      error => ({ ...error, blockers: [], topics: [] })
     ),
     mirrorHandler(
       moveMirrorGroupApi,

@@ -22,7 +22,7 @@ export interface DeleteRecordsDependencies extends Services<'isUpToDate'> {
   readonly partitions: Pick<ReplicaManager, 'leader'>
   /** Whether the topic's `cleanup.policy` is `compact` without `delete`, which forbids DeleteRecords. */
   readonly isOnlyCompacted: (topic: string, index: number) => boolean
-  /** Whether the topic has deletion protection in this broker's metadata. */
+  /** Whether the topic has deletion protection, or is a read-only copy, in this broker's metadata. */
   readonly isProtected: (topic: string) => boolean
   readonly controller: TrimController
 }

@@ -5,6 +5,7 @@ import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { DiskError } from '@streambus/base'
 import { type ErrorName, Errors, type WriteTxnMarkersRequest, writeTxnMarkersApi } from '@streambus/protocol'
 import { AppendError } from '@streambus/storage-log'
+import { acceptsProducer } from '../replica/read-only.ts'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
@@ -42,6 +43,7 @@ async function write(
   if (producerId < 0 || producerEpoch < 0) return 'INVALID_REQUEST'
   const leader = partitions.leader(partition.topic, partition.index)
   if (typeof leader === 'string') return leader
+  if (!acceptsProducer(leader.replica, producerId)) return 'POLICY_VIOLATION'
   try {
     const producer = { producerId, producerEpoch, endsEpoch: marker.transactionVersion >= 2 }
     await transactions.markers.end(partition, { ...producer, isCommit, coordinatorEpoch, timestamp: clock.wallMs() })

@@ -1,6 +1,7 @@
 // Handles CreatePartitions v0–3: adds partitions to existing topics. `count` is the new total, which cannot decrease.
 import { type CreatePartitionsRequest, createPartitionsApi, Errors } from '@streambus/protocol'
 import { type ApiError, type Commands, PARTITIONS_PER_REQUEST_MAX } from '../controller/controller.ts'
+import { isReadOnly } from '../metadata/mirror-table.ts'
 import { invalidRequestError, QUOTA_EXCEEDED_ERROR, TOPIC_CHANGE_DENIED } from './errors.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
@@ -20,7 +21,8 @@ export function createPartitionsHandler(
     const errors = validateRequest(controller, topics)
     const errorOf = ({ name, count }: TopicRequest): ApiError | undefined => {
       const error =
-        errors.get(name) ?? (context.access.isAllowed('ALTER', 'TOPIC', name) ? undefined : TOPIC_CHANGE_DENIED)
+        errors.get(name) ??
+        (context.access.isAllowed('ALTER', 'TOPIC', name) ? readOnlyError(controller, name) : TOPIC_CHANGE_DENIED)
       const addedCount = count - (controller.image.topicByName(name)?.partitions.length ?? count)
       if (error !== undefined || validateOnly || addedCount <= 0) return error
       return context.mayChange(addedCount, context.apiVersion >= THROTTLED_SINCE) ? undefined : QUOTA_EXCEEDED_ERROR
@@ -36,6 +38,12 @@ export function createPartitionsHandler(
     const uniqueTopics = new Map(topics.map(topic => [topic.name, topic])).values()
     return { results: await mapSequentially(clock, uniqueTopics, addPartitions) }
   })
+}
+
+function readOnlyError({ image }: Commands, name: string): ApiError | undefined {
+  if (!isReadOnly(image.topicByName(name))) return undefined
+  const errorMessage = `topic ${name} is a read-only copy: add the partitions at its source, or promote it first`
+  return { errorCode: Errors.POLICY_VIOLATION.code, errorMessage }
 }
 
 /** Finds the topics that appear twice, or that exceed the request's limit on new partitions. */

@@ -3,6 +3,7 @@ import { hasDeletionProtection } from '@streambus/protocol'
 import type { TopicSettings } from '../config/topic.ts'
 import { supportsProtection } from '../controller/deletion-protection.ts'
 import { withOverrides, withoutHiddenTopics } from '../metadata/hidden-topics.ts'
+import { isReadOnly } from '../metadata/mirror-table.ts'
 import { produceHandler } from './00-produce.ts'
 import { fetchHandler } from './01-fetch.ts'
 import { listOffsetsHandler } from './02-list-offsets.ts'
@@ -128,7 +129,10 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
       ...services,
       // Stale metadata suffices while no topic can be protected. Catch up first, in case the version was raised.
       isUpToDate: async () => (await services.isUpToDate?.()) !== false || !supportsProtection(services.image),
-      isProtected: topic => hasDeletionProtection(services.image.topicByName(topic)?.configs),
+      isProtected: name => {
+        const topic = services.image.topicByName(name)
+        return hasDeletionProtection(topic?.configs) || isReadOnly(topic)
+      },
       isOnlyCompacted: (topic, index) => isOnlyCompacted(partitions.find(topic, index)?.settings)
     })
   ]

@@ -28,7 +28,7 @@ export function importedProducerId(producerId: number): number {
   return isImportedProducer(producerId) ? producerId : producerId + FIRST_IMPORTED_PRODUCER_ID
 }
 
-function isImportedProducer(producerId: number): boolean {
+export function isImportedProducer(producerId: number): boolean {
   return producerId >= FIRST_IMPORTED_PRODUCER_ID
 }
 

@@ -1,18 +1,24 @@
-// Ends the transactions that were open when a topic was deleted, once it is undeleted and has a leader again.
+// Ends the transactions that no coordinator will end: those that were open when a topic was deleted or promoted.
 import { DiskError, mark } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
 import { AppendError } from '@streambus/storage-log'
-import type { Undeletion } from '../metadata/records.ts'
+import { isHidden } from '../metadata/image.ts'
+import { isReadOnly } from '../metadata/mirror-table.ts'
+import type { TopicImage, Undeletion } from '../metadata/records.ts'
+import { isImportedProducer } from './imported-batches.ts'
 import type { Leadership } from './leadership.ts'
+import { acceptsProducer } from './read-only.ts'
 import type { Replica } from './replica.ts'
 
 /** The markers that the log has missed while its topic was deleted. Call it before the new leader epoch begins. */
-export function missedMarkers({ log, clock }: Replica, undeletions: readonly Undeletion[]): EndMarker[] {
+export function missedMarkers(replica: Replica, undeletions: readonly Undeletion[]): EndMarker[] {
+  const { log, clock } = replica
   return [...log.openTransactions()].flatMap(({ producerId, epoch: producerEpoch, ...entry }) => {
     const offset = Math.max(entry.txnFirstOffset, log.logStartOffset)
     const beganInEpoch = offset < log.logEndOffset ? log.epochOf(offset) : log.latestEpoch
     const undeletion = undeletions.find(({ leaderEpoch }) => leaderEpoch > beganInEpoch)
-    if (undeletion === undefined) return []
+    if (undeletion === undefined || !acceptsProducer(replica, producerId)) return []
+    mark('a leader ends a transaction that a topic deletion has interrupted')
     const isCommit = undeletion.commits.some(
       each => each.producerId === producerId && each.producerEpoch === producerEpoch
     )
@@ -21,11 +27,26 @@ export function missedMarkers({ log, clock }: Replica, undeletions: readonly Und
   })
 }
 
+/**
+ * Aborts the source's open transactions in a topic that no longer imports records. Every leader does so, because its
+ * predecessor's markers may be lost, even after the mirror was deleted. Throws DiskError.
+ */
+export function abortImportedTransactions(leadership: Leadership, topic: TopicImage): void {
+  if (isReadOnly(topic) || isHidden(topic)) return
+  const { log, clock } = leadership.replica
+  const markers = [...log.openTransactions()].flatMap(({ producerId, epoch, coordinatorEpoch }) => {
+    if (!isImportedProducer(producerId)) return []
+    mark('a leader aborts a transaction that a promotion has interrupted')
+    const epochs = { producerEpoch: epoch, coordinatorEpoch: Math.max(0, coordinatorEpoch) }
+    return [{ producerId, ...epochs, isCommit: false, timestamp: clock.wallMs() }]
+  })
+  appendMissedMarkers(leadership, markers)
+}
+
 /** Must precede every produce request, whose records would join the interrupted transaction. Throws DiskError. */
 export function appendMissedMarkers(leadership: Leadership, markers: readonly EndMarker[]): void {
   try {
     for (const marker of markers) {
-      mark('a leader ends a transaction that a topic deletion has interrupted')
       leadership.commitLater(leadership.appendMarker(marker))
       // The transaction is complete in its other topics, so a backup must not end before this marker.
       if (marker.isCommit) leadership.extendTakeover()

@@ -22,6 +22,7 @@ import {
   type TopicEntry,
   tryRewind
 } from './hosted-partition.ts'
+import { abortImportedTransactions } from './interrupted-transactions.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { createPartitionDirectories, type NewPartition } from './new-partitions.ts'
@@ -490,7 +491,9 @@ export class ReplicaManager {
   #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
       Array.from(applyRewind(hosted, entry.image, this.#options))
+      hosted.replica.updateMirror(entry.image, hosted.replica.clock)
       applyRole(hosted, { ...image, undeletions: entry.image.undeletions }, this.#options, this.#leadersWithWaiters)
+      if (hosted.leadership !== null) abortImportedTransactions(hosted.leadership, entry.image)
       return hosted
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error

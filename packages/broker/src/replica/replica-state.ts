@@ -1,5 +1,7 @@
 // The in-memory state of a replica and its transitions. Replica adds the operations on the log.
-import type { PartitionImage } from '../metadata/image.ts'
+import type { Clock } from '@streambus/base'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import { isReadOnly } from '../metadata/mirror-table.ts'
 import type { ReplicaRepairState } from './corruption.ts'
 
 /**
@@ -15,6 +17,8 @@ export interface ReplicaPin {
   readonly highWatermark: number
   readonly lastStableOffset: number
 }
+
+type TopicMirror = NonNullable<TopicImage['mirror']>
 
 interface RecordDeletion {
   /** The log start offset before the deletion. */
@@ -39,6 +43,8 @@ export abstract class ReplicaState {
   #lastDeletion: RecordDeletion | null = null
   #replicatedOffset = 0
   #backupPin: ReplicaPin | null = null
+  #readOnlyMirror: TopicMirror | null = null
+  #promotedAtMs: number | null = null
 
   /** No other broker has a replica of this partition. */
   get isSoleReplica(): boolean {
@@ -109,6 +115,22 @@ export abstract class ReplicaState {
 
   get pin(): ReplicaPin | null {
     return this.#backupPin
+  }
+
+  /** The mirror state that makes the topic read-only, or null if clients can write to it. */
+  get readOnlyMirror(): TopicMirror | null {
+    return this.#readOnlyMirror
+  }
+
+  /** The monotonic time at which the replica became writable, or null if it has not been promoted since startup. */
+  get promotedAtMs(): number | null {
+    return this.#promotedAtMs
+  }
+
+  updateMirror(topic: TopicImage, clock: Clock): void {
+    const mirror = isReadOnly(topic) ? (topic.mirror ?? null) : null
+    if (mirror === null && this.#readOnlyMirror !== null) this.#promotedAtMs = clock.monotonicMs()
+    this.#readOnlyMirror = mirror
   }
 
   /** Applies the partition's metadata to this replica on broker `nodeId`. */

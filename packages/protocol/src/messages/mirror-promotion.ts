@@ -13,7 +13,13 @@ const promoteMirrorRequest = message({
     boolean('validateOnly', { fallback: false })
   ]
 })
-const promoteMirrorResponse = responseTo(promoteMirrorRequest, [...RESULT])
+const promoteMirrorResponse = responseTo(promoteMirrorRequest, [
+  ...RESULT,
+  // With `validateOnly`, blockers are not an error.
+  array('blockers', [string('kind'), string('subject'), string('message')]),
+  // The selected topics after the request. A promoted topic has the source's records below `endOffsets`.
+  array('topics', [string('name'), string('state'), array('endOffsets', 'int64')])
+])
 export type PromoteMirrorRequest = Message<typeof promoteMirrorRequest>
 export type PromoteMirrorResponse = Message<typeof promoteMirrorResponse>
 

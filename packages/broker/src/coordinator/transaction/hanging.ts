@@ -1,6 +1,7 @@
 // Finds hanging transactions: those that are open in a partition but unknown to their coordinator.
 
 import type { Clock } from '@streambus/base'
+import { acceptsProducer } from '../../replica/read-only.ts'
 import type { Replica } from '../../replica/replica.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { isEnding, type Partitions, type Transaction } from './transaction.ts'
@@ -21,7 +22,7 @@ export interface HangingTransaction {
 
 /** Yields the open transactions in `partitions` that are missing from the coordinator's `transactions`. */
 export function* findHangingTransactions(
-  partitions: Iterable<Pick<Replica, 'topic' | 'index' | 'log'>>,
+  partitions: Iterable<Replica>,
   transactions: Iterable<Transaction>
 ): Generator<HangingTransaction, void> {
   const partitionsByProducer = new Map<number, Partitions>()
@@ -29,10 +30,13 @@ export function* findHangingTransactions(
     if (transaction.state === 'Ongoing' || isEnding(transaction))
       partitionsByProducer.set(transaction.producerId, transaction.partitions)
   }
-  for (const { topic, index: partition, log } of partitions) {
+  for (const replica of partitions) {
+    const { topic, index: partition, log } = replica
     for (const entry of log.openTransactions()) {
       const { producerId, epoch: producerEpoch, coordinatorEpoch, txnFirstOffset: firstOffset, lastTimestampMs } = entry
       if (partitionsByProducer.get(producerId)?.get(topic)?.has(partition) === true) continue
+      // The coordinator of a mirrored transaction is at the source.
+      if (!acceptsProducer(replica, producerId)) continue
       yield { topic, partition, producerId, producerEpoch, coordinatorEpoch, firstOffset, lastTimestampMs }
     }
   }

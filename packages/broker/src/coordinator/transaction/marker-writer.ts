@@ -4,6 +4,7 @@ import type { EndMarker } from '@streambus/protocol/records'
 import { AppendError } from '@streambus/storage-log'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { WaitFailure } from '../../replica/commit-queue.ts'
+import { acceptsProducer } from '../../replica/read-only.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { OtherBrokers } from '../../rpc/other-brokers.ts'
@@ -162,7 +163,7 @@ export class MarkerWriter {
 
   /**
    * Appends the marker to one partition, without retries. Resolves when the marker is committed, or if the partition
-   * does not exist. Rejects with AppendError, CoordinatorError or DiskError.
+   * does not exist or is read-only. Rejects with AppendError, CoordinatorError or DiskError.
    */
   async end({ topic, index }: MarkerPartition, marker: EndMarker): Promise<void> {
     const leader = this.#options.partitions.leader(topic, index)
@@ -171,6 +172,12 @@ export class MarkerWriter {
     if (typeof leader === 'string')
       throw new CoordinatorError(leader, `this broker is not the leader of ${topic}-${index}`)
     if (topic === OFFSETS_TOPIC) return this.#options.offsets.endTransaction(index, marker)
+    if (!acceptsProducer(leader.replica, marker.producerId)) {
+      // The producer has no records here, unless this broker has missed a promotion and another leader accepted some.
+      const error = await leader.confirmLeadership()
+      if (error !== null) throw new CoordinatorError(error, `this broker is not the leader of ${topic}-${index}`)
+      if (!acceptsProducer(leader.replica, marker.producerId)) return
+    }
     const appendResult = leader.appendMarker(marker)
     await new Promise<void>((resolve, reject) => {
       const onFailed = (error: WaitFailure): void =>

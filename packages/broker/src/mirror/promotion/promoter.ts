@@ -1,35 +1,159 @@
-// Makes mirrored topics writable, and then watches their source for late writes.
-
-import type { Input, PromoteMirrorRequest, PromoteMirrorResponse } from '@streambus/protocol'
+// Handles PromoteMirror. On the active controller, resumes interrupted promotions and watches for late writes.
+import { Errors, type Input, type PromoteMirrorRequest, type PromoteMirrorResponse } from '@streambus/protocol'
+import { pauseMs, type RetryPolicy, sleep } from '@streambus/wire-client'
+import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import type { MirrorContext, MirrorPart } from '../context.ts'
-import type { Copier } from '../copy/copier.ts'
-import type { Groups } from '../groups/groups.ts'
-import type { Links } from '../link/links.ts'
-import type { Standby } from '../standby/standby.ts'
+import type { MirrorPart } from '../context.ts'
+import { LateWrites } from './late-writes.ts'
+import {
+  advance,
+  beginChecked,
+  beginForced,
+  check,
+  failoverWarnings,
+  type PromotionContext,
+  type Selection,
+  selectedTopics
+} from './steps.ts'
+import { isPromoting } from './transitions.ts'
 
-// NOT BUILT
+/** How long a request waits for a promotion that has begun. After that, the promotion is reported as stalled. */
+const COMPLETION: RetryPolicy = { totalMs: 15_000, pauseMs: 20, pauseMsMax: 250 }
+const RESUME_INTERVAL_MS = 1_000
+const LATE_WRITE_INTERVAL_MS = 5_000
+
+type Outcome = ApiError & { readonly blockers?: readonly MirrorProblem[] }
+
+/** A periodic task of the active controller for one mirror. */
+interface Task {
+  readonly reporter: string
+  readonly intervalMs: number
+  readonly run: (link: MirrorLink) => Promise<readonly MirrorProblem[]>
+  /** Infinity while the task runs. */
+  dueMs: number
+}
+
 export class Promoter implements MirrorPart {
-  constructor(
-    _context: MirrorContext & {
-      readonly copier: Copier
-      readonly links: Links
-      readonly groups: Groups
-      readonly standby: Standby
+  readonly #context: PromotionContext
+  /** By mirror name. */
+  readonly #tasks = new Map<string, readonly Task[]>()
+  #isStopped = false
+
+  constructor(context: PromotionContext) {
+    this.#context = context
+  }
+
+  tick(): void {
+    const { image, clock, isActiveController, report } = this.#context
+    for (const [name, tasks] of this.#tasks) {
+      if (isActiveController() && image.mirrors.links.has(name)) continue
+      this.#tasks.delete(name)
+      for (const { reporter } of tasks) report(name, reporter, [])
     }
-  ) {}
+    if (!isActiveController()) return
+    for (const link of image.mirrors.links.values()) {
+      const tasks = this.#tasks.get(link.name) ?? this.#createTasks()
+      this.#tasks.set(link.name, tasks)
+      for (const task of tasks) if (task.dueMs <= clock.monotonicMs()) void this.#run(task, link)
+    }
+  }
 
-  tick(): void {}
+  stop(): void {
+    this.#isStopped = true
+    this.#tasks.clear()
+  }
 
-  stop(): void {}
-
-  async promote(_request: PromoteMirrorRequest): Promise<Input<PromoteMirrorResponse>> {
-    throw new Error('NOT BUILT')
+  /** Repeating a request is harmless: it skips promoted topics, and waits for those that are being promoted. */
+  async promote(request: PromoteMirrorRequest): Promise<Input<PromoteMirrorResponse>> {
+    const outcome: Outcome = (await this.#validate(request)) ?? (await this.#promote(request))
+    const { errorCode, errorMessage, blockers = [] } = outcome
+    const topics = selectedTopics(this.#context, request).map(({ name, mirror: { state, promotion } }) => {
+      return { name, state, endOffsets: promotion?.endOffsets ?? [] }
+    })
+    return { errorCode, errorMessage: errorCode === Errors.NONE.code ? null : errorMessage, blockers, topics }
   }
 
   /** What prevents a promotion of all topics now. Changes nothing. */
-  async blockers(_link: MirrorLink): Promise<readonly MirrorProblem[]> {
-    return []
+  async blockers({ name }: MirrorLink): Promise<readonly MirrorProblem[]> {
+    return (await check(this.#context, { name, topics: null }, true)).blockers
+  }
+
+  async #validate({ name, topics }: Selection): Promise<ApiError | null> {
+    const { image, peers } = this.#context
+    if (!(await peers.isUpToDate())) return apiError('REQUEST_TIMED_OUT', 'the active controller is unreachable')
+    if (!image.mirrors.links.has(name) && selectedTopics(this.#context, { name, topics: null }).length === 0)
+      return apiError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`)
+    if (topics?.length === 0) return apiError('INVALID_REQUEST', 'the list of topics is empty')
+    const unknownTopic = topics?.find(topic => image.topicByName(topic)?.mirror?.link !== name)
+    return unknownTopic === undefined
+      ? null
+      : apiError('INVALID_REQUEST', `mirror ${name} has no topic ${unknownTopic}`)
+  }
+
+  async #promote(request: PromoteMirrorRequest): Promise<Outcome> {
+    const context = this.#context
+    if (request.validateOnly) {
+      const { blockers } = await check(context, request, true)
+      return {
+        ...NO_ERROR,
+        blockers: request.isForced ? [...blockers, ...failoverWarnings(context, request)] : blockers
+      }
+    }
+    const checked = request.isForced ? null : await check(context, request, false)
+    const [blocker] = checked?.blockers ?? []
+    if (checked !== null && blocker !== undefined) {
+      const message = ['the promotion is blocked', blocker.subject, blocker.message].filter(Boolean).join(': ')
+      return { ...apiError('POLICY_VIOLATION', message), blockers: checked.blockers }
+    }
+    const result = await (checked === null ? beginForced(context, request) : beginChecked(context, request, checked))
+    return result.errorCode === Errors.NONE.code ? this.#complete(request) : result
+  }
+
+  async #complete(selection: Selection): Promise<Outcome> {
+    const { clock } = this.#context
+    const deadlineMs = clock.monotonicMs() + COMPLETION.totalMs
+    for (let attempt = 0; ; attempt++) {
+      const blockers = await advance(this.#context, selection.name)
+      const remaining = selectedTopics(this.#context, selection).filter(({ mirror }) => mirror.state !== 'promoted')
+      if (remaining.length === 0) return NO_ERROR
+      if (!remaining.some(isPromoting)) {
+        const message = `topic ${remaining[0]?.name} is still mirrored, because the source changed during the promotion`
+        return apiError('POLICY_VIOLATION', `${message}; stop the source's producers and try again`)
+      }
+      if (this.#isStopped || clock.monotonicMs() >= deadlineMs)
+        return {
+          ...apiError('REQUEST_TIMED_OUT', 'the promotion has begun, and continues in the background'),
+          blockers
+        }
+      await sleep(clock, pauseMs(COMPLETION, attempt))
+    }
+  }
+
+  #createTasks(): Task[] {
+    const lateWrites = new LateWrites(this.#context)
+    return [
+      { reporter: 'promotion', intervalMs: RESUME_INTERVAL_MS, dueMs: 0, run: link => this.#resume(link) },
+      { reporter: 'late-writes', intervalMs: LATE_WRITE_INTERVAL_MS, dueMs: 0, run: link => lateWrites.check(link) }
+    ]
+  }
+
+  async #run(task: Task, link: MirrorLink): Promise<void> {
+    const { clock, report, log } = this.#context
+    task.dueMs = Number.POSITIVE_INFINITY
+    try {
+      const problems = await task.run(link)
+      if (this.#tasks.get(link.name)?.includes(task) === true) report(link.name, task.reporter, problems)
+    } catch (error) {
+      if (!this.#isStopped) log.error('a promotion task has failed', { mirror: link.name, error: error as Error })
+    }
+    task.dueMs = clock.monotonicMs() + task.intervalMs
+  }
+
+  async #resume({ name }: MirrorLink): Promise<readonly MirrorProblem[]> {
+    const problems = await advance(this.#context, name)
+    const stalledBeforeMs = this.#context.clock.wallMs() - COMPLETION.totalMs
+    const topics = selectedTopics(this.#context, { name, topics: null }).filter(isPromoting)
+    return topics.some(({ mirror }) => mirror.promotion.atMs < stalledBeforeMs) ? problems : []
   }
 }

@@ -4,7 +4,12 @@ import { array, boolean, number, struct, type ValueOf } from '../shape.ts'
 export const promotion = struct({
   atMs: number,
   isForced: boolean,
-  /** For each partition, the offset below which its records are the source's. */
+  /** The request was for all topics, so the mirror ends with this promotion. */
+  endsMirror: boolean,
+  /**
+   * For each partition, the offset below which its records are the source's. Empty while a forced promotion is in
+   * progress.
+   */
   endOffsets: array(number)
 })
 export type Promotion = ValueOf<typeof promotion>

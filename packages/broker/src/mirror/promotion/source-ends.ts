@@ -1,0 +1,46 @@
+// Reads the current end offsets of topics at a mirror's source.
+import { check, LATEST, logOffsets } from '@streambus/client'
+import { Errors } from '@streambus/protocol'
+import { BrokerError, type ClusterClient, WireError } from '@streambus/wire-client'
+
+const TIMEOUT_MS = 5_000
+
+export interface SourceTopic {
+  readonly id: string
+  /** The high watermark of each partition, or null if the partition is offline. */
+  readonly endOffsets: readonly (number | null)[]
+}
+
+/** By topic name. A topic that the source does not have is absent. */
+export type SourceEnds = ReadonlyMap<string, SourceTopic>
+
+/** Resolves with the reason if the source cannot be read. */
+export async function readSourceEnds(
+  source: ClusterClient,
+  topics: readonly { readonly name: string }[]
+): Promise<SourceEnds | string> {
+  const timeout = Promise.withResolvers<string>()
+  const timer = source.clock.after(TIMEOUT_MS, () => timeout.resolve(`no response within ${TIMEOUT_MS / 1000} s`))
+  const names = topics.map(({ name }) => name)
+  try {
+    return await Promise.race([read(source, names), timeout.promise])
+  } catch (error) {
+    if (error instanceof WireError || error instanceof BrokerError) return error.message
+    throw error
+  } finally {
+    timer.cancel()
+  }
+}
+
+async function read(source: ClusterClient, names: readonly string[]): Promise<SourceEnds> {
+  const metadata = await source.retry(() => source.metadata(names))
+  const topics = metadata.topics.flatMap(({ name, topicId: id, errorCode, partitions }) => {
+    if (name === null || errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return []
+    check(`topic ${name}`, { errorCode })
+    return [{ name, id, indexes: [...partitions.keys()] }]
+  })
+  const offsets = await logOffsets(source, new Map(topics.map(({ name, indexes }) => [name, indexes])), LATEST)
+  return new Map(
+    topics.map(({ name, id, indexes }) => [name, { id, endOffsets: indexes.map(index => offsets.get(name, index)) }])
+  )
+}

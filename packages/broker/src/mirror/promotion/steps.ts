@@ -1,0 +1,153 @@
+// The steps of a promotion. Any broker can run them, also while another one does.
+import { Errors } from '@streambus/protocol'
+import { sleep } from '@streambus/wire-client'
+import { type ApiError, apiError } from '../../controller/command-queue.ts'
+import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import { changeMetadata, type MirrorContext, type MirroredTopic, topicsOf } from '../context.ts'
+import type { Copier } from '../copy/copier.ts'
+import type { Groups } from '../groups/groups.ts'
+import type { Links } from '../link/links.ts'
+import type { Standby } from '../standby/standby.ts'
+import { indexProgress, topicBlockers } from './checks.ts'
+import { readSourceEnds, type SourceEnds } from './source-ends.ts'
+import { beginRecords, endMirrorRecords, endRecords, finalEnds, isPromoting } from './transitions.ts'
+
+/** The source's end offsets must stay the same for this long. */
+const QUIET_MS = 500
+
+export interface PromotionContext extends MirrorContext {
+  readonly copier: Copier
+  readonly links: Links
+  readonly groups: Groups
+  readonly standby: Standby
+}
+
+/** A mirror and some of its topics; null means all. The mirror may have been deleted. */
+export interface Selection {
+  readonly name: string
+  readonly topics: readonly string[] | null
+}
+
+export interface CheckResult {
+  readonly blockers: readonly MirrorProblem[]
+  readonly topics: readonly MirroredTopic[]
+  readonly ends: SourceEnds
+}
+
+export function selectedTopics({ image }: MirrorContext, { name, topics }: Selection): MirroredTopic[] {
+  const names = new Set(topics)
+  return topicsOf(image, name).filter(topic => topics === null || names.has(topic.name))
+}
+
+function waitingTopics(context: MirrorContext, selection: Selection): MirroredTopic[] {
+  return selectedTopics(context, selection).filter(
+    ({ mirror: { state } }) => state !== 'promoting' && state !== 'promoted'
+  )
+}
+
+/** Compares the topics with the source. Unless `isDryRun`, also brings groups, schemas and settings up to date. */
+export async function check(context: PromotionContext, selection: Selection, isDryRun: boolean): Promise<CheckResult> {
+  const { image, clock, source, links, groups, copier } = context
+  const link = image.mirrors.links.get(selection.name)
+  const result: CheckResult = { blockers: [], topics: [], ends: new Map() }
+  const blockedBy = (kind: string, message: string): CheckResult => ({
+    ...result,
+    blockers: [{ kind, subject: '', message }]
+  })
+  const unreachable = (reason: string): CheckResult =>
+    blockedBy('source-unreachable', `the source cannot be read: ${reason}`)
+  const topics = waitingTopics(context, selection)
+  const mayFindTopics =
+    selection.topics === null && link?.isPromoted === false && !selectedTopics(context, selection).some(isPromoting)
+  if (topics.length === 0 && !mayFindTopics) return result
+  if (link === undefined) return blockedBy('deleted', 'the mirror was deleted, so only a forced promotion is possible')
+  if (link.isPaused) return blockedBy('paused', 'the mirror is paused; resume it')
+
+  const earlierEnds = await readSourceEnds(source(link), topics)
+  if (typeof earlierEnds === 'string') return unreachable(earlierEnds)
+  const [linkProblems] = await Promise.all([isDryRun ? [] : links.synchronize(link), sleep(clock, QUIET_MS)])
+  const groupProblems = await groups.synchronize(link, topics, isDryRun)
+  const progressOf = indexProgress(await copier.progress(link.name))
+  const ends = await readSourceEnds(source(link), topics)
+  if (typeof ends === 'string') return unreachable(ends)
+  const blockers = topics.flatMap(topic => topicBlockers(topic, { earlierEnds, ends, progressOf }))
+  const isOtherTopic = ({ subject }: MirrorProblem): boolean =>
+    selection.topics?.includes(subject) === false && image.topicByName(subject) !== undefined
+  return {
+    blockers: [...blockers, ...linkProblems.filter(each => !isOtherTopic(each)), ...groupProblems],
+    topics,
+    ends
+  }
+}
+
+/** What a forced promotion would remove from the topics of a standby, beyond the usual records after the cut. */
+export function failoverWarnings(context: MirrorContext, selection: Selection): MirrorProblem[] {
+  const message = 'the topic is in no stored cut yet, so a forced promotion leaves it empty'
+  return selectedTopics(context, selection)
+    .filter(({ cut }) => cut?.endOffsets.length === 0)
+    .map(({ name }) => ({ kind: 'no-cut', subject: name, message }))
+}
+
+/** Stops copying the topics that have passed `check`. */
+export function beginChecked(context: PromotionContext, selection: Selection, checked: CheckResult): Promise<ApiError> {
+  const promotion = { atMs: context.clock.wallMs(), isForced: false, endsMirror: selection.topics === null }
+  const checkedIds = new Set(checked.topics.map(({ id }) => id))
+  return changeMetadata(context, () => {
+    const topics = waitingTopics(context, selection)
+    if (topics.length === 0 && promotion.endsMirror) return endMirrorRecords(context.image, selection.name)
+    const changed = topics.find(({ id, mirror }) => !checkedIds.has(id) || mirror.state !== 'mirroring')
+    if (changed !== undefined)
+      return apiError('POLICY_VIOLATION', `topic ${changed.name} was added or changed during the checks; try again`)
+    return topics.flatMap(topic => {
+      const endOffsets = checked.ends.get(topic.name)?.endOffsets as readonly number[]
+      return beginRecords(topic, { ...promotion, endOffsets }, false)
+    })
+  })
+}
+
+/** Stops copying, and returns a standby's topics to their cut. Replaces a checked promotion that is in progress. */
+export function beginForced(context: PromotionContext, selection: Selection): Promise<ApiError> {
+  const { image, clock, standby } = context
+  const promotion = { atMs: clock.wallMs(), isForced: true, endsMirror: selection.topics === null, endOffsets: [] }
+  return changeMetadata(context, () => {
+    const topics = selectedTopics(context, selection).filter(topic =>
+      isPromoting(topic) ? !topic.mirror.promotion.isForced : topic.mirror.state !== 'promoted'
+    )
+    if (topics.length === 0 && promotion.endsMirror) return endMirrorRecords(image, selection.name)
+    const demoted = topics.find(({ mirror }) => mirror.state === 'demoted')
+    if (demoted !== undefined && image.mirrors.links.has(selection.name))
+      return apiError('POLICY_VIOLATION', `topic ${demoted.name} is demoted; complete the switch, or delete the mirror`)
+    const rewinds = standby.failoverRecords(topics.filter(({ mirror }) => mirror.state !== 'demoted'))
+    const rewoundIds = new Set(rewinds.flatMap(record => (record.type === 'partition' ? [record.topicId] : [])))
+    return [...rewinds, ...topics.flatMap(topic => beginRecords(topic, promotion, rewoundIds.has(topic.id)))]
+  })
+}
+
+/** Tries once to end the mirror's promotions that are in progress. Resolves with what they are waiting for. */
+export async function advance(context: PromotionContext, name: string): Promise<readonly MirrorProblem[]> {
+  const { image, copier, standby } = context
+  const topics = topicsOf(image, name).filter(isPromoting)
+  if (topics.length === 0) return []
+  const link = image.mirrors.links.get(name)
+  if (link?.isStandby === true && topics.some(({ mirror }) => mirror.promotion.isForced)) {
+    const problems = await standby.importCutOffsets(link)
+    if (problems.length > 0) return problems
+  }
+  const progressOf = indexProgress(await copier.progress(name))
+  // A promotion that has begun meanwhile may still lack its group offsets.
+  const startTimes = new Map(topics.map(({ id, mirror }) => [id, mirror.promotion.atMs]))
+  const remaining = (): typeof topics =>
+    topicsOf(image, name)
+      .filter(isPromoting)
+      .filter(({ id, mirror }) => startTimes.get(id) === mirror.promotion.atMs)
+  const { errorCode, errorMessage } = await changeMetadata(context, () =>
+    endRecords(image, name, remaining(), progressOf)
+  )
+  if (errorCode !== Errors.NONE.code)
+    return [{ kind: 'promotion-stalled', subject: '', message: `the promotion cannot be committed: ${errorMessage}` }]
+  return remaining().flatMap(topic => {
+    const index = finalEnds(topic, progressOf).indexOf(null)
+    const message = `the promotion waits for partition ${index}, which needs a leader and its minimum ISR`
+    return index < 0 ? [] : [{ kind: 'promotion-stalled', subject: topic.name, message }]
+  })
+}
