@@ -1,1 +1,1 @@
-export { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from './protocol.ts'
+export { type CutRequests, groupByLeader, nameOf, type PartitionLeader, requireLoaded, takeCut } from './protocol.ts'

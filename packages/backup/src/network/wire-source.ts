@@ -1,4 +1,4 @@
-// Reads a running cluster for a backup, over its client listeners.
+// Reads a running cluster for a backup or a standby, over its client listeners.
 
 import { randomUUID } from 'node:crypto'
 import { check } from '@streambus/client'
@@ -16,20 +16,29 @@ import { type ClusterClient, isRetriable, WireError } from '@streambus/wire-clie
 import { type CoordinatorShard, nameOf, RetriableCutError } from '../cut/protocol.ts'
 import type { BackupSource, Bounds, ClusterMetadata, FetchPosition, FetchResult, SourcePartition } from './source.ts'
 
-const LATEST = -1
-const EARLIEST = -2
+const OFFSET_QUERIES = {
+  start: { timestamp: -2, isolationLevel: 0 },
+  stable: { timestamp: -1, isolationLevel: 1 },
+  end: { timestamp: -1, isolationLevel: 0 }
+}
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 const PARTITION_BYTES_MAX = 4 * 1024 * 1024
 const DOWNLOAD_WAIT_MS = 5_000
 const EMPTY = Buffer.alloc(0)
 
+export type { ClusterMetadata, SourcePartition }
+/** The log start offset, the last stable offset or the high watermark. */
+export type OffsetKind = keyof typeof OFFSET_QUERIES
+
 export class WireSource implements BackupSource {
   readonly #cluster: ClusterClient
+  readonly #isPeriodic: boolean
   readonly #holdId = randomUUID()
   /** The brokers that can serve metadata requests. The first one is used until it fails. */
   #brokerIds: number[] = []
 
-  constructor(cluster: ClusterClient) {
+  constructor(cluster: ClusterClient, { isPeriodic = false } = {}) {
+    this.#isPeriodic = isPeriodic
     this.#cluster = cluster
   }
 
@@ -38,7 +47,8 @@ export class WireSource implements BackupSource {
       if (this.#brokerIds.length === 0)
         this.#brokerIds = (await this.#cluster.metadata([])).brokers.map(({ nodeId }) => nodeId)
       try {
-        const response = await this.#send(this.#brokerIds[0] ?? -1, exportMetadataApi, { includeRecords })
+        const request = { includeRecords, isPeriodic: this.#isPeriodic }
+        const response = await this.#send(this.#brokerIds[0] ?? -1, exportMetadataApi, request)
         check('cluster metadata', response)
         return { ...response, records: Buffer.from(response.records) }
       } catch (error) {
@@ -59,8 +69,8 @@ export class WireSource implements BackupSource {
   bounds(leaderId: number, partitions: readonly SourcePartition[]): Promise<readonly Bounds[]> {
     return withRetriableErrors(async () => {
       // Read the log start first, so that it cannot exceed the end offset.
-      const startOffsets = await this.#listOffsets(leaderId, partitions, EARLIEST)
-      const endOffsets = await this.#listOffsets(leaderId, partitions, LATEST)
+      const startOffsets = await this.listOffsets(leaderId, partitions, 'start')
+      const endOffsets = await this.listOffsets(leaderId, partitions, 'end')
       const epochStarts = await this.#epochStarts(leaderId, partitions)
       return partitions.map((partition, i) => {
         const highWatermark = endOffsets[i] as number
@@ -103,18 +113,20 @@ export class WireSource implements BackupSource {
 
   #holdCommits(brokerId: number, release: boolean): Promise<readonly CoordinatorShard[]> {
     return withRetriableErrors(async () => {
-      const response = await this.#send(brokerId, holdCommitsApi, { holdId: this.#holdId, release })
+      const request = { holdId: this.#holdId, release, isPeriodic: this.#isPeriodic }
+      const response = await this.#send(brokerId, holdCommitsApi, request)
       check(`the transactions of broker ${brokerId}`, response)
       return response.shards
     })
   }
 
-  async #listOffsets(leaderId: number, partitions: readonly SourcePartition[], timestamp: number): Promise<number[]> {
+  async listOffsets(leaderId: number, partitions: readonly SourcePartition[], kind: OffsetKind): Promise<number[]> {
+    const { timestamp, isolationLevel } = OFFSET_QUERIES[kind]
     const topics = partitions.map(({ topic, index, leaderEpoch }) => ({
       name: topic.name,
       partitions: [{ partitionIndex: index, currentLeaderEpoch: leaderEpoch, timestamp }]
     }))
-    const response = await this.#send(leaderId, listOffsetsApi, { replicaId: -1, topics })
+    const response = await this.#send(leaderId, listOffsetsApi, { replicaId: -1, isolationLevel, topics })
     const results = response.topics.flatMap(topic => topic.partitions)
     return partitions.map((partition, i) => resultOf(partition, results[i]).offset)
   }

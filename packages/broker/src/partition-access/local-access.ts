@@ -101,7 +101,7 @@ export function readReplica(replica: Replica, leaderEpoch: number, request: Read
 
 function offsetsOf(replica: Replica, timestamp: number | null): PartitionOffsets {
   const result = timestamp === null ? null : offsetForTimestamp(replica, timestamp)
-  const timestampOffset = result !== null && result.offset < replica.highWatermark ? result.offset : null
+  const timestampOffset = result !== null && result.offset < replica.clientHighWatermark ? result.offset : null
   return { ...logOffsets(replica), timestampOffset }
 }
 
@@ -126,8 +126,8 @@ function batchesOf(replica: Replica, leaderEpoch: number, request: ReadRequest):
   return { ...offsets, batches, nextOffset, uncommitted: uncommittedIn(replica, batches, fromOffset, nextOffset) }
 }
 
-function logOffsets({ clientLogStart, highWatermark, lastStableOffset }: Replica): LogOffsets {
-  return { logStartOffset: clientLogStart, highWatermark, lastStableOffset }
+function logOffsets({ clientLogStart, clientHighWatermark, lastStableOffset }: Replica): LogOffsets {
+  return { logStartOffset: clientLogStart, highWatermark: clientHighWatermark, lastStableOffset }
 }
 
 function asUncommitted({

@@ -26,6 +26,7 @@ import { abortImportedTransactions } from './interrupted-transactions.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { createPartitionDirectories, type NewPartition } from './new-partitions.ts'
+import { partitionCut } from './partition-cut.ts'
 import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
@@ -491,6 +492,7 @@ export class ReplicaManager {
   #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
       Array.from(applyRewind(hosted, entry.image, this.#options))
+      hosted.replica.updateCut(partitionCut(entry.image, image.index))
       hosted.replica.updateMirror(entry.image, hosted.replica.clock)
       applyRole(hosted, { ...image, undeletions: entry.image.undeletions }, this.#options, this.#leadersWithWaiters)
       if (hosted.leadership !== null) abortImportedTransactions(hosted.leadership, entry.image)

@@ -468,6 +468,7 @@ export class Replica extends ReplicaState {
   /** Truncates the log. Durable when it returns. Throws DiskError. */
   truncateTo(offset: number): void {
     this.#truncationCount++
+    this.#unread = null
     this.#log.truncateTo(offset)
     this.watermark.truncated(this.#log.logEndOffset)
   }

@@ -225,7 +225,7 @@ export class SharePartition {
     this.#readAhead()
     this.#onStateChanged()
     const { isHighWatermarkCurrent, replica } = this.leadership
-    const isReadToEnd = isHighWatermarkCurrent && this.#delivery.nextOffset >= replica.highWatermark
+    const isReadToEnd = isHighWatermarkCurrent && this.#delivery.nextOffset >= replica.clientHighWatermark
     return { ...this.#delivery.stats(), isReadingAhead: this.#readAheadTarget > 0, isReadToEnd }
   }
 

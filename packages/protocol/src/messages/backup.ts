@@ -1,5 +1,5 @@
 // Message schemas of ExportMetadata (1000) and HoldCommits (1001). They are not Kafka APIs: `streambus backup
-// --cluster` uses them.
+// --cluster` and a standby use them.
 import {
   api,
   array,
@@ -15,11 +15,14 @@ import {
 } from '../schema/index.ts'
 import { RESULT } from './result-fields.ts'
 
+/** Set by a standby, which repeats the request about once a second. */
+const IS_PERIODIC = boolean('isPeriodic', { tag: 0, fallback: false })
+
 const exportMetadataRequest = message({
   name: 'ExportMetadataRequest',
   versions: '0',
   flexible: '0+',
-  fields: [boolean('includeRecords')]
+  fields: [boolean('includeRecords'), IS_PERIODIC]
 })
 export type ExportMetadataRequest = Message<typeof exportMetadataRequest>
 
@@ -53,7 +56,7 @@ const holdCommitsRequest = message({
   name: 'HoldCommitsRequest',
   versions: '0',
   flexible: '0+',
-  fields: [string('holdId'), boolean('release')]
+  fields: [string('holdId'), boolean('release'), IS_PERIODIC]
 })
 export type HoldCommitsRequest = Message<typeof holdCommitsRequest>
 

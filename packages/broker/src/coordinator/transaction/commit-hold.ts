@@ -23,6 +23,8 @@ export interface HoldKind {
 }
 
 const OPERATOR_BACKUP: HoldKind = { holdMsMax: HOLD_MS_MAX, drainMsMax: DRAIN_MS_MAX }
+/** A standby's hold is short, so that a failure of the standby or of the network hardly affects the primary. */
+export const STANDBY_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500 }
 
 interface Hold {
   readonly id: string

@@ -3,26 +3,54 @@
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import type { MirrorContext, MirroredTopic, MirrorPart } from '../context.ts'
-import type { Copier } from '../copy/copier.ts'
-import type { Groups } from '../groups/groups.ts'
-import type { Links } from '../link/links.ts'
+import type { MirroredTopic, MirrorPart } from '../context.ts'
+import { rewindRecords } from '../reverse/rewind.ts'
+import { CutPipeline, type StandbyContext } from './cut-pipeline.ts'
 
-// NOT BUILT
 export class Standby implements MirrorPart {
-  constructor(_context: MirrorContext & { readonly copier: Copier; readonly links: Links; readonly groups: Groups }) {}
+  readonly #context: StandbyContext
+  /** By mirror name. Empty unless this broker is the active controller. */
+  readonly #pipelines = new Map<string, CutPipeline>()
 
-  tick(): void {}
+  constructor(context: StandbyContext) {
+    this.#context = context
+  }
 
-  stop(): void {}
+  tick(): void {
+    const { image, isActiveController, report } = this.#context
+    const links = [...image.mirrors.links.values()].filter(
+      link => link.isStandby && !link.isPromoted && isActiveController()
+    )
+    for (const [name, pipeline] of this.#pipelines) {
+      if (links.some(link => link.name === name)) continue
+      pipeline.stop()
+      this.#pipelines.delete(name)
+      report(name, 'standby', [])
+    }
+    for (const link of links) {
+      const pipeline = this.#pipelines.get(link.name) ?? new CutPipeline(this.#context)
+      this.#pipelines.set(link.name, pipeline)
+      pipeline.tick(link)
+      report(link.name, 'standby', pipeline.problems)
+    }
+  }
+
+  stop(): void {
+    for (const pipeline of this.#pipelines.values()) pipeline.stop()
+  }
+
+  /** The time since the stored cut was taken. Null unless this broker has stored it, as the active controller. */
+  cutAgeMs(link: string): number | null {
+    return this.#pipelines.get(link)?.cutAgeMs ?? null
+  }
 
   /** The records that return topics to their stored cut, for the batch in which a forced promotion begins. */
-  failoverRecords(_topics: readonly MirroredTopic[]): MetadataRecord[] {
-    return []
+  failoverRecords(topics: readonly MirroredTopic[]): MetadataRecord[] {
+    return topics.flatMap(topic => (topic.cut === undefined ? [] : rewindRecords(topic, topic.cut.endOffsets)))
   }
 
   /** Imports the stored cut's group offsets. A forced promotion repeats this until no problem remains. */
-  async importCutOffsets(_link: MirrorLink): Promise<readonly MirrorProblem[]> {
-    return []
+  importCutOffsets(link: MirrorLink): Promise<readonly MirrorProblem[]> {
+    return this.#context.groups.importCut(link)
   }
 }

@@ -81,6 +81,8 @@ interface PendingChange {
   readonly what: readonly string[]
   readonly requested: readonly RequestedChange[]
   readonly isValidateOnly: boolean
+  /** A standby repeats the request for each cut, so its events are aggregated. */
+  readonly isPeriodic: boolean
 }
 
 /** Audit events bypass the broker log, so neither its level nor its rate limits can drop them. */
@@ -201,7 +203,10 @@ export class AuditEvents implements AccessProbe {
         if (auditedApi === undefined) return
         const requested = takeFirst(auditedApi.describer.requested(request, context))
         const isValidateOnly = 'validateOnly' in request && request.validateOnly === true
-        pendingChanges.set(track, { ...auditedApi, what: textsIn(request, nameOf), requested, isValidateOnly })
+        const hasSecrets = 'includeRecords' in request && request.includeRecords === true
+        const isPeriodic = 'isPeriodic' in request && request.isPeriodic === true && !hasSecrets
+        const what = textsIn(request, nameOf)
+        pendingChanges.set(track, { ...auditedApi, what, requested, isValidateOnly, isPeriodic })
       },
       finished: onRequestEnded,
       failed: track => onRequestEnded(track, null)
@@ -219,7 +224,7 @@ export class AuditEvents implements AccessProbe {
    */
   #requestEnded(
     track: TrackedRequest,
-    { api, describer, what, requested, isValidateOnly }: PendingChange,
+    { api, describer, what, requested, isValidateOnly, isPeriodic }: PendingChange,
     response: object | null
   ): void {
     const { session, clientId, correlationId } = track
@@ -238,7 +243,7 @@ export class AuditEvents implements AccessProbe {
     // If the whole request was rejected, the first line is enough.
     const isWhollyRejected = !isSuccess && response !== null && ![...errorCodes.values()].includes(0)
     const end = isWhollyRejected ? 1 : changes.length
-    const write = this.#writerFor(principal !== ANONYMOUS && !isWhollyRejected && !isValidateOnly)
+    const write = this.#writerFor(principal !== ANONYMOUS && !isWhollyRejected && !isValidateOnly && !isPeriodic)
     for (let start = 0; start === 0 || start < end; start += TEXTS_MAX) {
       write('change', isSuccess ? 'done' : 'refused', {
         common: { api, principal: clientText(principal), host, client_id: clientText(clientId) },

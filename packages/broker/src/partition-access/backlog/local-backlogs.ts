@@ -84,7 +84,7 @@ export class LocalBacklogs {
     const nowMs = this.#options.clock.monotonicMs()
     return {
       logStartOffset: replica.clientLogStart,
-      endOffset: replica.highWatermark,
+      endOffset: replica.clientHighWatermark,
       dayAgoStartOffset: this.#historyOf(replica).starts.dayAgoOffset,
       dataEndOffset,
       lastDeletion: lastDeletion && { previousStartOffset: lastDeletion.startOffset, agoMs: nowMs - lastDeletion.atMs }
@@ -150,7 +150,7 @@ export class LocalBacklogs {
     const { group, withAborted = false } = query
     const fetch = this.fetchPositions.find(replica, query)
     const committedOffset = query.committedOffset < 0 ? (fetch?.firstOffset ?? -1) : query.committedOffset
-    const range = { logStartOffset: replica.clientLogStart, endOffset: replica.highWatermark }
+    const range = { logStartOffset: replica.clientLogStart, endOffset: replica.clientHighWatermark }
     const { logStartOffset, endOffset } = range
     const offsetLag = lagOf({ committedOffset, logStartOffset, endOffset })?.records ?? 0
     const nowMs = this.#options.clock.wallMs()
@@ -190,7 +190,7 @@ export class LocalBacklogs {
     { logStartOffset, endOffset }: OffsetRange
   ): 'nothing' | 'open-transaction' | 'records' {
     const searchResult = this.#unreadAges.foundFor(search)
-    const { clientLogStart, highWatermark, lastStableOffset } = search.partition
+    const { clientLogStart, clientHighWatermark: highWatermark, lastStableOffset } = search.partition
     // If the log start offset has advanced during the measurement, the search may have missed deleted records that the
     // measured range still includes, so assume that there are unread records.
     if (searchResult === null || clientLogStart !== logStartOffset) return 'records'

@@ -25,7 +25,7 @@ export class BackupPin implements ReplicaPin {
     this.#attemptId = attemptId
     this.#replica = replica
     this.#retainedOffset = keptOffset
-    this.#highWatermark = replica.highWatermark
+    this.#highWatermark = replica.clientHighWatermark
     this.#lastStableOffset = replica.lastStableOffset
     this.#expiryMs = clock.monotonicMs() + PIN_MS
     const isBehind = previous instanceof BackupPin && keptOffset < previous.#highWatermark

@@ -10,6 +10,7 @@ import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
 import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
+import { partitionCut } from '../../replica/partition-cut.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { PartitionBackup } from './partition-backup.ts'
@@ -165,12 +166,17 @@ async function pinEnds(
     for (let from = 0; from < leaderPartitions.length; from += PARTITIONS_PER_RPC) {
       const page = leaderPartitions.slice(from, from + PARTITIONS_PER_RPC)
       const ends = term.call(leader, 'pinEnds', attemptId, page.map(queryOf))
-      requests.push(
-        ends.then(pageEnds => page.map((partition, i) => ({ ...partition, end: pageEnds[i] as PartitionEnd })))
-      )
+      requests.push(ends.then(pageEnds => page.map((partition, i) => withEnd(partition, pageEnds[i] as PartitionEnd))))
     }
   }
   return (await Promise.all(requests)).flat()
+}
+
+/** A standby's partitions end at the stored cut in the backup's metadata, because a leader may know another cut. */
+function withEnd(partition: PartitionSnapshot, end: PartitionEnd): PartitionWithEnd {
+  const limit = Math.max(partitionCut(partition.topic, partition.index)?.endOffset ?? Infinity, end.startOffset)
+  const [endOffset, committedOffset] = [Math.min(end.endOffset, limit), Math.min(end.committedOffset, limit)]
+  return { ...partition, end: { ...end, endOffset, committedOffset } }
 }
 
 function hasLeader({ leaderId }: PartitionSnapshot): boolean {

@@ -33,9 +33,9 @@ export interface CleanableReplica extends CleanedPartition {
   readonly log: Log
   readonly settings: { readonly isCompacted: boolean; readonly isCleanupPaused?: true }
   readonly isClosed: boolean
-  readonly highWatermark: number
+  readonly clientHighWatermark: number
   readonly lastStableOffset: number
-  readonly pin?: Pick<CleanableReplica, 'highWatermark' | 'lastStableOffset'> | null
+  readonly pin?: { readonly highWatermark: number; readonly lastStableOffset: number } | null
   readonly truncationCount: number
   readonly purgeLimit: number
   admitPurge(purgedOffset: CleanedGroup['purgedOffset']): boolean
@@ -183,9 +183,8 @@ export class LogCleaner {
     const checkpointed = isAllDirty ? -1 : logDir.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.
     if (checkpointed >= log.activeSegment.baseOffset || log.segmentCount === 1) return null
-    const pinnedOffsets = partition.pin ?? partition
-    const lastStableOffset = Math.min(partition.lastStableOffset, pinnedOffsets.lastStableOffset)
-    const highWatermark = Math.min(partition.highWatermark, pinnedOffsets.highWatermark)
+    const lastStableOffset = Math.min(partition.lastStableOffset, partition.pin?.lastStableOffset ?? Infinity)
+    const highWatermark = Math.min(partition.clientHighWatermark, partition.pin?.highWatermark ?? Infinity)
     const nowMs = this.#options.ageNowMs()
     return this.#tryRead(partition, () => log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs }))
   }

@@ -1,0 +1,143 @@
+// Takes the cuts of one standby on the active controller, and stores the newest cut that is copied completely.
+import { WireSource } from '@streambus/backup/source'
+import { mark } from '@streambus/base'
+import type { ClusterClient } from '@streambus/wire-client'
+import { apiError } from '../../controller/command-queue.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import { changeMetadata, type MirrorContext, topicsOf } from '../context.ts'
+import type { Copier } from '../copy/copier.ts'
+import type { Groups } from '../groups/groups.ts'
+import { errorText } from '../link/finding.ts'
+import type { Links } from '../link/links.ts'
+import { cutRecords, findBlocker } from './cut-rules.ts'
+import { Prerequisites } from './prerequisites.ts'
+import { readSourceCut, type SourceCut } from './source-cut.ts'
+
+const CUT_INTERVAL_MS = 1_000
+/** The pause after a cut is at least this multiple of its hold, so the source holds commits at most 10 % of the time. */
+const PAUSE_PER_HOLD = 9
+const PENDING_CUTS_MAX = 8
+/** The time without a stored cut after which the reason is reported. */
+const STALL_MS = 60_000
+
+export type StandbyContext = MirrorContext & { readonly copier: Copier; readonly links: Links; readonly groups: Groups }
+
+export class CutPipeline {
+  readonly #context: StandbyContext
+  readonly #prerequisites: Prerequisites
+  readonly #sources = new WeakMap<ClusterClient, WireSource>()
+  /** The cuts that are not copied completely yet, oldest first. */
+  #pending: readonly SourceCut[] = []
+  /** Infinity during an attempt. */
+  #nextCutMs = 0
+  #isStoring = false
+  #isStopped = false
+  #storedCutMs: number | null = null
+  #lastProgressMs: number
+  #stallReason: string | null = null
+
+  constructor(context: StandbyContext) {
+    this.#context = context
+    this.#prerequisites = new Prerequisites(context.links)
+    this.#lastProgressMs = context.clock.monotonicMs()
+  }
+
+  get cutAgeMs(): number | null {
+    return this.#storedCutMs === null ? null : this.#context.clock.monotonicMs() - this.#storedCutMs
+  }
+
+  get problems(): readonly MirrorProblem[] {
+    const { problems } = this.#prerequisites
+    if (this.#context.clock.monotonicMs() - this.#lastProgressMs < STALL_MS) return problems
+    const reason = this.#stallReason ?? 'the source does not respond'
+    const message = `the standby stores no new cut, so a forced failover would lose recent records: ${reason}`
+    return [...problems, { kind: 'cut_stalled', subject: '', message }]
+  }
+
+  tick(link: MirrorLink): void {
+    const nowMs = this.#context.clock.monotonicMs()
+    if (link.isPaused) this.#lastProgressMs = nowMs
+    else if (nowMs >= this.#nextCutMs) void this.#take(link)
+    else void this.#store(link)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  async #take(link: MirrorLink): Promise<void> {
+    const { clock, image, groups, prng } = this.#context
+    this.#nextCutMs = Infinity
+    let heldMs = 0
+    let intervalMs = CUT_INTERVAL_MS * (1 + this.#pending.length)
+    try {
+      const topics = topicsOf(image, link.name)
+      const cut = await readSourceCut({
+        clock,
+        source: this.#sourceOf(link),
+        topics: topics.filter(({ mirror }) => mirror.state === 'mirroring'),
+        withSchemas: link.schemaRegistry !== null,
+        readGroups: () => groups.readSource(link),
+        onHeld: ms => void (heldMs = ms)
+      })
+      if (this.#isStopped) return
+      await this.#prerequisites.require(link, topics, cut)
+      // The oldest cuts stay, or a copy that always lags would never complete one.
+      this.#pending = [...this.#pending.slice(0, PENDING_CUTS_MAX - 1), cut]
+      void this.#store(link)
+    } catch (error) {
+      this.#stallReason = errorText(error)
+      // Two standbys of one source reject each other's holds, so they must not retry in step.
+      intervalMs = prng.u32() % CUT_INTERVAL_MS
+    }
+    this.#nextCutMs = clock.monotonicMs() + Math.max(intervalMs, heldMs * PAUSE_PER_HOLD)
+  }
+
+  #sourceOf(link: MirrorLink): WireSource {
+    const client = this.#context.source(link)
+    const source = this.#sources.get(client) ?? new WireSource(client, { isPeriodic: true })
+    this.#sources.set(client, source)
+    return source
+  }
+
+  async #store(link: MirrorLink): Promise<void> {
+    if (this.#isStoring || this.#isStopped || this.#pending.length === 0) return
+    const { image, clock, isActiveController } = this.#context
+    this.#isStoring = true
+    try {
+      const cut = await this.#newestCopiedCut(link)
+      if (cut === undefined) return
+      // A former controller must not overwrite its successor's cut.
+      const { errorCode, errorMessage } = await changeMetadata(this.#context, () =>
+        !this.#isStopped && isActiveController()
+          ? cutRecords(image, cut.topics)
+          : apiError('NOT_CONTROLLER', 'the active controller has changed')
+      )
+      // After a timeout the cut may be stored all the same, so no older cut may follow it.
+      this.#pending = this.#pending.filter(({ atMs }) => atMs > cut.atMs)
+      if (errorCode !== 0) throw new Error(`the metadata cannot be changed: ${errorMessage}`)
+      this.#storedCutMs = cut.atMs
+      this.#lastProgressMs = clock.monotonicMs()
+      this.#stallReason = null
+    } catch (error) {
+      this.#stallReason = errorText(error)
+    } finally {
+      this.#isStoring = false
+    }
+  }
+
+  async #newestCopiedCut(link: MirrorLink): Promise<SourceCut | undefined> {
+    const { image, copier } = this.#context
+    const progress = new Map((await copier.progress(link.name)).map(each => [`${each.topicId}/${each.index}`, each]))
+    for (const cut of this.#pending.toReversed()) {
+      const blocker = findBlocker(image, cut.topics, (topicId, index) => progress.get(`${topicId}/${index}`))
+      if (blocker === null) return cut
+      this.#stallReason = blocker.reason
+      if (!blocker.isPermanent) continue
+      mark('a cut is discarded because the source has changed its records')
+      this.#pending = this.#pending.filter(each => each !== cut)
+    }
+    return undefined
+  }
+}

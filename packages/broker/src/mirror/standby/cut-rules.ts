@@ -1,0 +1,64 @@
+// Decides whether this cluster has an exact copy of a cut, and derives the records that store the cut.
+import { isDeepStrictEqual } from 'node:util'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
+import type { SourceTopicCut } from './source-cut.ts'
+
+type Image = Pick<MetadataImage, 'topicById' | 'mirrors'>
+type Progress = Pick<PartitionProgress, 'highWatermark' | 'consistentOffset'>
+
+export interface CutBlocker {
+  /** More copying cannot complete the cut. */
+  readonly isPermanent: boolean
+  readonly reason: string
+}
+
+/** Why a cut cannot be stored now, or null if it can. */
+export function findBlocker(
+  image: Image,
+  cuts: readonly SourceTopicCut[],
+  progressOf: (topicId: string, index: number) => Progress | undefined
+): CutBlocker | null {
+  let blocker: CutBlocker | null = null
+  for (const [topic, { cut, leaderEpochs }] of mirroringTopics(image, cuts)) {
+    for (const [index, endOffset] of cut.endOffsets.entries()) {
+      const name = `${topic.name}-${index}`
+      const storedOffset = topic.cut?.endOffsets[index] ?? 0
+      // An earlier cut has verified these records, so the partition may even be offline.
+      if (endOffset === storedOffset) continue
+      const epochs = image.mirrors.sourceLogs.get(topic.id)?.get(index)?.epochs ?? []
+      const isRewritten = epochs.some(
+        ([epoch, offset]) => epoch > (leaderEpochs[index] as number) && offset < endOffset
+      )
+      if (isRewritten || endOffset < storedOffset)
+        return { isPermanent: true, reason: `the source has truncated ${name}` }
+      const { highWatermark = 0, consistentOffset = null } = progressOf(topic.id, index) ?? {}
+      if (consistentOffset !== null && consistentOffset > endOffset)
+        return { isPermanent: true, reason: `the source removed records of ${name} before they were copied` }
+      if (consistentOffset === null || highWatermark < endOffset)
+        blocker ??= { isPermanent: false, reason: `the copy of ${name} has not caught up` }
+    }
+  }
+  return blocker
+}
+
+/** One record for each topic whose part of the cut has changed. */
+export function cutRecords(image: Image, cuts: readonly SourceTopicCut[]): MetadataRecord[] {
+  return mirroringTopics(image, cuts).flatMap(([topic, source]) => {
+    // A restarted source leader may briefly report a lower last stable offset.
+    const stableOffsets = source.cut.stableOffsets.map((offset, i) =>
+      Math.max(offset, topic.cut?.stableOffsets[i] ?? 0)
+    )
+    const cut = { ...source.cut, stableOffsets }
+    return isDeepStrictEqual(cut, topic.cut) ? [] : [{ type: 'mirror-cut', topicId: topic.id, cut }]
+  })
+}
+
+/** A topic that has failed, or whose promotion has begun, keeps its stored cut. */
+function mirroringTopics(image: Image, cuts: readonly SourceTopicCut[]): (readonly [TopicImage, SourceTopicCut])[] {
+  return cuts.flatMap(cut => {
+    const topic = image.topicById(cut.topicId)
+    return topic?.mirror?.state === 'mirroring' ? [[topic, cut] as const] : []
+  })
+}

@@ -1,0 +1,146 @@
+// Reads one cut of a standby's source, with the protocol that backups use (backup/src/cut/protocol.ts).
+import { type CutRequests, groupByLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
+import type { ClusterMetadata, OffsetKind, SourcePartition, WireSource } from '@streambus/backup/source'
+import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import { STANDBY_HOLD } from '../../coordinator/transaction/commit-hold.ts'
+import type { TopicCut } from '../../rpc/mirror/cut-shapes.ts'
+import type { GroupOffsets } from '../../rpc/mirror/group-shapes.ts'
+import type { MirroredTopic } from '../context.ts'
+
+export interface SourceTopicCut {
+  /** The topic's id in this cluster. */
+  readonly topicId: string
+  readonly cut: TopicCut
+  /** The source's leader epochs in which the end offsets were read. */
+  readonly leaderEpochs: readonly number[]
+}
+
+export interface SourceCut {
+  /** The cut has every record that the source had committed at this monotonic time. */
+  readonly atMs: number
+  /** Omits the topics that the source has deleted. */
+  readonly topics: readonly SourceTopicCut[]
+  /** All topics that the source had after the cut. */
+  readonly sourceTopics: ClusterMetadata['topics']
+  /** The end offset of the source's `_schemas`; 0 if the mirror copies no schemas. */
+  readonly schemasEndOffset: number
+}
+
+export interface SourceCutOptions {
+  readonly clock: Clock
+  readonly source: WireSource
+  readonly topics: readonly MirroredTopic[]
+  readonly withSchemas: boolean
+  readonly readGroups: () => Promise<readonly GroupOffsets[]>
+  /** Receives the time for which the attempt has delayed the source's commits, even if it fails. */
+  readonly onHeld: (ms: number) => void
+}
+
+type PartitionOffset = SourcePartition & { readonly offset: number }
+
+/** Makes one attempt. Rejects if the offsets may be inconsistent. */
+export async function readSourceCut(options: SourceCutOptions): Promise<SourceCut> {
+  const { clock, source, withSchemas } = options
+  const sourceIds = new Set(options.topics.map(({ mirror }) => mirror.sourceTopicId))
+  let { topics: sourceTopics } = await source.metadata(false)
+  const partitions = sourceTopics
+    .filter(
+      ({ name, topicId }) => sourceIds.has(topicId) || [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC].includes(name)
+    )
+    .flatMap(topic => topic.partitions.map((leader, index) => ({ topic, topicId: topic.topicId, index, ...leader })))
+  // Lower bounds suffice for these offsets. Reading them first also avoids a hold while a leader is unreachable.
+  const copied = partitions.filter(({ topicId }) => sourceIds.has(topicId))
+  const [starts, stables] = await Promise.all([
+    readOffsets(source, copied, 'start'),
+    readOffsets(source, copied, 'stable')
+  ])
+  const atMs = clock.monotonicMs()
+  let groups: readonly GroupOffsets[] = []
+  const requests: CutRequests<SourcePartition, PartitionOffset, null> = {
+    label: 'cut',
+    ...holdRequests(options),
+    async readEnds(stepPartitions, step) {
+      if (step === 'offsets') groups = await options.readGroups()
+      return step === 'data' || (step === 'schemas' && withSchemas) ? readOffsets(source, stepPartitions, 'end') : []
+    },
+    // This saves a round trip during the hold. The caller finds new topics and partitions in `sourceTopics`.
+    readMetadata: async () => ({ metadata: null, partitions }),
+    currentTopics: async () => (sourceTopics = (await source.metadata(false)).topics)
+  }
+  const { ends } = await takeCut(requests, partitions)
+  const [startsById, stablesById, endsById] = [byTopic(starts), byTopic(stables), byTopic(ends)]
+  const groupsById = groupsByTopic(groups)
+  const topics = options.topics.flatMap(({ id: topicId, mirror: { sourceTopicId } }) => {
+    const offsetsIn = (byId: typeof endsById): number[] => byId.get(sourceTopicId)?.map(each => each.offset) ?? []
+    const leaderEpochs = endsById.get(sourceTopicId)?.map(each => each.leaderEpoch)
+    const cut = {
+      startOffsets: offsetsIn(startsById),
+      stableOffsets: offsetsIn(stablesById),
+      endOffsets: offsetsIn(endsById),
+      groups: groupsById.get(topicId) ?? []
+    }
+    return leaderEpochs === undefined ? [] : [{ topicId, cut, leaderEpochs }]
+  })
+  const schemasEndOffset = ends.find(({ topic }) => topic.name === SCHEMAS_TOPIC)?.offset ?? 0
+  return { atMs, topics, sourceTopics, schemasEndOffset }
+}
+
+type HoldRequests = Pick<CutRequests<SourcePartition, never, null>, 'hold' | 'release' | 'abandon' | 'withDeadline'>
+
+function holdRequests({ clock, source, onHeld }: SourceCutOptions): HoldRequests {
+  const { holdMsMax } = STANDBY_HOLD
+  const startMs = clock.monotonicMs()
+  const release = async (brokerIds: readonly number[]): Promise<void> => {
+    if (brokerIds.length > 0) onHeld(clock.monotonicMs() - startMs)
+    await Promise.all(brokerIds.map(id => source.release(id)))
+  }
+  return {
+    async hold(coordinators) {
+      await Promise.all(
+        Array.from(coordinators, async ([id, expected]) => requireLoaded(expected, await source.hold(id)))
+      )
+    },
+    release,
+    abandon: brokerIds => void release(brokerIds).catch(() => {}),
+    withDeadline: async requests =>
+      (await waitAtMost(clock, holdMsMax, requests)) ??
+      Promise.reject(new Error(`the source did not report its offsets within ${holdMsMax} ms`))
+  }
+}
+
+async function readOffsets(
+  source: WireSource,
+  partitions: readonly SourcePartition[],
+  kind: OffsetKind
+): Promise<PartitionOffset[]> {
+  const requests = Array.from(groupByLeader(partitions), async ([leaderId, leaderPartitions]) => {
+    const offsets = await source.listOffsets(leaderId, leaderPartitions, kind)
+    return leaderPartitions.map((partition, i) => ({ ...partition, offset: offsets[i] as number }))
+  })
+  return (await Promise.all(requests)).flat()
+}
+
+/** Groups by topic id, in partition order. */
+function byTopic<T extends { readonly topicId: string; readonly index: number }>(
+  items: readonly T[]
+): Map<string, T[]> {
+  return Map.groupBy(
+    items.toSorted((a, b) => a.index - b.index),
+    ({ topicId }) => topicId
+  )
+}
+
+/** The order is fixed, so that equal offsets give an equal cut, which is not stored again. */
+function groupsByTopic(groups: readonly GroupOffsets[]): Map<string, GroupOffsets[]> {
+  const result = new Map<string, GroupOffsets[]>()
+  for (const group of groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1))) {
+    for (const [topicId, offsets] of byTopic(group.offsets)) {
+      if (!result.has(topicId)) result.set(topicId, [])
+      result.get(topicId)?.push({ ...group, offsets })
+    }
+  }
+  return result
+}
