@@ -2,7 +2,7 @@
 import { DiskError, mark } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
 import { AppendError } from '@streambus/storage-log'
-import { isHidden } from '../metadata/image.ts'
+import { isHidden } from '../metadata/hidden-topics.ts'
 import { isReadOnly } from '../metadata/mirror-table.ts'
 import type { TopicImage, Undeletion } from '../metadata/records.ts'
 import { isImportedProducer } from './imported-batches.ts'
