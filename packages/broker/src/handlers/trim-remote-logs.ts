@@ -4,15 +4,10 @@ import type { ErrorName } from '@streambus/protocol'
 import type { Commands } from '../controller/controller.ts'
 import { changeRemoteLogs, type RemoteChange } from '../controller/remote-commands.ts'
 import type { Leadership } from '../replica/leadership.ts'
-import type { Replica } from '../replica/replica.ts'
+
+export { needsTrim } from '../replica/across-tiers.ts'
 
 export type TrimController = Pick<Commands, 'image' | 'execute' | 'applied'>
-
-/** Whether deleting the records before `offset` changes the remote log, or must invalidate an upload in flight. */
-export function needsTrim({ remote, settings, clientLogStart, highWatermark }: Replica, offset: number): boolean {
-  const isTiered = settings.tiering !== null || (remote !== null && remote.segments.length > 0)
-  return isTiered && offset <= highWatermark && offset > (remote?.startOffset ?? clientLogStart)
-}
 
 /**
  * Advances the remote logs' start offsets. Resolves with a retriable error for each partition whose change may not have

@@ -76,6 +76,12 @@ export function remoteEpochEnd(
   return replica.tier.epochEnd({ ...range, endOffset: Math.min(range.endOffset, belowOffset) }, epoch)
 }
 
+/** Whether deleting the records before `offset` changes the remote log, or must invalidate an upload in flight. */
+export function needsTrim({ remote, settings, clientLogStart, highWatermark }: Replica, offset: number): boolean {
+  const isTiered = settings.tiering !== null || (remote !== null && remote.segments.length > 0)
+  return isTiered && offset <= highWatermark && offset > (remote?.startOffset ?? clientLogStart)
+}
+
 /** Whether `error` only means that a download is in flight and has not failed repeatedly. */
 export function isLoading(error: unknown): error is RemoteMiss & { readonly failure: null } {
   return error instanceof RemoteMiss && error.failure === null

@@ -17,7 +17,7 @@ import { AppendError } from '@streambus/storage-log'
 /** The controller allocates producer ids upwards from 0, and never gets this far. */
 const FIRST_IMPORTED_PRODUCER_ID = 2 ** 52
 /** Bounds the work of one append, because a gap takes a new segment for every 2^31 offsets. */
-const OFFSETS_PER_APPEND_MAX = 2 ** 34
+export const OFFSETS_PER_APPEND_MAX = 2 ** 34
 
 /**
  * Moves a producer id into a range of its own, so that imported sequences, epochs and markers never apply to a live

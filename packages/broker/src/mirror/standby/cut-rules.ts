@@ -29,7 +29,7 @@ export function findBlocker(
       if (endOffset === storedOffset) continue
       const epochs = image.mirrors.sourceLogs.get(topic.id)?.get(index)?.epochs ?? []
       const isRewritten = epochs.some(
-        ([epoch, offset]) => epoch > (leaderEpochs[index] as number) && offset < endOffset
+        ({ epoch, offset }) => epoch > (leaderEpochs[index] as number) && offset < endOffset
       )
       if (isRewritten || endOffset < storedOffset)
         return { isPermanent: true, reason: `the source has truncated ${name}` }

@@ -1,0 +1,148 @@
+// Sends one Fetch request to a broker of the source, and applies the response to its partitions.
+import { mark } from '@streambus/base'
+import { check } from '@streambus/client'
+import { Errors, fetchApi, listOffsetsApi } from '@streambus/protocol'
+import type { Connection } from '@streambus/wire-client'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import type { SourceLog } from '../../rpc/mirror/copy-shapes.ts'
+import { changeMetadata, type MirrorContext } from '../context.ts'
+import { CopyFailure, type FetchPosition, type PartitionCopy, type PartitionResponse } from './partition-copy.ts'
+import { type SourceBatches, UNKNOWN_EPOCH } from './source-batches.ts'
+
+const LAST_EPOCH_SINCE = 12
+const TOPIC_ID_SINCE = 13
+const LATEST = -1
+const EARLIEST = -2
+const PARTITION_BYTES_MAX = 1024 * 1024
+
+export interface Fetched {
+  readonly copy: PartitionCopy
+  readonly position: FetchPosition
+  readonly response: PartitionResponse
+}
+
+/** Fetches as a read_uncommitted consumer. The source fills the response in the order of `copies`. */
+export async function fetchFrom(
+  connection: Connection,
+  copies: readonly PartitionCopy[],
+  { maxWaitMs, maxBytes }: { readonly maxWaitMs: number; readonly maxBytes: number }
+): Promise<Fetched[]> {
+  const version = connection.requireVersion(fetchApi)
+  const keyOf = ({ topic, topicId }: { topic: string; topicId: string }, index: number): string =>
+    `${version >= TOPIC_ID_SINCE ? topicId : topic} ${index}`
+  const requested = new Map<string, Omit<Fetched, 'response'>>()
+  const topics = copies.map(copy => {
+    const topic = { topic: copy.replica.topic, topicId: copy.sourceTopicId }
+    const position = copy.position(connection)
+    requested.set(keyOf(topic, copy.replica.index), { copy, position })
+    const partition = {
+      partition: copy.replica.index,
+      currentLeaderEpoch: copy.route?.leaderEpoch ?? UNKNOWN_EPOCH,
+      fetchOffset: position.fetchOffset,
+      lastFetchedEpoch: version >= LAST_EPOCH_SINCE ? position.lastFetchedEpoch : UNKNOWN_EPOCH,
+      partitionMaxBytes: Math.max(PARTITION_BYTES_MAX, Math.floor(maxBytes / copies.length))
+    }
+    return { ...topic, partitions: [partition] }
+  })
+  const result = await connection.send(fetchApi, { maxWaitMs, minBytes: 1, maxBytes, topics, forgottenTopicsData: [] })
+  check('the source', result)
+  return result.responses.flatMap(topic =>
+    topic.partitions.flatMap(response => {
+      const request = requested.get(keyOf(topic, response.partitionIndex))
+      return request === undefined ? [] : [{ ...request, response }]
+    })
+  )
+}
+
+/** Checks and appends the responses. Resolves with the number of bytes appended. */
+export async function applyFetched(context: MirrorContext, fetched: readonly Fetched[]): Promise<number> {
+  const appends: (Fetched & { readonly batches: SourceBatches })[] = []
+  const outOfRange: Fetched[] = []
+  const sourceLogs = new Map<PartitionCopy, SourceLog>()
+  forEachActive(fetched, each => {
+    const { copy, position, response } = each
+    if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return void outOfRange.push(each)
+    check('the source', response)
+    const batches = copy.check(position, response)
+    if (batches !== null) appends.push({ ...each, batches })
+    const sourceLog = (batches && copy.sourceLogFor(batches)) ?? copy.renewedSourceLog()
+    if (sourceLog !== null) sourceLogs.set(copy, sourceLog)
+  })
+  if (sourceLogs.size > 0) await storeSourceLogs(context, sourceLogs)
+  let bytes = 0
+  forEachActive(appends, ({ copy, position, batches }) => {
+    if (copy.writeProblem !== null) return
+    copy.append(position, batches)
+    bytes += batches.bytes.length
+  })
+  if (outOfRange[0] !== undefined) await explainOutOfRange(outOfRange[0].position.connection, outOfRange)
+  return bytes
+}
+
+/** Skips the partitions that were stopped or interrupted meanwhile. An error interrupts only its own partition. */
+function forEachActive<T extends Fetched>(items: readonly T[], apply: (item: T) => void): void {
+  for (const item of items) {
+    try {
+      if (item.copy.isActive && item.copy.route !== null) apply(item)
+    } catch (error) {
+      item.copy.interrupt(error as Error)
+    }
+  }
+}
+
+async function storeSourceLogs(context: MirrorContext, logs: ReadonlyMap<PartitionCopy, SourceLog>): Promise<void> {
+  const result = await changeMetadata(context, () =>
+    [...logs].flatMap(([copy, source]): MetadataRecord[] => {
+      const { topicId, index } = copy.replica
+      if (copy.isActive) return [{ type: 'mirror-partition', topicId, index, source }]
+      // The batches must not be appended even if the mirror is resumed before this change completes.
+      copy.route = null
+      return []
+    })
+  )
+  check("storing the source's leader epochs", result)
+}
+
+/** Kafka's OFFSET_OUT_OF_RANGE has no offsets, so they are requested separately. */
+async function explainOutOfRange(connection: Connection, fetched: readonly Fetched[]): Promise<void> {
+  const copies = fetched.map(({ copy }) => copy)
+  const startOf = await listOffsets(connection, copies, EARLIEST)
+  const endOf = await listOffsets(connection, copies, LATEST)
+  forEachActive(fetched, ({ copy, position }) => {
+    const { logEndOffset } = copy.replica.log
+    if (endOf(copy) < logEndOffset) {
+      mark('a mirror finds its source truncated')
+      const message = `the source was truncated to offset ${endOf(copy)}, but the copy ends at ${logEndOffset}`
+      throw new CopyFailure('truncated', message)
+    }
+    copy.sourceStartOffset = startOf(copy)
+    if (copy.sourceStartOffset <= position.fetchOffset)
+      throw new Error(
+        `the source has no offset ${position.fetchOffset} after leader epoch ${position.lastFetchedEpoch}`
+      )
+  })
+}
+
+/** Resolves with a function that returns a partition's offset, or throws its error. */
+async function listOffsets(
+  connection: Connection,
+  copies: readonly PartitionCopy[],
+  timestamp: number
+): Promise<(copy: PartitionCopy) => number> {
+  const topics = [...Map.groupBy(copies, copy => copy.replica.topic)].map(([name, partitions]) => ({
+    name,
+    partitions: partitions.map(({ replica, route }) => ({
+      partitionIndex: replica.index,
+      currentLeaderEpoch: route?.leaderEpoch ?? UNKNOWN_EPOCH,
+      timestamp
+    }))
+  }))
+  const response = await connection.send(listOffsetsApi, { replicaId: -1, topics })
+  const byTopic = new Map(response.topics.map(({ name, partitions }) => [name, partitions]))
+  return ({ replica }) => {
+    const result = byTopic.get(replica.topic)?.find(({ partitionIndex }) => partitionIndex === replica.index)
+    check('the source', result)
+    if (result.offset < 0) throw new Error("the source does not report the partition's offsets")
+    return result.offset
+  }
+}

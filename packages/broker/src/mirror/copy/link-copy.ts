@@ -1,0 +1,228 @@
+// Copies the partitions of one mirror that this broker leads, with one fetch loop for each broker of the source.
+import { mark } from '@streambus/base'
+import { check } from '@streambus/client'
+import { sleep, type TopicMetadata } from '@streambus/wire-client'
+import type { Leadership } from '../../replica/leadership.ts'
+import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import { failTopics, type MirrorContext, topicsOf } from '../context.ts'
+import { applyFetched, fetchFrom } from './fetch-round.ts'
+import { followLogStarts } from './log-starts.ts'
+import { CopyFailure, PartitionCopy } from './partition-copy.ts'
+import { CopyThrottle } from './throttle.ts'
+
+const FETCH_WAIT_MS = 500
+const CONGESTED_WAIT_MS = 5
+/** A loop that has caught up pauses between requests, so that it does not fetch and fsync each batch by itself. */
+const LINGER = { belowBytes: 256 * 1024, ms: 10, msPerPartition: 0.05 }
+const TASK_INTERVAL_MS = { route: 200, fail: 200, delete: 200, share: 2_000, report: 1_000 }
+/** Source metadata that contradicts the copy for less time than this may just be stale. */
+const STALE_METADATA_MS = { recreated: 10_000, diverged: 300_000 }
+const MISSED_REPORT_MS = 15 * 60_000
+
+export class LinkCopy {
+  readonly #context: MirrorContext
+  readonly #throttle: CopyThrottle
+  /** In fetch order: a partition that has received records moves to the end. */
+  readonly #copies = new Map<Leadership, PartitionCopy>()
+  /** The source's brokers that have a fetch loop. */
+  readonly #loops = new Set<number>()
+  readonly #taskDueMs = new Map<string, number>()
+  readonly #contradictedSinceMs = new WeakMap<PartitionCopy, number>()
+  #link: MirrorLink
+  /** The other brokers that lead partitions of this mirror. */
+  #otherLeaders: readonly number[] = []
+  #otherProgress = new Map<number, readonly PartitionProgress[] | null>()
+
+  constructor(context: MirrorContext, link: MirrorLink) {
+    this.#context = context
+    this.#link = link
+    this.#throttle = new CopyThrottle(context.clock)
+  }
+
+  tick(link: MirrorLink): void {
+    this.#link = link
+    this.#findLeaderships()
+    this.#throttle.update(
+      link.bytesPerSecond,
+      this.#otherLeaders.map(id => this.#otherProgress.get(id) ?? null)
+    )
+    const copies = this.#activeCopies()
+    const unrouted = copies.filter(copy => copy.route === null)
+    if (unrouted.length > 0) this.#run('route', () => this.#route(unrouted))
+    if (link.bytesPerSecond !== null && copies.length > 0) this.#run('share', () => this.#readOtherLeaders())
+    this.#run('delete', () => followLogStarts(this.#context, copies))
+    this.#run('fail', () => this.#storeFailures())
+    this.#run('report', async () => this.#reportMissedRecords())
+    this.#startLoops()
+  }
+
+  stop(): void {
+    for (const copy of this.#copies.values()) copy.route = null
+    this.#copies.clear()
+    this.#reportMissedRecords()
+  }
+
+  localProgress(): PartitionProgress[] {
+    this.#findLeaderships()
+    return Array.from(this.#copies.values(), copy => copy.progress())
+  }
+
+  async progress(): Promise<PartitionProgress[]> {
+    this.#findLeaderships()
+    const others = await this.#readOtherLeaders()
+    const { image } = this.#context
+    return [...others, ...this.localProgress()].filter(
+      ({ topicId, index, leaderEpoch }) => image.topicById(topicId)?.partitions[index]?.leaderEpoch === leaderEpoch
+    )
+  }
+
+  async #readOtherLeaders(): Promise<PartitionProgress[]> {
+    const responses = await Promise.all(
+      this.#otherLeaders.map(async id => {
+        const response = await this.#context.peers.call(id, 'mirrorProgress', [this.#link.name]).catch(() => null)
+        return [id, response as readonly PartitionProgress[] | null] as const
+      })
+    )
+    this.#otherProgress = new Map(responses)
+    return responses.flatMap(([, partitions]) => partitions ?? [])
+  }
+
+  #findLeaderships(): void {
+    const { image, partitions, nodeId } = this.#context
+    const ended = new Set(this.#copies.keys())
+    const otherLeaders = new Set<number>()
+    for (const topic of topicsOf(image, this.#link.name)) {
+      for (const { index, leader: leaderId } of topic.partitions) {
+        if (leaderId >= 0 && leaderId !== nodeId) otherLeaders.add(leaderId)
+        const leader = partitions.leaderById(topic.id, index)
+        if (typeof leader === 'string') continue
+        ended.delete(leader)
+        if (this.#copies.get(leader)?.sourceTopicId !== topic.mirror.sourceTopicId)
+          this.#copies.set(leader, new PartitionCopy(this.#context, leader, topic.mirror))
+      }
+    }
+    for (const leader of ended) this.#copies.delete(leader)
+    this.#otherLeaders = [...otherLeaders]
+  }
+
+  #activeCopies(): PartitionCopy[] {
+    return [...this.#copies.values()].filter(copy => copy.isActive)
+  }
+
+  /** Starts a task, unless it is running or has just run. */
+  #run(name: keyof typeof TASK_INTERVAL_MS, task: () => Promise<unknown>): void {
+    const { clock } = this.#context
+    if (clock.monotonicMs() < (this.#taskDueMs.get(name) ?? 0)) return
+    this.#taskDueMs.set(name, Number.POSITIVE_INFINITY)
+    void task().finally(() => this.#taskDueMs.set(name, clock.monotonicMs() + TASK_INTERVAL_MS[name]))
+  }
+
+  /** Looks up the source's leaders. */
+  async #route(copies: readonly PartitionCopy[]): Promise<void> {
+    const topics = this.#sourceTopics([...new Set(copies.map(copy => copy.replica.topic))])
+    for (const copy of copies) {
+      try {
+        copy.route = this.#routeOf(copy, (await topics).get(copy.replica.topic))
+      } catch (error) {
+        copy.interrupt(error as Error)
+      }
+    }
+    this.#startLoops()
+  }
+
+  async #sourceTopics(names: readonly string[]): Promise<ReadonlyMap<string | null, TopicMetadata>> {
+    const client = this.#context.source(this.#link)
+    const { address } = await client.any()
+    try {
+      return new Map((await client.metadata(names)).topics.map(topic => [topic.name, topic]))
+    } finally {
+      // The next request goes to another broker, because this one may be isolated and have stale metadata.
+      client.avoid(address)
+    }
+  }
+
+  #routeOf(copy: PartitionCopy, topic: TopicMetadata | undefined): PartitionCopy['route'] {
+    check('the source', topic)
+    const partition = topic.partitions.find(({ partitionIndex }) => partitionIndex === copy.replica.index)
+    if (topic.topicId !== copy.sourceTopicId)
+      throw this.#onceConfirmed(copy, 'recreated', 'the source topic was deleted and created again')
+    if (partition === undefined || partition.leaderId < 0) throw new Error('the partition has no leader at the source')
+    const { leaderId, leaderEpoch } = partition
+    if (leaderEpoch >= 0 && leaderEpoch < copy.lastSourceEpoch) {
+      const message = `the source's leader epoch has fallen from ${copy.lastSourceEpoch} to ${leaderEpoch}, as after a restore`
+      throw this.#onceConfirmed(copy, 'diverged', message)
+    }
+    this.#contradictedSinceMs.delete(copy)
+    return { leaderId, leaderEpoch }
+  }
+
+  /** Returns a retriable error in place of a CopyFailure while stale metadata can explain the contradiction. */
+  #onceConfirmed(copy: PartitionCopy, reason: keyof typeof STALE_METADATA_MS, message: string): Error {
+    mark("a source's metadata contradicts its copy")
+    const nowMs = this.#context.clock.monotonicMs()
+    const sinceMs = this.#contradictedSinceMs.get(copy) ?? nowMs
+    this.#contradictedSinceMs.set(copy, sinceMs)
+    return nowMs - sinceMs >= STALE_METADATA_MS[reason] ? new CopyFailure(reason, message) : new Error(message)
+  }
+
+  #startLoops(): void {
+    for (const { route, writeProblem } of this.#activeCopies())
+      if (route !== null && writeProblem === null && !this.#loops.has(route.leaderId)) void this.#loop(route.leaderId)
+  }
+
+  async #loop(brokerId: number): Promise<void> {
+    this.#loops.add(brokerId)
+    for (;;) {
+      const copies = this.#activeCopies().filter(copy => copy.route?.leaderId === brokerId && !copy.writeProblem)
+      if (copies.length === 0) break
+      try {
+        const pauseMs = Math.min(this.#throttle.delayMs, FETCH_WAIT_MS) || (await this.#fetch(brokerId, copies))
+        if (pauseMs > 0) await sleep(this.#context.clock, pauseMs)
+      } catch (error) {
+        for (const copy of copies) if (copy.route?.leaderId === brokerId) copy.interrupt(error as Error)
+      }
+    }
+    this.#loops.delete(brokerId)
+  }
+
+  /** Resolves with the pause before the next request. */
+  async #fetch(brokerId: number, copies: readonly PartitionCopy[]): Promise<number> {
+    const connection = await this.#context.source(this.#link).node(brokerId, 'copy')
+    const readyCopies = copies.filter(copy => !copy.isCongested)
+    if (readyCopies.length === 0) return CONGESTED_WAIT_MS
+    const maxWaitMs = readyCopies.length < copies.length ? CONGESTED_WAIT_MS : FETCH_WAIT_MS
+    const fetched = await fetchFrom(connection, readyCopies, { maxWaitMs, maxBytes: this.#throttle.responseBytesMax })
+    for (const { copy, response } of fetched) {
+      if (!response.records?.length) continue
+      this.#throttle.received(response.records.length)
+      if (this.#copies.delete(copy.leader)) this.#copies.set(copy.leader, copy)
+    }
+    const bytes = await applyFetched(this.#context, fetched)
+    return bytes < LINGER.belowBytes ? LINGER.ms + Math.floor(LINGER.msPerPartition * copies.length) : 0
+  }
+
+  async #storeFailures(): Promise<void> {
+    const failures = new Map<string, { reason: string; message: string }>()
+    for (const { failure, replica } of this.#copies.values()) {
+      if (failure === null || this.#context.image.topicById(replica.topicId)?.mirror?.state !== 'mirroring') continue
+      const remedy = `To copy the topic again, run \`streambus mirror recopy ${this.#link.name} ${replica.topic}\``
+      const message = `partition ${replica.index}: ${failure.message}. ${remedy}`
+      failures.set(replica.topicId, { reason: failure.reason, message })
+    }
+    if (failures.size > 0) await failTopics(this.#context, failures)
+  }
+
+  #reportMissedRecords(): void {
+    const sinceMs = this.#context.clock.monotonicMs() - MISSED_REPORT_MS
+    const copies = [...this.#copies.values()].filter(copy => copy.missedAtMs > sinceMs)
+    const problems = [...new Set(copies.map(copy => copy.replica.topic))].map(subject => ({
+      kind: 'records-missed',
+      subject,
+      message:
+        "the source deleted records before they were copied. Copying continues at the source's log start. " +
+        "If consumers here need every record, raise the source's retention or the mirror's throttle"
+    }))
+    this.#context.report(this.#link.name, 'copy', problems)
+  }
+}

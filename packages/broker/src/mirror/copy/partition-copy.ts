@@ -1,0 +1,306 @@
+// One mirrored partition during one leadership: checks what the source returns, and appends it.
+import { mark } from '@streambus/base'
+import type { FetchResponse } from '@streambus/protocol'
+import { readBaseOffset } from '@streambus/protocol/records'
+import { AppendError, isDiskFull } from '@streambus/storage-log'
+import type { Connection } from '@streambus/wire-client'
+import type { Leadership } from '../../replica/leadership.ts'
+import type { Replica } from '../../replica/replica.ts'
+import type { PartitionProgress, SafePoint, SourceLog } from '../../rpc/mirror/copy-shapes.ts'
+import type { MirrorContext } from '../context.ts'
+import { CopyMeter } from './copy-meter.ts'
+import { deletionLimit } from './log-starts.ts'
+import {
+  fillerBefore,
+  firstBatchOf,
+  hasOldFormat,
+  isContradiction,
+  type SourceBatches,
+  selectBatches,
+  UNKNOWN_EPOCH
+} from './source-batches.ts'
+import { sourceEpochAt, withEpochStarts } from './source-epochs.ts'
+
+const UNCOMMITTED_BYTES_MAX = 8 * 1024 * 1024
+const SAFE_POINTS_PER_RETENTION = 8
+const SAFE_POINT_INTERVAL_MS_MIN = 30_000
+const NOTHING_STORED: SourceLog = { epochs: [], safePoints: [] }
+const NO_RECORDS = Buffer.alloc(0)
+
+export type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
+
+/** The copy cannot continue without diverging from its source. */
+export class CopyFailure extends Error {
+  readonly reason: 'diverged' | 'truncated' | 'recreated' | 'missed-tombstone' | 'missed-marker' | 'old-format'
+
+  constructor(reason: CopyFailure['reason'], message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+export interface FetchPosition {
+  readonly fetchOffset: number
+  readonly lastFetchedEpoch: number
+  readonly connection: Connection
+  readonly sentMs: number
+}
+
+export class PartitionCopy {
+  readonly leader: Leadership
+  readonly replica: Replica
+  readonly sourceTopicId: string
+  /** The source's leader; null while it must be looked up. */
+  route: { readonly leaderId: number; readonly leaderEpoch: number } | null = null
+  failure: CopyFailure | null = null
+  sourceStartOffset = 0
+  /** When the copy last skipped records that the source had already deleted. */
+  missedAtMs = Number.NEGATIVE_INFINITY
+  readonly #context: MirrorContext
+  readonly #link: string
+  readonly #meter = new CopyMeter()
+  #error: string | null = null
+  /** The connection on which the last copied batch was compared with the source's. */
+  #comparedOn: Connection | null = null
+  #consistentOffset: number | null = null
+  /** The last time at which the log had no record that a tombstone or marker could refer to. */
+  #emptyPoint: SafePoint | undefined
+
+  constructor(context: MirrorContext, leader: Leadership, mirror: { link: string; sourceTopicId: string }) {
+    this.#context = context
+    this.#link = mirror.link
+    this.leader = leader
+    this.replica = leader.replica
+    this.sourceTopicId = mirror.sourceTopicId
+  }
+
+  /** Whether this leadership is to copy, according to the current metadata. Check it again after each `await`. */
+  get isActive(): boolean {
+    const { image } = this.#context
+    const topic = image.topicById(this.replica.topicId)
+    return (
+      this.leader.endedBy === null &&
+      this.failure === null &&
+      topic?.mirror?.state === 'mirroring' &&
+      topic.mirror.link === this.#link &&
+      topic.partitions[this.replica.index]?.leaderEpoch === this.leader.epoch &&
+      image.mirrors.links.get(this.#link)?.isPaused === false
+    )
+  }
+
+  /** Why this broker cannot append now, or null. */
+  get writeProblem(): string | null {
+    const { inSyncCount, minInSync } = this.leader
+    if (inSyncCount < minInSync) return `${inSyncCount} in-sync replica(s), min.insync.replicas is ${minInSync}`
+    return this.replica.directory.rejection
+  }
+
+  /** Whether the next fetch must wait for the fsync or the followers. */
+  get isCongested(): boolean {
+    return this.#meter.uncommittedBytes(this.replica.highWatermark) >= UNCOMMITTED_BYTES_MAX
+  }
+
+  /** The source's leader epoch of the last copied batch. */
+  get lastSourceEpoch(): number {
+    const { log } = this.replica
+    const localEpoch = log.logStartOffset < log.logEndOffset ? log.epochOf(log.logEndOffset - 1) : this.leader.epoch
+    return sourceEpochAt(this.#stored.epochs, log.logEndOffset - 1, localEpoch)
+  }
+
+  /** Records an error. Unless it is a CopyFailure, the copy resumes once the source's leader has been looked up. */
+  interrupt(error: Error): void {
+    if (error instanceof CopyFailure) this.failure = error
+    this.#error = error.message
+    this.route = null
+    this.#comparedOn = null
+  }
+
+  /**
+   * The first request on a connection fetches the last copied batch again. Comparing it detects a source that has lost
+   * records without starting a new leader epoch.
+   */
+  position(connection: Connection): FetchPosition {
+    const { logStartOffset, logEndOffset } = this.replica.log
+    const isComparing = connection !== this.#comparedOn && logStartOffset < logEndOffset
+    const fetchOffset = Math.max(this.sourceStartOffset, logEndOffset - (isComparing ? 1 : 0))
+    const lastFetchedEpoch = fetchOffset > logEndOffset ? UNKNOWN_EPOCH : this.lastSourceEpoch
+    return { fetchOffset, lastFetchedEpoch, connection, sentMs: this.#context.clock.wallMs() }
+  }
+
+  /** Checks a response that has no error code, and returns the batches to append. Throws CopyFailure. */
+  check(position: FetchPosition, response: PartitionResponse): SourceBatches | null {
+    const { log, settings } = this.replica
+    const { highWatermark, divergingEpoch } = response
+    const records = response.records ?? NO_RECORDS
+    if (divergingEpoch.endOffset >= 0) {
+      mark('a mirror finds a diverging epoch')
+      throw divergence(Math.min(divergingEpoch.endOffset, log.logEndOffset - 1))
+    }
+    if (hasOldFormat(records)) {
+      const remedy = 'Wait until the source has deleted those records, or use MirrorMaker 2 for this topic'
+      throw new CopyFailure('old-format', `offset ${position.fetchOffset} has message format v0 or v1. ${remedy}`)
+    }
+    this.sourceStartOffset = Math.max(this.sourceStartOffset, response.logStartOffset)
+    if (position.fetchOffset < log.logEndOffset) return this.#compare(position, firstBatchOf(records), highWatermark)
+    this.#comparedOn = position.connection
+    this.#requireEnd(highWatermark)
+    const point = { atMs: position.sentMs, retentionMs: settings.log.deleteRetentionMs }
+    const receivedMs = this.#context.clock.wallMs()
+    this.#meter.sampled({ ...point, offset: highWatermark, receivedMs }, this.replica.highWatermark)
+    // A new leader does not know which gaps its predecessor has crossed.
+    this.#consistentOffset ??= log.logEndOffset > 0 ? highWatermark : 0
+    const isSkipping = position.fetchOffset > log.logEndOffset
+    const isSourceEmpty = isSkipping && highWatermark === position.fetchOffset
+    const batches = selectBatches(isSourceEmpty ? fillerBefore(highWatermark) : records, log.logEndOffset)
+    this.#error = null
+    if (batches.bytes.length === 0) return null
+    const isEmpty = this.replica.clientLogStart >= log.logEndOffset && log.firstUndecidedOffset < 0
+    if (isSkipping && batches.hasGap && !this.#canSkip(readBaseOffset(batches.bytes, 0))) return null
+    if (isEmpty || isSkipping) this.#emptyPoint = { ...point, offset: log.logEndOffset }
+    else if (batches.hasGap) this.#checkGap()
+    if (batches.hasGap) this.#consistentOffset = Math.max(this.#consistentOffset, highWatermark)
+    return batches
+  }
+
+  /** What the metadata must have before `batches` are appended, or null if it has that already. */
+  sourceLogFor(batches: SourceBatches): SourceLog | null {
+    const epochs = withEpochStarts(this.#stored.epochs, batches.epochStarts, this.leader.epoch)
+    return epochs === this.#stored.epochs ? null : { epochs, safePoints: this.#safePointsToStore() }
+  }
+
+  /** The metadata with a newer safe point, or null if the stored one is recent enough. */
+  renewedSourceLog(): SourceLog | null {
+    const latest = this.#safePointAt(this.replica.highWatermark)
+    if (latest === undefined || this.replica.highWatermark === 0) return null
+    const stored = this.#stored.safePoints.at(-1) ?? { ...latest, atMs: Number.NEGATIVE_INFINITY }
+    const intervalMs = Math.min(stored.retentionMs, latest.retentionMs) / SAFE_POINTS_PER_RETENTION
+    const isDue = latest.atMs - stored.atMs >= Math.max(intervalMs, SAFE_POINT_INTERVAL_MS_MIN)
+    return isDue ? { epochs: this.#stored.epochs, safePoints: this.#safePointsToStore() } : null
+  }
+
+  /** Throws AppendError or DiskError. */
+  append({ fetchOffset }: FetchPosition, { bytes, timestampMs }: SourceBatches): void {
+    const { log, directory } = this.replica
+    const nowMs = this.#context.clock.wallMs()
+    try {
+      if (Math.min(fetchOffset, readBaseOffset(bytes, 0)) > log.logEndOffset)
+        this.leader.endImportedTransactions([], nowMs)
+      this.leader.appendImported(bytes)
+    } catch (error) {
+      if (error instanceof AppendError && isDiskFull(error.cause)) directory.writeFailed()
+      throw error
+    }
+    const offsets = Math.max(0, log.logEndOffset - fetchOffset)
+    this.#meter.appended({ bytes: bytes.length, offsets, endOffset: log.logEndOffset, timestampMs }, nowMs)
+  }
+
+  progress(): PartitionProgress {
+    const { topicId, index, log, highWatermark } = this.replica
+    const nowMs = this.#context.clock.wallMs()
+    const problem = this.isActive || this.failure !== null ? (this.writeProblem ?? this.#error) : null
+    const sourceEndOffset = this.isActive && problem === null ? this.#meter.sourceEndOffset : null
+    return {
+      topicId,
+      index,
+      leaderEpoch: this.leader.epoch,
+      logEndOffset: log.logEndOffset,
+      highWatermark,
+      hasOpenTransaction: log.firstUndecidedOffset >= 0,
+      consistentOffset: this.#consistentOffset,
+      sourceEndOffset,
+      bytesLeft: sourceEndOffset === null ? null : this.#bytesBelow(sourceEndOffset),
+      bytesPerSecond: Math.round(this.#meter.bytesPerSecond(nowMs)),
+      lagMs: this.#meter.lagMs(highWatermark, nowMs),
+      problem
+    }
+  }
+
+  #bytesBelow(endOffset: number): number | null {
+    const offsets = endOffset - Math.max(this.replica.highWatermark, this.sourceStartOffset)
+    const { bytesPerOffset } = this.#meter
+    if (offsets <= 0) return 0
+    return bytesPerOffset === null ? null : Math.ceil(offsets * bytesPerOffset)
+  }
+
+  get #stored(): SourceLog {
+    return this.#context.image.mirrors.sourceLogs.get(this.replica.topicId)?.get(this.replica.index) ?? NOTHING_STORED
+  }
+
+  /** A new leader of the source may report a lower high watermark until its followers have fetched. */
+  #requireEnd(highWatermark: number): void {
+    const { logEndOffset } = this.replica.log
+    if (highWatermark < logEndOffset)
+      throw new Error(`the source's high watermark, ${highWatermark}, is below the end of the copy, ${logEndOffset}`)
+  }
+
+  /** Appends nothing, because the source has not checked the leader epoch of the copy's last offset. */
+  #compare({ fetchOffset, connection }: FetchPosition, sourceBatch: Buffer | null, highWatermark: number): null {
+    const { log } = this.replica
+    // The response had no space left for this partition.
+    if (sourceBatch === null && highWatermark > fetchOffset) return null
+    if (sourceBatch !== null && fetchOffset >= log.logStartOffset) {
+      const read = log.read({ fromOffset: fetchOffset, untilOffset: log.logEndOffset, bytesMax: 1, minOneBatch: true })
+      const copiedBatch = firstBatchOf(read.buffer ?? NO_RECORDS)
+      const isDifferent = copiedBatch !== null && isContradiction(copiedBatch, sourceBatch)
+      read.release()
+      if (isDifferent) throw divergence(fetchOffset)
+    }
+    this.#comparedOn = connection
+    return null
+  }
+
+  /**
+   * The source has deleted all copied records and some later ones, which may include tombstones and markers. Skipping
+   * to `baseOffset` is safe once the copied records are deleted here too. `append` then ends their open transactions
+   * with markers in the skipped offsets.
+   */
+  #canSkip(baseOffset: number): boolean {
+    const { log, clientLogStart, settings } = this.replica
+    const limit = deletionLimit(this.#context.image, this.replica)
+    const cause = `the source has deleted offsets ${log.logEndOffset} to ${this.sourceStartOffset - 1} before they were copied`
+    if ([...log.openTransactions()].length > (limit === null ? 0 : baseOffset - log.logEndOffset))
+      throw new CopyFailure('missed-marker', `${cause}, and they may include the end of a transaction`)
+    if (this.lastSourceEpoch === UNKNOWN_EPOCH && log.firstUndecidedOffset < 0) return true
+    if (limit === null && settings.isCompacted)
+      throw new CopyFailure('missed-tombstone', `${cause}, and they may include tombstones`)
+    mark('a mirror skips records that the source has deleted')
+    this.missedAtMs = this.#context.clock.monotonicMs()
+    return clientLogStart >= Math.min(limit ?? 0, log.logEndOffset)
+  }
+
+  /** Applies to every topic, because the source may have been compacted under an earlier `cleanup.policy`. */
+  #checkGap(): void {
+    const { log, settings } = this.replica
+    const point = this.#safePointAt(log.logEndOffset)
+    const retentionMs = Math.min(point?.retentionMs ?? Number.POSITIVE_INFINITY, settings.log.deleteRetentionMs)
+    if (point !== undefined && this.#context.clock.wallMs() < point.atMs + retentionMs) return
+    mark('a mirror may have missed a tombstone')
+    throw new CopyFailure(
+      'missed-tombstone',
+      `compaction at the source may have removed tombstones or transaction markers from offset ${log.logEndOffset} on, ` +
+        `because the copy may be more than delete.retention.ms (${retentionMs}) behind. ` +
+        'Raise that setting at the source if a whole copy takes longer'
+    )
+  }
+
+  /** The latest safe point of a log that ends at `endOffset`. */
+  #safePointAt(endOffset: number): SafePoint | undefined {
+    let latest: SafePoint | undefined
+    for (const point of [...this.#stored.safePoints, this.#emptyPoint, this.#meter.reachedBy(endOffset)])
+      if (point !== undefined && point.offset <= endOffset && point.atMs >= (latest?.atMs ?? 0)) latest = point
+    return latest
+  }
+
+  /** Keeps the first safe point too, for a replica that wins an unclean election with a shorter log. */
+  #safePointsToStore(): readonly SafePoint[] {
+    const latest = this.#safePointAt(this.replica.highWatermark)
+    if (latest === undefined) return this.#stored.safePoints
+    const { offset, atMs, retentionMs } = latest
+    return [...this.#stored.safePoints.slice(0, 1), { offset, atMs, retentionMs }]
+  }
+}
+
+function divergence(offset: number): CopyFailure {
+  const cause = 'as after an unclean election or a restore'
+  return new CopyFailure('diverged', `the source no longer has the copied record at offset ${offset}, ${cause}`)
+}
