@@ -11,6 +11,7 @@ export const BOARDS = {
   'streambus-topics': 'StreamBus Topics',
   'streambus-storage': 'StreamBus Storage',
   'streambus-remote': 'StreamBus Object Store',
+  'streambus-mirrors': 'StreamBus Mirrors',
   'streambus-capacity': 'StreamBus Capacity Planning',
   'streambus-security': 'StreamBus Security',
   'streambus-transactions': 'StreamBus Transactions',

@@ -1,9 +1,11 @@
 // The list of all dashboards, in the order in which they link to each other.
+
 import type { Board } from '../board.ts'
 import { capacity } from './capacity.ts'
 import { cluster } from './cluster.ts'
 import { consumers } from './consumers.ts'
 import { logs } from './logs.ts'
+import { mirrors } from './mirrors.ts'
 import { monitoring } from './monitoring.ts'
 import { overview } from './overview.ts'
 import { performance } from './performance.ts'
@@ -24,6 +26,7 @@ export const boards: readonly Board[] = [
   topics,
   storage,
   remote,
+  mirrors,
   capacity,
   security,
   transactions,

@@ -1,4 +1,5 @@
 // The console's entry point: the navigation bar and the router.
+
 import { render, type VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { unavailableReason } from './broker.ts'
@@ -11,6 +12,7 @@ import { ClusterPage } from './pages/cluster.ts'
 import { GroupPage } from './pages/group.ts'
 import { GroupsPage } from './pages/groups.ts'
 import { HomePage } from './pages/home.ts'
+import { MirrorsPage } from './pages/mirrors.ts'
 import { QueuePage } from './pages/queue.ts'
 import { QueuesPage } from './pages/queues.ts'
 import { SchemaPage } from './pages/schema.ts'
@@ -32,6 +34,7 @@ const NAV_SECTIONS = [
   { name: 'Transactions', parts: ['transactions'] },
   { name: 'Schemas', parts: ['schemas'] },
   { name: 'Access', parts: ['access'] },
+  { name: 'Mirrors', parts: ['mirrors'] },
   { name: 'Cluster', parts: ['cluster'] }
 ] as const
 
@@ -76,6 +79,7 @@ function pageOf({ parts: [area, name, tab = ''] }: Route): VNode {
   if (area === 'transactions') return html`<${TransactionPage} key=${name} id=${name} />`
   if (area === 'schemas' && name === undefined) return html`<${SchemasPage} />`
   if (area === 'schemas') return html`<${SchemaPage} key=${name} name=${name} />`
+  if (area === 'mirrors') return html`<${MirrorsPage} />`
   if (area === 'access') return html`<${AccessPage} />`
   if (area === 'brokers' && name !== undefined) return html`<${BrokerPage} key=${name} id=${name} />`
   if (area === 'cluster' || area === 'brokers') return html`<${ClusterPage} />`

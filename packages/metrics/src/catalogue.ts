@@ -7,6 +7,7 @@ import { connectionMetrics } from './catalogue/connections.ts'
 import { diagnosisMetrics } from './catalogue/diagnosis.ts'
 import { groupMetrics } from './catalogue/groups.ts'
 import { metadataMetrics } from './catalogue/metadata.ts'
+import { mirrorMetrics } from './catalogue/mirrors.ts'
 import { probeMetrics } from './catalogue/probe.ts'
 import { produceMetrics } from './catalogue/produce.ts'
 import { queueMetrics } from './catalogue/queues.ts'
@@ -45,6 +46,7 @@ export const catalogue = {
   ...logDirectoryMetrics,
   ...compactionMetrics,
   ...remoteMetrics,
+  ...mirrorMetrics,
   ...securityMetrics,
   ...tlsMetrics,
   ...accessMetrics,
@@ -76,6 +78,7 @@ export const sections: readonly { readonly title: string; readonly metrics: Read
   { title: 'Log directories', metrics: logDirectoryMetrics },
   { title: 'Compaction', metrics: compactionMetrics },
   { title: 'Tiered storage and continuous backup', metrics: remoteMetrics },
+  { title: 'Mirrors', metrics: mirrorMetrics },
   { title: 'Authentication', metrics: securityMetrics },
   { title: 'TLS', metrics: tlsMetrics },
   { title: 'ACLs, quotas and audit log', metrics: accessMetrics },

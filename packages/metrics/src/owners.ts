@@ -53,6 +53,7 @@ export const owners = {
   clock: source('broker/src/observability/metrics/storage.ts', 'on each retention check'),
   cleaner: source('broker/src/observability/metrics/storage.ts', 'when compaction plans or ends a round'),
   remote: source('broker/src/observability/metrics/remote.ts', 'when a store request, an upload or a cut ends'),
+  mirrors: source('broker/src/observability/metrics/mirrors.ts', 'at a scrape'),
   remoteState: source('broker/src/observability/metrics/remote-gauges.ts', 'at a scrape'),
   remoteTopics: source('broker/src/observability/metrics/remote-gauges.ts', 'at a scrape'),
   transactions: source('broker/src/observability/metrics/coordinators.ts', 'when a transaction changes'),

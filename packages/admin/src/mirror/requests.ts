@@ -53,11 +53,12 @@ export function controlMirror(
   return send(cluster, controlMirrorApi, request)
 }
 
+/** A response with blockers is returned, also if it has an error code. */
 export function promoteMirror(
   cluster: ClusterClient,
   request: Input<PromoteMirrorRequest>
 ): Promise<PromoteMirrorResponse> {
-  return send(cluster, promoteMirrorApi, request)
+  return send(cluster, promoteMirrorApi, request, ({ blockers }) => blockers.length > 0)
 }
 
 export async function moveMirrorGroup(cluster: ClusterClient, request: Input<MoveMirrorGroupRequest>): Promise<void> {
@@ -67,7 +68,8 @@ export async function moveMirrorGroup(cluster: ClusterClient, request: Input<Mov
 async function send<Req, Res extends ResourceResult>(
   cluster: ClusterClient,
   api: ApiSchema<Req, Res>,
-  request: Input<Req> & { readonly name?: string | null | undefined }
+  request: Input<Req> & { readonly name?: string | null | undefined },
+  isExpected: (response: Res) => boolean = () => false
 ): Promise<Res> {
   const subject = request.name ? `mirror ${request.name}` : 'mirrors'
   const result = await cluster.retry(async () => {
@@ -76,6 +78,6 @@ async function send<Req, Res extends ResourceResult>(
     if (response.errorCode === Errors.NOT_CONTROLLER.code) check(subject, response)
     return response
   })
-  check(subject, result)
+  if (!isExpected(result)) check(subject, result)
   return result
 }

@@ -5,6 +5,7 @@ import { planCreateAcls, planDeleteAcl } from './acls.ts'
 import type { TaskContext } from './context.ts'
 import { listDeletedTopics, planPurgeTopic, planUndeleteTopic } from './deleted-topics.ts'
 import { planGroupDeletion } from './groups.ts'
+import { listMirrors } from './mirrors.ts'
 import { planQuotas } from './quotas.ts'
 import { listReassignments, planBalancing, planCancellation, planReassignment, planThrottle } from './reassignments.ts'
 import { planCompatibility, planDeleteSchema, planRegisterSchema } from './schemas.ts'
@@ -26,6 +27,7 @@ export function adminTasks({ bootstrap, catchUp, onApplied, ...context }: AdminT
     bootstrap,
     reassignments: topic => listReassignments({ ...context, isPreview: true }, topic),
     deletedTopics: () => listDeletedTopics(context),
+    mirrors: () => listMirrors(context),
     async plan(change, isPreview) {
       // Plan on current metadata, or a change to the cluster since the user saw the preview would go unnoticed.
       if (!(await catchUp())) throw new ChangeRejected(NO_QUORUM, 503)

@@ -1,10 +1,18 @@
 // `streambus mirror promote`: checks that mirrored topics are complete, and makes them writable.
+import { counted } from '@streambus/admin/format'
 import { describeMirror, promoteMirror } from '@streambus/admin/mirror'
+import { check } from '@streambus/client'
+import type { PromoteMirrorResponse } from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { printResult } from '../output/table.ts'
+import { nameList, printProblems } from '../output/mirror-problems.ts'
+import { printJson } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
+import { UsageError } from '../usage-error.ts'
+
+const TOPIC_NAMES = /^[\w.-]+(,[\w.-]+)*$/
 
 interface PromoteOptions {
   readonly topics?: string
@@ -14,13 +22,51 @@ interface PromoteOptions {
 }
 
 export function mirrorPromote(call: Call<PromoteOptions>): Promise<number> {
-  const { topics: pattern, force: isForced = false, dryRun: validateOnly = false } = call.options
+  const { topics: selection, force: isForced = false, dryRun, yes } = call.options
+  const name = call.args[0] as string
   return withCluster(call, async cluster => {
-    const { name, topics: all } = await describeMirror(cluster, call.args[0] as string)
-    const topics =
-      pattern === undefined ? null : all.map(topic => topic.name).filter(each => each.match(`^(?:${pattern})$`))
-    if (!validateOnly && !(await confirmChange(call, `promote mirror ${name}?`, 'promoted'))) return ExitCode.failure
-    const result = await promoteMirror(cluster, { name, topics, isForced, validateOnly })
-    return printResult(call, result, validateOnly ? 'all checks pass' : 'promoted')
+    const topics = selection === undefined ? null : await selectTopics(cluster, name, selection)
+    const request = { name, topics, isForced }
+    if (dryRun || !yes) {
+      const preview = await promoteMirror(cluster, { ...request, validateOnly: true })
+      if (dryRun || (preview.blockers.length > 0 && !isForced)) return report(call, preview)
+      printProblems(call.io.stderr, '--force ignores', preview.blockers)
+      const question = `promote ${topicsText(preview)}? This cannot be undone.`
+      if (!(await confirmChange(call, question, 'promoted'))) return ExitCode.failure
+    }
+    return report(call, await promoteMirror(cluster, request))
   })
+}
+
+/** Plain names are not read as a regular expression, in which a dot could select another topic. */
+async function selectTopics(cluster: ClusterClient, mirror: string, selection: string): Promise<string[]> {
+  if (TOPIC_NAMES.test(selection)) return selection.split(',')
+  let pattern: RegExp
+  try {
+    pattern = new RegExp(`^(?:${new RegExp(selection).source})$`)
+  } catch (error) {
+    throw new UsageError(`--topics: ${(error as Error).message}`)
+  }
+  const { topics } = await describeMirror(cluster, mirror)
+  const names = topics.map(({ name }) => name).filter(name => pattern.test(name))
+  if (names.length === 0) throw new UsageError(`--topics matches no topic of mirror ${mirror}`)
+  return names
+}
+
+function report({ io, args: [name], options }: Call<PromoteOptions>, response: PromoteMirrorResponse): number {
+  const { dryRun: isDryRun = false, force, json } = options
+  const { topics, blockers } = response
+  const isIgnored = isDryRun && force === true
+  const isBlocked = blockers.length > 0 && !isIgnored
+  if (json) printJson(io.stdout, { name, isDryRun, topics, blockers })
+  else {
+    if (!isBlocked) io.stdout.line(`${isDryRun ? 'dry run: would promote' : 'promoted'} ${topicsText(response)}`)
+    printProblems(io.stdout, isIgnored ? '--force ignores' : 'Promotion is blocked by', blockers)
+  }
+  check(`mirror ${name}`, response)
+  return isBlocked ? ExitCode.failure : ExitCode.ok
+}
+
+function topicsText({ topics }: PromoteMirrorResponse): string {
+  return `${counted(topics.length, 'topic')} (${nameList(topics.map(({ name }) => name))})`
 }

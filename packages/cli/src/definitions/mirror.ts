@@ -37,7 +37,8 @@ function defineCreate(definition: Definition, mirror: Command): void {
       ])}
 
 A regular expression must match the whole name. Mirrored topics are read-only until they are promoted.
-The brokers connect to the source, so --from and --credentials must be valid on every broker.`
+The brokers connect to the source, so --from and --credentials must be valid on every broker.
+The exit code of a dry run is 1 if a resource is denied or has failed.`
     )
   withDefinition(mirror.command('alter <name>'), false)
     .description('change the definition of a mirror; omitted options keep their values')
@@ -128,7 +129,7 @@ A group moves automatically when it is empty at the source and its first consume
   mirror
     .command('promote <name>')
     .description('check that mirrored topics are complete, and make them writable')
-    .option('--topics <regex>', 'promote only these topics (default: all)')
+    .option('--topics <names|regex>', 'comma-separated names, or a regular expression (default: all topics)')
     .option('--force', 'fail over without the checks; records that have not been copied stay at the source')
     .option('--dry-run', 'run the checks only')
     .option(...YES_OPTION)
@@ -136,7 +137,7 @@ A group moves automatically when it is empty at the source and its first consume
     .addHelpText(
       'after',
       `${examples([
-        ["streambus mirror promote old --topics 'orders|payments'", 'after stopping their producers'],
+        ['streambus mirror promote old --topics orders,payments', 'after stopping their producers'],
         ['streambus mirror promote old --force', 'when the source is lost']
       ])}
 

@@ -41,6 +41,8 @@ export async function handleAdminRequest(request: AdminRequest, tasks: AdminTask
         return json(path, await tasks.reassignments(query.get('topic')))
       case 'GET deleted-topics':
         return json(path, (await tasks.deletedTopics?.()) ?? null)
+      case 'GET mirrors':
+        return json(path, (await tasks.mirrors?.()) ?? [])
       case 'POST preview':
         return await forTrusted(async () => json(path, await preview(request, tasks)))(request)
       case 'POST apply':

@@ -24,6 +24,7 @@ import {
 import { getLogLevelRoute, putLogLevelRoute } from './log-level.ts'
 import { metricsRoute, monitoringMetricsRoute } from './metrics.ts'
 import { metricsDetailedRoute } from './metrics-detailed.ts'
+import { type MirrorReader, mirrorsRoute } from './mirrors.ts'
 import { runbookRoutes } from './runbooks.ts'
 import { topicRoute, topicsRoute } from './topics.ts'
 import { transactionsRoute } from './transactions.ts'
@@ -38,6 +39,8 @@ export interface AdminRoutesOptions {
   readonly logControl: LogControl
   /** The broker's open ports. Default: none are listed. */
   readonly ports?: () => readonly OpenPort[]
+  /** Default: there are no mirrors. */
+  readonly readMirrors?: MirrorReader
   readonly heapSnapshotBytesMax: () => number
   /** The console page that a browser gets at `/`. Default: the JSON list of routes. */
   readonly page?: (acceptEncoding: string | undefined) => Promise<AdminResponse>
@@ -81,6 +84,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
         }
       })
     ),
+    withStartupGuard(view, mirrorsRoute(options.readMirrors)),
     ...runbookRoutes(),
     getLogLevelRoute(logControl),
     putLogLevelRoute(logControl, log),

@@ -113,7 +113,7 @@ export class Status implements MirrorPart {
     return {
       problems: [...(this.#problems.get(link)?.values() ?? [])].flat(),
       catchUpRate: this.#monitors.get(link)?.catchUpRate ?? null,
-      cutAgeMs: null
+      cutAgeMs: this.#context.standby.cutAgeMs(link)
     }
   }
 

@@ -44,7 +44,7 @@ export function summarize({ link, topics, progress, reports, ...rest }: Observat
     ...total,
     timeLeftMs: isPaused ? null : timeLeftMs(total, measured('catchUpRate')),
     cutAgeMs: measured('cutAgeMs'),
-    topics: statuses,
+    topics: statuses.map(topic => (isPaused && topic.state === 'mirroring' ? { ...topic, state: 'paused' } : topic)),
     problems: [...new Map(problems.map(each => [`${each.kind} ${each.subject} ${each.message}`, each])).values()],
     ...rest
   }
@@ -82,9 +82,9 @@ function timeLeftMs({ bytesLeft, bytesPerSecond }: MirrorProgress, catchUpRate: 
 }
 
 function topicProblems({ name: subject, mirror }: MirroredTopic, partitions: Partitions): MirrorProblem[] {
-  if (mirror.state === 'failed') return [{ kind: 'topic_failed', subject, message: mirror.failure?.message ?? '' }]
+  if (mirror.state === 'failed') return [{ kind: 'topic-failed', subject, message: mirror.failure?.message ?? '' }]
   if (mirror.state !== 'mirroring') return []
   const causes = partitions.map(each => (each === undefined ? 'a partition has no leader that responds' : each.problem))
   const message = causes.find(cause => cause !== null)
-  return message === undefined ? [] : [{ kind: 'copy_stalled', subject, message }]
+  return message === undefined ? [] : [{ kind: 'copy-stalled', subject, message }]
 }

@@ -18,6 +18,7 @@ import {
   alterBalanceApi,
   alterClientQuotasApi,
   alterConfigsApi,
+  alterMirrorApi,
   alterPartitionReassignmentsApi,
   alterReplicaLogDirsApi,
   alterScheduleApi,
@@ -26,6 +27,7 @@ import {
   applyReplicaPlanApi,
   beginTopicRestoreApi,
   type CreateAclsRequest,
+  controlMirrorApi,
   createAclsApi,
   createPartitionsApi,
   createTopicsApi,
@@ -41,10 +43,13 @@ import {
   exportMetadataApi,
   holdCommitsApi,
   incrementalAlterConfigsApi,
+  moveMirrorGroupApi,
   offsetDeleteApi,
+  promoteMirrorApi,
   purgeTopicApi,
   removeRaftVoterApi,
   restoreGroupOffsetsApi,
+  reverseMirrorApi,
   SET_IF_UNSET_OPERATION,
   undeleteTopicApi,
   unregisterBrokerApi,
@@ -402,6 +407,23 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
   auditedApi(alterScheduleApi, ({ groupId, topic, name, definition }) => [
     [0, `group ${groupId}: schedule ${name} of topic ${topic} ${definition === null ? 'removed' : 'declared'}`]
   ]),
+  // The addresses are omitted, because those of a rejected request may contain a password.
+  auditedApi(
+    alterMirrorApi,
+    ({ name, isNew, topics }) => [[0, `mirror ${name}: ${isNew ? 'created' : 'changed'}, with topics ${topics}`]],
+    () => [],
+    ({ sourceClusterId }) => (sourceClusterId ? [`source: cluster ${sourceClusterId}`] : [])
+  ),
+  auditedApi(controlMirrorApi, ({ name, action, topics }) => [
+    [0, [`mirror ${name}:`, action, ...(topics ?? [])].join(' ')]
+  ]),
+  auditedApi(promoteMirrorApi, ({ name, topics, isForced }) =>
+    (topics ?? ['all topics']).map(topic => [topic, `mirror ${name}: ${topic} promoted${isForced ? ' by force' : ''}`])
+  ),
+  auditedApi(moveMirrorGroupApi, ({ name, groupId, isForced }) => [
+    [0, `mirror ${name}: group ${groupId} moved${isForced ? ' by force' : ''}`]
+  ]),
+  auditedApi(reverseMirrorApi, ({ name }) => [[0, `mirror ${name}: reversed`]]),
   auditedApi(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
   auditedApi(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
   auditedApi(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),

@@ -1,10 +1,12 @@
 // Creates the admin server of a running broker, with its routes and tokens.
+
 import type { History } from '@streambus/console/history'
 import type { OpenPort } from '../../cluster-view/broker-view.ts'
 import { isLoopback } from '../../config/listeners.ts'
 import type { HttpAddress } from '../../config/load.ts'
 import type { AdminResponse } from '../../http/route.ts'
 import { adminRoutes } from '../../http/routes/index.ts'
+import type { MirrorReader } from '../../http/routes/mirrors.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import { httpSecurity, httpsOf, warnOfOpenAddress } from '../../http/security.ts'
 import { AdminServer } from '../../http/server.ts'
@@ -26,10 +28,19 @@ export async function createAdminServer(address: HttpAddress, context: AdminOpti
   const heapSnapshotBytesMax = (): number => context.settings()['admin.heap.snapshot.max.bytes']
   const webConsole = new WebConsole(context)
   const page = (acceptEncoding: string | undefined): Promise<AdminResponse> => webConsole.page(acceptEncoding)
-  const routes = adminRoutes({ ...context, log, heapSnapshotBytesMax, page })
+  const routes = adminRoutes({ ...context, log, heapSnapshotBytesMax, page, readMirrors: mirrorReader(context) })
   const mounted = [context.schemas.mounted, webConsole.mounted]
   const isMetricsOpen = context.config.values['admin.metrics.open']
   const isOpen = (path: string): boolean => isOpenPath(path, isMetricsOpen)
   const tls = address.isTls ? await httpsOf('ADMIN', { ...context, isOpen }) : null
   return new AdminServer({ ...address, ...context, log, tokens, users, accessOf, isOpen, routes, mounted, tls })
+}
+
+function mirrorReader({ running }: BrokerContext): MirrorReader {
+  return async includesBlockers => {
+    const broker = running()
+    if (broker === null || !(await broker.peers.isUpToDate())) return null
+    if (broker.controller.image.mirrors.links.size === 0) return []
+    return (await broker.mirrors.load()).status.list(null, includesBlockers)
+  }
 }

@@ -1,0 +1,53 @@
+// GET /api/v1/mirrors: the progress and problems of every mirror.
+import type { MirrorProgress, MirrorStatus } from '@streambus/admin/requests'
+import { failure, isFlagSet, json, type Route } from '../route.ts'
+
+/** Resolves with null if this broker's metadata may be stale. */
+export type MirrorReader = (includesBlockers: boolean) => Promise<readonly MirrorStatus[] | null>
+
+export function mirrorsRoute(read: MirrorReader = async () => []): Route {
+  return {
+    method: 'GET',
+    path: '/api/v1/mirrors',
+    summary: 'the progress and problems of mirrors; ?blockers=1 also checks what blocks a promotion',
+    clusterOperation: 'DESCRIBE',
+    async handle({ query }) {
+      const mirrors = await read(isFlagSet(query.get('blockers')))
+      if (mirrors === null) return failure(503, 'no_controller', 'this broker cannot reach the active controller')
+      return json(200, { mirrors: mirrors.map(summarize) })
+    }
+  }
+}
+
+function summarize(mirror: MirrorStatus): object {
+  return {
+    name: mirror.name,
+    state: mirror.state,
+    standby: mirror.definition.isStandby,
+    source: mirror.definition.bootstrap,
+    source_cluster_id: mirror.sourceClusterId,
+    ...summarizeProgress(mirror),
+    seconds_left: seconds(mirror.timeLeftMs),
+    cut_age_seconds: seconds(mirror.cutAgeMs),
+    topics: mirror.topics.map(({ name, state, partitions, ...progress }) => {
+      return { name, state, partitions, ...summarizeProgress(progress) }
+    }),
+    moved_groups: mirror.movedGroups,
+    problems: mirror.problems,
+    blockers: mirror.blockers,
+    missing_brokers: mirror.missingBrokers
+  }
+}
+
+function summarizeProgress({ offsetsLeft, bytesLeft, bytesPerSecond, lagMs }: MirrorProgress): object {
+  return {
+    offsets_left: offsetsLeft,
+    bytes_left: bytesLeft,
+    bytes_per_second: bytesPerSecond,
+    lag_seconds: seconds(lagMs)
+  }
+}
+
+function seconds(ms: number | null): number | null {
+  return ms === null ? null : Math.round(ms) / 1000
+}

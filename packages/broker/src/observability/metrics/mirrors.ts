@@ -1,0 +1,32 @@
+// The gauges of mirrors.
+import type { MirrorStatus } from '@streambus/admin/requests'
+import type { BrokerMetrics } from '@streambus/metrics'
+
+const VALUE_GAUGES = [
+  { key: 'mirrorBytesLeft', field: 'bytesLeft', divisor: 1 },
+  { key: 'mirrorTimeLeft', field: 'timeLeftMs', divisor: 1000 },
+  { key: 'mirrorLag', field: 'lagMs', divisor: 1000 },
+  { key: 'mirrorCutAge', field: 'cutAgeMs', divisor: 1000 }
+] as const
+
+/** Each gauge counts how often a label occurs. */
+const COUNT_GAUGES = [
+  { key: 'mirrorTopics', labelsOf: ({ topics }: MirrorStatus) => topics.map(({ state }) => state) },
+  { key: 'mirrorProblems', labelsOf: ({ problems }: MirrorStatus) => problems.map(({ kind }) => kind) },
+  { key: 'mirrorBlockers', labelsOf: ({ blockers }: MirrorStatus) => blockers?.map(({ kind }) => kind) ?? [] }
+] as const
+
+export function bindMirrors(metrics: BrokerMetrics, mirrors: () => readonly MirrorStatus[]): void {
+  const { cells } = metrics
+  metrics.beforeRender(() => {
+    for (const { key } of [...VALUE_GAUGES, ...COUNT_GAUGES]) cells[key].clear()
+    for (const mirror of mirrors()) {
+      for (const { key, field, divisor } of VALUE_GAUGES) {
+        const value = mirror[field]
+        if (value !== null) cells[key].child(mirror.name).set(value / divisor)
+      }
+      for (const { key, labelsOf } of COUNT_GAUGES)
+        for (const label of labelsOf(mirror)) cells[key].child(mirror.name, label).add(1)
+    }
+  })
+}
