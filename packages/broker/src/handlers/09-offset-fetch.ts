@@ -4,6 +4,7 @@
 import { type ErrorName, Errors, offsetFetchApi } from '@streambus/protocol'
 import type { OffsetRequestMember } from '../coordinator/group/group.ts'
 import { errorNameOf, type FetchedOffset } from '../coordinator/group/group-coordinator.ts'
+import { topicNames } from '../coordinator/group/group-gate.ts'
 import { CoordinatorTimeout } from '../coordinator/runtime/shard-host.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Access } from '../security/access.ts'
@@ -117,6 +118,9 @@ async function fetchGroup(
     const validPartitions = resolvedTopics.flatMap(({ topic, partitionIndexes }) =>
       topic === null ? [] : partitionIndexes.map(partition => ({ topic, partition }))
     )
+    // A client without the Read ACL can only be monitoring the group.
+    if (groups.gate.isGated(groupId) && validPartitions.length > 0 && access.wouldAllow('READ', 'GROUP', groupId))
+      await groups.gate.admit({ groupId, kind: 'fetch', topics: topicNames(validPartitions) })
     const fetchedOffsets = applyRequireStable(
       await groups.fetchOffsets(groupId, caller, validPartitions),
       requireStable

@@ -41,6 +41,8 @@ export function alterShareGroupOffsetsHandler(
     })
     try {
       const startOffsets = Array.from(offsetsByTopic, ([topic, offsets]) => ({ topic, offsets }))
+      if (!ifUnset && startOffsets.length > 0 && groups.gate.isGated(groupId))
+        await groups.gate.admit({ groupId, kind: 'share', topics: startOffsets.map(({ topic }) => topic.name) })
       await groups.share.alterOffsets(groupId, startOffsets, ifUnset)
       return { ...NO_ERROR, responses }
     } catch (error) {

@@ -8,13 +8,14 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { respond, respondIfLeader } from '../runtime/shard.ts'
 import type { JoinRequest, MemberIdentity, SyncRequest } from './classic/classic-group-manager.ts'
-import type { JoinResponse, SyncResponse } from './classic/classic-member.ts'
+import { type JoinResponse, type SyncResponse, subscribedTopics } from './classic/classic-member.ts'
 import { joinFailure } from './classic/rebalance.ts'
-import type { ConsumerHeartbeat, HeartbeatResponse } from './consumer/heartbeat.ts'
+import { type ConsumerHeartbeat, type HeartbeatResponse, JOIN_EPOCH } from './consumer/heartbeat.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { type ConsumerDescription, describeClassic, describeConsumer, type GroupDescription } from './describe.ts'
-import type { GroupType, OffsetRequestMember } from './group.ts'
+import { CONSUMER_PROTOCOL_TYPE, type GroupType, type OffsetRequestMember } from './group.ts'
+import { GroupGate, topicNames } from './group-gate.ts'
 import type { CommitRequest, GroupShard } from './group-shard.ts'
 import type { TopicPartition } from './offsets/offset-metadata-manager.ts'
 import type { CommittedOffset } from './offsets/offset-store.ts'
@@ -35,7 +36,7 @@ export interface FetchedOffset extends TopicPartition {
 }
 
 export interface GroupCoordinatorOptions {
-  readonly topics: GroupTopics & Pick<MetadataImage, 'protocolVersion' | 'retained'>
+  readonly topics: GroupTopics & Pick<MetadataImage, 'protocolVersion' | 'retained' | 'mirrors'>
   readonly patterns: LazyPatterns
   /** Waits until this broker has all committed metadata. Resolves with false if no controller confirms that. */
   readonly isUpToDate?: (() => Promise<boolean>) | undefined
@@ -43,6 +44,7 @@ export interface GroupCoordinatorOptions {
 
 /** Methods resolve once the state that their response reflects is committed, and reject with CoordinatorError. */
 export class GroupCoordinator {
+  readonly gate: GroupGate
   readonly share: ShareCoordinator
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #options: GroupCoordinatorOptions
@@ -50,11 +52,24 @@ export class GroupCoordinator {
   constructor(runtime: CoordinatorRuntime<GroupShard, GroupRecord>, options: GroupCoordinatorOptions) {
     this.#runtime = runtime
     this.#options = options
-    this.share = new ShareCoordinator(runtime, options.topics)
+    this.gate = new GroupGate(options.topics.mirrors)
+    this.share = new ShareCoordinator(runtime, options.topics, this.gate)
   }
 
   /** Resolves when the join phase ends. A CoordinatorError becomes a response with its error code. */
   join(groupId: string, request: JoinRequest): Promise<JoinResponse> {
+    if (!this.gate.isGated(groupId)) return this.#join(groupId, request)
+    // The metadata is a view of the read buffer, which is reused while the request waits.
+    const protocols = request.protocols.map(each => ({ ...each, metadata: Buffer.from(each.metadata) }))
+    const subscriptions = request.protocolType === CONSUMER_PROTOCOL_TYPE ? protocols : []
+    const topics = subscriptions.flatMap(({ metadata }) => subscribedTopics(metadata) ?? [])
+    return this.gate.admit({ groupId, kind: 'join', topics }).then(
+      () => this.#join(groupId, { ...request, protocols }),
+      (error: unknown) => joinFailure(errorNameOf(error), request.memberId)
+    )
+  }
+
+  #join(groupId: string, request: JoinRequest): Promise<JoinResponse> {
     const { promise, resolve, reject } = Promise.withResolvers<JoinResponse>()
     this.#runtime
       .execute(groupId, (shard, nowMs) => shard.join(groupId, request, resolve, nowMs))
@@ -88,6 +103,8 @@ export class GroupCoordinator {
       const compile = await this.#options.patterns.load()
       compile(subscribedRegex)
     }
+    if (request.memberEpoch === JOIN_EPOCH && this.gate.isGated(groupId))
+      await this.gate.admit({ groupId, kind: 'join', topics: subscribedRegex ? [] : (request.subscribedTopics ?? []) })
     return this.#runtime
       .execute(groupId, (shard, nowMs) => shard.consumerHeartbeat(groupId, request, nowMs))
       .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_REQUEST'))
@@ -95,6 +112,14 @@ export class GroupCoordinator {
 
   /** Resolves with one error code per partition, in request order. */
   commitOffsets(groupId: string, caller: OffsetRequestMember, request: CommitRequest): Promise<readonly ErrorName[]> {
+    if (!this.gate.isGated(groupId) || request.commits.length === 0 || request.isTopicHidden === true)
+      return this.#commitOffsets(groupId, caller, request)
+    return this.gate
+      .admit({ groupId, kind: 'commit', topics: topicNames(request.commits) })
+      .then(() => this.#commitOffsets(groupId, caller, request))
+  }
+
+  #commitOffsets(groupId: string, caller: OffsetRequestMember, request: CommitRequest): Promise<readonly ErrorName[]> {
     return this.#runtime
       .execute(groupId, (shard, nowMs) => shard.commitOffsets(groupId, caller, { ...request, nowMs }))
       .catch((error: unknown) => rethrowTooLargeAs(error, 'INVALID_COMMIT_OFFSET_SIZE'))

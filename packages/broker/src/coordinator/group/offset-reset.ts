@@ -4,10 +4,11 @@ import type { ErrorName } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import { respondIfLeader } from '../runtime/shard.ts'
+import { topicNames } from './group-gate.ts'
 import type { Groups } from './groups.ts'
 
 /** The identity for offset resets. It has no member id, so its commits are rejected while the group has members. */
-const ADMINISTRATOR = { memberId: '', instanceId: null, epoch: -1, apiVersion: 9 }
+export const ADMINISTRATOR = { memberId: '', instanceId: null, epoch: -1, apiVersion: 9 }
 
 export function offsetResetHandlers(
   { runtime, coordinator }: Pick<Groups, 'runtime' | 'coordinator'>,
@@ -27,8 +28,10 @@ export function offsetResetHandlers(
         return respondIfLeader(shard.find(groupId) === undefined ? null : offsets)
       }),
     // An atomic compare-and-set, so that a reset never overwrites a concurrent commit, even if it is retried.
-    resetOffsets: (groupId, resets) =>
-      runtime.execute(groupId, (shard, nowMs) => {
+    async resetOffsets(groupId, resets) {
+      if (resets.length > 0 && coordinator.gate.isGated(groupId))
+        await coordinator.gate.admit({ groupId, kind: 'commit', topics: topicNames(resets) })
+      return runtime.execute(groupId, (shard, nowMs) => {
         const groupOffsets = shard.offsetsOf(groupId, ADMINISTRATOR)
         const currentOffsets = resets.map(
           ({ topic, partition }) => groupOffsets.get(topic)?.get(partition)?.offset ?? null
@@ -50,5 +53,6 @@ export function offsetResetHandlers(
         })
         return { ...result, response }
       })
+    }
   }
 }

@@ -1,43 +1,163 @@
-// Imports the offsets of the source's groups until they move to this cluster.
-
+// Imports the offsets of the source's groups until they move to this cluster. Routes that work to their coordinators.
+import { sleep } from '@streambus/base/scheduling'
 import type { Input, MoveMirrorGroupRequest, MoveMirrorGroupResponse } from '@streambus/protocol'
-import type { GroupOffsets } from '../../rpc/mirror/group-shapes.ts'
+import { apiError, NO_ERROR } from '../../controller/command-queue.ts'
+import type { GroupUse } from '../../coordinator/group/group-gate.ts'
+import { brokerCalls, leaderOf } from '../../partition-access/cluster-access.ts'
+import { unwrap } from '../../partition-access/partition-access.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { GroupOffsets, ImportRequest } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import { servicesOf } from '../../rpc/other-brokers.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
-import type { MirrorContext, MirroredTopic, MirrorPart } from '../context.ts'
-import type { Copier } from '../copy/copier.ts'
+import { type MirroredTopic, type MirrorPart, topicsOf } from '../context.ts'
+import { unknownMirror } from '../link/definition.ts'
+import { ensureCoordinators, GroupSync, unknownGroups } from './group-sync.ts'
+import type { GroupsContext } from './importer.ts'
+import { isImported } from './local-groups.ts'
+import { followsGroups, selectorOf } from './selection.ts'
+import { readGroups } from './source-groups.ts'
 
-// NOT BUILT
+const COORDINATOR_TIMEOUT_MS = 12_000
+/** How long a promotion waits for offsets that are about to arrive, such as those of a standby's next cut. */
+const CATCH_UP_MS = 3_000
+const CATCH_UP_RETRY_MS = 200
+
 export class Groups implements MirrorPart {
-  readonly services: Partial<RpcHandlers> = {}
+  readonly services: Partial<RpcHandlers> = { importMirrorOffsets: request => this.#handle(request) }
+  readonly #context: GroupsContext
+  /** By mirror name. */
+  readonly #syncs = new Map<string, GroupSync>()
 
-  constructor(_context: MirrorContext & { readonly copier: Copier }) {}
-
-  tick(): void {}
-
-  stop(): void {}
-
-  async move(_request: MoveMirrorGroupRequest): Promise<Input<MoveMirrorGroupResponse>> {
-    throw new Error('NOT BUILT')
+  constructor(context: GroupsContext) {
+    this.#context = context
   }
 
-  /** Reads the committed offsets in the mirror's topics, of all groups that have not moved. Rejects if any are unknown. */
-  async readSource(_link: MirrorLink): Promise<readonly GroupOffsets[]> {
-    return []
+  tick(): void {
+    const { image, report } = this.#context
+    for (const name of this.#syncs.keys()) if (!image.mirrors.links.has(name)) this.#syncs.delete(name)
+    for (const link of image.mirrors.links.values()) report(link.name, 'groups', this.#syncOf(link).tick(link))
   }
 
-  /** Commits offsets through their coordinators. Resolves with what failed. */
-  async import(_link: MirrorLink, _groups: readonly GroupOffsets[]): Promise<readonly MirrorProblem[]> {
-    return []
+  stop(): void {
+    this.#syncs.clear()
+  }
+
+  /** See `GroupGate.admit`. */
+  async admit(use: GroupUse): Promise<void> {
+    for (const link of this.#context.image.mirrors.links.values())
+      if (selectorOf(link).hasGroup(use.groupId)) await this.#syncOf(link).mover.admit(link, use)
+  }
+
+  async move({ name, groupId, isForced }: MoveMirrorGroupRequest): Promise<Input<MoveMirrorGroupResponse>> {
+    const { image, peers } = this.#context
+    await peers.isUpToDate()
+    const link = image.mirrors.links.get(name)
+    if (link === undefined) return unknownMirror(name)
+    if (groupId === '' || !selectorOf(link).hasGroup(groupId))
+      return apiError('INVALID_GROUP_ID', `mirror ${name} does not select group "${groupId}"`)
+    if (!followsGroups(image, link))
+      return apiError(
+        'INVALID_REQUEST',
+        `mirror ${name} is promoted or being switched, so every group can already run here`
+      )
+    const [problem] = await this.#send(link, isForced ? 'force-move' : 'move', [groupId])
+    if (problem === undefined) return NO_ERROR
+    return apiError(
+      problem.kind === 'groups-unknown' ? 'COORDINATOR_NOT_AVAILABLE' : 'INVALID_REQUEST',
+      problem.message
+    )
+  }
+
+  /** Reads the committed offsets in the mirror's topics, for a cut. Rejects if any are unknown. */
+  async readSource(link: MirrorLink): Promise<readonly GroupOffsets[]> {
+    const { image, source } = this.#context
+    const includes = selectorOf(link).hasGroup
+    const known = topicsOf(image, link.name)
+      .flatMap(({ cut }) => cut?.groups ?? [])
+      .filter(({ groupId }) => includes(groupId))
+    const groups = await readGroups(source(link), { includes, known, requiresAll: true })
+    return groups.flatMap(({ groupId, isShareGroup, offsets: all }) => {
+      const offsets = all.flatMap(({ topic: name, partition: index, offset, metadata = '' }) => {
+        const topic = image.topicByName(name)
+        return isImported(link, topic) ? [{ topicId: topic.id, index, offset, metadata }] : []
+      })
+      return offsets.length === 0 ? [] : [{ groupId, isShareGroup, offsets }]
+    })
+  }
+
+  /** Makes every coordinator import the offsets of a standby's stored cut now. Resolves with what failed. */
+  importCut(link: MirrorLink): Promise<readonly MirrorProblem[]> {
+    return this.#send(link, 'import-cut', [])
   }
 
   /** Imports the source's offsets now, unless `isDryRun`. Resolves with what blocks the promotion of `topics`. */
   async synchronize(
-    _link: MirrorLink,
-    _topics: readonly MirroredTopic[],
-    _isDryRun: boolean
+    link: MirrorLink,
+    topics: readonly MirroredTopic[],
+    isDryRun: boolean
   ): Promise<readonly MirrorProblem[]> {
-    return []
+    const { clock } = this.#context
+    const deadlineMs = clock.monotonicMs() + (isDryRun ? 0 : CATCH_UP_MS)
+    for (;;) {
+      const problems = await this.#send(
+        link,
+        isDryRun ? 'check' : 'import',
+        topics.map(({ id }) => id)
+      )
+      const isTransient = problems.every(({ kind }) => kind === 'group-behind' || kind === 'groups-unknown')
+      if (problems.length === 0 || !isTransient || clock.monotonicMs() >= deadlineMs) return problems
+      await sleep(clock, CATCH_UP_RETRY_MS)
+    }
+  }
+
+  /** Sends a move to the group's coordinator, and any other action to all coordinators. */
+  async #send(
+    link: MirrorLink,
+    action: ImportRequest['action'],
+    subjects: readonly string[]
+  ): Promise<MirrorProblem[]> {
+    if (link.groups === '') return []
+    const { nodeId, image, data, peers, coordinators } = this.#context
+    const { topic, runtime } = coordinators.groups
+    const broker = brokerCalls(nodeId, servicesOf(this.services), peers)
+    try {
+      await ensureCoordinators(this.#context)
+      const isMove = action === 'move' || action === 'force-move'
+      const outcomes = await data.router.each(
+        isMove
+          ? subjects.map(groupId => runtime.partitionOf(groupId))
+          : Array.from({ length: topic.partitionCount }, (_, index) => index),
+        { locate: index => leaderOf(image, topic.name, index), timeoutMs: COORDINATOR_TIMEOUT_MS },
+        async (brokerId, partitions) => {
+          const problems = await broker(brokerId)('importMirrorOffsets', [
+            { link: link.name, action, partitions, subjects }
+          ])
+          return partitions.map((_, position) => (position === 0 ? problems : []))
+        }
+      )
+      return [...new Map(outcomes.flatMap(unwrap).map(problem => [problem.message, problem])).values()]
+    } catch (error) {
+      return [unknownGroups(error)]
+    }
+  }
+
+  async #handle(request: ImportRequest): Promise<MirrorProblem[]> {
+    const { image, peers, coordinators } = this.#context
+    const isUpToDate = await peers.isUpToDate()
+    const active = coordinators.groups.runtime.activePartitions()
+    const link = image.mirrors.links.get(request.link)
+    if (!isUpToDate || link === undefined || request.partitions.some(index => !active.includes(index)))
+      throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'a group coordinator of this cluster is not ready')
+    return this.#syncOf(link)
+      .handle(link, request)
+      .catch((error: unknown) => [unknownGroups(error)])
+  }
+
+  #syncOf({ name }: MirrorLink): GroupSync {
+    const sync = this.#syncs.get(name) ?? new GroupSync(this.#context)
+    this.#syncs.set(name, sync)
+    return sync
   }
 }

@@ -1,8 +1,12 @@
 // The state of a mirrored group, and the requests to its coordinator.
-import { array, boolean, nullable, number, string, struct, type ValueOf } from '../shape.ts'
+import { array, boolean, nullable, number, type Shape, string, struct, type ValueOf } from '../shape.ts'
 
 /** A group that has moved to this cluster, and gets no more offsets from the source. */
-export const movedGroup = struct({ movedMs: number })
+export const movedGroup = struct({
+  movedMs: number,
+  /** The sum of the group's offsets at the source when it moved, which later commits raise. Null if unknown. */
+  sourceOffsetSum: nullable(number)
+})
 export type MovedGroup = ValueOf<typeof movedGroup>
 
 export const groupOffsets = struct({
@@ -13,6 +17,16 @@ export const groupOffsets = struct({
 })
 export type GroupOffsets = ValueOf<typeof groupOffsets>
 
-export const importRequest = struct({ link: string, groups: array(groupOffsets) })
-/** For each group, why its offsets were not imported, or null. */
-export const importResponse = array(nullable(string))
+/** Carries no offsets: the coordinator reads them itself, so a delayed request cannot import stale ones. */
+export const importRequest = struct({
+  link: string,
+  action: string as Shape<'check' | 'import' | 'import-cut' | 'move' | 'force-move'>,
+  /** The partitions of `__consumer_offsets` that the receiver must lead. */
+  partitions: array(number),
+  /** The group to move, or else the ids of the topics to promote. */
+  subjects: array(string)
+})
+export type ImportRequest = ValueOf<typeof importRequest>
+
+/** The problems that remain. */
+export const importResponse = array(struct({ kind: string, subject: string, message: string }))

@@ -110,6 +110,7 @@ function withMirrors(context: StorageContext, subsystems: Omit<RunningSubsystems
     (await import('./mirror.ts')).startMirrors({ ...context, ...subsystems })
   )
   subsystems.peers.serve(mirrors.services())
+  subsystems.coordinators.groups.coordinator.gate.admit = async use => (await mirrors.load()).groups.admit(use)
   return { ...subsystems, mirrors }
 }
 

@@ -7,8 +7,9 @@ import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { JOB_CONTROL_VERSION, metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
 import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
 import { respondIfLeader } from '../../runtime/shard.ts'
-import type { HeartbeatResponse } from '../consumer/heartbeat.ts'
+import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
 import type { GroupResult } from '../group.ts'
+import type { GroupGate } from '../group-gate.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { StartOffsets } from '../share-state/share-state-manager.ts'
 import type { ShareHeartbeat } from './membership.ts'
@@ -23,14 +24,22 @@ const TOO_MANY_PARTITIONS =
 export class ShareCoordinator {
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #image: Pick<MetadataImage, 'protocolVersion'>
+  readonly #gate: GroupGate
 
-  constructor(runtime: CoordinatorRuntime<GroupShard, GroupRecord>, image: Pick<MetadataImage, 'protocolVersion'>) {
+  constructor(
+    runtime: CoordinatorRuntime<GroupShard, GroupRecord>,
+    image: Pick<MetadataImage, 'protocolVersion'>,
+    gate: GroupGate
+  ) {
     this.#runtime = runtime
     this.#image = image
+    this.#gate = gate
   }
 
   /** Handles ShareGroupHeartbeat, with which a member joins, stays in or leaves the group. */
-  heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatResponse> {
+  async heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatResponse> {
+    if (request.memberEpoch === JOIN_EPOCH && this.#gate.isGated(groupId))
+      await this.#gate.admit({ groupId, kind: 'share', topics: request.subscribedTopics ?? [] })
     return this.#execute(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
   }
 

@@ -1,0 +1,32 @@
+// The hook with which a mirror holds back the consumers of a group that still runs in another cluster.
+import type { MirrorTable } from '../../metadata/mirror-table.ts'
+
+export interface GroupUse {
+  readonly groupId: string
+  /** `share` is a join or an offset change of a share group. */
+  readonly kind: 'join' | 'commit' | 'fetch' | 'share'
+  /** The topics of the request. Empty if they are unknown, as for a pattern subscription. */
+  readonly topics: readonly string[]
+}
+
+export class GroupGate {
+  /** Resolves if the request may proceed. Otherwise it rejects with a retriable CoordinatorError. */
+  admit: (use: GroupUse) => Promise<void> = () => Promise.resolve()
+  readonly #mirrors: MirrorTable
+
+  constructor(mirrors: MirrorTable) {
+    this.#mirrors = mirrors
+  }
+
+  /** Whether the group's requests need `admit`. False in a cluster without mirrors. */
+  isGated(groupId: string): boolean {
+    const { links, movedGroups } = this.#mirrors
+    for (const { name, isPromoted } of links.values())
+      if (!isPromoted && movedGroups.get(name)?.has(groupId) !== true) return true
+    return false
+  }
+}
+
+export function topicNames(partitions: readonly { readonly topic: string }[]): string[] {
+  return [...new Set(partitions.map(({ topic }) => topic))]
+}

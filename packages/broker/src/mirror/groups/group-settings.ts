@@ -1,0 +1,45 @@
+// Copies the settings of the source's groups.
+import { readConfigs, viaAnyBroker } from '@streambus/admin'
+import { consumerGroupDescribeApi } from '@streambus/protocol'
+import { isGroupConfigName } from '../../config/group-schema.ts'
+import type { ConfigAlteration, ConfigOperation } from '../../controller/controller.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import type { MirrorContext } from '../context.ts'
+import { hasMoved } from './local-groups.ts'
+
+/** Keeps the local settings that the source does not know. Resolves with what could not be copied. */
+export async function copyGroupSettings(
+  { source, image, controller }: MirrorContext,
+  link: MirrorLink,
+  groupIds: readonly string[]
+): Promise<MirrorProblem[]> {
+  const sender = viaAnyBroker(source(link))
+  // Kafka has had both group settings and this version since 4.0.
+  if (groupIds.length === 0 || ((await sender.versionOf(consumerGroupDescribeApi)) ?? 0) < 1) return []
+  const problems: MirrorProblem[] = []
+  const fail = (subject: string, cause: string): void =>
+    void problems.push({
+      kind: 'group-settings',
+      subject,
+      message: `settings of group ${subject} are not copied: ${cause}`
+    })
+  const described = await readConfigs(sender, 'group', groupIds, (groupId, { message }) =>
+    fail(groupId, `${message}; the mirror needs the DescribeConfigs ACL on the group`)
+  )
+  const alterations = [...described].flatMap(([groupId, configs]): ConfigAlteration[] => {
+    const overrides = image.configsOf('group', groupId)
+    const operations = [...configs].flatMap(([name, { value, isOwn }]): ConfigOperation[] => {
+      if (!isOwn || value === null) return overrides.has(name) ? [{ do: 'delete', name }] : []
+      if (isGroupConfigName(name)) return overrides.get(name) === value ? [] : [{ do: 'set', name, value }]
+      fail(groupId, `StreamBus does not have ${name}; delete it at the source, or move the group`)
+      return []
+    })
+    if (operations.length === 0 || hasMoved(image, link, groupId)) return []
+    return [{ resource: 'group', name: groupId, operations, validateOnly: false, isReplacement: false }]
+  })
+  const results = alterations.length === 0 ? [] : await controller.alterAllConfigs(alterations)
+  for (const [index, { errorCode, errorMessage }] of results.entries())
+    if (errorCode !== 0) fail(alterations[index]?.name ?? '', errorMessage)
+  return problems
+}

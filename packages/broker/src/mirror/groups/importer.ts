@@ -1,0 +1,184 @@
+// Imports offsets into the groups that this broker coordinates.
+import { mark } from '@streambus/base'
+import type { PartitionOffset } from '@streambus/client'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import { respond } from '../../coordinator/runtime/shard.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import { type MirrorContext, topicsOf } from '../context.ts'
+import type { Copier } from '../copy/copier.ts'
+import { hasMoved, isImported, isLocal, isStored, storeOffsets, type TopicOffset } from './local-groups.ts'
+import { isAwaited } from './selection.ts'
+import { type GroupName, readGroups, type SourceGroup, type SourceQuery } from './source-groups.ts'
+
+/** Keeps a batch of `__consumer_offsets` below 1 MiB, even with 4 KiB of metadata for each offset. */
+const OFFSETS_PER_BATCH = 200
+
+export type GroupsContext = MirrorContext & { readonly copier: Pick<Copier, 'progress'> }
+
+/** One read of the source's groups. */
+export interface Snapshot {
+  readonly link: MirrorLink
+  readonly groups: readonly SourceGroup[]
+  /** A read that starts later has a higher sequence. */
+  readonly sequence: number
+  /** The shards that were active when the read started. Another coordinator may have written to any other since. */
+  readonly shards: ReadonlySet<GroupShard>
+  /** This cluster's high watermarks, by `keyOf`. */
+  readonly ends: ReadonlyMap<string, number>
+  readonly sourceTopicIds: ReadonlyMap<string | null, string>
+}
+
+interface LastImport {
+  readonly sequence: number
+  /** The oldest offset of each partition that waits for its records. A busy group's newest one would wait forever. */
+  readonly deferred: ReadonlyMap<string, PartitionOffset>
+}
+
+/** Serves one mirror. */
+export class Importer {
+  readonly #context: GroupsContext
+  readonly #lastImports = new WeakMap<GroupShard, Map<string, LastImport>>()
+  #sequence = 0
+
+  constructor(context: GroupsContext) {
+    this.#context = context
+  }
+
+  async read(link: MirrorLink, query: SourceQuery): Promise<Snapshot> {
+    const { source, copier, coordinators, image } = this.#context
+    const start = { link, sequence: ++this.#sequence, shards: new Set(coordinators.groups.runtime.shards()) }
+    const groups = await readGroups(source(link), query)
+    const allNames = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
+    const names = link.isStandby ? [] : [...allNames].filter(name => isImported(link, image.topicByName(name)))
+    if (names.length === 0) return { ...start, groups, ends: new Map(), sourceTopicIds: new Map() }
+    const [{ topics }, progress] = await Promise.all([source(link).metadata(names), copier.progress(link.name)])
+    const ends = new Map(progress.map(each => [keyOf(each.topicId, each.index), each.highWatermark]))
+    return { ...start, groups, ends, sourceTopicIds: new Map(topics.map(({ name, topicId }) => [name, topicId])) }
+  }
+
+  /** Imports those of the group's offsets whose records are here. Resolves with the coordinator's error, if any. */
+  async import(snapshot: Snapshot, group: SourceGroup): Promise<MirrorProblem[]> {
+    const { link, sequence } = snapshot
+    const { image } = this.#context
+    if (link.isStandby)
+      return this.#importCut(
+        link,
+        group,
+        topicsOf(image, link.name).map(({ name }) => name)
+      )
+    return this.#write(link, group, shard => {
+      const lastImports = this.#lastImports.get(shard) ?? new Map<string, LastImport>()
+      const last = lastImports.get(group.groupId)
+      if (!snapshot.shards.has(shard) || (last?.sequence ?? 0) > sequence || group.offsets.length === 0) return []
+      const deferred = new Map<string, PartitionOffset>()
+      this.#lastImports.set(shard, lastImports.set(group.groupId, { sequence, deferred }))
+      return group.offsets.flatMap(newest => {
+        const topic = image.topicByName(newest.topic)
+        if (!isImported(link, topic)) return []
+        if (this.#isCopied(snapshot, newest)) return [{ ...newest, topic }]
+        mark('a mirrored offset waits for its records')
+        const key = keyOf(topic.id, newest.partition)
+        const oldest = last?.deferred.get(key) ?? newest
+        const isReady = this.#isCopied(snapshot, oldest)
+        deferred.set(key, isReady || newest.offset < oldest.offset ? newest : oldest)
+        return isReady ? [{ ...oldest, topic }] : []
+      })
+    })
+  }
+
+  /** Imports the offsets of a standby's stored cut. Needs no contact with the source. */
+  async importCut(link: MirrorLink, includes: (groupId: string) => boolean): Promise<MirrorProblem[]> {
+    const entries = topicsOf(this.#context.image, link.name).flatMap(({ name, cut }) =>
+      (cut?.groups ?? []).filter(({ groupId }) => includes(groupId)).map(group => ({ name, group }))
+    )
+    const results = Array.from(
+      Map.groupBy(entries, ({ group }) => group.groupId),
+      ([groupId, own]) => {
+        const isShareGroup = own.some(({ group }) => group.isShareGroup)
+        return this.#importCut(
+          link,
+          { groupId, isShareGroup },
+          own.map(({ name }) => name)
+        )
+      }
+    )
+    return (await Promise.all(results)).flat()
+  }
+
+  /** Why the group's offsets here differ from the source's. With `isDryRun`, ignores those that could be imported. */
+  difference(snapshot: Snapshot, { groupId, offsets }: SourceGroup, isDryRun = false): string | null {
+    const { image, coordinators } = this.#context
+    const shard = coordinators.groups.runtime.shardOf(groupId)
+    if (shard === null) return 'its coordinator in this cluster is changing'
+    for (const each of offsets) {
+      if (isAwaited(image, snapshot.link, each.topic)) return `topic ${each.topic} is not mirrored yet`
+      const topic = image.topicByName(each.topic)
+      if (!isImported(snapshot.link, topic) || isStored(shard, groupId, { ...each, topic })) continue
+      if (topic.mirror?.state === 'failed') return `the copy of topic ${topic.name} has failed`
+      if (!isDryRun || !this.#isCopied(snapshot, each))
+        return `the mirror has not reached its offset ${each.offset} in partition ${each.partition} of ${topic.name}`
+    }
+    return null
+  }
+
+  /** Frees the state of the groups that a complete snapshot does not have. */
+  prune({ shards, groups, sequence }: Snapshot): void {
+    const groupIds = new Set(groups.map(({ groupId }) => groupId))
+    for (const shard of shards) {
+      const lastImports = this.#lastImports.get(shard)
+      for (const [groupId, last] of lastImports ?? [])
+        if (last.sequence < sequence && !groupIds.has(groupId)) lastImports?.delete(groupId)
+    }
+  }
+
+  /** False for a failed or re-created topic, because the source's offset may refer to other records. */
+  #isCopied({ ends, sourceTopicIds }: Snapshot, { topic: name, partition, offset }: PartitionOffset): boolean {
+    const topic = this.#context.image.topicByName(name)
+    if (topic?.mirror?.state !== 'mirroring' || topic.mirror.sourceTopicId !== sourceTopicIds.get(name)) return false
+    return offset <= (ends.get(keyOf(topic.id, partition)) ?? -1)
+  }
+
+  #importCut(link: MirrorLink, group: GroupName, topics: readonly string[]): Promise<MirrorProblem[]> {
+    const offsetsIn = (name: string): TopicOffset[] => {
+      const topic = this.#context.image.topicByName(name)
+      if (!isImported(link, topic)) return []
+      return (topic.cut?.groups.find(({ groupId }) => groupId === group.groupId)?.offsets ?? [])
+        .filter(({ index, offset }) => index < topic.partitions.length && offset <= (topic.cut?.endOffsets[index] ?? 0))
+        .map(({ index, offset, metadata }) => ({ topic, partition: index, offset, metadata }))
+    }
+    return this.#write(link, group, () => topics.flatMap(offsetsIn))
+  }
+
+  /** `select` runs together with each write, so no move, promotion or newer import can come between them. */
+  async #write(
+    link: MirrorLink,
+    group: GroupName,
+    select: (shard: GroupShard) => TopicOffset[]
+  ): Promise<MirrorProblem[]> {
+    const { image, coordinators } = this.#context
+    const { groupId } = group
+    let hasMore = false
+    const error = await coordinators.groups.runtime
+      .execute<string | null>(groupId, (shard, nowMs) => {
+        if (hasMoved(image, link, groupId) || isLocal(image, link, shard, groupId)) return respond(null)
+        const changes = select(shard).filter(each => !isStored(shard, groupId, each))
+        hasMore = changes.length > OFFSETS_PER_BATCH
+        return changes.length === 0
+          ? respond(null)
+          : storeOffsets(shard, group, changes.slice(0, OFFSETS_PER_BATCH), nowMs)
+      })
+      .catch((failure: unknown) => {
+        // The group has another type here. Other errors are transient, and the caller retries.
+        if (!(failure instanceof CoordinatorError) || failure.errorName !== 'GROUP_ID_NOT_FOUND') throw failure
+        return `${failure.message}; delete it in this cluster`
+      })
+    if (error === null) return hasMore ? this.#write(link, group, select) : []
+    return [{ kind: 'group-rejected', subject: groupId, message: `offsets of group ${groupId} are rejected: ${error}` }]
+  }
+}
+
+function keyOf(topicId: string, partition: number): string {
+  return `${topicId} ${partition}`
+}

@@ -1,0 +1,79 @@
+// Inspects a group on its coordinator in this cluster, and writes imported offsets into it.
+import type { PartitionOffset } from '@streambus/client'
+import type { GroupResult } from '../../coordinator/group/group.ts'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import { ADMINISTRATOR } from '../../coordinator/group/offset-reset.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+
+export interface TopicOffset extends Omit<PartitionOffset, 'topic'> {
+  readonly topic: TopicImage
+}
+
+/** Whether the mirror imports offsets in this topic. */
+export function isImported(link: MirrorLink, topic: TopicImage | undefined): topic is TopicImage {
+  return topic?.mirror?.link === link.name && topic.mirror.state !== 'promoted' && topic.mirror.state !== 'demoted'
+}
+
+export function hasMoved(image: MetadataImage, link: MirrorLink, groupId: string): boolean {
+  return image.mirrors.movedGroups.get(link.name)?.has(groupId) === true
+}
+
+/** The topics in which the group has committed offsets or share state. */
+export function topicsInUse(image: MetadataImage, shard: GroupShard, groupId: string): TopicImage[] {
+  return [
+    ...Array.from(shard.store.of(groupId).keys(), name => image.topicByName(name)),
+    ...Array.from(shard.share.store.topicsOf(groupId).keys(), id => image.topicById(id))
+  ].filter(topic => topic !== undefined)
+}
+
+/**
+ * Whether the group belongs to this cluster although it has not moved: it has members, or state that no import writes.
+ * On a standby only members count, because a former primary has the outdated state of every group.
+ */
+export function isLocal(image: MetadataImage, link: MirrorLink, shard: GroupShard, groupId: string): boolean {
+  const group = shard.find(groupId)
+  if (group === undefined) return false
+  if (!group.isEmpty || link.isStandby) return !group.isEmpty
+  if (group.type !== 'share' && group.protocolTypeName !== '') return true
+  return topicsInUse(image, shard, groupId).some(({ mirror }) => mirror === undefined)
+}
+
+/** Whether importing the offset would change nothing. */
+export function isStored(shard: GroupShard, groupId: string, imported: TopicOffset): boolean {
+  const { topic, partition, offset, metadata = '' } = imported
+  const progress = shard.share.store.get({ groupId, topicId: topic.id, partition })?.progress
+  if (progress !== undefined) return progress.startOffset === offset && progress.nextOffset === offset
+  const stored = shard.store.get(groupId, topic.name, partition)
+  return stored?.offset === offset && stored.metadata === metadata && stored.leaderEpoch === -1
+}
+
+/** Responds with the error of a rejected offset, or with null. */
+export function storeOffsets(
+  shard: GroupShard,
+  { groupId, isShareGroup }: { readonly groupId: string; readonly isShareGroup: boolean },
+  offsets: readonly TopicOffset[],
+  nowMs: number
+): GroupResult<string | null> {
+  if (isShareGroup) {
+    const startOffsets = Array.from(
+      Map.groupBy(offsets, ({ topic }) => topic),
+      ([topic, partitions]) => ({
+        topic,
+        offsets: new Map(partitions.map(({ partition, offset }) => [partition, offset]))
+      })
+    )
+    return { ...shard.share.alterOffsets(groupId, startOffsets), response: null }
+  }
+  // The source's leader epochs are not those of the copied batches.
+  const commits = offsets.map(({ topic, partition, offset, metadata = '' }) => {
+    return { topic: topic.name, topicId: topic.id, partition, offset, metadata, leaderEpoch: -1 }
+  })
+  const result = shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
+  const error = result.response.find(each => each !== 'NONE') ?? null
+  return {
+    ...result,
+    response:
+      error === 'OFFSET_METADATA_TOO_LARGE' ? 'their metadata is too large; raise offset.metadata.max.bytes' : error
+  }
+}
