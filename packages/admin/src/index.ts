@@ -93,6 +93,7 @@ export {
   readQuotas,
   userFirst
 } from './requests/quotas.ts'
+export { registerVersion, type SubjectVersion, withReferencesFirst } from './requests/schema-import.ts'
 export {
   findInRegistry,
   inProcessRegistry,

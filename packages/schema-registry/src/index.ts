@@ -1,6 +1,7 @@
 // The package's API for a server that provides a `SchemaLog`.
 export { RegistryApi } from './http/api.ts'
 export type { RegistryProbe, RegistryRequest, RegistryResponse } from './http/exchange.ts'
+export { memoryRegistry } from './memory-registry.ts'
 export type { Catalogue } from './registry/catalogue.ts'
 export { runEncodeTask } from './registry/encode-task.ts'
 export { type IdConflict, idReservations } from './registry/ids.ts'

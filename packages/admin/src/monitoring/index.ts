@@ -11,6 +11,7 @@ export { type AdminClients, listAdminClients } from './clients.ts'
 export { type AdminDiagnosis, readDiagnosis } from './diagnosis.ts'
 export { type AdminGroup, type AdminGroups, findAdminGroups, listAdminGroups } from './groups.ts'
 export { checkBrokers, checkMetadata, type HealthCheck, readHealthChecks } from './health.ts'
+export { httpRegistry } from './http-registry.ts'
 export { kafkaQueues } from './kafka-queues.ts'
 export { gauge, parseExposition, quantile, rate, type ScrapeInterval, type TimedScrape } from './metrics.ts'
 export {

@@ -6,13 +6,15 @@ import {
   type RegistryConfig,
   readSubject,
   referencedSubject,
+  registerVersion,
   registryPath,
-  type Subject
+  type Subject,
+  type SubjectVersion,
+  withReferencesFirst
 } from '@streambus/admin'
-import { RegistryApi, Registry as RegistryCore } from '@streambus/schema-registry'
-import type { SchemaLog, StoredRecord } from '@streambus/schema-registry/log'
+import { memoryRegistry } from '@streambus/schema-registry'
 import type { Problem } from '../spec.ts'
-import { register, type SchemaStep, type SubjectVersion, withReferencesFirst } from './schema-steps.ts'
+import type { SchemaStep } from './schema-steps.ts'
 
 interface DryRunSource {
   readonly registry: Registry
@@ -58,7 +60,7 @@ async function copyRegistry({ registry, globalConfig, current, added }: DryRunSo
   }
   const orderedVersions = withReferencesFirst(versions)
   // Another product may have stored a schema that this registry cannot parse; it then takes no part in the checks.
-  for (const version of orderedVersions) await register(copy, version.subject, version).catch(() => {})
+  for (const version of orderedVersions) await registerVersion(copy, version.subject, version).catch(() => {})
   for (const { subject, version, deleted } of orderedVersions.reverse()) {
     if (deleted) await copy('DELETE', `${registryPath('subjects', subject)}/versions/${version}`)
   }
@@ -71,25 +73,6 @@ async function copyRegistry({ registry, globalConfig, current, added }: DryRunSo
 }
 
 export function emptyRegistry(): Registry {
-  const records: StoredRecord[] = []
-  const log: SchemaLog = {
-    incarnation: 'rehearsal',
-    get endOffset() {
-      return records.length
-    },
-    async read(fromOffset, onRecord) {
-      for (const record of records.slice(fromOffset)) onRecord(record)
-      return records.length
-    },
-    async append(newRecords) {
-      for (const record of newRecords) records.push({ ...record, offset: records.length, timestampMs: 0 })
-    }
-  }
-  const ignore = (): void => {}
-  const probe = { schemaRegistered: ignore, compatibilityChecked: ignore, schemaLookedUp: ignore }
-  const api = new RegistryApi(
-    { registry: new RegistryCore(log, ignore), probe, clusterId: () => '', version: '' },
-    ignore
-  )
+  const api = memoryRegistry()
   return inProcessRegistry(request => api.handle(request))
 }

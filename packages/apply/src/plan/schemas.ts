@@ -8,16 +8,18 @@ import {
   readRegistryConfig,
   readSubject,
   referencedSubject,
+  registerVersion,
   registryBody,
   registryPath,
   type SchemaVersion,
   type StoredVersion,
-  type Subject
+  type Subject,
+  withReferencesFirst
 } from '@streambus/admin'
 import type { Located, Problem, SchemasSpec, SubjectSpec } from '../spec.ts'
 import { type Change, change, type Plan } from './plan.ts'
 import { dryRunSteps, emptyRegistry } from './schema-dry-run.ts'
-import { register, type SchemaStep, withReferencesFirst } from './schema-steps.ts'
+import type { SchemaStep } from './schema-steps.ts'
 
 type MissingVersion = SchemaVersion & Located & { readonly subject: string }
 
@@ -58,7 +60,11 @@ export async function planSchemas(plan: SchemaPlan, schemas: SchemasSpec, regist
     const detail = id === undefined ? `new ${schemaType} version` : `version ${version.version}, id ${id}`
     const action = current.get(subject)?.versions.length === 0 ? 'create' : 'update'
     const registration = change(action, 'subject', subject, [version.deleted ? `${detail}, soft-deleted` : detail])
-    return { at: version.at, change: registration, run: (target: Registry) => register(target, subject, version) }
+    return {
+      at: version.at,
+      change: registration,
+      run: (target: Registry) => registerVersion(target, subject, version)
+    }
   })
   // Soft-delete after the registrations, because a new schema cannot reference a deleted version.
   const softDeletes = orderedVersions.filter(({ deleted }) => deleted).map(each => softDelete(each.subject, each, null))

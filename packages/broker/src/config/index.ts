@@ -3,6 +3,13 @@
 export { type JaasEntry, parseJaas } from '../security/sasl/jaas.ts'
 export { canonicalValue } from './canonical.ts'
 export { CLEANUP_PAUSE, parsePause, UNTIL_REMOVED } from './cleanup-pause.ts'
+export {
+  ClientSettingError,
+  type ClientSettings,
+  clientSettingName,
+  parseClientSettings,
+  propertiesText
+} from './client-settings.ts'
 export { ConfigErrors } from './errors.ts'
 export { isIgnoredSetting } from './ignored-dynamic.ts'
 export { holdsKafkaData } from './kafka-image/data-directory.ts'

@@ -2,6 +2,7 @@
 
 import type { Clock, Prng } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
+import { followsSource } from '../config/mirrored-settings.ts'
 import { isHidden } from '../metadata/hidden-topics.ts'
 import {
   type DirectoryAssignment,
@@ -352,9 +353,12 @@ export class Controller {
     if ('errorCode' in changes) return changes
     const unsupported = retentionSettingError(this.#state, changes) ?? balanceSettingError(this.#state, changes)
     if (unsupported !== null) return unsupported
-    const records = [...changes]
-      .filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
-      .map(([key, value]): MetadataRecord => ({ type: 'config', resource, name, key, value }))
+    const edits = [...changes].filter(([key, value]) => value !== (currentConfigs.get(key) ?? null))
+    const [followedKey] = edits.find(([key]) => followsSource(key)) ?? []
+    const link = topic?.mirror?.state === 'mirroring' ? this.#state.mirrors.links.get(topic.mirror.link) : undefined
+    if (followedKey !== undefined && isActive(link))
+      return apiError('POLICY_VIOLATION', `mirror ${link?.name} copies ${followedKey} of ${name}: set it at the source`)
+    const records = edits.map(([key, value]): MetadataRecord => ({ type: 'config', resource, name, key, value }))
     return { records: validateOnly ? [] : records }
   }
 

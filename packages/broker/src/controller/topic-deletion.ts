@@ -4,6 +4,7 @@ import { CLEANUP_PAUSE, RESTORE_PAUSE, UNTIL_REMOVED } from '../config/cleanup-p
 import type { ConfigValues } from '../config/schema.ts'
 import { type MetadataImage, type PartitionImage, type TopicImage, topicRecords } from '../metadata/image.ts'
 import { replicationFactorOf } from '../metadata/min-in-sync.ts'
+import type { MirrorFields } from '../metadata/mirror-table.ts'
 import type { MetadataRecord, Retention } from '../metadata/records.ts'
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
@@ -110,11 +111,22 @@ export function undeletionRecords(
   const pause = topic.configs.get(CLEANUP_PAUSE) === UNTIL_REMOVED ? UNTIL_REMOVED : RESTORE_PAUSE
   return topicRecords({
     ...topic,
+    ...undeletedMirrorFields(topic, name),
     name,
     undeletions: [...(topic.undeletions ?? []), { leaderEpoch, commits }].slice(-UNDELETIONS_MAX),
     configs: new Map(topic.configs).set(CLEANUP_PAUSE, pause),
     partitions: topic.partitions.map(partition => undeletedPartition(image, partition, leaderEpoch, hasFiles))
   })
+}
+
+/** An undeletion aborts open transactions, so a copy cannot continue. Under a new name, it is an ordinary topic. */
+function undeletedMirrorFields(topic: TopicImage, name: string): MirrorFields {
+  const { mirror } = topic
+  if (name !== topic.name) return { mirror: undefined, cut: undefined }
+  if (mirror === undefined || mirror.state === 'promoted') return {}
+  const remedy = `run \`streambus mirror recopy ${mirror.link} ${name}\`, or promote it with --force`
+  const failure = { reason: 'undeleted', message: `the topic was deleted and undeleted in this cluster: ${remedy}` }
+  return { mirror: { ...mirror, state: 'failed', failure, promotion: null } }
 }
 
 /**

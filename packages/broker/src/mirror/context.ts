@@ -1,4 +1,5 @@
 // What the parts of the mirror share on one broker.
+import type { Registry } from '@streambus/admin'
 import type { Clock, Prng } from '@streambus/base'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { ConfigValues } from '../config/schema.ts'
@@ -33,6 +34,10 @@ export interface MirrorContext {
   readonly peers: OtherBrokers & { isUpToDate(): Promise<boolean> }
   /** The mirror's shared client of the source. Call it for each use, and do not close the client. */
   readonly source: (link: MirrorLink) => ClusterClient
+  /** The REST API at the mirror's `schemaRegistry` URL. */
+  readonly sourceRegistry: (link: MirrorLink) => Promise<Registry>
+  /** This cluster's schema registry. */
+  readonly registry: Registry
   /** Replaces the problems that the part named `reporter` has with a mirror on this broker. */
   readonly report: (link: string, reporter: string, problems: readonly MirrorProblem[]) => void
 }

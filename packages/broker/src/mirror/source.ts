@@ -1,41 +1,132 @@
 // The clients with which this broker reads the sources of its mirrors.
-import type { Clock } from '@streambus/base'
+import type { Registry } from '@streambus/admin'
+import { httpRegistry } from '@streambus/admin/monitoring'
+import type { Clock, Disk } from '@streambus/base'
+import { metadataApi } from '@streambus/protocol'
 import type { Socket } from '@streambus/raft/network'
-import { type Address, ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
+import {
+  type Address,
+  ClusterClient,
+  Connection,
+  formatAddress,
+  parseBootstrap,
+  type RetryPolicy,
+  WireError
+} from '@streambus/wire-client'
+import type { ConfigValues } from '../config/schema.ts'
+import type { MetadataImage } from '../metadata/image.ts'
 import type { MirrorLink } from '../rpc/mirror/link-shapes.ts'
+import { type Credentials, readCredentials } from './link/credentials.ts'
+
+const CONNECT_TIMEOUT_MS = 5_000
+const REGISTRY_TIMEOUT_MS = 10_000
+/** Long enough for a failover at the source. The mirror's parts repeat their work, so they need no more. */
+const RETRY: RetryPolicy = { totalMs: 8_000, pauseMs: 50, pauseMsMax: 1_000 }
+/** The client of a dry run, or of a changed or deleted mirror, is closed this long after its last use. */
+const UNUSED_MS_MAX = 60_000
 
 export interface SourceOptions {
   readonly clock: Clock
+  readonly disk: Disk
+  readonly image: MetadataImage
+  readonly settings: () => ConfigValues
   /** Connects to a broker of a mirror's source. Default: TCP. */
   readonly dialSource?: (address: Address) => Promise<Socket>
 }
 
-// NOT BUILT: credentials, the cluster id check, changed and deleted links.
 export class Sources {
   readonly #options: SourceOptions
-  readonly #clients = new Map<string, ClusterClient>()
+  /** By `keyOf`. */
+  readonly #clients = new Map<string, { readonly client: ClusterClient; readonly usedMs: number }>()
+  #isStopped = false
 
   constructor(options: SourceOptions) {
     this.#options = options
   }
 
-  clientOf({ bootstrap }: MirrorLink): ClusterClient {
-    const name = bootstrap.join()
-    const { clock, dialSource } = this.#options
-    const open = (address: Address): Promise<Connection> =>
-      Connection.open({
-        address,
-        clock,
-        clientId: 'streambus-mirror',
-        ...(dialSource && { dial: () => dialSource(address) })
-      })
-    const client =
-      this.#clients.get(name) ?? new ClusterClient({ bootstrap: parseBootstrap(bootstrap.join()), clock, open })
-    this.#clients.set(name, client)
+  /** Every connection verifies the cluster id, unless `link.sourceClusterId` is still empty. */
+  clientOf(link: MirrorLink): ClusterClient {
+    const key = keyOf(link)
+    const client = this.#clients.get(key)?.client ?? this.#createClient(link)
+    this.#clients.set(key, { client, usedMs: this.#options.clock.monotonicMs() })
     return client
   }
 
-  stop(): void {
-    for (const client of this.#clients.values()) void client.destroy()
+  async registryOf(link: MirrorLink): Promise<Registry> {
+    const { registry } = await this.#credentialsOf(link)
+    const options = { ...registry, timeoutMs: REGISTRY_TIMEOUT_MS, option: '--schema-registry-from' }
+    return httpRegistry(new URL(link.schemaRegistry ?? ''), options)
   }
+
+  tick(): void {
+    const { clock, image } = this.#options
+    for (const [key, { client, usedMs }] of this.#clients) {
+      const isRecent = clock.monotonicMs() - usedMs < UNUSED_MS_MAX
+      if (isRecent || [...image.mirrors.links.values()].some(link => keyOf(link) === key)) continue
+      this.#clients.delete(key)
+      void client.destroy()
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    for (const { client } of this.#clients.values()) void client.destroy()
+  }
+
+  #createClient(link: MirrorLink): ClusterClient {
+    const open = async (address: Address): Promise<Connection> => {
+      if (this.#isStopped || this.#clients.get(keyOf(link))?.client !== client)
+        throw new Error("the mirror's client is closed")
+      try {
+        return await this.#open(link, address)
+      } catch (error) {
+        client.avoid(address)
+        throw error instanceof WireError ? forOperator(error, link) : error
+      }
+    }
+    const bootstrap = parseBootstrap(link.bootstrap.join())
+    const client = new ClusterClient({ bootstrap, clock: this.#options.clock, open, retry: RETRY })
+    return client
+  }
+
+  async #open(link: MirrorLink, address: Address): Promise<Connection> {
+    const { clock, dialSource } = this.#options
+    const connection = await Connection.open({
+      address,
+      clock,
+      clientId: 'streambus-mirror',
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      security: (await this.#credentialsOf(link)).security,
+      ...(dialSource && { dial: () => dialSource(address) })
+    })
+    try {
+      const request = { topics: [], allowAutoTopicCreation: false }
+      const { clusterId } = await connection.send(metadataApi, request, { timeoutMs: CONNECT_TIMEOUT_MS })
+      if (link.sourceClusterId === '' || clusterId === link.sourceClusterId) return connection
+      const clusters = `cluster ${clusterId}, not to the mirror's source, ${link.sourceClusterId}`
+      throw new Error(`${formatAddress(address)} belongs to ${clusters}: correct --from, or create a new mirror`)
+    } catch (error) {
+      connection.destroy()
+      throw error
+    }
+  }
+
+  #credentialsOf(link: MirrorLink): Promise<Credentials> {
+    return readCredentials(this.#options.disk, this.#options.settings()['mirror.credentials.dir'], link)
+  }
+}
+
+function keyOf({ name, bootstrap, sourceClusterId, credentials }: MirrorLink): string {
+  return JSON.stringify([name, bootstrap, sourceClusterId, credentials])
+}
+
+/** Replaces the wire client's messages that quote the credentials, or whose remedy is meant for the CLI. */
+function forOperator(error: WireError, { credentials }: MirrorLink): WireError {
+  const { failure, address } = error
+  const withMessage = (text: string): WireError =>
+    new WireError(failure, address, `the source's broker ${formatAddress(address)} ${text}`)
+  if (failure === 'refused') return withMessage('refuses connections')
+  if (failure === 'authentication' && credentials !== null)
+    return withMessage(`rejects the login: check the protocol, mechanism, user and password in the file ${credentials}`)
+  return error
 }

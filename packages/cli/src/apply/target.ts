@@ -1,6 +1,6 @@
 // Connects `export` and `apply` to the cluster and its schema registry.
 import { principalOf } from '@streambus/admin/acl'
-import { requestJson, UnreachableError } from '@streambus/admin/monitoring'
+import { httpRegistry, requestJson, UnreachableError } from '@streambus/admin/monitoring'
 import { clientTarget, isStreamBus, type Registry, type Target } from '@streambus/apply'
 import { type ClusterClient, Connection, WireError } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
@@ -68,15 +68,6 @@ function separateRegistry({ io, options }: Call<TargetOptions>, text: string): R
     throw new UsageError('--schema-registry must be a URL, such as http://127.0.0.1:8081, or none')
   }
   if (url.username !== '') throw new UsageError('--schema-registry: set SCHEMA_REGISTRY_AUTH to USER:PASSWORD instead')
-  const isTls = url.protocol === 'https:'
-  const host = url.hostname.replace(/^\[|\]$/g, '')
-  const security = { tls: options.security?.tls ?? null, login: null }
-  const address = { host, port: Number(url.port || (isTls ? 443 : 80)), isTls, security }
-  const credentials = io.env['SCHEMA_REGISTRY_AUTH']
-  const headers = credentials ? { Authorization: `Basic ${Buffer.from(credentials).toString('base64')}` } : {}
-  const prefix = url.pathname.replace(/\/$/, '')
-  return (method, path, body) =>
-    requestJson(address, { method, path: prefix + path, body, headers }, options.timeout).catch((error: Error) => {
-      throw new UnreachableError(`no schema registry responds at ${url.origin} (--schema-registry)`, { cause: error })
-    })
+  const access = { tls: options.security?.tls ?? null, login: io.env['SCHEMA_REGISTRY_AUTH'] ?? '' }
+  return httpRegistry(url, { ...access, timeoutMs: options.timeout, option: '--schema-registry' })
 }

@@ -35,7 +35,7 @@ export function topicRecords({ name, partitions, configs }: TopicTemplate, id: s
   return [{ type: 'topic', name, id }, ...partitionRecords, ...configs]
 }
 
-/** Reverts the settings of brokers and groups, the ACLs, the SCRAM users and the quotas. */
+/** Reverts the settings of brokers and groups, the ACLs, the SCRAM users, the quotas and the mirrors. */
 export function revertingRecords(
   currentRecords: readonly MetadataRecord[],
   desiredRecords: readonly MetadataRecord[]
@@ -62,6 +62,7 @@ function indexByRemovalRecord(
 
 function removalOf(record: MetadataRecord): MetadataRecord | null {
   if (record.type === 'config' && record.resource !== 'topic') return { ...record, value: null }
+  if (record.type === 'mirror-link') return { ...record, link: null }
   if (record.type === 'acl') return { ...record, type: 'acl-removed' }
   if (record.type === 'scram-user') return { ...record, credential: null }
   return record.type === 'quota' ? { ...record, limit: null } : null

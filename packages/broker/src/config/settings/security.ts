@@ -137,6 +137,10 @@ export const SASL_SETTINGS = {
 
 /** Authentication settings that Kafka does not have. */
 export const AUTHENTICATION_SETTINGS = {
+  'mirror.credentials.dir': string({
+    default: '',
+    doc: 'Directory of the client properties files with which mirrors connect to their sources. `mirror create --credentials` names one file, which every broker needs.'
+  }),
   'scram.users.file': string({
     default: '',
     doc: 'File with the initial SCRAM users, one per line, in the format of kafka-storage --add-scram. Each line is applied once, and only while the cluster has no users.'

@@ -30,6 +30,11 @@ const REPLACED_RECORD_TYPES = [
   'remote-store',
   'remote-log'
 ]
+/**
+ * Mirrored topics become ordinary topics. Their copy could not continue, because a restore appends abort markers at
+ * offsets that the source uses for other records.
+ */
+const MIRROR_RECORD_TYPE = /^(mirror-|topic-rewinds$)/
 /** Skips the producer ids that the old cluster assigned after the backup, because those producers may still run. */
 const SKIPPED_PRODUCER_IDS = 2 ** 32
 
@@ -96,7 +101,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const tieringRecords = new Set(origin === undefined ? allRecords.filter(enablesTiering) : [])
   const retainedRecords = allRecords.flatMap((record): MetadataRecord[] => {
     const { type } = record
-    if (REPLACED_RECORD_TYPES.includes(type) || tieringRecords.has(record)) return []
+    if (REPLACED_RECORD_TYPES.includes(type) || MIRROR_RECORD_TYPE.test(type) || tieringRecords.has(record)) return []
     if (type === 'scram-user' && record.user === droppedUser) return []
     if (type === 'config' && record.resource === 'broker' && !retainedResources.includes(record.name)) {
       droppedSettings.add(record.name)

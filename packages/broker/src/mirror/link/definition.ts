@@ -9,7 +9,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import { errorText } from './finding.ts'
 
 /** The name of a mirror or of a credentials file. It cannot be a path. */
-export const PLAIN_NAME = /^\w[\w.-]{0,99}$/
+const PLAIN_NAME = /^\w[\w.-]{0,99}$/
 const NAME_RULE = 'up to 100 letters, digits, ".", "_" and "-", and does not begin with "." or "-"'
 
 /** The requested mirror, whose `sourceClusterId` is still empty. */
@@ -47,8 +47,12 @@ function definitionProblem(request: AlterMirrorRequest, { brokers }: MetadataIma
   if (request.topics === '') return 'the topic pattern is empty; .* selects all topics'
   if ([...request.bootstrap, schemaRegistry].some(address => address?.includes('@')))
     return 'an address must not contain a login: put the login into the credentials file'
-  if (schemaRegistry !== null && !(/^https?:\/\/[^\s?#]+$/.test(schemaRegistry) && URL.canParse(schemaRegistry)))
-    return "the source's schema registry must be an http:// or https:// URL without a query"
+  if (
+    schemaRegistry !== null &&
+    schemaRegistry !== 'none' &&
+    !(/^https?:\/\/[^\s?#]+$/.test(schemaRegistry) && URL.canParse(schemaRegistry))
+  )
+    return "the source's schema registry must be an http:// or https:// URL without a query, or none"
   const parsers = {
     "the source's address": () => parseBootstrap(request.bootstrap.join()),
     'the topic pattern': () => patternOfSetting(request.topics),

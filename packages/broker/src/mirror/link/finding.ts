@@ -1,6 +1,6 @@
 // The result of copying one resource of the source, or of a dry run.
 import { errorByCode } from '@streambus/protocol'
-import { BrokerError, formatAddress, WireError } from '@streambus/wire-client'
+import { BrokerError } from '@streambus/wire-client'
 import { isActive } from '../../metadata/mirror-table.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
@@ -38,10 +38,7 @@ export function missingAcl(operation: string, resource: string): string {
   return `the mirror's user needs ${operation} on ${resource} at the source`
 }
 
-/** Replaces the wire client's remedy for a refused connection, which is meant for the CLI. */
 export function errorText(error: unknown): string {
-  if (error instanceof WireError && error.failure === 'refused')
-    return `no broker of the source listens on ${formatAddress(error.address)}`
   return error instanceof Error ? error.message : String(error)
 }
 

@@ -12,57 +12,60 @@ import { isActive } from '../../metadata/mirror-table.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext, type MirrorPart } from '../context.ts'
+import { type ControllerTask, ControllerTasks } from '../controller-tasks.ts'
+import { copyAcls, copyQuotas } from './access.ts'
+import { checkCuts, checkGroups } from './checks.ts'
 import { discardCopies, pauseRecords, removalRecords } from './control.ts'
 import { definitionRecords, parseDefinition, unknownMirror } from './definition.ts'
 import { errorText, type Finding, finding, type Pass, problemsOf } from './finding.ts'
+import { SchemaCopier } from './schemas.ts'
 import { copySettings, copyTopics } from './topics.ts'
 
-interface Task {
+/** A failure of a whole task, such as a failover of either cluster, is reported once it has lasted this long. */
+const FAILURE_GRACE_MS = 30_000
+/** How long a change waits for its findings. A mirror must be alterable while its source is unreachable. */
+const FINDINGS_TIMEOUT_MS = 4_000
+
+interface Step {
   readonly resource: Finding['resource']
-  readonly intervalMs: number
   readonly run: (pass: Pass) => Promise<Finding[]>
 }
 
-const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
-const TASKS: readonly Task[] = [TOPICS, { resource: 'setting', intervalMs: 15_000, run: copySettings }]
-
-/** The periodic runs of one task for one mirror. */
-interface Schedule {
-  readonly task: Task
-  /** The definition that the last run used. */
-  link: MirrorLink
-  /** Null during a run. */
-  dueMs: number | null
+interface Task extends Step {
+  readonly intervalMs: number
 }
+
+const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
+/** These steps check the source's ACLs for other parts of the mirror. */
+const CHECKS: readonly Step[] = [
+  { resource: 'group', run: checkGroups },
+  { resource: 'cut', run: checkCuts }
+]
 
 export class Links implements MirrorPart {
   readonly #context: MirrorContext
-  /** By mirror name. */
-  readonly #schedules = new Map<string, readonly Schedule[]>()
+  readonly #schemaCopier = new SchemaCopier()
+  readonly #schemas: Task = { resource: 'schema', intervalMs: 5_000, run: pass => this.#schemaCopier.copy(pass) }
+  readonly #tasks: readonly Task[] = [
+    TOPICS,
+    { resource: 'setting', intervalMs: 15_000, run: copySettings },
+    { resource: 'acl', intervalMs: 15_000, run: copyAcls },
+    { resource: 'quota', intervalMs: 15_000, run: copyQuotas },
+    this.#schemas
+  ]
+  readonly #scheduler: ControllerTasks
 
   constructor(context: MirrorContext) {
     this.#context = context
+    this.#scheduler = new ControllerTasks(context, isActive, () => this.#tasks.map(task => this.#periodic(task)))
   }
 
   tick(): void {
-    const { image, clock, isActiveController, report } = this.#context
-    const links = isActiveController() ? [...image.mirrors.links.values()].filter(isActive) : []
-    for (const name of this.#schedules.keys()) {
-      if (links.some(link => link.name === name)) continue
-      this.#schedules.delete(name)
-      for (const { resource } of TASKS) report(name, `link-${resource}`, [])
-    }
-    const nowMs = clock.monotonicMs()
-    for (const link of links) {
-      const schedules = this.#schedules.get(link.name) ?? TASKS.map(task => ({ task, link, dueMs: nowMs }))
-      this.#schedules.set(link.name, schedules)
-      for (const each of schedules)
-        if (each.dueMs !== null && (each.dueMs <= nowMs || each.link !== link)) void this.#runScheduled(each, link)
-    }
+    this.#scheduler.tick()
   }
 
   stop(): void {
-    this.#schedules.clear()
+    this.#scheduler.stop()
   }
 
   /** Creates a mirror or replaces its definition. The findings are those of a dry run before the change. */
@@ -72,7 +75,7 @@ export class Links implements MirrorPart {
     if ('errorCode' in link) return { ...link, findings: [] }
     const plan = definitionRecords(context.image, link, request.isNew)
     if ('errorCode' in plan) return { ...plan, findings: [] }
-    const findings = await runTasks({ ...context, link, isDryRun: true }, TASKS)
+    const findings = await this.#survey(link, request.validateOnly ? null : FINDINGS_TIMEOUT_MS)
     const response = { sourceClusterId: link.sourceClusterId, findings }
     if (request.validateOnly) return { ...NO_ERROR, ...response }
     const result = await changeMetadata(context, () => definitionRecords(context.image, link, request.isNew))
@@ -120,12 +123,17 @@ export class Links implements MirrorPart {
 
   /** Copies topics, partitions, settings, ACLs, quotas and schemas now, on any broker. Resolves with what failed. */
   async synchronize(link: MirrorLink, isDryRun = false): Promise<readonly MirrorProblem[]> {
-    return problemsOf(await runTasks({ ...this.#context, link, isDryRun }, TASKS))
+    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, this.#tasks))
   }
 
   /** Like `synchronize`, but only for new topics and partitions. */
   async discover(link: MirrorLink): Promise<readonly MirrorProblem[]> {
-    return problemsOf(await runTasks({ ...this.#context, link, isDryRun: false }, [TOPICS]))
+    return problemsOf(await runSteps({ ...this.#context, link, isDryRun: false }, [TOPICS]))
+  }
+
+  /** Like `synchronize`, but only for schemas. */
+  async copySchemas(link: MirrorLink): Promise<readonly MirrorProblem[]> {
+    return problemsOf(await runSteps({ ...this.#context, link, isDryRun: false }, [this.#schemas]))
   }
 
   async #recopy(name: string, topics: readonly string[]): Promise<ApiError> {
@@ -138,22 +146,48 @@ export class Links implements MirrorPart {
     return result
   }
 
-  async #runScheduled(schedule: Schedule, link: MirrorLink): Promise<void> {
-    const { clock, report } = this.#context
-    const { task } = schedule
-    schedule.link = link
-    schedule.dueMs = null
-    const problems = problemsOf(await runTasks({ ...this.#context, link, isDryRun: false }, [task]))
-    schedule.dueMs = clock.monotonicMs() + task.intervalMs
-    if (this.#schedules.get(link.name)?.includes(schedule)) report(link.name, `link-${task.resource}`, problems)
+  #periodic({ resource, intervalMs, run }: Task): ControllerTask {
+    const { clock } = this.#context
+    let findings: readonly Finding[] = []
+    let failingSinceMs: number | null = null
+    return {
+      reporter: `link-${resource}`,
+      intervalMs,
+      run: async link => {
+        try {
+          findings = await run({ ...this.#context, link, isDryRun: false })
+          failingSinceMs = null
+        } catch (error) {
+          failingSinceMs ??= clock.monotonicMs()
+          if (clock.monotonicMs() - failingSinceMs >= FAILURE_GRACE_MS) findings = [failureOf(resource, error)]
+        }
+        return problemsOf(findings)
+      }
+    }
+  }
+
+  /** A dry run of all steps. With `timeoutMs`, a step that takes longer is reported as not checked. */
+  async #survey(link: MirrorLink, timeoutMs: number | null): Promise<Finding[]> {
+    const timeout = Promise.withResolvers<void>()
+    const timer = timeoutMs === null ? null : this.#context.clock.after(timeoutMs, timeout.resolve)
+    const message = 'not checked, because the source is slow or unreachable: see `streambus mirror status`'
+    const results = [...this.#tasks, ...CHECKS].map(step =>
+      Promise.race([
+        runSteps({ ...this.#context, link, isDryRun: true }, [step]),
+        timeout.promise.then(() => [finding(step.resource, '', 'skipped', message)])
+      ])
+    )
+    return (await Promise.all(results).finally(() => timer?.cancel())).flat()
   }
 }
 
-async function runTasks(pass: Pass, tasks: readonly Omit<Task, 'intervalMs'>[]): Promise<Finding[]> {
-  const results = tasks.map(({ resource, run }) =>
-    run(pass).catch((error: unknown) => [finding(resource, '', 'failed', errorText(error))])
-  )
+async function runSteps(pass: Pass, steps: readonly Step[]): Promise<Finding[]> {
+  const results = steps.map(({ resource, run }) => run(pass).catch((error: unknown) => [failureOf(resource, error)]))
   return (await Promise.all(results)).flat()
+}
+
+function failureOf(resource: Finding['resource'], error: unknown): Finding {
+  return finding(resource, '', 'failed', `cannot copy ${resource === 'acl' ? 'ACL' : resource}s: ${errorText(error)}`)
 }
 
 function sourceError(error: unknown): ApiError {

@@ -44,6 +44,10 @@ export async function copyTopics(pass: Pass): Promise<Finding[]> {
     if (local === undefined) missing.push(topic)
     else findings.push(await followTopic(pass, topic, local))
   }
+  if (findings.length + missing.length === 0)
+    return [
+      finding('topic', '', 'skipped', "no topic matches yet, or the mirror's user lacks Describe on those that do")
+    ]
   return [...findings, ...(await createTopics(pass, missing))]
 }
 

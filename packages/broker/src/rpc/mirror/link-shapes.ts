@@ -1,5 +1,5 @@
 // The definition of a mirror, and the state of a mirrored topic.
-import { array, boolean, nullable, number, type Shape, string, struct, type ValueOf } from '../shape.ts'
+import { array, boolean, nullable, number, optional, type Shape, string, struct, type ValueOf } from '../shape.ts'
 import { promotion } from './promotion-shapes.ts'
 
 export const mirrorLink = struct({
@@ -13,6 +13,7 @@ export const mirrorLink = struct({
   topics: string,
   excludedTopics: nullable(string),
   groups: string,
+  /** A URL, `none`, or null to read the source's `_schemas` topic. */
   schemaRegistry: nullable(string),
   replicationFactor: nullable(number),
   bytesPerSecond: nullable(number),
@@ -21,7 +22,10 @@ export const mirrorLink = struct({
   isStandby: boolean,
   isPaused: boolean,
   /** All topics were promoted together, so the mirror copies nothing more. */
-  isPromoted: boolean
+  isPromoted: boolean,
+  /** Digests of the ACLs and quotas that the mirror has copied. It deletes only those. */
+  aclDigests: optional(array(string)),
+  quotaDigests: optional(array(string))
 })
 export type MirrorLink = ValueOf<typeof mirrorLink>
 

@@ -1,4 +1,5 @@
 // Creates and runs the mirror. Loaded only in a cluster that uses one.
+import { inProcessRegistry } from '@streambus/admin'
 import { createMirrors } from '../../mirror/mirrors.ts'
 import { Sources } from '../../mirror/source.ts'
 import type { ContextWith } from './context.ts'
@@ -15,11 +16,19 @@ type MirrorOptions = Omit<
 
 export function startMirrors(options: MirrorOptions): RunningMirrors {
   const { clock } = options.peers
-  const sources = new Sources({ ...options, clock })
   const log = options.log.named('mirror')
   const { image } = options.controller
-  const mirrors = createMirrors({ ...options, clock, log, image, source: link => sources.clientOf(link) })
-  const parts = Object.values(mirrors)
+  const sources = new Sources({ ...options, clock, image })
+  const mirrors = createMirrors({
+    ...options,
+    clock,
+    log,
+    image,
+    source: link => sources.clientOf(link),
+    sourceRegistry: link => sources.registryOf(link),
+    registry: inProcessRegistry(request => options.schemas.route.handle(request))
+  })
+  const parts = [...Object.values(mirrors), sources]
   const tick = (): void => {
     timer = clock.after(TICK_MS, tick)
     for (const part of parts) part.tick()
@@ -33,7 +42,7 @@ export function startMirrors(options: MirrorOptions): RunningMirrors {
     },
     stop() {
       timer.cancel()
-      for (const part of [...parts, sources]) part.stop()
+      for (const part of parts) part.stop()
     }
   }
 }

@@ -1,0 +1,182 @@
+// Copies the source's ACLs and quotas, and deletes the copies of those that the source has deleted.
+import { createHash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { readAcls, readQuotas, viaAnyBroker } from '@streambus/admin'
+import { type AclRule, matchesResourceName, ruleKey, ruleProblem, ruleText, WILDCARD } from '@streambus/admin/acl'
+import { patternOfSetting } from '../../config/name-pattern.ts'
+import { entityOf } from '../../controller/quota-commands.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../../security/quota/quota-table.ts'
+import { topicsOf } from '../context.ts'
+import { commit, type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { readSourceTopics, topicSelector } from './topics.ts'
+
+/** An ACL, or one quota of one entity. */
+interface Entry {
+  /** Identifies the entry, whatever its limit. */
+  readonly digest: string
+  readonly limit?: number
+  readonly record: MetadataRecord
+  readonly removal: MetadataRecord
+}
+
+export async function copyAcls(pass: Pass): Promise<Finding[]> {
+  const { link, image } = pass
+  if (!link.copiesAcls) return []
+  const isEnforced = pass.settings()['authorizer.class.name'] !== ''
+  const rules = await readAcls(viaAnyBroker(pass.source(link))).catch(asDenied)
+  if (rules === null) return [finding('acl', '', 'skipped', 'the source has no authorizer')]
+  if (!isEnforced)
+    return [
+      finding(
+        'acl',
+        '',
+        'skipped',
+        'this cluster has no authorizer, so every client can read the copies: set authorizer.class.name'
+      )
+    ]
+  if (rules === 'denied')
+    return [finding('acl', '', 'denied', `${missingAcl('Describe', 'the cluster')}; or use --no-acls`)]
+  const isPromoted = promotedFilter(pass)
+  const isRelevant = await relevanceFilter(pass)
+  const wanted: Entry[] = []
+  const findings = rules
+    .filter(rule => isRelevant(rule) && !isPromoted(rule))
+    .map(rule => {
+      const problem = ruleProblem(rule)
+      // Without one of its DENY ACLs, the source's other ACLs would allow too much.
+      if (problem !== null)
+        return finding('acl', '', rule.permission === 'DENY' ? 'failed' : 'skipped', `${ruleText(rule)}: ${problem}`)
+      if (rule.resourceType === 'CLUSTER' && !link.isStandby)
+        return finding(
+          'acl',
+          '',
+          'skipped',
+          `${ruleText(rule)}: only a standby copies the ACLs of the cluster resource`
+        )
+      wanted.push(aclEntry(rule))
+      return finding('acl', '', 'copied', ruleText(rule))
+    })
+  const sourceKeys = new Set(rules.map(ruleKey))
+  await reconcile(pass, 'aclDigests', wanted, () => {
+    const isPromotedNow = promotedFilter(pass)
+    return Array.from(image.acls.all(), rule => ({
+      ...aclEntry(rule),
+      isKept: sourceKeys.has(ruleKey(rule)) || isPromotedNow(rule)
+    }))
+  })
+  return findings
+}
+
+/** Selects the ACLs that can apply to the mirror's topics, groups and schemas, or to their clients. */
+async function relevanceFilter(pass: Pass): Promise<(rule: AclRule) => boolean> {
+  const { link, image } = pass
+  const isSelected = topicSelector(link)
+  const groups = patternOfSetting(link.groups)
+  const selected = (await readSourceTopics(pass)).filter(({ name }) => isSelected(name))
+  const names = [...new Set([...selected, ...topicsOf(image, link.name)].map(({ name }) => name))]
+  return rule => {
+    const { resourceType, resourceName } = rule
+    const isPattern = rule.patternType === 'PREFIXED' || resourceName === WILDCARD
+    if (resourceType === 'GROUP') return isPattern || groups.matches(resourceName)
+    if (resourceType === 'SUBJECT') return link.schemaRegistry !== 'none'
+    // A DENY must be in place before a topic that it protects is discovered.
+    if (resourceType !== 'TOPIC' || (isPattern && rule.permission === 'DENY')) return true
+    return isSelected(resourceName) || names.some(name => matchesResourceName(rule, name))
+  }
+}
+
+/** Selects the ACLs that apply only to promoted topics. Fencing the old topics must not lock clients out here. */
+function promotedFilter({ image, link }: Pass): (rule: AclRule) => boolean {
+  const { promoted = [], other = [] } = Object.groupBy(topicsOf(image, link.name), ({ mirror }) =>
+    mirror.state === 'promoted' ? 'promoted' : 'other'
+  )
+  return rule => {
+    const isCovered = ({ name }: { readonly name: string }): boolean => matchesResourceName(rule, name)
+    return rule.resourceType === 'TOPIC' && promoted.some(isCovered) && !other.some(isCovered)
+  }
+}
+
+export async function copyQuotas(pass: Pass): Promise<Finding[]> {
+  const { link, image } = pass
+  if (!link.copiesQuotas) return []
+  const quotas = await readQuotas(viaAnyBroker(pass.source(link))).catch(asDenied)
+  if (quotas === 'denied')
+    return [finding('quota', '', 'denied', `${missingAcl('DescribeConfigs', 'the cluster')}; or use --no-quotas`)]
+  const local = (): Entry[] =>
+    [...image.quotas.all()].flatMap(({ entity, values }) =>
+      Array.from(values, ([key, limit]) => quotaEntry(entity, key, limit))
+    )
+  const ownDigests = new Set(local().map(({ digest }) => digest))
+  for (const digest of image.mirrors.links.get(link.name)?.quotaDigests ?? []) ownDigests.delete(digest)
+  const wanted: Entry[] = []
+  const findings = [...quotas.values()].flatMap(({ entity: parts, limits }) =>
+    Array.from(limits, ([name, limit]) => {
+      const text = `${name}=${limit} for ${parts.map(part => `${part.entityType} ${part.entityName ?? '(default)'}`).join(', ')}`
+      const entity = entityOf(parts)
+      const key = QUOTA_KEYS.find(each => each === name)
+      if (typeof entity === 'string' || key === undefined || !(limit > 0 && Number.isFinite(limit)))
+        return finding('quota', '', 'skipped', `${text}: StreamBus has no such quota`)
+      const entry = quotaEntry(entity, key, limit)
+      if (!link.isStandby && ownDigests.has(entry.digest))
+        return finding('quota', '', 'skipped', `${text}: this cluster sets it already`)
+      wanted.push(entry)
+      return finding('quota', '', 'copied', text)
+    })
+  )
+  await reconcile(pass, 'quotaDigests', wanted, local)
+  return findings
+}
+
+/**
+ * Creates the wanted entries, and removes the mirror's earlier copies that are neither wanted nor `isKept`. A standby
+ * also adopts existing entries, because after a reversal it has them all.
+ */
+function reconcile(
+  pass: Pass,
+  field: 'aclDigests' | 'quotaDigests',
+  wanted: readonly Entry[],
+  readLocal: () => readonly (Entry & { readonly isKept?: boolean })[]
+): Promise<void> {
+  return commit(pass, () => {
+    const link = pass.image.mirrors.links.get(pass.link.name) ?? pass.link
+    if (!(field === 'aclDigests' ? link.copiesAcls : link.copiesQuotas)) return []
+    const local = new Map(readLocal().map(entry => [entry.digest, entry]))
+    const earlierCopies = new Set(link[field])
+    const copies = new Set<string>()
+    const records: MetadataRecord[] = []
+    for (const { digest, limit, record } of wanted) {
+      const existing = local.get(digest)
+      if (existing !== undefined && !earlierCopies.has(digest) && !link.isStandby) continue
+      copies.add(digest)
+      if (existing === undefined || existing.limit !== limit) records.push(record)
+    }
+    for (const digest of earlierCopies) {
+      if (copies.has(digest)) continue
+      const existing = local.get(digest)
+      if (existing?.isKept === true) copies.add(digest)
+      else if (existing !== undefined) records.push(existing.removal)
+    }
+    if (isDeepStrictEqual(copies, earlierCopies)) return records
+    return [...records, { type: 'mirror-link', name: link.name, link: { ...link, [field]: [...copies] } }]
+  })
+}
+
+function aclEntry(rule: AclRule): Entry {
+  return { digest: digestOf(ruleKey(rule)), record: { type: 'acl', rule }, removal: { type: 'acl-removed', rule } }
+}
+
+function quotaEntry(entity: QuotaEntity, key: QuotaKey, limit: number): Entry {
+  const record = { type: 'quota', entity, key, limit } as const
+  const digest = digestOf(JSON.stringify({ user: entity.user, clientId: entity.clientId, key }))
+  return { digest, limit, record, removal: { ...record, limit: null } }
+}
+
+function digestOf(key: string): string {
+  return createHash('sha256').update(key).digest('base64url').slice(0, 16)
+}
+
+function asDenied(error: unknown): 'denied' {
+  if (isDenied(error)) return 'denied'
+  throw error
+}

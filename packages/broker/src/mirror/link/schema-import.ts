@@ -1,0 +1,165 @@
+// Imports one registry's schemas into another, with their ids, version numbers, soft deletions and configs.
+import { isDeepStrictEqual } from 'node:util'
+import {
+  findInRegistry,
+  type Registry,
+  readRegistryConfig,
+  registerVersion,
+  registryBody,
+  registryPath,
+  type StoredVersion,
+  withReferencesFirst
+} from '@streambus/admin'
+import { errorText, type Finding, finding } from './finding.ts'
+
+const PAGE_SIZE = 200
+const CONCURRENT_SUBJECTS = 8
+
+export interface SchemaImport {
+  readonly source: Registry
+  readonly target: Registry
+  readonly isDryRun: boolean
+  /** Whether to compare the configs of all subjects, or only of those with new versions. */
+  readonly isFull: boolean
+}
+
+type Version = StoredVersion & { readonly subject: string }
+/** A registry omits the fields that have their defaults. */
+type ListedVersion = Pick<Version, 'subject' | 'version' | 'id' | 'schema'> & Partial<Version>
+
+/** Never replaces or hard-deletes a version of the target, because records may refer to its id. */
+export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
+  const { source, target, isDryRun, isFull } = options
+  // The target is read first, so that a concurrent import cannot make it newer than the source.
+  const existing = await readVersions(target)
+  const versions = withReferencesFirst([...(await readVersions(source)).values()].sort((a, b) => a.version - b.version))
+  const owners = new Map(Array.from(existing.values(), each => [idOf(each), each]))
+  const failures = new Map<string, string>()
+  const change = async (subject: string, run: () => Promise<unknown>): Promise<void> => {
+    if (isDryRun) return
+    // One retry, because a concurrent import may have ended the subject's IMPORT mode.
+    await run()
+      .catch(run)
+      .catch((error: unknown) => failures.set(subject, errorText(error)))
+  }
+  const changedSubjects = new Set<string>()
+  for (const version of versions) {
+    const { subject } = version
+    const copy = existing.get(keyOf(version))
+    const conflict = await conflictOf(target, version, copy ?? owners.get(idOf(version)))
+    if (conflict !== null) failures.set(subject, conflict)
+    else if (copy === undefined || (copy.deleted && !version.deleted)) {
+      changedSubjects.add(subject)
+      await change(subject, () => registerVersion(target, subject, version))
+    }
+  }
+  // A version can be deleted only after those that reference it.
+  for (const version of versions.toReversed()) {
+    if (!version.deleted || existing.get(keyOf(version))?.deleted === true) continue
+    const path = `${registryPath('subjects', version.subject)}/versions/${version.version}`
+    await change(version.subject, () => findInRegistry(target, 'DELETE', path))
+  }
+  const subjects = new Set(versions.map(({ subject }) => subject))
+  const scopes = new Set([...(isFull ? subjects : changedSubjects)].flatMap(subject => [contextOf(subject), subject]))
+  // The config of a context, or of the registry, would also apply to the target's own subjects.
+  for (const { subject } of existing.values()) if (!subjects.has(subject)) scopes.delete(contextOf(subject))
+  const queue = scopes.values()
+  const copyConfigs = async (): Promise<void> => {
+    for (const scope of queue) await change(scope, () => copyConfig(options, scope))
+  }
+  await Promise.all(Array.from({ length: CONCURRENT_SUBJECTS }, copyConfigs))
+  const copied = versions.filter(({ subject }) => !failures.has(subject))
+  return [
+    finding(
+      'schema',
+      '',
+      'copied',
+      `subjects: ${new Set(copied.map(({ subject }) => subject)).size}, versions: ${copied.length}`
+    ),
+    ...Array.from(failures, ([scope, reason]) =>
+      finding(
+        'schema',
+        '',
+        'failed',
+        `cannot copy ${scope === '' ? "the registry's config" : `subject ${scope}`}: ${reason}`
+      )
+    )
+  ]
+}
+
+/** Why `version` cannot be imported, given the target's version with the same number or else the same id. */
+async function conflictOf(target: Registry, version: Version, local: Version | undefined): Promise<string | null> {
+  if (local === undefined) return null
+  const remedy = `delete version ${local.version} of ${local.subject} permanently in this cluster, if no record needs it`
+  if (local.id !== version.id)
+    return `version ${version.version} has id ${version.id} at the source and id ${local.id} here; ${remedy}`
+  if (isDeepStrictEqual(contentOf(local), contentOf(version))) return null
+  // Only the registry knows whether two texts are the same schema.
+  const response = await target('POST', `${registryPath('subjects', local.subject)}?deleted=true`, contentOf(version))
+  const isSame =
+    response.status !== 404 && response.status !== 422 && registryBody<Version>(response).schema === local.schema
+  return isSame ? null : `id ${version.id} belongs to another schema here; ${remedy}`
+}
+
+async function copyConfig({ source, target }: SchemaImport, scope: string): Promise<void> {
+  // An interrupted import leaves its subject in IMPORT mode, which rejects the schemas of producers.
+  const modePath = registryPath('mode', scope)
+  if (
+    scope !== contextOf(scope) &&
+    (await findInRegistry<{ mode: string }>(target, 'GET', modePath))?.mode === 'IMPORT'
+  )
+    await findInRegistry(target, 'DELETE', modePath)
+  const [wanted, current] = await Promise.all([readRegistryConfig(source, scope), readRegistryConfig(target, scope)])
+  const keys = Object.keys({ ...wanted, ...current })
+  if (keys.every(key => isDeepStrictEqual(wanted[key] ?? false, current[key] ?? false))) return
+  const path = registryPath('config', scope)
+  if (Object.keys(wanted).length === 0) await findInRegistry(target, 'DELETE', path)
+  else registryBody(await target('PUT', path, Object.fromEntries(keys.map(key => [key, wanted[key] ?? null]))))
+}
+
+/** All versions by `keyOf`, including soft-deleted ones. */
+async function readVersions(registry: Registry): Promise<Map<string, Version>> {
+  const all = await listVersions(registry, true)
+  // Older registries do not mark deleted versions.
+  const live = [...all.values()].some(({ deleted }) => deleted === undefined)
+    ? await listVersions(registry, false)
+    : all
+  return new Map(
+    Array.from(all, ([key, each]) => [key, { schemaType: 'AVRO', references: [], deleted: !live.has(key), ...each }])
+  )
+}
+
+async function listVersions(
+  registry: Registry,
+  withDeleted: boolean,
+  prefix = ':*:'
+): Promise<Map<string, ListedVersion>> {
+  const versions = new Map<string, ListedVersion>()
+  // The loop ends with a page that adds nothing, because a registry may lower or ignore the limit.
+  for (let offset = 0, count = -1; versions.size > count; ) {
+    count = versions.size
+    const query = `deleted=${withDeleted}&subjectPrefix=${prefix}&offset=${offset}&limit=${PAGE_SIZE}`
+    const page = registryBody<ListedVersion[]>(await registry('GET', `/schemas?${query}`))
+    for (const version of page) versions.set(keyOf(version), version)
+    offset += page.length
+  }
+  // A registry without contexts takes the wildcard for a literal prefix.
+  return versions.size === 0 && prefix !== '' ? listVersions(registry, withDeleted, '') : versions
+}
+
+function contentOf({ schemaType, schema, references, metadata, ruleSet }: Version): object {
+  return { schemaType, schema, references, metadata, ruleSet }
+}
+
+/** The prefix of a subject's context, such as `:.staging:`; '' for the default context. */
+function contextOf(subject: string): string {
+  return /^:\.[^:]*:/.exec(subject)?.[0] ?? ''
+}
+
+function keyOf({ subject, version }: ListedVersion): string {
+  return `${version} ${subject}`
+}
+
+function idOf({ subject, id }: Version): string {
+  return `${id} ${contextOf(subject)}`
+}

@@ -1,0 +1,71 @@
+// Reads the source's schemas, from its registry's REST API or from its `_schemas` topic, and imports them.
+import { inProcessRegistry, type Registry } from '@streambus/admin'
+import { check, EARLIEST, LATEST, listOffsets, readPartition } from '@streambus/client'
+import { Errors } from '@streambus/protocol'
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import type { ClusterClient } from '@streambus/wire-client'
+import { isActive } from '../../metadata/mirror-table.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import { type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { importSchemas } from './schema-import.ts'
+
+/** A full comparison takes several requests for each subject. */
+const FULL_COMPARISON_MS = 60_000
+
+interface Comparison {
+  readonly atMs: number
+  /** The id, leader epoch and end offset of the source's `_schemas`; '' for a REST API. */
+  readonly position: string
+  readonly findings: Finding[]
+}
+
+export class SchemaCopier {
+  /** The last full comparison for each definition. */
+  readonly #comparisons = new WeakMap<MirrorLink, Comparison>()
+
+  async copy(pass: Pass): Promise<Finding[]> {
+    const { link, image, clock } = pass
+    if (link.schemaRegistry === 'none') return []
+    const isDryRun = pass.isDryRun || !isActive(image.mirrors.links.get(link.name))
+    const last = this.#comparisons.get(link)
+    const isFullDue = last === undefined || clock.monotonicMs() - last.atMs >= FULL_COMPARISON_MS
+    const compare = async (source: Registry, position: string, isFull: boolean): Promise<Finding[]> => {
+      const findings = await importSchemas({ source, target: pass.registry, isDryRun, isFull })
+      if (isFull && !isDryRun) this.#comparisons.set(link, { atMs: clock.monotonicMs(), position, findings })
+      return findings
+    }
+    const hasFailed = last?.findings.some(({ outcome }) => outcome === 'failed') === true
+    if (link.schemaRegistry !== null) return compare(await pass.sourceRegistry(link), '', isFullDue || hasFailed)
+    const remedy = 'name its registry with --schema-registry-from URL'
+    try {
+      const position = await positionOf(pass.source(link))
+      if (position === null)
+        return [
+          finding('schema', '', 'skipped', `the source has no topic ${SCHEMAS_TOPIC}; if it has schemas, ${remedy}`)
+        ]
+      if (!isFullDue && !hasFailed && position === last.position) return last.findings
+      return await compare(await registryOfTopic(pass.source(link)), position, true)
+    } catch (error) {
+      if (!isDenied(error)) throw error
+      // Whether a Kafka cluster has a registry is unknown. The source of a standby always has one.
+      const message = `${missingAcl('Read', `topic ${SCHEMAS_TOPIC}`)}; or ${remedy}`
+      return [finding('schema', '', link.isStandby || last !== undefined ? 'denied' : 'skipped', message)]
+    }
+  }
+}
+
+async function positionOf(source: ClusterClient): Promise<string | null> {
+  const [topic] = (await source.retry(() => source.metadata([SCHEMAS_TOPIC]))).topics
+  if (topic?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return null
+  check(`topic ${SCHEMAS_TOPIC}`, topic)
+  const ends = await listOffsets(source, SCHEMAS_TOPIC, { partitions: [0], timestampMs: LATEST })
+  return `${topic.topicId} ${topic.partitions[0]?.leaderEpoch} ${ends.get(0)}`
+}
+
+async function registryOfTopic(source: ClusterClient): Promise<Registry> {
+  const { memoryRegistry } = await import('@streambus/schema-registry')
+  const starts = await listOffsets(source, SCHEMAS_TOPIC, { partitions: [0], timestampMs: EARLIEST })
+  const records = await readPartition(source, { topic: SCHEMAS_TOPIC, partition: 0, offset: starts.get(0) ?? 0 })
+  const api = memoryRegistry(records.map(({ key, value, timestamp }) => ({ key, value, timestampMs: timestamp })))
+  return inProcessRegistry(request => api.handle(request))
+}
