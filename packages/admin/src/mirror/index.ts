@@ -7,5 +7,15 @@ export {
   moveMirrorGroup,
   promoteMirror
 } from './requests.ts'
+export {
+  cancelSwitch,
+  checkSwitch,
+  previewRejoin,
+  type Reversal,
+  type ReversalStep,
+  rejoinMirror,
+  switchMirror,
+  type TopicChange
+} from './reversal.ts'
 export { type GroupResult, groupsOf, verifyGroups } from './verify-groups.ts'
 export { type Mirror, type PartitionResult, topicsOf, verifyTopics } from './verify-topics.ts'

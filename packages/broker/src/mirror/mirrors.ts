@@ -25,7 +25,7 @@ export function createMirrors(options: Omit<MirrorContext, 'report'>): Mirrors {
   const groups = new Groups({ ...context, copier })
   const standby = new Standby({ ...context, copier, links, groups })
   const promoter = new Promoter({ ...context, copier, links, groups, standby })
-  const reverser = new Reverser({ ...context, copier, links, groups, promoter })
+  const reverser = new Reverser({ ...context, copier, links })
   const status = new Status({ ...context, copier, standby, promoter })
   return { copier, links, groups, standby, promoter, reverser, status }
 }

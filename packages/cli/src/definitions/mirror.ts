@@ -1,6 +1,7 @@
 // Arguments and help of the `streambus mirror` commands.
 import { type Command, Option } from 'commander'
 import { type Definition, examples, integerOption, lazy, withWatch } from './define.ts'
+import { defineMirrorReversal } from './mirror-reverse.ts'
 
 const YES_OPTION = ['-y, --yes', 'skip the confirmation prompt'] as const
 
@@ -22,6 +23,7 @@ The source is the other cluster. --bootstrap names the target, which does the co
   defineStatus(definition, mirror)
   defineControl(definition, mirror)
   defineCutOver(definition, mirror)
+  defineMirrorReversal(definition, mirror)
 }
 
 function defineCreate(definition: Definition, mirror: Command): void {

@@ -1,28 +1,165 @@
-// Turns the topics of a former primary into mirrored topics of its former standby.
-
+// Handles ReverseMirror, whose actions turn a primary into the standby of its former standby.
 import type { Input, ReverseMirrorRequest, ReverseMirrorResponse } from '@streambus/protocol'
-import type { MirrorContext, MirrorPart } from '../context.ts'
+import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import { asOutcome } from '../../partition-access/partition-access.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import { changeMetadata, type MirrorContext, type MirrorPart, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
-import type { Groups } from '../groups/groups.ts'
+import { unknownMirror } from '../link/definition.ts'
 import type { Links } from '../link/links.ts'
-import type { Promoter } from '../promotion/promoter.ts'
+import { topicSelector } from '../link/topics.ts'
+import { indexProgress } from '../promotion/checks.ts'
+import { type Comparison, changeOf, compare, continuationRecords, type TopicChange } from './continuation.ts'
+import { demotedTopics, demotionRecords, isReversing, releaseRecord, unsettledReason } from './demotion.ts'
+import { describeTopics, type StandbyTopic } from './standby-topics.ts'
 
-// NOT BUILT
+type ReverserContext = MirrorContext & { readonly copier: Copier; readonly links: Links }
+type Outcome = ApiError & Partial<Pick<ReverseMirrorResponse, 'waitsFor' | 'topics' | 'changes'>>
+
+const PRIMARY_ACTIONS: ReadonlySet<string> = new Set(['check', 'demote', 'switch', 'rejoin'])
+
+/**
+ * The CLI sends the actions, so neither cluster needs the permission to change the other. Each can be repeated.
+ * - To the standby: `describe` lists its topics, and `fence` stops a promotion that is still running its checks.
+ * - To the primary: `check` is a dry run, `demote` makes its topics read-only, and `cancel` undoes that.
+ * - To the primary, after the promotion: `switch` starts the reverse mirror. `rejoin` first saves extra records.
+ */
 export class Reverser implements MirrorPart {
-  constructor(
-    _context: MirrorContext & {
-      readonly copier: Copier
-      readonly links: Links
-      readonly groups: Groups
-      readonly promoter: Promoter
-    }
-  ) {}
+  readonly #context: ReverserContext
+
+  constructor(context: ReverserContext) {
+    this.#context = context
+  }
 
   tick(): void {}
 
   stop(): void {}
 
-  async reverse(_request: ReverseMirrorRequest): Promise<Input<ReverseMirrorResponse>> {
-    throw new Error('NOT BUILT')
+  async reverse(request: ReverseMirrorRequest): Promise<Input<ReverseMirrorResponse>> {
+    const outcome = await this.#run(request).catch((error: unknown) => waitFor(asOutcome(error).message))
+    return { topics: [], changes: [], ...outcome }
   }
+
+  async #run(request: ReverseMirrorRequest): Promise<Outcome> {
+    const context = this.#context
+    const { name, action } = request
+    if (!(await context.peers.isUpToDate())) return waitFor('the active controller is unreachable')
+    if (PRIMARY_ACTIONS.has(action)) return this.#runOnPrimary(request)
+    if (action === 'cancel') return changeMetadata(context, () => this.#cancellationRecords(name))
+    if (action === 'fence') return changeMetadata(context, () => this.#fenceRecords(name))
+    if (action !== 'describe') return apiError('INVALID_REQUEST', 'the action is unknown')
+    const link = context.image.mirrors.links.get(name)
+    return link === undefined ? unknownMirror(name) : { ...NO_ERROR, topics: await describeTopics(context, link) }
+  }
+
+  async #runOnPrimary({ name, action, definition, standbyClusterId, topics }: ReverseMirrorRequest): Promise<Outcome> {
+    const { image, links, copier } = this.#context
+    if (definition === null) return apiError('INVALID_REQUEST', 'the definition of the reverse mirror is missing')
+    const isPromoted = topics.every(({ state }) => state === 'promoted' || state === '')
+    const current = image.mirrors.links.get(name)
+    const isReversed = current?.sourceClusterId === standbyClusterId && !current.isPromoted && !isReversing(image, name)
+    if (isReversed && isPromoted) return NO_ERROR
+    if (!isPromoted && (action === 'switch' || action === 'rejoin'))
+      return apiError('INVALID_REQUEST', 'the standby has not been promoted')
+    const dryRun = { ...definition, name, isNew: current === undefined, validateOnly: true }
+    const link = await links.resolve(dryRun)
+    if ('errorCode' in link) return { ...link, errorMessage: `the reverse mirror: ${link.errorMessage}` }
+    if (link.sourceClusterId !== standbyClusterId)
+      return apiError('INCONSISTENT_CLUSTER_ID', `${link.bootstrap.join()} is not cluster ${standbyClusterId}`)
+    if (action === 'check') {
+      const plan = demotionRecords(image, link, topics)
+      if ('errorCode' in plan) return plan
+      const denial = (await links.alter(dryRun)).findings?.find(({ outcome }) => outcome === 'denied')
+      if (denial !== undefined) return apiError('POLICY_VIOLATION', `the reverse mirror: ${denial.message}`)
+      return { ...NO_ERROR, changes: isPromoted ? this.#changes(link, await this.#compare(topics)) : [] }
+    }
+    const result = await changeMetadata(this.#context, () => demotionRecords(image, link, topics))
+    if (result.errorCode !== 0) return result
+    const progressOf = indexProgress(await copier.progress(name))
+    const unsettled = (): string | null => unsettledReason(demotedTopics(image, name), progressOf)
+    if (action === 'demote' || unsettled() !== null) return waitFor(unsettled())
+    return this.#follow(link, await this.#compare(topics), unsettled, action === 'rejoin')
+  }
+
+  /** Starts the reverse mirror for all topics in one metadata batch. */
+  async #follow(
+    link: MirrorLink,
+    comparisons: ReadonlyMap<string, Comparison>,
+    unsettled: () => string | null,
+    maySave: boolean
+  ): Promise<Outcome> {
+    const context = this.#context
+    const { name } = link
+    let changes: TopicChange[] = []
+    const result = await changeMetadata(context, () => {
+      if (!isReversing(context.image, name) || unsettled() !== null)
+        return apiError('REQUEST_TIMED_OUT', 'a partition leader or the mirror has changed meanwhile')
+      changes = this.#changes(link, comparisons)
+      // Removing the link forgets any groups that were recorded as moved.
+      const records: MetadataRecord[] = [null, link].map(each => ({ type: 'mirror-link', name, link: each }))
+      for (const topic of demotedTopics(context.image, name)) {
+        const comparison = comparisons.get(topic.id)
+        const change = comparison === undefined ? null : changeOf(context, topic, comparison)
+        if (change !== null && !maySave) {
+          const remedy = `run \`streambus mirror rejoin ${name}\`, which saves the records`
+          return apiError('POLICY_VIOLATION', `the source's ${topic.name} differs, because ${change.reason}: ${remedy}`)
+        }
+        const plan = comparison
+          ? continuationRecords(context, topic, comparison.standby, change)
+          : [releaseRecord(topic)]
+        if ('errorCode' in plan) return plan
+        records.push(...plan)
+      }
+      return records
+    })
+    if (result.errorCode !== 0) return result
+    for (const { topic, reason, savedTopic } of changes) {
+      if (savedTopic === null) continue
+      const fields = { event: 'mirror_topic_saved', mirror: name, topic, saved_topic: savedTopic, reason }
+      context.log.warn('a topic of the old primary was renamed, and is copied again', fields)
+    }
+    return { ...result, changes }
+  }
+
+  /** By the id of the local topic. */
+  async #compare(standbyTopics: readonly StandbyTopic[]): Promise<Map<string, Comparison>> {
+    const comparisons = new Map<string, Comparison>()
+    for (const standby of standbyTopics) {
+      const topic = this.#context.image.topicByName(standby.name)
+      if (topic !== undefined) comparisons.set(topic.id, await compare(this.#context, topic, standby))
+    }
+    return comparisons
+  }
+
+  #changes(link: MirrorLink, comparisons: ReadonlyMap<string, Comparison>): TopicChange[] {
+    const isSelected = topicSelector(link)
+    const local = { outcome: 'local', reason: 'the new primary does not have it', savedTopic: null, saved: [] }
+    return [...this.#context.image.topics()].flatMap(topic => {
+      const comparison = comparisons.get(topic.id)
+      if (comparison !== undefined) return changeOf(this.#context, topic, comparison) ?? []
+      return isSelected(topic.name) ? { topic: topic.name, ...local } : []
+    })
+  }
+
+  #cancellationRecords(name: string): MetadataRecord[] | ApiError {
+    const { image } = this.#context
+    if (!image.mirrors.links.has(name)) return []
+    if (!isReversing(image, name)) return apiError('INVALID_REQUEST', `no switch of mirror ${name} is in progress`)
+    return [...demotedTopics(image, name).map(releaseRecord), { type: 'mirror-link', name, link: null }]
+  }
+
+  /** Rewrites the link, because a promotion begins only if the link has not changed during its checks. */
+  #fenceRecords(name: string): MetadataRecord[] | ApiError {
+    const { image } = this.#context
+    const link = image.mirrors.links.get(name)
+    if (link === undefined) return unknownMirror(name)
+    if (link.isPromoted || topicsOf(image, name).some(({ mirror }) => mirror.promotion !== null))
+      return apiError('POLICY_VIOLATION', "the standby's promotion has begun, so the switch can only be completed")
+    return [{ type: 'mirror-link', name, link: { ...link } }]
+  }
+}
+
+function waitFor(waitsFor: string | null): Outcome {
+  return { ...NO_ERROR, waitsFor }
 }

@@ -14,11 +14,12 @@ export function rewindRecords(topic: TopicImage, endOffsets: readonly number[]):
 
 /** The records that start a new leader epoch in every partition, with the same leader. */
 export function newEpochRecords({ id: topicId, partitions }: TopicImage): MetadataRecord[] {
-  return partitions.map(partition => ({
-    type: 'partition',
-    topicId,
-    ...partition,
-    leaderEpoch: partition.leaderEpoch + 1,
-    partitionEpoch: partition.partitionEpoch + 1
-  }))
+  return partitions.map(partition => {
+    const { logStart } = partition
+    const epochs = { leaderEpoch: partition.leaderEpoch + 1, partitionEpoch: partition.partitionEpoch + 1 }
+    // The leader may not have applied the log start of its election yet.
+    const isPending = logStart?.leaderEpoch === partition.leaderEpoch
+    const pending = isPending && { logStart: { offset: logStart.offset, leaderEpoch: epochs.leaderEpoch } }
+    return { type: 'partition', topicId, ...partition, ...epochs, ...pending }
+  })
 }

@@ -1,0 +1,107 @@
+// Decides how each topic of the old primary continues as a copy, and builds the records for that.
+import { mark } from '@streambus/base'
+import type { ReverseMirrorResponse } from '@streambus/protocol'
+import { CLEANUP_PAUSE, UNTIL_REMOVED } from '../../config/cleanup-pause.ts'
+import type { ApiError } from '../../controller/command-queue.ts'
+import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
+import { unwrap } from '../../partition-access/partition-access.ts'
+import { discardedPath } from '../../replica/partition-files.ts'
+import { initialCut } from '../../rpc/mirror/cut-shapes.ts'
+import type { MirrorContext, MirroredTopic } from '../context.ts'
+import { newEpochRecords, rewindRecords } from './rewind.ts'
+import { epochBefore, type StandbyTopic } from './standby-topics.ts'
+
+/** Leaves space for the suffix within the 249 characters of a topic name. */
+const SAVED_NAME_PREFIX_MAX = 230
+
+export type TopicChange = ReverseMirrorResponse['changes'][number]
+
+export interface Comparison {
+  readonly standby: StandbyTopic
+  /** The high watermarks of the old primary. */
+  readonly endOffsets: readonly number[]
+  /** Why no truncation gives the logs that the standby had at its promotion, or null. */
+  readonly mismatch: string | null
+}
+
+/** Compares a topic with the standby's topic of the same name. Rejects with DataAccessError. */
+export async function compare(context: MirrorContext, topic: TopicImage, standby: StandbyTopic): Promise<Comparison> {
+  const differs = (mismatch: string): Comparison => ({ standby, endOffsets: [], mismatch })
+  if (standby.sourceTopicId !== topic.id) return differs("the new primary's topic is not a copy of it")
+  if (standby.partitions.length !== topic.partitions.length) return differs('it has partitions that were not copied')
+  const request = { topic: topic.name, partitions: [...topic.partitions.keys()], timestamp: null }
+  const offsets = await context.data.offsets(request)
+  const mismatches = standby.partitions.map(async ({ endOffset, sourceEpoch }, index) => {
+    const { logStartOffset, highWatermark } = unwrap(offsets[index])
+    if (highWatermark < endOffset) return `partition ${index} has lost records that were copied`
+    if (logStartOffset > endOffset) return `partition ${index} starts beyond the copied records`
+    // Each replica compacts by itself, and one that is offline cannot report how far it got.
+    if (highWatermark > endOffset && context.settingsOf(topic).isCompacted)
+      return 'compaction may have replaced copied records with later ones'
+    if (logStartOffset === endOffset || (sourceEpoch < 0 && !standby.isForced)) return null
+    // Logs with the same leader epoch at an offset are equal up to it.
+    const isEqual = sourceEpoch >= 0 && sourceEpoch === (await epochBefore(context, topic, index, endOffset))
+    return isEqual ? null : `partition ${index} may have diverged from its copy`
+  })
+  const mismatch = (await Promise.all(mismatches)).find(each => each !== null) ?? null
+  return { standby, mismatch, endOffsets: offsets.map(each => unwrap(each).highWatermark) }
+}
+
+/** How the topic's extra records are saved. Null if it has none. */
+export function changeOf({ image }: MirrorContext, topic: TopicImage, comparison: Comparison): TopicChange | null {
+  const { name, id } = topic
+  const saved = topic.partitions.flatMap(({ index: partition, leaderEpoch, isr: brokers }) => {
+    const fromOffset = comparison.standby.partitions[partition]?.endOffset ?? 0
+    const untilOffset = comparison.endOffsets[partition] ?? 0
+    const directory = discardedPath(`${name}-${partition}`, id, leaderEpoch + 1, fromOffset)
+    return fromOffset < untilOffset ? [{ partition, fromOffset, untilOffset, brokers, directory }] : []
+  })
+  const isTiered = saved.some(each => (image.remote.logOf(id, each.partition)?.endOffset ?? 0) > each.fromOffset)
+  const reason = comparison.mismatch ?? (isTiered ? 'records that were not copied are in tiered storage' : null)
+  if (reason !== null) {
+    const suffix = Buffer.from(id, 'base64url').toString('hex', 0, 4)
+    const savedTopic = `${name.slice(0, SAVED_NAME_PREFIX_MAX)}-saved-${suffix}`
+    return { topic: name, outcome: 'renamed', reason, savedTopic, saved: [] }
+  }
+  if (saved.length === 0) return null
+  return { topic: name, outcome: 'rewound', reason: 'it has records that were not copied', savedTopic: null, saved }
+}
+
+/** The records that make a demoted topic a copy of the new primary's topic, or that free its name for a new copy. */
+export function continuationRecords(
+  context: MirrorContext,
+  topic: MirroredTopic,
+  { topicId: sourceTopicId, promotedMs, partitions }: StandbyTopic,
+  change: TopicChange | null
+): MetadataRecord[] | ApiError {
+  if (change?.savedTopic != null) return renameRecords(context, topic, change.savedTopic)
+  const { id: topicId } = topic
+  const endOffsets = partitions.map(({ endOffset }) => endOffset)
+  const retentionMs = context.settingsOf(topic).log.deleteRetentionMs
+  return [
+    ...(change === null ? newEpochRecords(topic) : rewindRecords(topic, endOffsets)),
+    { type: 'mirror-topic', topicId, mirror: { ...topic.mirror, sourceTopicId, state: 'mirroring' } },
+    { type: 'mirror-cut', topicId, cut: initialCut(endOffsets) },
+    ...partitions.map(({ endOffset, leaderEpoch }, index): MetadataRecord => {
+      // With this epoch, the first fetch detects if the new primary has lost the end of the common records.
+      const epochs = leaderEpoch < 0 ? [] : [{ epoch: leaderEpoch, offset: endOffset - 1, localEpoch: 0 }]
+      const source = { epochs, safePoints: [{ offset: endOffset, atMs: promotedMs, retentionMs }] }
+      return { type: 'mirror-partition', topicId, index, source }
+    })
+  ]
+}
+
+/** Deletes the topic and undeletes it as `name`, with retention and compaction paused. */
+function renameRecords(
+  { controller, clock }: MirrorContext,
+  old: TopicImage,
+  name: string
+): MetadataRecord[] | ApiError {
+  mark("an old primary's topic is renamed and copied again")
+  const nowMs = Math.floor(clock.wallMs())
+  const retention = { deletedMs: nowMs, expiresMs: nowMs }
+  const topic = { ...old, mirror: undefined, configs: new Map(old.configs).set(CLEANUP_PAUSE, UNTIL_REMOVED) }
+  const request = { name, replacedId: null, hasFiles: () => true }
+  const records = controller.planUndeletion({ ...retention, topic, outcomes: new Map() }, request)
+  return 'errorCode' in records ? records : [{ type: 'topic-removed', topicId: old.id, retention }, ...records]
+}

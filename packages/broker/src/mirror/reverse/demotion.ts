@@ -1,0 +1,70 @@
+// Fences the primary's topics for a reversal, and releases them when a switch is cancelled.
+import { type ApiError, apiError } from '../../controller/command-queue.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import { isReadOnly } from '../../metadata/mirror-table.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import { type MirroredTopic, topicsOf } from '../context.ts'
+import type { ProgressOf } from '../promotion/checks.ts'
+import { newEpochRecords } from './rewind.ts'
+import type { StandbyTopic } from './standby-topics.ts'
+
+export function demotedTopics(image: MetadataImage, name: string): MirroredTopic[] {
+  return topicsOf(image, name).filter(({ mirror }) => mirror.state === 'demoted')
+}
+
+/** Whether the mirror is the placeholder of a reversal: it is paused, and has copied no topic. */
+export function isReversing(image: MetadataImage, name: string): boolean {
+  const isCopy = (topic: MirroredTopic): boolean => isReadOnly(topic) && topic.mirror.state !== 'demoted'
+  return image.mirrors.links.get(name)?.isPaused === true && !topicsOf(image, name).some(isCopy)
+}
+
+/** Creates the paused reverse mirror, and demotes the topics whose names the standby has. */
+export function demotionRecords(
+  image: MetadataImage,
+  link: MirrorLink,
+  standbyTopics: readonly StandbyTopic[]
+): MetadataRecord[] | ApiError {
+  const { name } = link
+  const current = image.mirrors.links.get(name)
+  // If both clusters were promoted, nothing shows which promotion is the later one.
+  if (current !== undefined && (current.sourceClusterId !== link.sourceClusterId || !isReversing(image, name))) {
+    const remedy = `if that cluster is to become the standby, run \`streambus mirror delete ${name}\` there`
+    return apiError('DUPLICATE_RESOURCE', `the source also has a mirror named ${name}: ${remedy}`)
+  }
+  const records: MetadataRecord[] = current ? [] : [{ type: 'mirror-link', name, link: { ...link, isPaused: true } }]
+  // A topic that an earlier mirror of this name has promoted would count as a promoted topic of the new one.
+  const promotedTopics = topicsOf(image, name).filter(({ mirror }) => mirror.state === 'promoted')
+  for (const topic of promotedTopics) records.push(releaseRecord(topic))
+  for (const { name: topicName, topicId: sourceTopicId } of standbyTopics) {
+    const topic = image.topicByName(topicName)
+    if (topic === undefined || (topic.mirror?.link === name && topic.mirror.state === 'demoted')) continue
+    if (isReadOnly(topic))
+      return apiError(
+        'POLICY_VIOLATION',
+        `the source copies ${topicName} with mirror ${topic.mirror?.link}: promote it`
+      )
+    const mirror = { link: name, sourceTopicId, state: 'demoted', failure: null, promotion: null } as const
+    // A leader that reports the new leader epoch has seen the demotion.
+    records.push({ type: 'mirror-topic', topicId: topic.id, mirror }, ...newEpochRecords(topic))
+  }
+  return records
+}
+
+/** Why the logs of demoted topics may still change, or null if they are final. */
+export function unsettledReason(topics: readonly TopicImage[], progressOf: ProgressOf): string | null {
+  for (const { id, name, partitions } of topics) {
+    for (const { index, leaderEpoch } of partitions) {
+      const progress = progressOf(id, index)
+      const subject = `partition ${name}-${index} of the source`
+      if (progress?.leaderEpoch !== leaderEpoch) return `${subject} has no reachable leader`
+      if (progress.hasOpenTransaction) return `${subject} has an open transaction`
+      if (progress.highWatermark < progress.logEndOffset) return `${subject} has records that are not committed yet`
+    }
+  }
+  return null
+}
+
+export function releaseRecord({ id }: TopicImage): MetadataRecord {
+  return { type: 'mirror-topic', topicId: id, mirror: null }
+}

@@ -1,0 +1,46 @@
+// The standby's side of a reversal: describes where the copies of its topics ended.
+import type { ReverseMirrorRequest } from '@streambus/protocol'
+import { HEADER_BYTES, LEADER_EPOCH_AT, readBaseOffset } from '@streambus/protocol/records'
+import type { TopicImage } from '../../metadata/records.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { MirrorContext } from '../context.ts'
+import { sourceEpochAt } from '../copy/source-epochs.ts'
+import { topicSelector } from '../link/topics.ts'
+
+export type StandbyTopic = ReverseMirrorRequest['topics'][number]
+
+/** Describes the mirror's topics, and the other topics that its reverse will copy. Rejects with DataAccessError. */
+export async function describeTopics(context: MirrorContext, link: MirrorLink): Promise<StandbyTopic[]> {
+  const isSelected = topicSelector(link)
+  const topics: StandbyTopic[] = []
+  for (const { name, id: topicId, mirror } of Array.from(context.image.topics())) {
+    const copy = mirror?.link === link.name ? mirror : undefined
+    if (copy === undefined && !isSelected(name)) continue
+    const { sourceTopicId = '', state = '', promotion } = copy ?? {}
+    const endOffsets = state === 'promoted' ? (promotion?.endOffsets ?? []) : []
+    const partitions = await Promise.all(
+      endOffsets.map(async (endOffset, index) => {
+        const epochs = context.image.mirrors.sourceLogs.get(topicId)?.get(index)?.epochs ?? []
+        const leaderEpoch = await epochBefore(context, { name }, index, endOffset)
+        const localEpoch = leaderEpoch < 0 ? Number.POSITIVE_INFINITY : leaderEpoch
+        return { endOffset, leaderEpoch, sourceEpoch: sourceEpochAt(epochs, endOffset - 1, localEpoch) }
+      })
+    )
+    const { isForced = false, atMs = -1 } = promotion ?? {}
+    topics.push({ name, topicId, sourceTopicId, state, isForced, promotedMs: Math.floor(atMs), partitions })
+  }
+  return topics
+}
+
+/** The leader epoch of the record before `offset`, or −1 if that record is gone. Rejects with DataAccessError. */
+export async function epochBefore(
+  { data }: MirrorContext,
+  { name: topic }: Pick<TopicImage, 'name'>,
+  partition: number,
+  offset: number
+): Promise<number> {
+  if (offset === 0) return -1
+  const { batches } = await data.read({ topic, partition, fromOffset: offset - 1, isReadCommitted: false })
+  const header = Buffer.from(batches.subarray(0, HEADER_BYTES))
+  return header.length > 0 && readBaseOffset(header, 0) < offset ? header.readInt32BE(LEADER_EPOCH_AT) : -1
+}

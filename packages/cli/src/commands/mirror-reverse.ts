@@ -1,0 +1,165 @@
+// `streambus mirror switch` and `rejoin`: make a mirror's source the standby of this cluster.
+import { printable } from '@streambus/admin/format'
+import {
+  cancelSwitch,
+  checkSwitch,
+  describeMirror,
+  previewRejoin,
+  type Reversal,
+  type ReversalStep,
+  rejoinMirror,
+  switchMirror,
+  type TopicChange
+} from '@streambus/admin/mirror'
+import type { MirrorStatus } from '@streambus/admin/requests'
+import { type ClusterClient, formatAddress } from '@streambus/wire-client'
+import { readClientSettings } from '../client-security.ts'
+import { withCluster } from '../cluster.ts'
+import { ExitCode } from '../exit-codes.ts'
+import type { Call } from '../io.ts'
+import { printResult } from '../output/table.ts'
+import { confirmChange } from '../prompt.ts'
+import { UsageError } from '../usage-error.ts'
+
+/** Longer than the default `transaction.timeout.ms` of clients, so that an abandoned transaction ends in time. */
+const WAIT_MS = 90_000
+const NOTICE_INTERVAL_MS = 5_000
+
+interface ReversalOptions {
+  readonly source?: string
+  readonly sourceConfig?: string
+  readonly from?: string
+  readonly credentials?: string | false
+  readonly schemaRegistryFrom?: string
+  readonly replicationFactor?: number
+  readonly wait?: number
+  readonly cancel?: boolean
+  readonly force?: boolean
+  readonly dryRun?: boolean
+  readonly yes?: boolean
+}
+
+type ReversalCall = Call<ReversalOptions>
+
+export async function mirrorSwitch(call: ReversalCall): Promise<number> {
+  const { cancel: isCancellation, force, dryRun = false } = call.options
+  if (isCancellation) return cancel(call)
+  if (force) throw new UsageError('--force needs --cancel; to fail over, run `streambus mirror promote --force`')
+  return withReversal(call, async reversal => {
+    const { name } = reversal
+    await checkSwitch(reversal)
+    if (dryRun) return printResult(call, { name, dryRun, changes: [] }, 'all checks pass; nothing was changed')
+    const question = `make the source of mirror ${name} read-only, and this cluster the primary?`
+    if (!(await confirmChange(call, question))) return ExitCode.failure
+    const changes = await switchMirror(reversal)
+    const summary = `this cluster is the primary: connect the clients to it. Mirror ${name} now runs on the old primary`
+    return printResult(call, { name, dryRun, changes }, [...changes.flatMap(each => linesOf(each, true)), summary])
+  })
+}
+
+export function mirrorRejoin(call: ReversalCall): Promise<number> {
+  const { dryRun = false, yes } = call.options
+  return withReversal(call, async (reversal, { name, state }) => {
+    if (state !== 'promoted')
+      throw new UsageError(
+        `mirror ${name} is ${state}: promote all its topics first, or use \`streambus mirror switch\``
+      )
+    const planned = await previewRejoin(reversal)
+    const preview = planned.flatMap(each => linesOf(each, false))
+    if (preview.length === 0) preview.push('the old primary has no extra records')
+    if (dryRun) {
+      // The name of a directory contains a leader epoch that has not begun yet.
+      const changes = planned.map(each => ({
+        ...each,
+        saved: each.saved.map(range => ({ ...range, directory: null }))
+      }))
+      return printResult(call, { name, dryRun, changes }, [...preview, 'nothing was changed'])
+    }
+    if (!yes) for (const line of preview) call.io.stderr.line(line)
+    if (!(await confirmChange(call, 'make the old primary a standby of this cluster?'))) return ExitCode.failure
+    const changes = await rejoinMirror(reversal)
+    const lines = changes.flatMap(each => linesOf(each, true))
+    if (changes.some(({ saved }) => saved.length > 0))
+      lines.push('read the saved records with `streambus dump-log LOG_DIR/DIRECTORY --records --values`')
+    return printResult(call, { name, dryRun, changes }, [...lines, `mirror ${name} now runs on the old primary`])
+  })
+}
+
+async function cancel(call: ReversalCall): Promise<number> {
+  const name = call.args[0] as string
+  if (call.options.force) {
+    const question = 'if the standby was promoted, both clusters will accept writes. Cancel the switch?'
+    if (!(await confirmChange(call, question))) return ExitCode.failure
+    await withPrimary(call, null, step => cancelSwitch(step, null))
+  } else {
+    await withCluster(call, async standby =>
+      withPrimary(call, await describeMirror(standby, name), step => cancelSwitch(step, standby))
+    )
+  }
+  return printResult(call, { name, cancelled: true }, `no switch of mirror ${name} blocks the primary's writes`)
+}
+
+function withReversal<T>(
+  call: ReversalCall,
+  run: (reversal: Reversal, mirror: MirrorStatus) => Promise<T>
+): Promise<T> {
+  const { from, credentials, schemaRegistryFrom: schemaRegistry = null, replicationFactor = null } = call.options
+  return withCluster(call, async standby => {
+    const mirror = await describeMirror(standby, call.args[0] as string)
+    const { name, definition: current } = mirror
+    if (!current.isStandby) throw new UsageError(`mirror ${name} was not created with --standby`)
+    if (current.schemaRegistry !== null && schemaRegistry === null)
+      throw new UsageError(`mirror ${name} copies schemas: name this cluster's registry with --schema-registry-from`)
+    const { clusterId, brokers } = await metadataOf(standby)
+    const definition = {
+      ...current,
+      bootstrap: from?.split(',') ?? brokers.map(formatAddress),
+      credentials: credentials === false ? null : (credentials ?? current.credentials),
+      schemaRegistry,
+      replicationFactor
+    }
+    const fields = { standby, standbyClusterId: clusterId ?? '', definition }
+    return withPrimary(call, mirror, step => run({ ...step, ...fields }, mirror))
+  })
+}
+
+/** Connects to the mirror's source. This cluster's login is never sent there. */
+async function withPrimary<T>(
+  call: ReversalCall,
+  mirror: MirrorStatus | null,
+  run: (step: ReversalStep) => Promise<T>
+): Promise<T> {
+  const { io, options } = call
+  const settings = await readClientSettings(options.sourceConfig, [])
+  const bootstrap = options.source ?? settings.bootstrap ?? mirror?.definition.bootstrap.join()
+  if (bootstrap === undefined) throw new UsageError('name the primary with --source')
+  let noticeMs: number | undefined
+  const onWait = (reason: string): void => {
+    const nowMs = io.clock.monotonicMs()
+    noticeMs ??= nowMs
+    if (nowMs - noticeMs < NOTICE_INTERVAL_MS) return
+    noticeMs = nowMs
+    io.stderr.line(`waiting: ${printable(reason)}`)
+  }
+  return withCluster({ ...call, options: { ...options, bootstrap, security: settings.security } }, async primary => {
+    const { clusterId } = await metadataOf(primary)
+    if (mirror !== null && clusterId !== mirror.sourceClusterId)
+      throw new UsageError(`${bootstrap} is cluster ${clusterId}, but the mirror's source is ${mirror.sourceClusterId}`)
+    return run({ name: call.args[0] as string, primary, waitMs: options.wait ?? WAIT_MS, onWait })
+  })
+}
+
+function metadataOf(cluster: ClusterClient): ReturnType<ClusterClient['metadata']> {
+  return cluster.retry(() => cluster.metadata([]))
+}
+
+function linesOf({ topic, outcome, reason, savedTopic, saved }: TopicChange, isDone: boolean): string[] {
+  const verb = isDone ? 'are' : 'would be'
+  if (outcome === 'local') return [`${topic}: stays writable on the old primary, because ${reason}`]
+  if (savedTopic !== null)
+    return [`${topic}: needs a new copy, because ${reason}; its records ${verb} saved as topic ${savedTopic}`]
+  return saved.map(({ partition, fromOffset, untilOffset, brokers, directory }) => {
+    const place = isDone ? ` in ${directory} on broker ${brokers.join(', ')}` : ''
+    return `${topic}-${partition}: offsets ${fromOffset} to ${untilOffset - 1} ${verb} truncated, and saved${place}`
+  })
+}
