@@ -152,6 +152,12 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     body: { topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: null }] }] }
   },
   AlterBalance: { version: 0, body: { leavingBrokers: [], stayingBrokers: [], unpinnedTopics: [] } },
+  AlterMirror: { version: 0, body: { name: 'm', bootstrap: [], topics: 't', validateOnly: true } },
+  ControlMirror: { version: 0, body: { name: 'm', action: 'pause', topics: null } },
+  DescribeMirrors: { version: 0, body: {} },
+  PromoteMirror: { version: 0, body: { name: 'm', topics: null } },
+  MoveMirrorGroup: { version: 0, body: { name: 'm', groupId: 'g' } },
+  ReverseMirror: { version: 0, body: { name: 'm' } },
   DescribeBalance: { version: 0, body: {} },
   ListPartitionReassignments: { version: 0, body: { topics: null } },
   OffsetDelete: { version: 0, body: { groupId: 'g', topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] } },
