@@ -25,6 +25,8 @@ import {
 } from './transactions.ts'
 
 const PARTITIONS_PER_REQUEST = 500
+/** A mirror moves the source's producer ids into this range. Their coordinators are at the source. */
+const FIRST_IMPORTED_PRODUCER_ID = 2 ** 52
 
 /** A transaction as one partition sees it. */
 export interface OpenTransaction extends TopicPartition {
@@ -62,7 +64,8 @@ export async function findHanging(
   partitionsToSearch: PartitionsByTopic
 ): Promise<HangingSearchResult> {
   const { open, offline } = await openTransactions(cluster, partitionsToSearch)
-  const suspects = open.length === 0 ? [] : await withoutCoordinator(cluster, open)
+  const local = open.filter(({ producerId }) => producerId < FIRST_IMPORTED_PRODUCER_ID)
+  const suspects = local.length === 0 ? [] : await withoutCoordinator(cluster, local)
   if (suspects.length === 0) return { hanging: [], offline }
   // Check again, to exclude transactions that completed between the requests to the leader and the coordinator.
   const recheck = await openTransactions(cluster, partitionsByTopic(suspects))

@@ -6,6 +6,7 @@
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, type MetadataRequest, metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { TopicImage } from '../metadata/image.ts'
+import { reservingMirror } from '../metadata/mirrored-names.ts'
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { type Access, OPEN_ACCESS } from '../security/access.ts'
 import { AdvertisedBrokers, addressOf } from './advertised-brokers.ts'
@@ -78,6 +79,7 @@ function missingNames(
   for (const { name, topicId } of topics) {
     if (name === null || topicId !== ZERO_UUID || image.topicByName(name) !== undefined) continue
     if (name !== OFFSETS_TOPIC && INTERNAL_TOPICS.has(name)) continue
+    if (reservingMirror(image, name) !== undefined) continue
     if (access.wouldAllow('DESCRIBE', 'TOPIC', name) && mayCreate(access, name)) names.add(name)
   }
   return names

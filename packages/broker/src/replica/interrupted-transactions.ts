@@ -14,8 +14,7 @@ import type { Replica } from './replica.ts'
 export function missedMarkers(replica: Replica, undeletions: readonly Undeletion[]): EndMarker[] {
   const { log, clock } = replica
   return [...log.openTransactions()].flatMap(({ producerId, epoch: producerEpoch, ...entry }) => {
-    const offset = Math.max(entry.txnFirstOffset, log.logStartOffset)
-    const beganInEpoch = offset < log.logEndOffset ? log.epochOf(offset) : log.latestEpoch
+    const beganInEpoch = epochAt(replica, entry.txnFirstOffset)
     const undeletion = undeletions.find(({ leaderEpoch }) => leaderEpoch > beganInEpoch)
     if (undeletion === undefined || !acceptsProducer(replica, producerId)) return []
     mark('a leader ends a transaction that a topic deletion has interrupted')
@@ -33,14 +32,23 @@ export function missedMarkers(replica: Replica, undeletions: readonly Undeletion
  */
 export function abortImportedTransactions(leadership: Leadership, topic: TopicImage): void {
   if (isReadOnly(topic) || isHidden(topic)) return
-  const { log, clock } = leadership.replica
-  const markers = [...log.openTransactions()].flatMap(({ producerId, epoch, coordinatorEpoch }) => {
-    if (!isImportedProducer(producerId)) return []
+  const { log, clock, index } = leadership.replica
+  // A rewind can remove the marker of a local producer's transaction, which then continues at the source.
+  const rewindEpoch = topic.rewinds?.at(-1)?.[index]?.leaderEpoch
+  const markers = [...log.openTransactions()].flatMap(({ producerId, epoch, coordinatorEpoch, txnFirstOffset }) => {
+    const isRewound = rewindEpoch !== undefined && epochAt(leadership.replica, txnFirstOffset) < rewindEpoch
+    if (!isRewound && !isImportedProducer(producerId)) return []
     mark('a leader aborts a transaction that a promotion has interrupted')
     const epochs = { producerEpoch: epoch, coordinatorEpoch: Math.max(0, coordinatorEpoch) }
     return [{ producerId, ...epochs, isCommit: false, timestamp: clock.wallMs() }]
   })
   appendMissedMarkers(leadership, markers)
+}
+
+/** The leader epoch of a transaction's first record that the log still has. */
+function epochAt({ log }: Replica, firstOffset: number): number {
+  const offset = Math.max(firstOffset, log.logStartOffset)
+  return offset < log.logEndOffset ? log.epochOf(offset) : log.latestEpoch
 }
 
 /** Must precede every produce request, whose records would join the interrupted transaction. Throws DiskError. */

@@ -17,16 +17,14 @@ export function acceptsProducer({ readOnlyMirror, log }: Replica, producerId: nu
 /** Why a client must retry this batch later, or null if a mirror does not prevent the append. */
 export function mirrorRejection(replica: Replica, batch: Buffer): string | null {
   const { readOnlyMirror, promotedAtMs, topic, log, clock } = replica
-  if (readOnlyMirror !== null)
-    return acceptsProducer(replica, readProducerId(batch, 0)) ? null : readOnlyMessage(topic, readOnlyMirror.link)
+  if (readOnlyMirror !== null) {
+    if (acceptsProducer(replica, readProducerId(batch, 0))) return null
+    return `topic ${topic} is a read-only copy until it is promoted; see streambus mirror status ${readOnlyMirror.link}`
+  }
   if (promotedAtMs === null || clock.monotonicMs() - promotedAtMs > RETRY_WINDOW_MS) return null
   // The log accepts any first sequence number, so a pipelined batch could overtake the rejected batch before it.
   const producerId = readProducerId(batch, 0)
   if (producerId < 0 || readBaseSequence(batch, 0) <= 0 || log.transactionOf(producerId).producerEpoch >= 0) return null
   mark('a batch waits for an earlier one that was rejected before the promotion')
   return `topic ${topic} was just promoted, and the producer must retry its earlier batches first`
-}
-
-export function readOnlyMessage(topic: string, link: string): string {
-  return `topic ${topic} is a read-only copy until it is promoted: streambus mirror promote ${link}`
 }

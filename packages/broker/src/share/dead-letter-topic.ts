@@ -3,6 +3,8 @@ import { Errors, errorByCode } from '@streambus/protocol'
 import type { ConfigValues } from '../config/schema.ts'
 import { acceptsDeadLetters, topicSettings } from '../config/topic.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import { isReadOnly } from '../metadata/mirror-table.ts'
+import { reservingMirror } from '../metadata/mirrored-names.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 
 const OPT_IN_SETTING = 'errors.deadletterqueue.group.enable'
@@ -48,6 +50,7 @@ export async function deadLetterTopic(
   if (!name.startsWith(prefix))
     throw new Error(`its name does not begin with "${prefix}" (${PREFIX_SETTING}): ${remedy}`)
   const topic = options.controller.image.topicByName(name) ?? (await create(options, name, source))
+  if (isReadOnly(topic)) throw new Error(`it is a mirror's read-only copy: promote it, or ${remedy}`)
   if (!isDeadLetterTopic(topic)) throw new Error(`it does not accept dead letters: set ${OPT_IN_SETTING}=true on it`)
   return topic
 }
@@ -64,6 +67,8 @@ async function create(
   const remedy = `create it with ${OPT_IN_SETTING}=true`
   if (!settings()[AUTO_CREATE_SETTING])
     throw new Error(`it does not exist: ${remedy}, or set ${AUTO_CREATE_SETTING}=true`)
+  const mirror = reservingMirror(controller.image, name)
+  if (mirror !== undefined) throw new Error(`it is not auto-created while mirror ${mirror.name} selects it: ${remedy}`)
   const { maxMessageBytes } = topicSettings(controller.image.topicByName(source)?.configs ?? new Map(), settings())
   const configs = new Map([
     [OPT_IN_SETTING, 'true'],

@@ -39,7 +39,7 @@ export function topicBlockers(topic: MirroredTopic, observations: Observations):
 function topicCause({ name, mirror, partitions }: MirroredTopic, { ends }: Observations): Cause | null {
   const source = ends.get(name)
   if (mirror.state === 'failed') return ['failed', `the copy has stopped: ${mirror.failure?.message}`]
-  if (mirror.state === 'demoted') return ['demoted', 'the topic is demoted for a switch; complete the switch']
+  if (mirror.state === 'demoted') return ['demoted', 'the topic is demoted for a switch; complete or cancel it']
   if (source?.id !== mirror.sourceTopicId)
     return ['source-topic-deleted', 'the source has deleted the topic, so only a forced promotion is possible']
   if (source.endOffsets.length === partitions.length) return null
@@ -57,8 +57,9 @@ function partitionCause({ id, name }: MirroredTopic, index: number, observations
   const { highWatermark, logEndOffset, sourceEndOffset, problem } = progress
   if (problem !== null) return ['not-copying', `is not being copied: ${problem}`]
   if (highWatermark < end) return ['lag', `is copied up to offset ${highWatermark} of ${end}; wait for the copy`]
+  if (logEndOffset > end) return ['source-behind', `ends at offset ${logEndOffset}, but at ${end} at the source`]
   // Equal offsets do not prove equal records. Only the leader's fetch detects a divergence.
-  if (logEndOffset > end || sourceEndOffset !== end)
+  if (sourceEndOffset !== end)
     return ['unconfirmed', "has not been compared with the source's current log yet; try again"]
   if (!progress.hasOpenTransaction) return null
   return ['open-transaction', 'has an open transaction; commit or abort it at the source, or wait for its timeout']

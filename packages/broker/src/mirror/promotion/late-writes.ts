@@ -22,7 +22,9 @@ export class LateWrites {
   /** Includes earlier findings for the topics that cannot be read now. */
   async check(link: MirrorLink): Promise<MirrorProblem[]> {
     const { image, source, clock } = this.#context
-    const topics = topicsOf(image, link.name).filter(({ mirror }) => mirror.state === 'promoted')
+    const topics = topicsOf(image, link.name).filter(
+      ({ mirror }) => mirror.state === 'promoted' && mirror.promotion !== null
+    )
     const ends = topics.length === 0 ? new Map<string, SourceTopic>() : await readSourceEnds(source(link), topics)
     if (typeof ends !== 'string') {
       this.#lastReadMs = clock.monotonicMs()
@@ -30,7 +32,7 @@ export class LateWrites {
     }
     const problems = topics.flatMap(({ id }) => this.#findings.get(id) ?? [])
     if (typeof ends !== 'string' || clock.monotonicMs() - this.#lastReadMs < OUTAGE_MS_MAX) return problems
-    const message = `the source cannot be checked for late writes (${ends}); delete the mirror if its source is retired`
+    const message = `late writes cannot be detected, because ${ends}; delete the mirror if its source is retired`
     return [...problems, { kind: 'source-unreachable', subject: '', message }]
   }
 

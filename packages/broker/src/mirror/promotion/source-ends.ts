@@ -20,12 +20,14 @@ export async function readSourceEnds(
   topics: readonly { readonly name: string }[]
 ): Promise<SourceEnds | string> {
   const timeout = Promise.withResolvers<string>()
-  const timer = source.clock.after(TIMEOUT_MS, () => timeout.resolve(`no response within ${TIMEOUT_MS / 1000} s`))
+  const timer = source.clock.after(TIMEOUT_MS, () =>
+    timeout.resolve(`the source has not responded within ${TIMEOUT_MS / 1000} s`)
+  )
   const names = topics.map(({ name }) => name)
   try {
     return await Promise.race([read(source, names), timeout.promise])
   } catch (error) {
-    if (error instanceof WireError || error instanceof BrokerError) return error.message
+    if (error instanceof WireError || error instanceof BrokerError) return `the source cannot be read: ${error.message}`
     throw error
   } finally {
     timer.cancel()

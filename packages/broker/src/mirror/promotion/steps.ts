@@ -2,18 +2,21 @@
 import { Errors } from '@streambus/protocol'
 import { sleep } from '@streambus/wire-client'
 import { type ApiError, apiError } from '../../controller/command-queue.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext, type MirroredTopic, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
 import type { Groups } from '../groups/groups.ts'
 import type { Links } from '../link/links.ts'
 import type { Standby } from '../standby/standby.ts'
-import { indexProgress, topicBlockers } from './checks.ts'
+import { indexProgress, type ProgressOf, topicBlockers } from './checks.ts'
 import { readSourceEnds, type SourceEnds } from './source-ends.ts'
-import { beginRecords, endMirrorRecords, endRecords, finalEnds, isPromoting } from './transitions.ts'
+import { beginRecords, endMirrorRecords, endRecords, finalEnds, isPromoting, orphanRecords } from './transitions.ts'
 
 /** The source's end offsets must stay the same for this long. */
 const QUIET_MS = 500
+const CONFIRMATION_MS_MAX = 2_000
+const POLL_MS = 100
 
 export interface PromotionContext extends MirrorContext {
   readonly copier: Copier
@@ -29,6 +32,7 @@ export interface Selection {
 }
 
 export interface CheckResult {
+  readonly link: MirrorLink | undefined
   readonly blockers: readonly MirrorProblem[]
   readonly topics: readonly MirroredTopic[]
   readonly ends: SourceEnds
@@ -47,16 +51,14 @@ function waitingTopics(context: MirrorContext, selection: Selection): MirroredTo
 
 /** Compares the topics with the source. Unless `isDryRun`, also brings groups, schemas and settings up to date. */
 export async function check(context: PromotionContext, selection: Selection, isDryRun: boolean): Promise<CheckResult> {
-  const { image, clock, source, links, groups, copier } = context
+  const { image, clock, source, links, groups } = context
   const link = image.mirrors.links.get(selection.name)
-  const result: CheckResult = { blockers: [], topics: [], ends: new Map() }
-  const blockedBy = (kind: string, message: string): CheckResult => ({
-    ...result,
-    blockers: [{ kind, subject: '', message }]
-  })
-  const unreachable = (reason: string): CheckResult =>
-    blockedBy('source-unreachable', `the source cannot be read: ${reason}`)
   const topics = waitingTopics(context, selection)
+  const result: CheckResult = { link, topics, blockers: [], ends: new Map() }
+  const blockedBy = (kind: string, message: string): CheckResult => {
+    return { ...result, blockers: [{ kind, subject: '', message }] }
+  }
+  // Before a mirror ends, it must look for new topics at the source once more.
   const mayFindTopics =
     selection.topics === null && link?.isPromoted === false && !selectedTopics(context, selection).some(isPromoting)
   if (topics.length === 0 && !mayFindTopics) return result
@@ -64,19 +66,34 @@ export async function check(context: PromotionContext, selection: Selection, isD
   if (link.isPaused) return blockedBy('paused', 'the mirror is paused; resume it')
 
   const earlierEnds = await readSourceEnds(source(link), topics)
-  if (typeof earlierEnds === 'string') return unreachable(earlierEnds)
-  const [linkProblems] = await Promise.all([isDryRun ? [] : links.synchronize(link), sleep(clock, QUIET_MS)])
+  if (typeof earlierEnds === 'string') return blockedBy('source-unreachable', earlierEnds)
+  const [linkProblems] = await Promise.all([links.synchronize(link, isDryRun), sleep(clock, QUIET_MS)])
+  const progressOf = await progressAt(context, link, topics, earlierEnds)
   const groupProblems = await groups.synchronize(link, topics, isDryRun)
-  const progressOf = indexProgress(await copier.progress(link.name))
   const ends = await readSourceEnds(source(link), topics)
-  if (typeof ends === 'string') return unreachable(ends)
-  const blockers = topics.flatMap(topic => topicBlockers(topic, { earlierEnds, ends, progressOf }))
-  const isOtherTopic = ({ subject }: MirrorProblem): boolean =>
-    selection.topics?.includes(subject) === false && image.topicByName(subject) !== undefined
-  return {
-    blockers: [...blockers, ...linkProblems.filter(each => !isOtherTopic(each)), ...groupProblems],
-    topics,
-    ends
+  if (typeof ends === 'string') return blockedBy('source-unreachable', ends)
+  const blockers = [
+    ...topics.flatMap(topic => topicBlockers(topic, { earlierEnds, ends, progressOf })),
+    ...linkProblems.filter(({ subject }) => subject === '' || (selection.topics?.includes(subject) ?? true)),
+    ...groupProblems
+  ]
+  return { ...result, blockers, ends }
+}
+
+/** Reads the progress, and waits briefly for leaders that have all records but no fetch response to confirm it. */
+async function progressAt(
+  { copier, clock }: PromotionContext,
+  link: MirrorLink,
+  topics: readonly MirroredTopic[],
+  ends: SourceEnds
+): Promise<ProgressOf> {
+  const deadlineMs = clock.monotonicMs() + CONFIRMATION_MS_MAX
+  for (;;) {
+    const progressOf = indexProgress(await copier.progress(link.name))
+    const blockers = topics.flatMap(topic => topicBlockers(topic, { earlierEnds: ends, ends, progressOf }))
+    const mayPass = blockers.length > 0 && blockers.every(({ kind }) => kind === 'unconfirmed')
+    if (!mayPass || clock.monotonicMs() >= deadlineMs) return progressOf
+    await sleep(clock, POLL_MS)
   }
 }
 
@@ -95,6 +112,9 @@ export function beginChecked(context: PromotionContext, selection: Selection, ch
   return changeMetadata(context, () => {
     const topics = waitingTopics(context, selection)
     if (topics.length === 0 && promotion.endsMirror) return endMirrorRecords(context.image, selection.name)
+    // Cancelling a switch rewrites the mirror's record to fence this promotion.
+    if (context.image.mirrors.links.get(selection.name) !== checked.link)
+      return apiError('POLICY_VIOLATION', 'the mirror was changed during the checks; try again')
     const changed = topics.find(({ id, mirror }) => !checkedIds.has(id) || mirror.state !== 'mirroring')
     if (changed !== undefined)
       return apiError('POLICY_VIOLATION', `topic ${changed.name} was added or changed during the checks; try again`)
@@ -114,10 +134,12 @@ export function beginForced(context: PromotionContext, selection: Selection): Pr
       isPromoting(topic) ? !topic.mirror.promotion.isForced : topic.mirror.state !== 'promoted'
     )
     if (topics.length === 0 && promotion.endsMirror) return endMirrorRecords(image, selection.name)
+    const hasMirror = image.mirrors.links.has(selection.name)
     const demoted = topics.find(({ mirror }) => mirror.state === 'demoted')
-    if (demoted !== undefined && image.mirrors.links.has(selection.name))
-      return apiError('POLICY_VIOLATION', `topic ${demoted.name} is demoted; complete the switch, or delete the mirror`)
-    const rewinds = standby.failoverRecords(topics.filter(({ mirror }) => mirror.state !== 'demoted'))
+    if (demoted !== undefined && hasMirror)
+      return apiError('POLICY_VIOLATION', `topic ${demoted.name} is demoted; see streambus mirror switch --help`)
+    const rewinds = standby.failoverRecords(topics)
+    if (!hasMirror) return [...rewinds, ...topics.flatMap(orphanRecords)]
     const rewoundIds = new Set(rewinds.flatMap(record => (record.type === 'partition' ? [record.topicId] : [])))
     return [...rewinds, ...topics.flatMap(topic => beginRecords(topic, promotion, rewoundIds.has(topic.id)))]
   })

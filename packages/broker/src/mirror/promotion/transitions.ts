@@ -20,6 +20,11 @@ export function beginRecords(topic: MirroredTopic, promotion: Promotion, hasNewE
   return hasNewEpochs ? [record] : [record, ...newEpochRecords(topic)]
 }
 
+/** Promotes a topic of a deleted mirror in one step: there is no copy to stop, and no source to watch. */
+export function orphanRecords(topic: MirroredTopic): MetadataRecord[] {
+  return promotedRecords(topic, null)
+}
+
 /** The end offset of each partition, or null until its current leader has committed its whole log. */
 export function finalEnds({ id, partitions }: PromotingTopic, progressOf: ProgressOf): (number | null)[] {
   return partitions.map(({ index, leader, leaderEpoch }) => {
@@ -49,7 +54,7 @@ export function endRecords(
       for (const topic of unit) records.push(stateRecord(topic, { state: 'mirroring', promotion: null }))
     } else if (logs.every(({ ends }) => !ends.includes(null))) {
       for (const { topic, ends } of logs) {
-        records.push(...promotedRecords(topic, ends as number[]))
+        records.push(...promotedRecords(topic, { ...topic.mirror.promotion, endOffsets: ends as number[] }))
         promotedIds.add(topic.id)
       }
     }
@@ -77,8 +82,8 @@ function differsFromChecked({ isForced, endOffsets }: Promotion, ends: readonly 
   return !isForced && ends.some((end, index) => end !== null && end !== endOffsets[index])
 }
 
-function promotedRecords(topic: PromotingTopic, endOffsets: readonly number[]): MetadataRecord[] {
-  const record = stateRecord(topic, { state: 'promoted', promotion: { ...topic.mirror.promotion, endOffsets } })
+function promotedRecords(topic: MirroredTopic, promotion: Promotion | null): MetadataRecord[] {
+  const record = stateRecord(topic, { state: 'promoted', failure: null, promotion })
   return topic.cut === undefined ? [record] : [record, { type: 'mirror-cut', topicId: topic.id, cut: null }]
 }
 
