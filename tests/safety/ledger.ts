@@ -56,9 +56,19 @@ export class PartitionLedger implements PartitionRef {
     const isTombstone = this.isCompacted && random.chance(0.3)
     const value = isTombstone ? null : `v${count}`.padEnd(valueBytes, '.')
     const entry = { id, key, value, transaction, offset: -1 }
-    this.#entries.set(id, entry)
-    this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), entry])
+    this.add(entry)
     return entry
+  }
+
+  add(entry: Entry): void {
+    this.#entries.set(entry.id, entry)
+    this.#byKey.set(entry.key, [...(this.#byKey.get(entry.key) ?? []), entry])
+    if (entry.offset >= 0) this.acknowledged([entry], entry.offset)
+  }
+
+  /** Every record that was generated, whatever became of it. */
+  entries(): Entry[] {
+    return [...this.#entries.values()]
   }
 
   acknowledged(entries: readonly Entry[], baseOffset: number): void {

@@ -1,6 +1,6 @@
 // An idempotent and a transactional producer. Both write with acks=all and record everything in the ledgers.
 import { coordinatorOf, initProducerId as requestProducerId } from '@streambus/client'
-import { addPartitionsToTxnApi, type ErrorName, endTxnApi, produceApi } from '@streambus/protocol'
+import { addPartitionsToTxnApi, type ErrorName, endTxnApi, produceApi, txnOffsetCommitApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { holds } from '../sim/kit/violation.ts'
 import type { Entry, PartitionLedger, Transaction } from './ledger.ts'
@@ -91,6 +91,24 @@ export class TransactionalProducer {
     const batch = { ...this.#id, ledger, count, baseSequence, transactionalId, transaction, isVersion1 }
     const error = await send(this.#session, batch)
     if (error !== 'NONE') this.#hasFailed = true
+  }
+
+  /** The transaction that the next `end` decides. */
+  get transaction(): Transaction {
+    return this.#transaction
+  }
+
+  /** Adds a group's offset to the open transaction, after a `write`. Needs transaction version 2. */
+  async commitOffset(groupId: string, of: PartitionRef, offset: number, metadata: string): Promise<void> {
+    if (this.#hasFailed || this.#id === null) return
+    const partitions = [{ partitionIndex: of.index, committedOffset: offset, committedMetadata: metadata }]
+    const topics = [{ name: of.topic.name, partitions }]
+    const request = { transactionalId: this.#transactionalId, ...this.#id, groupId, topics }
+    this.#hasFailed = await retrying(this.#session, async () => {
+      const connection = await coordinatorOf(this.#session.client, groupId)
+      const response = await connection.send(txnOffsetCommitApi, request, { version: 5 })
+      return finalError(response.topics[0]?.partitions[0]?.errorCode) !== 'NONE'
+    })
   }
 
   /** Sends one batch to a former leader, as a producer with stale metadata does. The transaction must then abort. */

@@ -1,10 +1,13 @@
 // The connections of a simulated client, which uses the product's own client.
 import type { Clock } from '@streambus/base'
 import { connectToPeer, type Socket, type Sockets } from '@streambus/raft/network'
-import { type Address, ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
+import { type Address, ClusterClient, Connection, parseBootstrap, WireError } from '@streambus/wire-client'
 
 /** A response may still arrive after this timeout. */
 const REQUEST_TIMEOUT_MS = 2_000
+const CONNECT_TIMEOUT_MS = 10_000
+
+type Dial = (address: Address) => Promise<Socket>
 
 export interface ClientOptions {
   readonly id: number
@@ -14,7 +17,7 @@ export interface ClientOptions {
 }
 
 /** Clients connect to the inter-broker listener, where the same requests reach the same handlers. */
-export function dialerOf(id: number, sockets: Sockets): (address: Address) => Promise<Socket> {
+export function dialerOf(id: number, sockets: Sockets): Dial {
   const hello = {
     protocol: 'streambus-raft',
     version: 1,
@@ -25,6 +28,19 @@ export function dialerOf(id: number, sockets: Sockets): (address: Address) => Pr
     isForProgram: true
   } as const
   return async ({ host, port }) => (await connectToPeer(`${host}:${port}`, hello, sockets)).socket
+}
+
+/** Makes `dial` fail as the client's own TCP connect does: with a retriable WireError, and after a timeout. */
+export function withWireErrors(dial: Dial, clock: Clock): Dial {
+  return address =>
+    new Promise((resolve, reject) => {
+      const connecting = dial(address).finally(() => timer.cancel())
+      const timer = clock.after(CONNECT_TIMEOUT_MS, () => {
+        reject(new WireError('connect-timeout', address, 'the connection attempt has timed out'))
+        connecting.then(socket => socket.destroy(), reject)
+      })
+      connecting.then(resolve, (error: Error) => reject(new WireError('refused', address, error.message)))
+    })
 }
 
 export function openClient({ id, clock, sockets, bootstrap }: ClientOptions): ClusterClient {

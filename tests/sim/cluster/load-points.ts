@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url))
 const POINTS = new URL('../kit/points.ts', import.meta.url).href
+const MIRROR_SOURCE = /mirror|rewind/
 
 export function loadPoints(): void {
   registerHooks({
@@ -13,9 +14,11 @@ export function loadPoints(): void {
   })
 }
 
-/** The names of all coverage marks and fault injection sites in the sources. */
-export function declaredPoints(): string[] {
-  const sources = globSync('{broker,raft,storage-log}/src/**/*.ts', { cwd: PACKAGES })
+/** The names of the coverage marks and fault injection sites, either of the mirror or of all other sources. */
+export function declaredPoints(ofMirror = false): string[] {
+  const sources = globSync('{broker,raft,storage-log}/src/**/*.ts', { cwd: PACKAGES }).filter(
+    path => MIRROR_SOURCE.test(path) === ofMirror
+  )
   const calls = sources.flatMap(path => [
     ...readFileSync(join(PACKAGES, path), 'utf8').matchAll(/(?<![.#\w])(?:mark|isFaultAt|delayMsAt)\('([^']+)'\)/g)
   ])

@@ -10,7 +10,7 @@ import type { SimStore } from '../kit/sim-store.ts'
 import type { SimTcp } from '../kit/tcp.ts'
 import type { Timeline } from '../kit/timeline.ts'
 import type { Trace } from '../trace.ts'
-import { dialerOf } from './client.ts'
+import { dialerOf, withWireErrors } from './client.ts'
 import type { RunningSubsystems } from './parts.ts'
 import { addressOf, nameOf, remoteNameOf, type World } from './world.ts'
 
@@ -137,7 +137,7 @@ export class Machine {
         version: '0.0.0-sim',
         compaction: inlineRunner(this.#disk, life),
         openStore: async (url, options) => this.#options.store.open(url, options, life),
-        dialSource: dialerOf(this.id, world.socketsOf(remoteNameOf(this.id), life)),
+        dialSource: withWireErrors(dialerOf(this.id, world.socketsOf(remoteNameOf(this.id), life)), life),
         onFatal: error => this.#exit(life, `exits: ${error.message}`),
         onLeft: () => {
           if (!this.isLeaving) onAlarm(`${name} left the cluster unasked`)

@@ -9,8 +9,9 @@ import { runSeed, SCENARIOS, type SeedRequest, type SeedResult } from './scenari
 
 // A static import would load the base package before its coverage marks are enabled.
 const { FEATURES, TRIPLES } = await import('./safety/plan.ts')
+const { MIRROR_FEATURES } = await import('./mirror/random/plan.ts')
 
-const COMMANDS = 'cluster-sim|safety-sim|remote-sim|registry-sim|diagnosis-sim|queues-sim'
+const COMMANDS = 'cluster-sim|safety-sim|remote-sim|registry-sim|diagnosis-sim|queues-sim|mirror-sim'
 const USAGE = `usage: npm run test:long ${COMMANDS} -- [options]
 
   --seed S         the first seed (default 1); S,S,… runs only those
@@ -19,19 +20,22 @@ const USAGE = `usage: npm run test:long ${COMMANDS} -- [options]
   --quiet          prints one line per failing seed
   --bail           stops at the first failing seed
   --jobs N         child processes (default: one per core for more than 200 seeds, otherwise none)
-  --only A,B       for cluster-sim and remote-sim, replaces the features of each seed
+  --only A,B       for cluster-sim, remote-sim and mirror-sim, replaces the features of each seed
   --with A,B       adds features to each seed
   --without A,B    removes features from each seed
   --scenario NAME  ${Object.keys(SCENARIOS).join(', ')}; implied by the name of the test
 
 Any ${TRIPLES.length} consecutive seeds of cluster-sim have every triple of these features:
-${FEATURES.join(', ')}`
+${FEATURES.join(', ')}
+
+The features of mirror-sim:
+${MIRROR_FEATURES.join(', ')}`
 
 /** The number of trace lines printed for a failing seed. */
 const LINES_SHOWN = 60
 /** The number of seeds that the summary lists for each kind of violation. */
 const SEEDS_SHOWN = 12
-/** A run of at least this many seeds fails unless it reaches every coverage mark. */
+/** A run of cluster-sim with at least this many seeds fails unless it reaches every coverage mark. */
 const SEEDS_FOR_MARKS = 10_000
 /** Up to this many seeds run without child processes, which are slow until the JIT has warmed up. */
 const SEEDS_IN_PROCESS_MAX = 200
@@ -80,7 +84,8 @@ function newChild(): SeedProcess<SeedRequest, SeedResult> {
 
 function featuresOf(list: string | undefined): Feature[] | undefined {
   const features = list?.split(',') as Feature[] | undefined
-  if (features?.every(feature => FEATURES.includes(feature)) === false) exitWithUsage(USAGE)
+  const known: readonly string[] = scenario === SCENARIOS.mirror ? MIRROR_FEATURES : FEATURES
+  if (features?.every(feature => known.includes(feature)) === false) exitWithUsage(USAGE)
   return features
 }
 
@@ -107,17 +112,22 @@ async function run(seeds: readonly number[]): Promise<number> {
   const what = [...totals].toSorted(([a], [b]) => a.localeCompare(b)).map(([name, times]) => `${times} ${name}`)
   console.log(`${seeds.length} seeds, ${events} events, ${failedCount} with a violation (${what.join(', ')})`)
   for (const [kind, its] of failed) console.log(`${kind}: ${its.length}, seeds ${its.slice(0, SEEDS_SHOWN).join()}`)
-  const isCampaign = scenario === SCENARIOS.safety && chosen.length === 0 && seeds.length > 1
-  const isCovered = !isCampaign || printMarks(reached) || seeds.length < SEEDS_FOR_MARKS
+  const isCampaign =
+    (scenario === SCENARIOS.safety || scenario === SCENARIOS.mirror) && chosen.length === 0 && seeds.length > 1
+  const isCovered =
+    !isCampaign || printMarks(reached) || seeds.length < SEEDS_FOR_MARKS || scenario === SCENARIOS.mirror
   console.log(`${Math.round((1_000 * process.uptime()) / seeds.length)} ms for each seed`)
   return failedCount === 0 && isCovered ? 0 : 1
 }
 
 /** `reached` counts the seeds that reached each coverage mark. Returns true if no mark was missed. */
 function printMarks(reached: ReadonlyMap<string, number>): boolean {
-  const declared = declaredPoints()
+  const declared = declaredPoints(scenario === SCENARIOS.mirror)
   const missed = declared.filter(name => !reached.has(name))
-  const rarest = [...reached].toSorted(([, a], [, b]) => a - b).slice(0, 5)
+  const rarest = [...reached]
+    .filter(([name]) => declared.includes(name))
+    .toSorted(([, a], [, b]) => a - b)
+    .slice(0, 5)
   const rare = rarest.map(([name, seeds]) => `${name} (${seeds})`).join(', ')
   console.log(`${declared.length - missed.length} of ${declared.length} marks and fault sites reached; rarest: ${rare}`)
   for (const name of missed) console.log(`not reached: ${name}`)

@@ -18,7 +18,7 @@ export interface ClusterOutcome {
 
 /** Runs a seed's script. An error becomes the outcome's violation. */
 export async function outcomeOf(
-  cluster: SimCluster,
+  cluster: Pick<SimCluster, 'trace' | 'loop'> & { run(script: () => Promise<void>): Promise<void> },
   seed: number,
   run: Pick<ClusterOutcome, 'counts'> & { script(): Promise<void> }
 ): Promise<ClusterOutcome> {

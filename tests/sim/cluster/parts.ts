@@ -73,6 +73,7 @@ export { restorePlanner } from '../../../packages/cli/src/backup/broker-metadata
 export { clusterElect } from '../../../packages/cli/src/commands/cluster-elect.ts'
 export { clusterLeave } from '../../../packages/cli/src/commands/cluster-leave.ts'
 export { clusterReassign } from '../../../packages/cli/src/commands/cluster-reassign.ts'
+export { mirrorRejoin, mirrorSwitch } from '../../../packages/cli/src/commands/mirror-reverse.ts'
 export type { Body } from '../../../packages/cli/src/io.ts'
 export { KafkaStore } from '../../../packages/cli/src/redrive/kafka-store.ts'
 export { Sink } from '../../../packages/cli/src/sink.ts'

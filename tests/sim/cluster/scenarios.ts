@@ -24,6 +24,11 @@ export const SCENARIOS = {
     script: 'queues-sim',
     seeds: 2_000,
     load: async () => (await import('./queues/simulate-queues.ts')).simulateQueues
+  },
+  mirror: {
+    script: 'mirror-sim',
+    seeds: 1_000,
+    load: async () => (await import('./mirror/random/simulate-mirror.ts')).simulateMirror
   }
 }
 

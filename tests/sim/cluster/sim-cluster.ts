@@ -18,7 +18,7 @@ import { SimTcp } from '../kit/tcp.ts'
 import type { Timeline } from '../kit/timeline.ts'
 import { holds, Violation } from '../kit/violation.ts'
 import type { TraceView } from '../trace.ts'
-import { dialerOf, openClient } from './client.ts'
+import { dialerOf, openClient, withWireErrors } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
 import { Machine, type MachineOptions, nameOf } from './machine.ts'
 import { type Body, clusterLeave, type RunningSubsystems, Sink } from './parts.ts'
@@ -35,6 +35,7 @@ export type ScriptRecord = string | { readonly key: string; readonly value: stri
 export interface ClientProcess extends Session {
   /** The client's host name on the simulated network. */
   readonly name: string
+  readonly cluster: SimCluster
   readonly clock: ProcessClock
   readonly dial: ReturnType<typeof dialerOf>
   readonly end: (how: 'kill' | 'power') => void
@@ -317,7 +318,7 @@ export class SimCluster {
       this.tcp.ended(name, clock, how)
     }
     const client = openClient({ id, clock, sockets, bootstrap: brokers.map(each => addressOf(each, this.#port)) })
-    return { name, client, clock, random: this.random.fork(name), dial: dialerOf(id, sockets), end }
+    return { name, cluster: this, client, clock, random: this.random.fork(name), dial: dialerOf(id, sockets), end }
   }
 
   /** Sends one request on a new connection, by default to the first broker that serves clients. Does not retry. */
@@ -364,7 +365,7 @@ export class SimCluster {
       done()
     }
     const output = new Sink(new Writable({ write }))
-    const dial = dialerOf(client, this.world.socketsOf(`client ${client}`, clock))
+    const dial = withWireErrors(dialerOf(client, this.world.socketsOf(`client ${client}`, clock)), clock)
     const streams = { stdin: new Readable(), stdout: output, stderr: output }
     const io = { ...streams, env: {}, clock, dial, onInterrupt: () => () => {} }
     const options = { bootstrap: this.bootstrap.join(), timeout: 2_000, yes: true, json: true, ...own }

@@ -1,0 +1,149 @@
+// The ways in which the secondary cluster becomes the primary, each under faults.
+import type { PartitionLedger } from '../../../../safety/ledger.ts'
+import { labelOf } from '../../../../safety/session.ts'
+import { holds } from '../../../kit/violation.ts'
+import { mirrorRejoin, mirrorSwitch } from '../../parts.ts'
+import type { SimCluster } from '../../sim-cluster.ts'
+import { MIRROR } from '../sim-mirror.ts'
+import { Clients } from './clients.ts'
+import { brokerFaults, linkFaults, runEvents } from './events.ts'
+import { failOver, type LostTail } from './failover.ts'
+import { type Model, partitionIn } from './model.ts'
+import { expectStatus, promote } from './operator.ts'
+import { checkPrimary, isJustified, settle } from './settle.ts'
+
+const FAULTS_MS_MAX = 2_000
+
+/** Producers stop at the source. If their topics exist at the target, they start there before the promotion. */
+export async function promotePlanned(model: Model, clients: Clients): Promise<void> {
+  const { primary: source, secondary: target, topics, random } = model
+  await clients.stop()
+  if (mayHaveFailures(model)) await settle(model)
+  const startsEarly = !model.has('standby') && topics.every(({ name }) => target.image.topicByName(name) !== undefined)
+  model.isMirroring = false
+  model.count('planned promotions')
+  if (startsEarly) swapRoles(model)
+  const waiting = startsEarly ? new Clients(model) : null
+  await underFaults(model, [source, target], async () => {
+    if (startsEarly && random.chance(0.5)) await promote(model, target, false, [random.pick(topics).name])
+    await promote(model, target, false)
+  })
+  if (!startsEarly) swapRoles(model)
+  await waiting?.stop()
+  const forgotten = partitionIn(source, random.pick(topics).ledgers[0] as PartitionLedger)
+  await source.produce(forgotten, [{ key: 'late', value: 'write' }])
+  await checkPrimary(model)
+  await expectStatus(
+    model,
+    target,
+    `only the late write to ${labelOf(forgotten)}`,
+    ({ problems }) =>
+      problems
+        .filter(problem => !isJustified(model, problem))
+        .map(({ subject }) => subject)
+        .join() === forgotten.topic.name
+  )
+}
+
+/** The old primary's clients keep writing for as long as that cluster runs. */
+export async function promoteForced(model: Model, clients: Clients): Promise<LostTail[]> {
+  const { sim, primary, secondary, random } = model
+  const disaster = random.pick(['power loss', 'cut link', 'none'])
+  model.count('forced promotions', `after: ${disaster}`)
+  await clients.stopGroups(secondary)
+  if (disaster === 'power loss') await primary.stop('power', ...primary.ids)
+  if (disaster === 'cut link') sim.cutLink()
+  await underFaults(model, [secondary], () => promote(model, secondary, true))
+  clients.kill()
+  const tails = failOver(model)
+  model.isMirroring = false
+  swapRoles(model)
+  await checkPrimary(model)
+  return tails
+}
+
+/** Groups stop first. Producers keep writing until the switch fences their topics. */
+export async function switchRoles(model: Model, running: Clients): Promise<void> {
+  if (mayHaveFailures(model)) {
+    await running.stop()
+    await settle(model)
+  } else await running.stopGroups(model.primary)
+  model.count('switches')
+  await underFaults(model, [model.primary, model.secondary], () => reverse(model, mirrorSwitch, model.secondary))
+  running.kill()
+  swapRoles(model)
+}
+
+/** Makes the old primary a standby. It must save the acknowledged records that the failover has lost. */
+export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<void> {
+  const { sim, primary, secondary } = model
+  model.count('rejoins')
+  sim.restoreLink()
+  secondary.start(...secondary.ids)
+  await underFaults(model, [primary, secondary], () => reverse(model, mirrorRejoin, primary))
+  model.isMirroring = true
+  await settle(model)
+  await model.eventually('NOT_SAVED', () => {
+    const saved = savedRecords(secondary)
+    const [lost] = tails.flatMap(({ ledger, fromOffset }) =>
+      ledger.isUnchecked
+        ? []
+        : ledger.required().filter(({ offset, id }) => offset >= fromOffset && !saved.includes(id))
+    )
+    return lost === undefined ? null : `the old primary has not saved ${lost.id} of offset ${lost.offset}`
+  })
+}
+
+function savedRecords(cluster: SimCluster): Buffer {
+  const files = cluster.ids.flatMap(id =>
+    cluster
+      .files(id)
+      .filter(({ path, isDirectory }) => !isDirectory && /stray|-saved-/.test(path))
+      .map(({ path }) => cluster.machine(id).readFile(path))
+  )
+  return Buffer.concat(files)
+}
+
+/** Runs the command until the mirror has left `cluster`. The first run is sometimes killed. */
+async function reverse(model: Model, command: typeof mirrorSwitch, cluster: SimCluster): Promise<void> {
+  const options = { timeout: 10_000, wait: 30_000 }
+  if (model.has('crashes') && model.random.chance(0.5)) {
+    const process = cluster.newProcess()
+    void cluster.runCommand(command, [MIRROR], options, process)
+    await model.pause(model.random.pick([200, 3_000]))
+    process.isOver = true
+  }
+  await model.eventually('NOT_REVERSED', async () => {
+    await cluster.runCommand(command, [MIRROR], options)
+    const failure = cluster.trace.lines().findLast(line => line.includes(command.name))
+    return cluster.image.mirrors.links.has(MIRROR) ? `${command.name} is not done: ${failure}` : null
+  })
+}
+
+function mayHaveFailures({ topics }: Model): boolean {
+  return topics.some(({ causes }) => causes.size > 0)
+}
+
+async function underFaults(
+  model: Model,
+  clusters: readonly SimCluster[],
+  operation: () => Promise<void>
+): Promise<void> {
+  const lists = [...clusters.map(cluster => brokerFaults(model, cluster)), clusters.length > 1 ? linkFaults(model) : []]
+  await Promise.all([
+    runEvents(model, FAULTS_MS_MAX, lists),
+    model.pause(model.random.pick([50, 1_000])).then(operation)
+  ])
+}
+
+function swapRoles(model: Model): void {
+  const primary = model.secondary
+  model.primary = primary
+  model.served.clear()
+  for (const group of model.groups) group.home = primary
+  for (const topic of model.topics) {
+    const image = primary.image.topicByName(topic.name)
+    holds(image !== undefined, 'LOST', () => `the new primary lacks ${topic.name}`)
+    topic.id = image.id
+  }
+}

@@ -1,0 +1,206 @@
+// The random events of a period of load: faults of both clusters and of the link, and changes at the primary cluster.
+
+import type { Configs } from '../../../../safety/admin.ts'
+import { labelOf, retrying } from '../../../../safety/session.ts'
+import { shuffled } from '../../../kit/random.ts'
+import { holds } from '../../../kit/violation.ts'
+import { Faults } from '../../queues/faults.ts'
+import type { BrokerFault } from '../../queues/plan.ts'
+import { Tasks } from '../../safety/tasks.ts'
+import type { SimCluster } from '../../sim-cluster.ts'
+import { nameOf, remoteNameOf } from '../../world.ts'
+import { CHANGED_SETTING } from './checks.ts'
+import { addLedger, type Model, type TopicModel } from './model.ts'
+import { control } from './operator.ts'
+import type { Feature } from './plan.ts'
+
+type Event = readonly [Feature, () => Promise<void> | void]
+
+const BROKER_FAULTS: readonly (readonly [Feature, ...BrokerFault[]])[] = [
+  ['crashes', 'kill', 'kill', 'stop', 'pause'],
+  ['power-loss', 'power', 'blackout', 'slow disk'],
+  ['network', 'isolate', 'cut', 'cut from controller'],
+  ['reassignment', 'reassign', 'reassign']
+]
+const TOPICS_MAX = 6
+const PARTITIONS_MAX = 3
+
+/** Runs each list's events one at a time for up to `maxMs`. Resolves when all their faults have ended. */
+export async function runEvents(model: Model, maxMs: number, lists: readonly (readonly Event[])[]): Promise<void> {
+  const { primary, random } = model
+  const untilMs = primary.nowMs + random.between(maxMs >> 1, maxMs)
+  const tasks = new Tasks()
+  for (const [index, list] of lists.entries()) {
+    const events = list.filter(([feature]) => model.has(feature))
+    tasks.start(`an event of list ${index}`, async () => {
+      while (primary.nowMs < untilMs) {
+        await model.pause(random.pick([100, 1_000, 2_500]))
+        if (events.length > 0) await random.pick(events)[1]()
+      }
+    })
+  }
+  await model.eventually('EVENT_HANGS', () => tasks.problem())
+}
+
+export function brokerFaults(model: Model, cluster: SimCluster): Event[] {
+  const faults = new Faults(cluster, model.random)
+  const inject = (fault: BrokerFault): Promise<void> => {
+    model.count('broker faults', fault)
+    return faults.ofBroker(fault)
+  }
+  return BROKER_FAULTS.flatMap(([feature, ...kinds]) => kinds.map((fault): Event => [feature, () => inject(fault)]))
+}
+
+export function linkFaults(model: Model): Event[] {
+  const { sim, primary, secondary, random } = model
+  const remoteBroker = (): string => remoteNameOf(random.pick(secondary.ids))
+  const cut = async (host: string | null): Promise<void> => {
+    model.count('link faults', host ?? '')
+    if (host === null) sim.cutLink()
+    else primary.tcp.blockedHosts.add(host)
+    await model.pause(random.pick([500, 6_000]))
+    sim.restoreLink()
+  }
+  const reset = (): void => {
+    model.count('link faults', 'reset')
+    for (const id of primary.ids) for (const each of primary.tcp.between(remoteBroker(), nameOf(id))) each.reset()
+  }
+  return [
+    ['link', () => cut(null)],
+    ['link', () => cut(remoteBroker())],
+    ['link', reset]
+  ]
+}
+
+export function changes(model: Model): Event[] {
+  const { primary, random, topics } = model
+  return [
+    ['growth', () => (topics.length < TOPICS_MAX ? addTopic(model, 'plain') : undefined)],
+    ['growth', () => addPartition(model, random.pick(topics))],
+    [
+      'growth',
+      async () =>
+        void (await primary.admin.setConfig(
+          random.pick(topics),
+          CHANGED_SETTING,
+          String(random.between(500_000, 900_000))
+        ))
+    ],
+    ['delete-records', () => deleteRecords(model)],
+    ['groups', () => moveGroup(model)],
+    ['pause', () => pauseMirror(model)]
+  ]
+}
+
+/** Events after which the primary cluster no longer has records that the mirror may have copied. */
+export function divergences(model: Model): Event[] {
+  const unstable = (): TopicModel => model.topics.find(({ kind }) => kind === 'unstable') as TopicModel
+  const events: Event[] = [
+    ['unclean', () => electUnclean(model, unstable())],
+    ['recreate', () => recreate(model, unstable())]
+  ]
+  return [...events, ...events, ...events]
+}
+
+export async function addTopic(model: Model, kind: TopicModel['kind']): Promise<void> {
+  model.topics.push(await createTopic(model, { name: `app.${kind}.${model.primary.nowMs}`, kind, id: '' }))
+}
+
+async function createTopic(
+  model: Model,
+  { name, kind, id: staleId }: Pick<TopicModel, 'name' | 'kind' | 'id'>
+): Promise<TopicModel> {
+  const { primary, random } = model
+  const losesTombstones = kind === 'compacted' && model.has('tombstones')
+  const configs: Configs = {
+    'segment.bytes': random.pick(['1024', '4096']),
+    ...(kind === 'unstable' && { 'min.insync.replicas': '1' }),
+    ...(kind === 'compacted' && {
+      'cleanup.policy': 'compact',
+      'min.cleanable.dirty.ratio': '0.01',
+      'segment.ms': '400'
+    }),
+    ...(losesTombstones && { 'delete.retention.ms': '3000' })
+  }
+  const replicas = kind === 'unstable' ? 2 : random.pick([1, 2, 3, 3, 3, 5])
+  const assignment = Array.from({ length: kind === 'unstable' ? 1 : random.between(1, 2) }, () =>
+    shuffled(random, primary.ids).slice(0, replicas)
+  )
+  // The controller rejects a partition whose brokers are all down.
+  const { id } = await retrying(primary.session(), () =>
+    primary.admin.createTopic({ name, assignment, configs }, [staleId])
+  )
+  const topic: TopicModel = { name, id, kind, ledgers: [], causes: new Set(losesTombstones ? ['tombstones'] : []) }
+  while (topic.ledgers.length < assignment.length) addLedger(topic)
+  model.count('topics', name)
+  return topic
+}
+
+async function addPartition(model: Model, topic: TopicModel): Promise<void> {
+  const count = topic.ledgers.length + 1
+  if (count > PARTITIONS_MAX || topic.kind === 'unstable') return
+  if ((await model.primary.admin.addPartition(topic, count, null)) !== 'NONE') return
+  model.count('added partitions', labelOf(addLedger(topic)))
+}
+
+async function deleteRecords(model: Model): Promise<void> {
+  const { random, primary } = model
+  const topic = random.pick(model.topics.filter(({ kind }) => kind === 'plain'))
+  const ledger = random.pick(topic.ledgers)
+  const offset = random.pick([ledger.endOffset, random.between(0, ledger.endOffset)])
+  ledger.deletableBefore = Math.max(ledger.deletableBefore, offset)
+  model.count('DeleteRecords', `${labelOf(ledger)} ${offset}`)
+  if (await primary.admin.deleteRecords(ledger, offset)) ledger.deletedBefore = Math.max(ledger.deletedBefore, offset)
+}
+
+/** A transactional application moves with its producer, and the groups of a standby move at the failover. */
+function moveGroup(model: Model): void {
+  const group = model.random.pick(model.groups)
+  if (group.id === 'transactional' || model.has('standby') || group.home === model.secondary) return
+  model.count('group moves', group.id)
+  group.home = model.secondary
+}
+
+async function pauseMirror(model: Model): Promise<void> {
+  model.count('pauses')
+  await control(model, 'pause')
+  await model.pause(3_000)
+  await control(model, 'resume')
+}
+
+/** Elects a follower that was down while the leader accepted records. */
+async function electUnclean(model: Model, topic: TopicModel): Promise<void> {
+  const { primary } = model
+  const partition = { topic, index: 0 }
+  await primary.healed({ isBusy: true })
+  const { leader = -1, replicas = [] } = primary.partition(partition) ?? {}
+  const follower = replicas.find(id => id !== leader)
+  if (follower === undefined) return
+  await primary.stop('graceful', follower)
+  await model.pause(3_000)
+  model.count('unclean elections', topic.name)
+  topic.causes.add('unclean')
+  for (const ledger of topic.ledgers) ledger.isUnchecked = true
+  await primary.stop('kill', leader)
+  primary.start(follower)
+  await model.eventually('EVENT_HANGS', async () => {
+    const error = await primary.admin.elect(partition, 'unclean')
+    return primary.partition(partition)?.leader === follower ? null : `the unclean election gets ${error}`
+  })
+  primary.start(leader)
+}
+
+async function recreate(model: Model, old: TopicModel): Promise<void> {
+  const { primary, secondary, topics } = model
+  const copy = secondary.image.topicByName(old.name)
+  model.count('re-created topics', old.name)
+  old.causes.add('recreate')
+  for (const ledger of old.ledgers) ledger.isAbandoned = true
+  await primary.admin.deleteTopic(old)
+  await model.pause(model.random.pick([10, 6_000]))
+  const topic = await createTopic(model, old)
+  for (const cause of old.causes) topic.causes.add(cause)
+  topics[topics.indexOf(old)] = topic
+  const isKept = copy === undefined || secondary.image.topicById(copy.id) !== undefined
+  holds(isKept, 'COPY_DELETED', () => `the copy of ${old.name} was deleted with its source`)
+}

@@ -1,0 +1,65 @@
+// Picks a seed's two clusters and its features.
+import { Random } from '../../../kit/random.ts'
+import type { SimClusterOptions } from '../../sim-cluster.ts'
+
+/** The probability that a seed has each feature. */
+const CHANCES = {
+  crashes: 0.6,
+  'power-loss': 0.5,
+  network: 0.5,
+  link: 0.5,
+  reassignment: 0.3,
+  transactions: 0.7,
+  compaction: 0.5,
+  /** Compaction removes tombstones so soon that the mirror can miss them. */
+  tombstones: 0.15,
+  'delete-records': 0.3,
+  /** New topics, partitions and settings. */
+  growth: 0.4,
+  unclean: 0.2,
+  recreate: 0.2,
+  groups: 0.7,
+  pause: 0.2,
+  throttle: 0.15,
+  standby: 0.5,
+  /** The first promotion is forced. */
+  forced: 0.5,
+  /** A standby swaps roles with its primary, several times. */
+  reversal: 0.7
+}
+
+export type Feature = keyof typeof CHANCES
+export const MIRROR_FEATURES = Object.keys(CHANCES) as Feature[]
+export type FeatureChoice = Partial<Record<'only' | 'with' | 'without', readonly string[] | undefined>>
+
+export interface Plan {
+  readonly features: readonly Feature[]
+  readonly source: SimClusterOptions
+  readonly target: SimClusterOptions
+}
+
+const SETTINGS = {
+  'auto.create.topics.enable': 'false',
+  'log.cleaner.backoff.ms': '500',
+  'log.cleaner.io.buffer.size': '4096',
+  'log.retention.check.interval.ms': '1000',
+  'offsets.topic.num.partitions': '2',
+  'transaction.state.log.num.partitions': '1'
+}
+
+export function drawPlan(seed: number, choice: FeatureChoice): Plan {
+  const random = new Random(seed).fork('plan')
+  const drawn = MIRROR_FEATURES.filter(feature => random.fork(feature).chance(CHANCES[feature]))
+  const wanted = [...(choice.only ?? drawn), ...(choice.with ?? [])]
+  const drawCluster = (): SimClusterOptions => ({
+    brokers: random.pick([1, 3, 3, 3, 5, 5]),
+    delayMsMax: random.pick([1, 3, 20]),
+    diskMsMax: random.pick([1, 5, 30]),
+    settings: SETTINGS
+  })
+  return {
+    features: MIRROR_FEATURES.filter(feature => wanted.includes(feature) && choice.without?.includes(feature) !== true),
+    source: drawCluster(),
+    target: drawCluster()
+  }
+}

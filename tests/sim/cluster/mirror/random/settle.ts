@@ -1,0 +1,99 @@
+// What must hold once the faults and the clients have stopped, and why a mirrored topic may fail.
+import { holds } from '../../../kit/violation.ts'
+import type { ClientProcess, SimCluster } from '../../sim-cluster.ts'
+import { differenceOf, groupProblem, replicaProblem } from './checks.ts'
+import type { Cause, Model, TopicModel } from './model.ts'
+import { control, expectStatus } from './operator.ts'
+
+/** The failure reasons that each event justifies. */
+const REASONS: Readonly<Record<Cause, readonly string[]>> = {
+  unclean: ['diverged', 'truncated'],
+  recreate: ['recreated'],
+  tombstones: ['missed-tombstone', 'missed-marker']
+}
+
+/** Fails the seed as soon as `cluster` stops a topic without a cause, or copies one that the pattern excludes. */
+export function watchTopics(model: Model, cluster: SimCluster): void {
+  let checkedIndex = -1
+  cluster.loop.afterEach(() => {
+    if (checkedIndex === cluster.metadataIndex) return
+    checkedIndex = cluster.metadataIndex
+    for (const { name, mirror } of cluster.image.topics()) {
+      holds(mirror === undefined || name.startsWith('app.'), 'NOT_SELECTED', () => `${name} is mirrored`)
+      if (mirror?.state !== 'failed') continue
+      const { reason = '', message } = mirror.failure ?? {}
+      const causes = [...(model.topics.find(topic => topic.name === name)?.causes ?? [])]
+      holds(
+        causes.some(cause => REASONS[cause].includes(reason)),
+        'NO_CAUSE',
+        () => `${name} fails after [${causes.join()}] with ${reason}: ${message}`
+      )
+    }
+  })
+}
+
+/** Every replica of the primary cluster must serve what the model requires. */
+export async function checkPrimary(model: Model): Promise<void> {
+  const session = model.primary.session()
+  await model.eventually('NOT_HEALED', () => model.primary.healthProblem())
+  for (const topic of model.topics)
+    await model.eventually('PRIMARY_DIFFERS', () => replicaProblem(model, session, topic))
+  session.end('kill')
+}
+
+/** Each topic must become equal to its source, or fail visibly and become equal after the remedy. */
+export async function settle(model: Model): Promise<void> {
+  await checkPrimary(model)
+  if (!model.isMirroring) return
+  const [primary, secondary] = [model.primary.session(), model.secondary.session()]
+  await model.eventually('NOT_HEALED', () => model.secondary.healthProblem({ isBusy: true }))
+  await model.eventually('MIRROR_DIFFERS', async () => {
+    for (const topic of model.topics) await recopyIfFailed(model, topic)
+    for (const topic of model.topics) {
+      const problem = await copyProblem(model, topic, primary, secondary)
+      if (problem !== null) return problem
+    }
+    return null
+  })
+  await model.eventually('GROUP_DIFFERS', () => groupProblem(model, secondary))
+  await expectStatus(
+    model,
+    model.secondary,
+    'a mirror without lag or problems',
+    ({ offsetsLeft, bytesLeft, lagMs, problems }) =>
+      offsetsLeft === 0 && bytesLeft === 0 && lagMs >= 0 && problems.every(problem => isJustified(model, problem))
+  )
+  for (const { causes } of model.topics) for (const cause of causes) if (cause !== 'tombstones') causes.delete(cause)
+  for (const session of [primary, secondary]) session.end('kill')
+}
+
+/** The mirror reports records that DeleteRecords removed before they were copied, and continues. */
+export function isJustified(model: Model, { kind }: { readonly kind: string }): boolean {
+  return kind === 'records-missed' && model.has('delete-records')
+}
+
+async function copyProblem(
+  model: Model,
+  topic: TopicModel,
+  primary: ClientProcess,
+  secondary: ClientProcess
+): Promise<string | null> {
+  const mirror = model.secondary.image.topicByName(topic.name)?.mirror
+  if (mirror?.state !== 'mirroring' || mirror.sourceTopicId !== topic.id)
+    return `${topic.name} with id ${topic.id} has the copy ${JSON.stringify(mirror)}`
+  return (
+    model.sim.lagProblem(topic.name, model.secondary) ??
+    (await replicaProblem(model, secondary, topic)) ??
+    differenceOf(primary, secondary, topic)
+  )
+}
+
+async function recopyIfFailed(model: Model, { name }: TopicModel): Promise<void> {
+  const mirror = model.secondary.image.topicByName(name)?.mirror
+  if (mirror?.state !== 'failed') return
+  model.count(`failures with ${mirror.failure?.reason}`, name)
+  await expectStatus(model, model.secondary, `the failure of ${name}`, ({ problems }) =>
+    problems.some(({ subject }) => subject === name)
+  )
+  await control(model, 'recopy', [name])
+}

@@ -1,0 +1,87 @@
+// One seed: a loaded cluster is mirrored under faults, and its applications then move to the other cluster.
+import { collectMarks } from '../../../kit/points.ts'
+import { type ClusterOutcome, outcomeOf } from '../../outcome.ts'
+import { SimMirror } from '../sim-mirror.ts'
+import { Clients } from './clients.ts'
+import { promoteForced, promotePlanned, rejoin, switchRoles } from './cut-over.ts'
+import { addTopic, brokerFaults, changes, divergences, linkFaults, runEvents } from './events.ts'
+import { Model } from './model.ts'
+import { drawPlan, type FeatureChoice } from './plan.ts'
+import { settle, watchTopics } from './settle.ts'
+
+const LOAD_MS_MAX = 7_000
+const THROTTLED_BYTES_PER_SECOND = 30_000
+
+export async function simulateMirror(
+  options: FeatureChoice & { seed: number; linesMax: number }
+): Promise<ClusterOutcome> {
+  const plan = drawPlan(options.seed, options)
+  const sim = new SimMirror({ ...options, ...plan })
+  const model = new Model(sim, plan)
+  const { trace, loop } = sim.world
+  trace.add(JSON.stringify(plan))
+  const marks = collectMarks()
+  const run = { counts: model.counts, script: () => script(model) }
+  return { ...(await outcomeOf({ trace, loop, run: body => sim.run(body) }, options.seed, run)), marks }
+}
+
+async function script(model: Model): Promise<void> {
+  const { random } = model
+  await setUp(model)
+  await (await load(model, true)).stop()
+  await settle(model)
+  const reverses = model.has('standby') && model.has('reversal')
+  const rounds = reverses ? random.between(1, 3) : 1
+  for (let round = 0; round < rounds; round++) {
+    const isForced = model.has('forced') && (round === 0 || random.chance(0.5))
+    // The model cannot tell which version of a diverged topic a forced promotion keeps.
+    const clients = await load(model, !isForced)
+    if (isForced) {
+      const tails = await promoteForced(model, clients)
+      if (!reverses) break
+      await (await load(model, false)).stop()
+      await rejoin(model, tails)
+    } else await (reverses ? switchRoles : promotePlanned)(model, clients)
+  }
+  await (await load(model, false)).stop()
+  await settle(model)
+}
+
+/** The source has records and groups before the mirror exists. Each cluster also has a topic of its own. */
+async function setUp(model: Model): Promise<void> {
+  const { sim, random } = model
+  for (const [index, cluster] of [sim.source, sim.target].entries()) {
+    watchTopics(model, cluster)
+    await cluster.admin.createTopic({ name: `local-${index}`, assignment: [[1]] })
+  }
+  await addTopic(model, 'input')
+  await addTopic(model, 'plain')
+  if (model.has('compaction') || model.has('tombstones')) await addTopic(model, 'compacted')
+  if (model.has('unclean') || model.has('recreate')) await addTopic(model, 'unstable')
+  const ids = [
+    'classic',
+    'consumer',
+    'manual',
+    ...(model.has('transactions') ? ['transactional' as const] : [])
+  ] as const
+  if (model.has('groups')) model.groups = ids.map(id => ({ id, commits: [], home: sim.source }))
+  const clients = new Clients(model)
+  await model.pause(3_000)
+  await sim.createMirror({
+    topics: 'app\\..*',
+    isStandby: model.has('standby'),
+    replicationFactor: random.pick([-1, -1, random.between(1, sim.target.ids.length)]),
+    bytesPerSecond: model.has('throttle') ? THROTTLED_BYTES_PER_SECOND : -1
+  })
+  await clients.stop()
+  model.isMirroring = true
+}
+
+/** Runs clients under random events, and returns them still running. */
+async function load(model: Model, mayDiverge: boolean): Promise<Clients> {
+  const clients = new Clients(model)
+  const atPrimary = [...brokerFaults(model, model.primary), ...(mayDiverge ? divergences(model) : [])]
+  const others = model.isMirroring ? [brokerFaults(model, model.secondary), linkFaults(model), changes(model)] : []
+  await runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, [atPrimary, ...others])
+  return clients
+}
