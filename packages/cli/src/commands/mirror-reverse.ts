@@ -30,7 +30,6 @@ interface ReversalOptions {
   readonly sourceConfig?: string
   readonly from?: string
   readonly credentials?: string | false
-  readonly schemaRegistryFrom?: string
   readonly replicationFactor?: number
   readonly wait?: number
   readonly cancel?: boolean
@@ -103,19 +102,18 @@ function withReversal<T>(
   call: ReversalCall,
   run: (reversal: Reversal, mirror: MirrorStatus) => Promise<T>
 ): Promise<T> {
-  const { from, credentials, schemaRegistryFrom: schemaRegistry = null, replicationFactor = null } = call.options
+  const { from, credentials, replicationFactor = null } = call.options
   return withCluster(call, async standby => {
     const mirror = await describeMirror(standby, call.args[0] as string)
     const { name, definition: current } = mirror
     if (!current.isStandby) throw new UsageError(`mirror ${name} was not created with --standby`)
-    if (current.schemaRegistry !== null && schemaRegistry === null)
-      throw new UsageError(`mirror ${name} copies schemas: name this cluster's registry with --schema-registry-from`)
     const { clusterId, brokers } = await metadataOf(standby)
     const definition = {
       ...current,
       bootstrap: from?.split(',') ?? brokers.map(formatAddress),
       credentials: credentials === false ? null : (credentials ?? current.credentials),
-      schemaRegistry,
+      // A URL is that of the old primary's registry. Without one, the mirror reads the schemas from their topic.
+      schemaRegistry: current.schemaRegistry === 'none' ? 'none' : null,
       replicationFactor
     }
     const fields = { standby, standbyClusterId: clusterId ?? '', definition }

@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander'
 import { type Definition, examples, integerOption, lazy, milliseconds } from './define.ts'
 
-const REVERSE_OPTIONS = ['from', 'credentials', 'schemaRegistryFrom', 'replicationFactor', 'dryRun']
+const REVERSE_OPTIONS = ['from', 'credentials', 'replicationFactor', 'dryRun']
 const HELP = `
 
 --bootstrap names the cluster that has the mirror. Its source gets the reverse mirror, with the same name and patterns.
@@ -36,7 +36,6 @@ function withReversal(command: Command): Command {
       "the reverse mirror's file on the source's brokers (default: the mirror's file name)"
     )
     .option('--no-credentials', 'the reverse mirror connects without TLS and SASL')
-    .option('--schema-registry-from <url>', "this cluster's schema registry; required if the mirror copies schemas")
     .option(
       '--replication-factor <n>',
       "the replication factor of the reverse mirror's new topics",
