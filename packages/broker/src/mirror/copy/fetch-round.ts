@@ -79,11 +79,11 @@ export async function applyFetched(context: MirrorContext, fetched: readonly Fet
   return bytes
 }
 
-/** Skips the partitions that were stopped or interrupted meanwhile. An error interrupts only its own partition. */
+/** Skips the partitions that were stopped or rerouted meanwhile. An error interrupts only its own partition. */
 function forEachActive<T extends Fetched>(items: readonly T[], apply: (item: T) => void): void {
   for (const item of items) {
     try {
-      if (item.copy.isActive && item.copy.route !== null) apply(item)
+      if (item.copy.isActive && item.copy.route === item.position.route) apply(item)
     } catch (error) {
       item.copy.interrupt(error as Error)
     }

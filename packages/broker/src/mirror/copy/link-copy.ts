@@ -1,14 +1,14 @@
 // Copies the partitions of one mirror that this broker leads, with one fetch loop for each broker of the source.
-import { mark } from '@streambus/base'
-import { check } from '@streambus/client'
-import { sleep, type TopicMetadata } from '@streambus/wire-client'
+import { sleep } from '@streambus/wire-client'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import { failTopics, type MirrorContext, topicsOf } from '../context.ts'
 import { applyFetched, fetchFrom } from './fetch-round.ts'
 import { followLogStarts } from './log-starts.ts'
-import { CopyFailure, PartitionCopy } from './partition-copy.ts'
+import { PartitionCopy } from './partition-copy.ts'
+import { firstBatchOf } from './source-batches.ts'
+import { SourceLeaders } from './source-leaders.ts'
 import { CopyThrottle } from './throttle.ts'
 
 const FETCH_WAIT_MS = 500
@@ -16,8 +16,7 @@ const CONGESTED_WAIT_MS = 5
 /** A loop that has caught up pauses between requests, so that it does not fetch and fsync each batch by itself. */
 const LINGER = { belowBytes: 256 * 1024, ms: 10, msPerPartition: 0.05 }
 const TASK_INTERVAL_MS = { route: 200, fail: 200, delete: 200, share: 2_000, report: 1_000 }
-/** Source metadata that contradicts the copy for less time than this may just be stale. */
-const STALE_METADATA_MS = { recreated: 10_000, diverged: 300_000 }
+const OVERDUE_MS = 2_000
 const MISSED_REPORT_MS = 15 * 60_000
 
 export class LinkCopy {
@@ -25,10 +24,10 @@ export class LinkCopy {
   readonly #throttle: CopyThrottle
   /** In fetch order: a partition that has received records moves to the end. */
   readonly #copies = new Map<Leadership, PartitionCopy>()
-  /** The source's brokers that have a fetch loop. */
-  readonly #loops = new Set<number>()
+  /** The source's brokers that have a fetch loop, each with the time at which its current request began. */
+  readonly #loops = new Map<number, number>()
   readonly #taskDueMs = new Map<string, number>()
-  readonly #contradictedSinceMs = new WeakMap<PartitionCopy, number>()
+  readonly #leaders: SourceLeaders
   #link: MirrorLink
   /** The other brokers that lead partitions of this mirror. */
   #otherLeaders: readonly number[] = []
@@ -38,6 +37,7 @@ export class LinkCopy {
     this.#context = context
     this.#link = link
     this.#throttle = new CopyThrottle(context.clock)
+    this.#leaders = new SourceLeaders(context.clock, () => context.source(this.#link))
   }
 
   tick(link: MirrorLink): void {
@@ -47,9 +47,10 @@ export class LinkCopy {
       link.bytesPerSecond,
       this.#otherLeaders.map(id => this.#otherProgress.get(id) ?? null)
     )
+    for (const copy of this.#copies.values()) if (!copy.isActive) copy.route = null
     const copies = this.#activeCopies()
-    const unrouted = copies.filter(copy => copy.route === null)
-    if (unrouted.length > 0) this.#run('route', () => this.#route(unrouted))
+    const unrouted = copies.filter(copy => this.#needsLookUp(copy))
+    if (unrouted.length > 0) this.#run('route', () => this.#lookUp(unrouted))
     if (link.bytesPerSecond !== null && copies.length > 0) this.#run('share', () => this.#readOtherLeaders())
     this.#run('delete', () => followLogStarts(this.#context, copies))
     this.#run('fail', () => this.#storeFailures())
@@ -118,52 +119,15 @@ export class LinkCopy {
     void task().finally(() => this.#taskDueMs.set(name, clock.monotonicMs() + TASK_INTERVAL_MS[name]))
   }
 
-  /** Looks up the source's leaders. */
-  async #route(copies: readonly PartitionCopy[]): Promise<void> {
-    const topics = this.#sourceTopics([...new Set(copies.map(copy => copy.replica.topic))])
-    for (const copy of copies) {
-      try {
-        copy.route = this.#routeOf(copy, (await topics).get(copy.replica.topic))
-      } catch (error) {
-        copy.interrupt(error as Error)
-      }
-    }
-    this.#startLoops()
-  }
-
-  async #sourceTopics(names: readonly string[]): Promise<ReadonlyMap<string | null, TopicMetadata>> {
-    const client = this.#context.source(this.#link)
-    const { address } = await client.any()
-    try {
-      return new Map((await client.metadata(names)).topics.map(topic => [topic.name, topic]))
-    } finally {
-      // The next request goes to another broker, because this one may be isolated and have stale metadata.
-      client.avoid(address)
-    }
-  }
-
-  #routeOf(copy: PartitionCopy, topic: TopicMetadata | undefined): PartitionCopy['route'] {
-    check('the source', topic)
-    const partition = topic.partitions.find(({ partitionIndex }) => partitionIndex === copy.replica.index)
-    if (topic.topicId !== copy.sourceTopicId)
-      throw this.#onceConfirmed(copy, 'recreated', 'the source topic was deleted and created again')
-    if (partition === undefined || partition.leaderId < 0) throw new Error('the partition has no leader at the source')
-    const { leaderId, leaderEpoch } = partition
-    if (leaderEpoch >= 0 && leaderEpoch < copy.lastSourceEpoch) {
-      const message = `the source's leader epoch has fallen from ${copy.lastSourceEpoch} to ${leaderEpoch}, as after a restore`
-      throw this.#onceConfirmed(copy, 'diverged', message)
-    }
-    this.#contradictedSinceMs.delete(copy)
-    return { leaderId, leaderEpoch }
-  }
-
-  /** Returns a retriable error in place of a CopyFailure while stale metadata can explain the contradiction. */
-  #onceConfirmed(copy: PartitionCopy, reason: keyof typeof STALE_METADATA_MS, message: string): Error {
-    mark("a source's metadata contradicts its copy")
+  /** A broker that does not respond may have lost its leaderships. */
+  #needsLookUp({ route }: PartitionCopy): boolean {
     const nowMs = this.#context.clock.monotonicMs()
-    const sinceMs = this.#contradictedSinceMs.get(copy) ?? nowMs
-    this.#contradictedSinceMs.set(copy, sinceMs)
-    return nowMs - sinceMs >= STALE_METADATA_MS[reason] ? new CopyFailure(reason, message) : new Error(message)
+    return route === null || nowMs - (this.#loops.get(route.leaderId) ?? nowMs) > OVERDUE_MS
+  }
+
+  #lookUp(copies: readonly PartitionCopy[]): Promise<void> {
+    const lookUp = this.#leaders.lookUp(copies).then(() => this.#startLoops())
+    return Promise.race([lookUp, sleep(this.#context.clock, OVERDUE_MS)])
   }
 
   #startLoops(): void {
@@ -172,8 +136,8 @@ export class LinkCopy {
   }
 
   async #loop(brokerId: number): Promise<void> {
-    this.#loops.add(brokerId)
     for (;;) {
+      this.#loops.set(brokerId, this.#context.clock.monotonicMs())
       const copies = this.#activeCopies().filter(copy => copy.route?.leaderId === brokerId && !copy.writeProblem)
       if (copies.length === 0) break
       try {
@@ -189,14 +153,15 @@ export class LinkCopy {
   /** Resolves with the pause before the next request. */
   async #fetch(brokerId: number, copies: readonly PartitionCopy[]): Promise<number> {
     const connection = await this.#context.source(this.#link).node(brokerId, 'copy')
-    const readyCopies = copies.filter(copy => !copy.isCongested)
+    const readyCopies = copies.filter(copy => copy.route?.leaderId === brokerId && !copy.isCongested)
     if (readyCopies.length === 0) return CONGESTED_WAIT_MS
     const maxWaitMs = readyCopies.length < copies.length ? CONGESTED_WAIT_MS : FETCH_WAIT_MS
     const fetched = await fetchFrom(connection, readyCopies, { maxWaitMs, maxBytes: this.#throttle.responseBytesMax })
     for (const { copy, response } of fetched) {
       if (!response.records?.length) continue
       this.#throttle.received(response.records.length)
-      if (this.#copies.delete(copy.leader)) this.#copies.set(copy.leader, copy)
+      const isServed = firstBatchOf(response.records) !== null
+      if (isServed && this.#copies.delete(copy.leader)) this.#copies.set(copy.leader, copy)
     }
     const bytes = await applyFetched(this.#context, fetched)
     return bytes < LINGER.belowBytes ? LINGER.ms + Math.floor(LINGER.msPerPartition * copies.length) : 0

@@ -1,7 +1,6 @@
 // One mirrored partition during one leadership: checks what the source returns, and appends it.
 import { mark } from '@streambus/base'
 import type { FetchResponse } from '@streambus/protocol'
-import { readBaseOffset } from '@streambus/protocol/records'
 import { AppendError, isDiskFull } from '@streambus/storage-log'
 import type { Connection } from '@streambus/wire-client'
 import type { Leadership } from '../../replica/leadership.ts'
@@ -17,6 +16,7 @@ import {
   isContradiction,
   type SourceBatches,
   selectBatches,
+  skippedEnd,
   UNKNOWN_EPOCH
 } from './source-batches.ts'
 import { sourceEpochAt, withEpochStarts } from './source-epochs.ts'
@@ -39,7 +39,14 @@ export class CopyFailure extends Error {
   }
 }
 
+/** A partition's leader at the source. */
+export interface Route {
+  readonly leaderId: number
+  readonly leaderEpoch: number
+}
+
 export interface FetchPosition {
+  readonly route: Route | null
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
   readonly connection: Connection
@@ -50,8 +57,8 @@ export class PartitionCopy {
   readonly leader: Leadership
   readonly replica: Replica
   readonly sourceTopicId: string
-  /** The source's leader; null while it must be looked up. */
-  route: { readonly leaderId: number; readonly leaderEpoch: number } | null = null
+  /** Null while it must be looked up. Replacing it discards the response that is in flight. */
+  route: Route | null = null
   failure: CopyFailure | null = null
   sourceStartOffset = 0
   /** When the copy last skipped records that the source had already deleted. */
@@ -63,6 +70,8 @@ export class PartitionCopy {
   /** The connection on which the last copied batch was compared with the source's. */
   #comparedOn: Connection | null = null
   #consistentOffset: number | null = null
+  /** The source's log start when the copy began. Earlier records do not count as missed. */
+  #initialStartOffset = 0
   /** The last time at which the log had no record that a tombstone or marker could refer to. */
   #emptyPoint: SafePoint | undefined
 
@@ -124,7 +133,7 @@ export class PartitionCopy {
     const isComparing = connection !== this.#comparedOn && logStartOffset < logEndOffset
     const fetchOffset = Math.max(this.sourceStartOffset, logEndOffset - (isComparing ? 1 : 0))
     const lastFetchedEpoch = fetchOffset > logEndOffset ? UNKNOWN_EPOCH : this.lastSourceEpoch
-    return { fetchOffset, lastFetchedEpoch, connection, sentMs: this.#context.clock.wallMs() }
+    return { route: this.route, fetchOffset, lastFetchedEpoch, connection, sentMs: this.#context.clock.wallMs() }
   }
 
   /** Checks a response that has no error code, and returns the batches to append. Throws CopyFailure. */
@@ -149,14 +158,14 @@ export class PartitionCopy {
     this.#meter.sampled({ ...point, offset: highWatermark, receivedMs }, this.replica.highWatermark)
     // A new leader does not know which gaps its predecessor has crossed.
     this.#consistentOffset ??= log.logEndOffset > 0 ? highWatermark : 0
-    const isSkipping = position.fetchOffset > log.logEndOffset
-    const isSourceEmpty = isSkipping && highWatermark === position.fetchOffset
+    const isSourceEmpty = position.fetchOffset > log.logEndOffset && highWatermark === position.fetchOffset
     const batches = selectBatches(isSourceEmpty ? fillerBefore(highWatermark) : records, log.logEndOffset)
     this.#error = null
     if (batches.bytes.length === 0) return null
     const isEmpty = this.replica.clientLogStart >= log.logEndOffset && log.firstUndecidedOffset < 0
-    if (isSkipping && batches.hasGap && !this.#canSkip(readBaseOffset(batches.bytes, 0))) return null
-    if (isEmpty || isSkipping) this.#emptyPoint = { ...point, offset: log.logEndOffset }
+    const skippedCount = skippedEnd(batches.bytes, position.fetchOffset) - log.logEndOffset
+    if (skippedCount > 0 && !this.#canSkip(skippedCount)) return null
+    if (isEmpty || skippedCount > 0) this.#emptyPoint = { ...point, offset: log.logEndOffset }
     else if (batches.hasGap) this.#checkGap()
     if (batches.hasGap) this.#consistentOffset = Math.max(this.#consistentOffset, highWatermark)
     return batches
@@ -183,8 +192,7 @@ export class PartitionCopy {
     const { log, directory } = this.replica
     const nowMs = this.#context.clock.wallMs()
     try {
-      if (Math.min(fetchOffset, readBaseOffset(bytes, 0)) > log.logEndOffset)
-        this.leader.endImportedTransactions([], nowMs)
+      if (skippedEnd(bytes, fetchOffset) > log.logEndOffset) this.leader.endImportedTransactions([], nowMs)
       this.leader.appendImported(bytes)
     } catch (error) {
       if (error instanceof AppendError && isDiskFull(error.cause)) directory.writeFailed()
@@ -251,16 +259,17 @@ export class PartitionCopy {
 
   /**
    * The source has deleted all copied records and some later ones, which may include tombstones and markers. Skipping
-   * to `baseOffset` is safe once the copied records are deleted here too. `append` then ends their open transactions
+   * them is safe once the copied records are deleted here too. `append` then ends their open transactions
    * with markers in the skipped offsets.
    */
-  #canSkip(baseOffset: number): boolean {
+  #canSkip(skippedCount: number): boolean {
     const { log, clientLogStart, settings } = this.replica
+    if (log.logEndOffset === 0) this.#initialStartOffset = this.sourceStartOffset
+    if (this.sourceStartOffset === this.#initialStartOffset) return true
     const limit = deletionLimit(this.#context.image, this.replica)
     const cause = `the source has deleted offsets ${log.logEndOffset} to ${this.sourceStartOffset - 1} before they were copied`
-    if ([...log.openTransactions()].length > (limit === null ? 0 : baseOffset - log.logEndOffset))
+    if ([...log.openTransactions()].length > (limit === null ? 0 : skippedCount))
       throw new CopyFailure('missed-marker', `${cause}, and they may include the end of a transaction`)
-    if (this.lastSourceEpoch === UNKNOWN_EPOCH && log.firstUndecidedOffset < 0) return true
     if (limit === null && settings.isCompacted)
       throw new CopyFailure('missed-tombstone', `${cause}, and they may include tombstones`)
     mark('a mirror skips records that the source has deleted')

@@ -16,6 +16,7 @@ import {
   readLeaderEpoch,
   readMagic,
   readMaxTimestamp,
+  readProducerId,
   readRecordCount,
   readSizeInBytes,
   walkBatches
@@ -79,6 +80,12 @@ export function selectBatches(records: Buffer, logEndOffset: number): SourceBatc
 /** A batch without records that makes a log end at `endOffset`. */
 export function fillerBefore(endOffset: number): Buffer {
   return fillerFor(endOffset - 1, endOffset, UNKNOWN_EPOCH)
+}
+
+/** The end of the offsets below the source's log start that `batches` leave unused. A log may start inside a batch. */
+export function skippedEnd(batches: Buffer, logStartOffset: number): number {
+  const isFiller = readRecordCount(batches, 0) === 0 && readProducerId(batches, 0) < 0
+  return isFiller ? logStartOffset : Math.min(logStartOffset, readBaseOffset(batches, 0))
 }
 
 export function firstBatchOf(records: Buffer): Buffer | null {
