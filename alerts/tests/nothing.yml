@@ -135,6 +135,24 @@ tests:
         alertname: RemoteObjectCorrupt
         exp_alerts: []
       - eval_time: 2h
+        alertname: MirrorTopicFailed
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: MirrorLateWrite
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: MirrorRecordsMissed
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: MirrorProblem
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: MirrorLagHigh
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: MirrorPaused
+        exp_alerts: []
+      - eval_time: 2h
         alertname: ConsumerLagSecondsHigh
         exp_alerts: []
       - eval_time: 2h

@@ -7,9 +7,9 @@ const NO_PROBE = 'no scene enables the end-to-end probe'
 const PROBE_PANELS = ['Availability', 'Latency (p99)', 'Outcomes'].map(
   name => `StreamBus Service Levels / Probe ${name}`
 )
-const NO_STORE = 'no scene has an object store'
-const STORE_PANELS = dashboards
-  .filter(({ uid }) => uid === 'streambus-remote')
+const NO_FEATURE = 'no scene has an object store or a mirror'
+const FEATURE_PANELS = dashboards
+  .filter(({ uid }) => uid === 'streambus-remote' || uid === 'streambus-mirrors')
   .flatMap(({ title, panels }) =>
     panels.flatMap(panel =>
       panel.type === 'row' ? [] : [{ name: `${title} / ${panel.title}`, targets: panel.targets }]
@@ -19,7 +19,7 @@ const STORE_PANELS = dashboards
 /** Panels that may be empty even after all scenes. */
 export const CAN_BE_EMPTY: Reasons = {
   ...Object.fromEntries(PROBE_PANELS.map(name => [name, NO_PROBE])),
-  ...Object.fromEntries(STORE_PANELS.map(({ name }) => [name, NO_STORE])),
+  ...Object.fromEntries(FEATURE_PANELS.map(({ name }) => [name, NO_FEATURE])),
   'StreamBus Cluster / Findings': 'a scene may end within the hold time of its finding',
   'StreamBus Monitoring / Firing Alerts': 'no alerts are loaded',
   'StreamBus Monitoring / Failed Notifications': 'no Alertmanager is scraped',
@@ -50,7 +50,7 @@ export const CAN_STAY_ZERO: Reasons = {
   'StreamBus Cluster / Findings A': SOON_OVER,
   'StreamBus Cluster / Findings B': SOON_OVER,
   ...Object.fromEntries(
-    STORE_PANELS.flatMap(({ name, targets }) => targets.map(({ refId }) => [`${name} ${refId}`, NO_STORE]))
+    FEATURE_PANELS.flatMap(({ name, targets }) => targets.map(({ refId }) => [`${name} ${refId}`, NO_FEATURE]))
   ),
   'StreamBus Overview / Errors B': BUG,
   'StreamBus Consumers / Partitions with Unknown Lag A': 'no scene takes a consumed partition offline',

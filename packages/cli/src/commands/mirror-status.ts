@@ -1,5 +1,5 @@
 // `streambus mirror status`: the progress and problems of mirrors, and what blocks their promotion.
-import { formatBytes, formatCount, formatDuration, partialNotice, UNKNOWN } from '@streambus/admin/format'
+import { counted, formatBytes, formatCount, formatDuration, partialNotice, UNKNOWN } from '@streambus/admin/format'
 import { describeMirrors } from '@streambus/admin/mirror'
 import type { MirrorStatus } from '@streambus/admin/requests'
 import { withCluster } from '../cluster.ts'
@@ -48,9 +48,11 @@ function printMirrors(sink: Sink, mirrors: readonly MirrorStatus[]): void {
 
 function fieldsOf(mirror: MirrorStatus): [string, string][] {
   const { bootstrap, topics, excludedTopics, bytesPerSecond: throttle, isStandby } = mirror.definition
+  const failed = mirror.topics.filter(({ state }) => state === 'failed').length
+  const failedText = failed === 0 ? '' : `; the totals omit ${counted(failed, 'failed topic')}`
   const fields: [string, string][] = [
     [isStandby ? 'standby' : 'mirror', mirror.name],
-    ['state', mirror.state],
+    ['state', `${mirror.state}${failedText}`],
     ['source', `${bootstrap.join(', ')} (cluster ${mirror.sourceClusterId})`],
     ['topics', excludedTopics === null ? topics : `${topics} except ${excludedTopics}`],
     ['moved groups', nameList(mirror.movedGroups) || 'none']

@@ -12,6 +12,15 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'fetchSessionEvictions',
     'fetchSessionRejections'
   ],
+  'broker/test/mirror/status/summary.test.ts': [
+    'mirrorTopics',
+    'mirrorBytesLeft',
+    'mirrorTimeLeft',
+    'mirrorLag',
+    'mirrorCutAge',
+    'mirrorProblems',
+    'mirrorBlockers'
+  ],
   'broker/test/observability/metrics/remote.test.ts': [
     'remoteStoreUsable',
     'remoteUploadLagBytes',

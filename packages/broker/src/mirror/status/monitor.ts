@@ -1,5 +1,5 @@
 // Samples the status of one mirror on the active controller, for the metrics, the log and the time to finish.
-import type { MirrorStatus } from '@streambus/admin/requests'
+import type { MirrorProblem, MirrorStatus } from '@streambus/admin/requests'
 import type { MirrorContext } from '../context.ts'
 
 const SAMPLE_INTERVAL_MS = 5_000
@@ -50,15 +50,19 @@ export class Monitor {
     this.status = { ...status, blockers: status.blockers ?? this.status?.blockers ?? null }
   }
 
-  /** Logs one line for each kind of problem, because an outage of the source affects every topic. */
   #logChanges({ name: mirror, problems }: MirrorStatus): void {
     const { log } = this.#options
-    const earlierKinds = new Set(this.status?.problems.map(({ kind }) => kind))
-    for (const [reason, [first]] of Map.groupBy(problems, ({ kind }) => kind)) {
-      if (earlierKinds.delete(reason) || first === undefined) continue
-      log.warn(first.message, { event: 'mirror_problem', mirror, reason, subject: first.subject })
-    }
-    for (const reason of earlierKinds)
-      log.info('a problem of the mirror has ended', { event: 'mirror_problem_ended', mirror, reason })
+    const earlier = byIdentity(this.status?.problems ?? [])
+    for (const [key, { kind: reason, subject, message }] of byIdentity(problems))
+      if (!earlier.delete(key)) log.warn(message, { event: 'mirror_problem', mirror, reason, subject })
+    for (const { kind: reason, subject } of earlier.values())
+      log.info('a problem of the mirror has ended', { event: 'mirror_problem_ended', mirror, reason, subject })
   }
+}
+
+/** All stalled topics count as one problem, because an outage of the source stalls every topic. */
+function byIdentity(problems: readonly MirrorProblem[]): Map<string, MirrorProblem> {
+  return new Map(
+    problems.map(each => [each.kind === 'copy-stalled' ? each.kind : `${each.kind} ${each.subject}`, each])
+  )
 }

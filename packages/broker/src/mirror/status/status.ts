@@ -13,7 +13,7 @@ import { Monitor } from './monitor.ts'
 import { summarize } from './summary.ts'
 
 /** The status is needed most while the source is down, so it does not wait for the source's client to give up. */
-const BLOCKERS_TIMEOUT_MS = 3_000
+const BLOCKERS_TIMEOUT_MS = 6_000
 
 interface StatusContext extends MirrorContext {
   readonly copier: Copier

@@ -19,6 +19,7 @@ import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
 import { countDescriptors } from '../../net/descriptor-limit.ts'
 import { connectInstruments } from '../../observability/instruments.ts'
 import type { KafkaExporter } from '../../observability/metrics/kafka-exporter.ts'
+import { bindMirrors } from '../../observability/metrics/mirrors.ts'
 import { trafficOf } from '../../observability/metrics/traffic.ts'
 import type { EndToEndProbe } from '../../observability/probe/end-to-end-probe.ts'
 import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
@@ -60,6 +61,7 @@ export function withMonitoring(
   const health = createHealth(healthSources)
   const hasShareGroups = (): boolean => (parts()?.controller.image.protocolVersion ?? 0) >= SHARE_GROUP_VERSION
   const instruments = connectInstruments({ ...context, view, listeners, image: () => parts()?.controller.image })
+  bindMirrors(metrics, () => parts()?.mirrors.loaded?.status.sampled ?? [])
   const { clients } = instruments
   const clusterView = createClusterView({
     view,
