@@ -1,5 +1,12 @@
 // Finds and counts the records of one log that a consumer has yet to receive, for consumer lag.
-import { findUnread, type Log, type RecordCount, RecordCounts, type SearchedLog, type Unread } from '@streambus/storage-log'
+import {
+  findUnread,
+  type Log,
+  type RecordCount,
+  RecordCounts,
+  type SearchedLog,
+  type Unread
+} from '@streambus/storage-log'
 import { tryRead } from './log-dirs/disk-failure.ts'
 
 type Range = Parameters<typeof findUnread>[1]

@@ -15,7 +15,7 @@ import { Prerequisites } from './prerequisites.ts'
 import { readSourceCut, type SourceCut } from './source-cut.ts'
 
 const CUT_INTERVAL_MS = 1_000
-/** The pause after a cut is at least this multiple of its hold, so the source holds commits at most 10 % of the time. */
+/** The pause after a cut is at least this multiple of its hold, so holds take at most 10 % of the time. */
 const PAUSE_PER_HOLD = 9
 const PENDING_CUTS_MAX = 8
 /** The time without a stored cut after which the reason is reported. */
@@ -52,7 +52,7 @@ export class CutPipeline {
     if (this.#context.clock.monotonicMs() - this.#lastProgressMs < STALL_MS) return problems
     const reason = this.#stallReason ?? 'the source does not respond'
     const message = `the standby stores no new cut, so a forced failover would lose recent records: ${reason}`
-    return [...problems, { kind: 'cut_stalled', subject: '', message }]
+    return [...problems, { kind: 'cut-stalled', subject: '', message }]
   }
 
   tick(link: MirrorLink): void {
@@ -77,7 +77,7 @@ export class CutPipeline {
         clock,
         source: this.#sourceOf(link),
         topics: topics.filter(({ mirror }) => mirror.state === 'mirroring'),
-        withSchemas: link.schemaRegistry !== null,
+        withSchemas: link.schemaRegistry !== 'none',
         readGroups: () => groups.readSource(link),
         onHeld: ms => void (heldMs = ms)
       })

@@ -7,20 +7,20 @@ import type { Links } from '../link/links.ts'
 import { topicSelector } from '../link/topics.ts'
 import type { SourceCut } from './source-cut.ts'
 
-/** After this time, cuts continue without a prerequisite, so that one topic cannot cost the others their recent data. */
+/** After this time, cuts continue without a prerequisite, so that it cannot stall all topics. */
 const PREREQUISITE_WAIT_MS = 30_000
 /** No topic has this name. */
 const SCHEMAS = ''
 
 export class Prerequisites {
-  readonly #links: Links
+  readonly #links: Pick<Links, 'discover' | 'copySchemas'>
   /** When each missing prerequisite was first needed, by topic name or `SCHEMAS`. */
   #missingSinceMs: ReadonlyMap<string, number> = new Map()
   #copiedSchemasOffset = 0
   /** What the cuts lack, because it could not be copied in time. */
   problems: readonly MirrorProblem[] = []
 
-  constructor(links: Links) {
+  constructor(links: Pick<Links, 'discover' | 'copySchemas'>) {
     this.#links = links
   }
 
@@ -42,7 +42,7 @@ export class Prerequisites {
 
   async #copySchemas(link: MirrorLink, { schemasEndOffset }: SourceCut): Promise<boolean> {
     if (schemasEndOffset === this.#copiedSchemasOffset) return true
-    if ((await this.#links.synchronize(link)).some(({ kind }) => kind === 'schema_not_copied')) return false
+    if (schemasEndOffset === null || (await this.#links.copySchemas(link)).length > 0) return false
     this.#copiedSchemasOffset = schemasEndOffset
     return true
   }
@@ -65,7 +65,7 @@ function missingTopics(link: MirrorLink, topics: readonly MirroredTopic[], { sou
 function problemOf(subject: string): MirrorProblem {
   const message =
     subject === SCHEMAS
-      ? "the source's latest schemas cannot be copied, so records may lack their schemas after a failover: resolve the mirror's schema problems"
+      ? "the source's latest schemas cannot be copied, so records may lack their schemas after a failover: grant the mirror's user Describe on _schemas, and resolve the mirror's schema problems"
       : `topic ${subject} cannot be mirrored, so a failover may split its transactions: grant the mirror's user Read on it, resolve its other problems, or exclude it`
-  return { kind: 'cut_incomplete', subject, message }
+  return { kind: 'cut-incomplete', subject, message }
 }

@@ -9,6 +9,7 @@ import { STANDBY_HOLD } from '../../coordinator/transaction/commit-hold.ts'
 import type { TopicCut } from '../../rpc/mirror/cut-shapes.ts'
 import type { GroupOffsets } from '../../rpc/mirror/group-shapes.ts'
 import type { MirroredTopic } from '../context.ts'
+import { isDenied } from '../link/finding.ts'
 
 export interface SourceTopicCut {
   /** The topic's id in this cluster. */
@@ -25,8 +26,8 @@ export interface SourceCut {
   readonly topics: readonly SourceTopicCut[]
   /** All topics that the source had after the cut. */
   readonly sourceTopics: ClusterMetadata['topics']
-  /** The end offset of the source's `_schemas`; 0 if the mirror copies no schemas. */
-  readonly schemasEndOffset: number
+  /** The end offset of the source's `_schemas`; 0 if the mirror copies no schemas, and null if access is denied. */
+  readonly schemasEndOffset: number | null
 }
 
 export interface SourceCutOptions {
@@ -59,12 +60,14 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
   ])
   const atMs = clock.monotonicMs()
   let groups: readonly GroupOffsets[] = []
+  let schemasEndOffset: number | null = 0
   const requests: CutRequests<SourcePartition, PartitionOffset, null> = {
     label: 'cut',
     ...holdRequests(options),
     async readEnds(stepPartitions, step) {
       if (step === 'offsets') groups = await options.readGroups()
-      return step === 'data' || (step === 'schemas' && withSchemas) ? readOffsets(source, stepPartitions, 'end') : []
+      if (step === 'schemas' && withSchemas) schemasEndOffset = await readSchemasEnd(source, stepPartitions)
+      return step === 'data' ? readOffsets(source, stepPartitions, 'end') : []
     },
     // This saves a round trip during the hold. The caller finds new topics and partitions in `sourceTopics`.
     readMetadata: async () => ({ metadata: null, partitions }),
@@ -84,7 +87,6 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
     }
     return leaderEpochs === undefined ? [] : [{ topicId, cut, leaderEpochs }]
   })
-  const schemasEndOffset = ends.find(({ topic }) => topic.name === SCHEMAS_TOPIC)?.offset ?? 0
   return { atMs, topics, sourceTopics, schemasEndOffset }
 }
 
@@ -121,6 +123,15 @@ async function readOffsets(
     return leaderPartitions.map((partition, i) => ({ ...partition, offset: offsets[i] as number }))
   })
   return (await Promise.all(requests)).flat()
+}
+
+async function readSchemasEnd(source: WireSource, partitions: readonly SourcePartition[]): Promise<number | null> {
+  try {
+    return (await readOffsets(source, partitions, 'end'))[0]?.offset ?? 0
+  } catch (error) {
+    if (isDenied(error)) return null
+    throw error
+  }
 }
 
 /** Groups by topic id, in partition order. */

@@ -1,4 +1,4 @@
-import { apis, Errors } from '@streambus/protocol'
+import { apis, Errors, exportMetadataApi, holdCommitsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { isLoggableSetting } from '../../../src/config/describe.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
@@ -14,7 +14,8 @@ const ALL = Object.values(apis)
 const NO_ERROR = { errorCode: 0, errorMessage: null }
 const REJECTED = { errorCode: Errors.POLICY_VIOLATION.code, errorMessage: null }
 
-const keyOf = (name: string): number => ALL.find(api => api.name === name)?.key ?? -1
+const SERVED = [...ALL, exportMetadataApi, holdCommitsApi]
+const keyOf = (name: string): number => SERVED.find(api => api.name === name)?.key ?? -1
 
 function setup(principal = 'User:ann') {
   const lines: AuditFields[] = []
@@ -23,7 +24,7 @@ function setup(principal = 'User:ann') {
   const write = (event: string, outcome: string, fields: AuditFields): void =>
     void lines.push({ event, outcome, ...fields })
   const events = new AuditEvents({ write, clock, withAllowed: false, isShown: isLoggableSetting })
-  const probe = events.requests(ALL, image)
+  const probe = events.requests(SERVED, image)
   const session = { principal, host: '10.0.0.9', connectionId: 3 } as Session
   const change = (name: string, request: object, response: object): AuditFields | undefined => {
     const track = { apiKey: keyOf(name), session, clientId: 'cli', correlationId: 4 } as TrackedRequest
@@ -169,4 +170,13 @@ test('a client that is closed before authenticating is audited, unless it only d
     { event: 'authentication_failed', listener: 'L', client_host: '10.0.0.9', mechanism: 'TLS', reason: tlsError },
     { event: 'authentication_failed', mechanism: 'none', reason: 'policy: no name' }
   ])
+})
+
+test("a standby's periodic requests are aggregated, unless they export secrets", () => {
+  const { change, lines } = setup()
+  for (let count = 0; count < 3; count++) {
+    change('HoldCommits', { release: false, isPeriodic: true }, NO_ERROR)
+    change('ExportMetadata', { includeRecords: true, isPeriodic: true }, NO_ERROR)
+  }
+  expect(lines.map(({ api }) => api)).toEqual(['HoldCommits', 'ExportMetadata', 'ExportMetadata', 'ExportMetadata'])
 })
