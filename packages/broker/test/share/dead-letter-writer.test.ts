@@ -19,18 +19,27 @@ function fixture(topics: Record<string, Configs> = { 'dlq.jobs': OPT_IN }) {
     topics: { jobs: {}, ...topics } as Record<string, Configs>,
     group: { 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'errors.deadletterqueue.copy.record.enable': 'true' },
     broker: {},
+    mirrors: { links: new Map<string, object>() },
+    topicFields: {},
     rejects: (_records: readonly BatchRecord[]): DataAccessError | null => null
   }
   const batches: { topic: string; partition: number; batch: Buffer }[] = []
   const topicByName = (name: string) => {
     const configs = state.topics[name]
-    return configs && { id: `id-${name}`, partitions: [0, 1, 2], configs: new Map(Object.entries(configs)) }
+    return (
+      configs && {
+        id: `id-${name}`,
+        partitions: [0, 1, 2],
+        configs: new Map(Object.entries(configs)),
+        ...state.topicFields
+      }
+    )
   }
   const createTopics = async ([topic]: [{ name: string; configs: Map<string, string> }]) => {
     state.topics[topic.name] = Object.fromEntries(topic.configs)
     return [{ errorCode: 0 }]
   }
-  const image = { topicByName, configsOf: () => new Map(Object.entries(state.group)) }
+  const image = { topicByName, mirrors: state.mirrors, configsOf: () => new Map(Object.entries(state.group)) }
   const writer = new DeadLetterWriter({
     controller: { image, createTopics } as never,
     settings: () => ({ ...DEFAULTS, ...state.broker }),
@@ -107,6 +116,18 @@ test('a missing topic is created only if the broker allows it, with space for th
   state.broker = { 'errors.deadletterqueue.auto.create.topics.enable': true }
   expect(await write([letter(0)])).toEqual([null])
   expect(state.topics['dlq.jobs']).toEqual({ ...OPT_IN, 'cleanup.policy': 'delete', 'max.message.bytes': '5065536' })
+})
+
+test('a topic that a mirror selects is neither created nor written to before its promotion', async () => {
+  const { write, state } = fixture({})
+  state.broker = { 'errors.deadletterqueue.auto.create.topics.enable': true }
+  state.mirrors.links.set('old', { name: 'old', topics: '.*', excludedTopics: null, isPromoted: false })
+  expect(await write([letter(0)])).toEqual([expect.stringContaining('mirror old selects it')])
+  state.topics['dlq.jobs'] = OPT_IN
+  state.topicFields = { mirror: { state: 'mirroring' } }
+  expect(await write([letter(0)])).toEqual([expect.stringContaining('read-only copy: promote it')])
+  state.topicFields = { mirror: { state: 'promoted' } }
+  expect(await write([letter(0)])).toEqual([null])
 })
 
 test('batches fit max.message.bytes, compressed if need be, and a letter that cannot fails alone', async () => {

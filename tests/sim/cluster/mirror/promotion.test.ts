@@ -1,6 +1,5 @@
 import { controlMirrorApi, describeMirrorsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { rewindRecords } from '../../../../packages/broker/src/mirror/reverse/rewind.ts'
 import {
   batchOf,
   beginTransaction,
@@ -176,7 +175,12 @@ test('a local transaction survives a failover, unless a rewind has removed its m
     const { to } = await mirrorOrders(sim)
     await promote(sim)
     await (await beginTransaction(target, to, 'rewound'))()
-    const records = rewindRecords(target.image.topicByName('orders') ?? expect.unreachable(), [3])
+    const partition = target.partition(to) ?? expect.unreachable()
+    const [topicId, leaderEpoch] = [to.topic.id, partition.leaderEpoch + 1]
+    const records = [
+      { type: 'topic-rewinds', topicId, rewinds: [[{ leaderEpoch, offset: 3 }]] },
+      { ...partition, type: 'partition', topicId, leaderEpoch, partitionEpoch: partition.partitionEpoch + 1 }
+    ] as const
     await target.machine(1).running?.controller.execute(
       'change_mirror',
       () => ({ records, respond: () => null }),

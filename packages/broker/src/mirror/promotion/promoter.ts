@@ -5,6 +5,7 @@ import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queu
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import type { MirrorPart } from '../context.ts'
+import { type ControllerTask, ControllerTasks } from '../controller-tasks.ts'
 import { LateWrites } from './late-writes.ts'
 import {
   advance,
@@ -25,43 +26,27 @@ const LATE_WRITE_INTERVAL_MS = 5_000
 
 type Outcome = ApiError & { readonly blockers?: readonly MirrorProblem[] }
 
-/** A periodic task of the active controller for one mirror. */
-interface Task {
-  readonly reporter: string
-  readonly intervalMs: number
-  readonly run: (link: MirrorLink) => Promise<readonly MirrorProblem[]>
-  /** Infinity while the task runs. */
-  dueMs: number
-}
-
 export class Promoter implements MirrorPart {
   readonly #context: PromotionContext
-  /** By mirror name. */
-  readonly #tasks = new Map<string, readonly Task[]>()
+  readonly #tasks: ControllerTasks
   #isStopped = false
 
   constructor(context: PromotionContext) {
     this.#context = context
+    this.#tasks = new ControllerTasks(
+      context,
+      () => true,
+      () => this.#createTasks()
+    )
   }
 
   tick(): void {
-    const { image, clock, isActiveController, report } = this.#context
-    for (const [name, tasks] of this.#tasks) {
-      if (isActiveController() && image.mirrors.links.has(name)) continue
-      this.#tasks.delete(name)
-      for (const { reporter } of tasks) report(name, reporter, [])
-    }
-    if (!isActiveController()) return
-    for (const link of image.mirrors.links.values()) {
-      const tasks = this.#tasks.get(link.name) ?? this.#createTasks()
-      this.#tasks.set(link.name, tasks)
-      for (const task of tasks) if (task.dueMs <= clock.monotonicMs()) void this.#run(task, link)
-    }
+    this.#tasks.tick()
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#tasks.clear()
+    this.#tasks.stop()
   }
 
   /** Repeating a request is harmless: it skips promoted topics, and waits for those that are being promoted. */
@@ -130,24 +115,12 @@ export class Promoter implements MirrorPart {
     }
   }
 
-  #createTasks(): Task[] {
+  #createTasks(): ControllerTask[] {
     const lateWrites = new LateWrites(this.#context)
     return [
-      { reporter: 'promotion', intervalMs: RESUME_INTERVAL_MS, dueMs: 0, run: link => this.#resume(link) },
-      { reporter: 'late-writes', intervalMs: LATE_WRITE_INTERVAL_MS, dueMs: 0, run: link => lateWrites.check(link) }
+      { reporter: 'promotion', intervalMs: RESUME_INTERVAL_MS, run: link => this.#resume(link) },
+      { reporter: 'late-writes', intervalMs: LATE_WRITE_INTERVAL_MS, run: link => lateWrites.check(link) }
     ]
-  }
-
-  async #run(task: Task, link: MirrorLink): Promise<void> {
-    const { clock, report, log } = this.#context
-    task.dueMs = Number.POSITIVE_INFINITY
-    try {
-      const problems = await task.run(link)
-      if (this.#tasks.get(link.name)?.includes(task) === true) report(link.name, task.reporter, problems)
-    } catch (error) {
-      if (!this.#isStopped) log.error('a promotion task has failed', { mirror: link.name, error: error as Error })
-    }
-    task.dueMs = clock.monotonicMs() + task.intervalMs
   }
 
   async #resume({ name }: MirrorLink): Promise<readonly MirrorProblem[]> {
