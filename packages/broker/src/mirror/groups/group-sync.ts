@@ -15,7 +15,7 @@ const CUT_INTERVAL_MS = 1_000
 /** Shorter failures, such as a failover, need no operator. */
 const REPORTED_FAILURE_MS = 30_000
 /** How long a move is remembered although this cluster does not have the group. */
-const UNUSED_MOVE_MS = 600_000
+const UNUSED_MOVE_MS = 120_000
 
 interface Task {
   readonly intervalMs: number
@@ -121,7 +121,7 @@ export class GroupSync {
   /** Completes the record of a move that was forced without the source, and forgets the moves of deleted groups. */
   async #updateMoves({ link, groups }: Snapshot): Promise<void> {
     const { image, clock, coordinators } = this.#context
-    const sums = new Map(groups.map(group => [group.groupId, offsetSum(group)]))
+    const sums = new Map(groups.map(group => [group.groupId, offsetSum(image, link.name, group)]))
     const changes = new Map<string, MovedGroup | null>()
     for (const [groupId, moved] of image.mirrors.movedGroups.get(link.name) ?? []) {
       const shard = coordinators.groups.runtime.shardOf(groupId)
@@ -141,8 +141,10 @@ export class GroupSync {
   #conflict(link: MirrorLink, group: SourceGroup): MirrorProblem[] {
     const { groupId } = group
     if (!this.#readsMirror(link, group) || !this.#runsHere(link, groupId)) return []
-    const moved = this.#context.image.mirrors.movedGroups.get(link.name)?.get(groupId)
-    const isUnchanged = moved !== undefined && offsetSum(group) <= (moved.sourceOffsetSum ?? Number.POSITIVE_INFINITY)
+    const { image } = this.#context
+    const moved = image.mirrors.movedGroups.get(link.name)?.get(groupId)
+    const isUnchanged =
+      moved !== undefined && offsetSum(image, link.name, group) <= (moved.sourceOffsetSum ?? Number.POSITIVE_INFINITY)
     if (isUnchanged && group.state !== 'active') return []
     const message =
       `group ${groupId} is used in both clusters, and its offsets at the source are not imported. To keep the ` +

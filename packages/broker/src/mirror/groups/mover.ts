@@ -75,7 +75,7 @@ export class Mover {
     groupId: string,
     cause: GroupUse['kind'] | 'move' | 'force-move'
   ): Promise<string | null> {
-    const { clock, log, coordinators } = this.#context
+    const { clock, log, image, coordinators } = this.#context
     const shard = coordinators.groups.runtime.shardOf(groupId)
     const isShareGroup = cause === 'share' || shard?.find(groupId)?.type === 'share'
     const record = moveRecorder(this.#context, link)
@@ -85,7 +85,7 @@ export class Mover {
     )
     const { reason, group } = (await waitAtMost(clock, SOURCE_TIMEOUT_MS, importing)) ?? unknown('the read timed out')
     if (cause === 'fetch' || (reason !== null && cause !== 'force-move')) return reason
-    const sourceOffsetSum = group === undefined ? null : offsetSum(group)
+    const sourceOffsetSum = group === undefined ? null : offsetSum(image, link.name, group)
     const error = await record(new Map([[groupId, { movedMs: clock.wallMs(), sourceOffsetSum }]]))
     if (error !== null) return error
     this.#waits.delete(groupId)

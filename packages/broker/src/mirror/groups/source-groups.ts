@@ -8,9 +8,10 @@ import {
   MissingBrokers,
   type PartitionOffset
 } from '@streambus/client'
-import { describeShareGroupOffsetsApi, Errors, offsetFetchApi } from '@streambus/protocol'
+import { Errors, offsetFetchApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import type { TopicImage } from '../../metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import { startOffsets } from './share-offsets.ts'
 
 /** The first version of OffsetFetch with `requireStable`, and the last one for a single group. */
 const STABLE_VERSION = 7
@@ -56,8 +57,10 @@ export async function readGroups(source: ClusterClient, query: SourceQuery): Pro
   })
 }
 
-export function offsetSum({ offsets }: SourceGroup): number {
-  return offsets.reduce((sum, { offset }) => sum + offset, 0)
+/** Counts only the mirror's topics, so the sum also rises if the mirror gains a topic in which the group has offsets. */
+export function offsetSum(image: MetadataImage, link: string, { offsets }: SourceGroup): number {
+  const mirrored = offsets.filter(({ topic }) => image.topicByName(topic)?.mirror?.link === link)
+  return mirrored.reduce((sum, { offset }) => sum + offset, 0)
 }
 
 function idsOf(groups: readonly { readonly groupId: string }[]): string[] {
@@ -99,30 +102,5 @@ function withPendingOffsets(
       return partitions.some(({ errorCode }) => errorCode === Errors.UNSTABLE_OFFSET_COMMIT.code) ? [groupId] : []
     })
     return (await Promise.all(results)).flat()
-  })
-}
-
-/** Unlike `fetchShareOffsets`, rejects if the start offset of a partition is unknown. */
-function startOffsets(
-  source: ClusterClient,
-  groupIds: readonly string[]
-): Promise<Pick<SourceGroup, 'groupId' | 'offsets'>[]> {
-  const absentCodes: readonly number[] = [Errors.GROUP_ID_NOT_FOUND.code, Errors.UNSUPPORTED_VERSION.code]
-  return fromCoordinators(source, groupIds, async (connection, { keys }) => {
-    if (connection.versionOf(describeShareGroupOffsetsApi) === null)
-      return keys.map(groupId => ({ groupId, offsets: [] }))
-    const request = { groups: keys.map(groupId => ({ groupId, topics: null })) }
-    // Version 0 does not compute the lag, which needs the partition leaders.
-    const { groups } = await connection.send(describeShareGroupOffsetsApi, request, { version: 0 })
-    return groups.map(({ groupId, topics, ...result }) => {
-      if (!absentCodes.includes(result.errorCode)) check(`share group ${groupId}`, result)
-      const offsets = topics.flatMap(({ topicName: topic, partitions }) =>
-        partitions.flatMap(each => {
-          check(`share group ${groupId}, topic ${topic}`, each)
-          return each.startOffset < 0 ? [] : [{ topic, partition: each.partitionIndex, offset: each.startOffset }]
-        })
-      )
-      return { groupId, offsets }
-    })
   })
 }

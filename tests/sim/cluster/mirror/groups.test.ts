@@ -1,0 +1,382 @@
+import { alterConfigs, ConfigResourceType } from '@streambus/admin'
+import { assert } from '@streambus/base'
+import {
+  alterShareOffsets,
+  commitOffsets,
+  coordinatorOf,
+  deleteTopic,
+  fetchCommitted,
+  fetchShareOffsets,
+  findCoordinator,
+  TransactionalProducer
+} from '@streambus/client'
+import {
+  type ApiSchema,
+  consumerGroupHeartbeatApi,
+  controlMirrorApi,
+  deleteGroupsApi,
+  describeMirrorsApi,
+  type Input,
+  joinGroupApi,
+  leaveGroupApi,
+  moveMirrorGroupApi,
+  offsetFetchApi,
+  promoteMirrorApi,
+  shareGroupHeartbeatApi
+} from '@streambus/protocol'
+import type { ClusterClient } from '@streambus/wire-client'
+import { expect, test } from 'vitest'
+import { type GroupsContext, Importer } from '../../../../packages/broker/src/mirror/groups/importer.ts'
+import { errorName } from '../../../safety/session.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { withSimMirror } from './scripted.ts'
+import type { SimMirror } from './sim-mirror.ts'
+
+const WAIT = 'COORDINATOR_LOAD_IN_PROGRESS'
+/** Longer than the interval of the periodic import. */
+const IMPORT_MS = 7_000
+const name = 'main'
+type Protocol = 'classic' | 'consumer' | 'share'
+
+/** A group with at most one member, in one of the two clusters. */
+class Group {
+  readonly #cluster: SimCluster
+  readonly #groupId: string
+  readonly #protocol: Protocol
+  readonly client: ClusterClient
+  #memberId = 'member'
+
+  constructor(cluster: SimCluster, protocol: Protocol = 'consumer', groupId = 'app') {
+    this.#cluster = cluster
+    this.#groupId = groupId
+    this.#protocol = protocol
+    this.client = cluster.session().client
+  }
+
+  get hasMoved(): boolean {
+    return this.#cluster.image.mirrors.movedGroups.get(name)?.has(this.#groupId) === true
+  }
+
+  async join(topic = 'orders'): Promise<string> {
+    if (this.#protocol !== 'classic') return this.#heartbeat(0, [topic])
+    const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
+    const request = {
+      groupId: this.#groupId,
+      memberId: '',
+      sessionTimeoutMs: 300_000,
+      protocolType: 'consumer',
+      protocols
+    }
+    const { errorCode, memberId } = await this.send(joinGroupApi, request, 3)
+    this.#memberId = memberId
+    return errorName(errorCode)
+  }
+
+  /** Retries as a client does. Resolves with the last error. */
+  async joinWithin(seconds: number): Promise<string> {
+    const error = await this.join()
+    if (error !== WAIT || seconds === 0) return error
+    await this.#cluster.sleep(1_000)
+    return this.joinWithin(seconds - 1)
+  }
+
+  async leave(): Promise<void> {
+    if (this.#protocol !== 'classic') await this.#heartbeat(-1, null)
+    else await this.send(leaveGroupApi, { groupId: this.#groupId, members: [{ memberId: this.#memberId }] })
+  }
+
+  async commit(offset: number, topic = 'orders'): Promise<void> {
+    const write = this.#protocol === 'share' ? alterShareOffsets : commitOffsets
+    expect(await write(this.client, this.#groupId, [{ topic, partition: 0, offset, metadata: 'note' }])).toEqual([])
+  }
+
+  /** Reads the offset as an admin tool does. */
+  async offset(): Promise<number | null | undefined> {
+    if (this.#protocol === 'share') return (await fetchShareOffsets(this.client, [this.#groupId]))[0]?.startOffset
+    return (await fetchCommitted(this.client, [this.#groupId]))[0]?.offsets[0]?.offset
+  }
+
+  /** Reads the offset as a consumer does. */
+  async fetch(): Promise<unknown> {
+    const request = { groupId: this.#groupId, topics: [{ name: 'orders', partitionIndexes: [0] }], groups: [] }
+    const { errorCode, topics } = await this.send(offsetFetchApi, request, 7)
+    return errorCode === 0 ? topics[0]?.partitions[0] : errorName(errorCode)
+  }
+
+  /** Resolves with the error message, if any. */
+  async move(isForced = false): Promise<string> {
+    return (await this.#cluster.send(moveMirrorGroupApi, { name, groupId: this.#groupId, isForced })).errorMessage ?? ''
+  }
+
+  async send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>, version?: number): Promise<Res> {
+    // Waits until the coordinator has loaded.
+    await this.offset()
+    return (await coordinatorOf(this.client, this.#groupId)).send(api, body, {
+      timeoutMs: 30_000,
+      ...(version && { version })
+    })
+  }
+
+  async #heartbeat(memberEpoch: number, subscribedTopicNames: string[] | null): Promise<string> {
+    const request = { groupId: this.#groupId, memberId: this.#memberId, memberEpoch, subscribedTopicNames }
+    const { errorCode } = await (this.#protocol === 'share'
+      ? this.send(shareGroupHeartbeatApi, request)
+      : this.send(consumerGroupHeartbeatApi, { ...request, rebalanceTimeoutMs: 60_000, topicPartitions: [] }))
+    return errorName(errorCode)
+  }
+}
+
+interface Scene {
+  readonly sim: SimMirror
+  readonly atSource: Group
+  readonly atTarget: Group
+  /** Appends ten records to `orders` at the source. */
+  readonly produce: () => Promise<unknown>
+  readonly problems: () => Promise<string[]>
+}
+
+interface SceneOptions {
+  readonly protocol?: Protocol
+  readonly brokers?: number
+  readonly mirror?: Parameters<SimMirror['createMirror']>[0]
+  readonly prepare?: (sim: SimMirror) => Promise<void>
+}
+
+/** Mirrors `orders` with ten records, in which the source's group `app` has committed offset 2. */
+function withGroup(
+  { protocol, brokers = 1, mirror, prepare }: SceneOptions,
+  script: (scene: Scene) => Promise<void>
+): Promise<void> {
+  return withSimMirror({ source: { brokers: 1 }, target: { brokers } }, async sim => {
+    const topic = await sim.source.admin.createTopic({ name: 'orders', assignment: [[1]] })
+    const produce = (): Promise<number> =>
+      sim.source.produce(
+        { topic, index: 0 },
+        Array.from({ length: 10 }, () => 'x')
+      )
+    const [atSource, atTarget] = [new Group(sim.source, protocol), new Group(sim.target, protocol)]
+    await produce()
+    await atSource.commit(2)
+    await prepare?.(sim)
+    await sim.createMirror(mirror)
+    await sim.caughtUp('orders')
+    await sim.target.sleep(IMPORT_MS)
+    const problems = async (): Promise<string[]> => {
+      await sim.target.sleep(IMPORT_MS)
+      const { mirrors } = await sim.target.send(describeMirrorsApi, { name })
+      return mirrors.flatMap(each => each.problems.map(({ kind }) => kind)).filter(kind => kind.startsWith('group'))
+    }
+    await script({ sim, atSource, atTarget, produce, problems })
+  })
+}
+
+test.each(['classic', 'consumer', 'share'] as const)(
+  'a %s group joins after it has left the source, at its last offset',
+  protocol =>
+    withGroup({ protocol, brokers: 3 }, async ({ atSource, atTarget }) => {
+      expect(await atTarget.offset()).toBe(2)
+      expect(await atSource.join()).toBe('NONE')
+      expect(await atTarget.join()).toBe(WAIT)
+      expect(await atTarget.move()).toMatch('it has members at the source')
+      await atSource.leave()
+      await atSource.commit(7)
+      expect(atTarget.hasMoved).toBe(false)
+      expect(await atTarget.joinWithin(1)).toBe('NONE')
+      expect([await atTarget.offset(), atTarget.hasMoved]).toEqual([7, true])
+    })
+)
+
+test('OffsetFetch returns only final offsets, and does not move the group', () =>
+  withGroup({}, async ({ atSource, atTarget }) => {
+    await atSource.commit(5)
+    expect(await atTarget.fetch()).toMatchObject({ committedOffset: 5, committedLeaderEpoch: -1, metadata: 'note' })
+    await atSource.join()
+    expect([await atTarget.fetch(), await atTarget.offset(), atTarget.hasMoved]).toEqual([WAIT, 5, false])
+  }))
+
+test('a restart does not rewind a moved group, and a later commit at the source is a problem', () =>
+  withGroup({ brokers: 5 }, async ({ sim: { target }, atSource, atTarget, problems }) => {
+    await atTarget.commit(9)
+    await target.stop('kill', ...target.ids)
+    target.start(...target.ids)
+    await target.healed()
+    expect(await problems()).toEqual([])
+    await atSource.commit(3)
+    expect(await problems()).toEqual(['group-conflict'])
+    expect(await atTarget.move()).toBe('')
+    expect([await problems(), await atTarget.offset()]).toEqual([[], 9])
+  }))
+
+test('a mirror that is deleted and created again does not rewind a moved group', () =>
+  withGroup({}, async ({ sim, atTarget, problems }) => {
+    await atTarget.commit(9)
+    await sim.target.send(controlMirrorApi, { name, action: 'delete', topics: null })
+    await sim.createMirror()
+    expect([await problems(), await atTarget.offset()]).toEqual([[], 9])
+  }))
+
+test('a group waits for the records below its offset, also across a coordinator failover', () =>
+  withGroup({ brokers: 3 }, async ({ sim: { target }, atSource, atTarget, produce }) => {
+    await target.send(controlMirrorApi, { name, action: 'pause', topics: null })
+    await target.sleep(1_000)
+    await produce()
+    await atSource.commit(15)
+    expect([await atTarget.join(), await atTarget.offset()]).toEqual([WAIT, 2])
+    await target.stop('kill', await findCoordinator(atTarget.client, 'app'))
+    expect(await atTarget.move()).toMatch('has not reached its offset 15')
+    await target.send(controlMirrorApi, { name, action: 'resume', topics: null })
+    expect([await atTarget.joinWithin(10), await atTarget.offset()]).toEqual(['NONE', 15])
+  }))
+
+test('a group that is always ahead of the copy gets its earlier offsets', () =>
+  withGroup({}, async ({ sim, atSource, atTarget, produce }) => {
+    await atSource.commit(15)
+    await sim.target.sleep(IMPORT_MS)
+    await atSource.commit(25)
+    await produce()
+    await sim.target.sleep(IMPORT_MS)
+    expect(await atTarget.offset()).toBe(15)
+  }))
+
+test.each(['app', 'new'])('group %s waits for an open transaction that has its offsets', groupId =>
+  withGroup({}, async ({ sim, atSource }) => {
+    const group = new Group(sim.target, 'consumer', groupId)
+    const producer = await TransactionalProducer.open(atSource.client, 'copier')
+    await producer.sendOffsets(groupId, [{ topic: 'orders', partition: 0, offset: 8 }])
+    expect(await group.move()).toMatch('an open transaction')
+    await producer.commit()
+    expect([await group.joinWithin(2), await group.offset()]).toEqual(['NONE', 8])
+  })
+)
+
+test('a slow read of the source overwrites neither a later import nor a moved group', () =>
+  withGroup({}, async ({ sim: { target }, atSource, atTarget }) => {
+    const { running } = target.machine(1)
+    const link = target.image.mirrors.links.get(name)
+    assert(running !== null && link !== undefined, 'the mirror runs')
+    const context = {
+      ...running,
+      ...running.mirrors.loaded,
+      image: running.controller.image,
+      source: () => atSource.client
+    }
+    const importer = new Importer(context as unknown as GroupsContext)
+    const readAfter = async (offset: number): Promise<() => Promise<unknown>> => {
+      await atSource.commit(offset)
+      const snapshot = await importer.read(link, { includes: () => true, known: [] })
+      return () => Promise.all(snapshot.groups.map(group => importer.import(snapshot, group)))
+    }
+    const [importOlder, importNewer] = [await readAfter(3), await readAfter(4)]
+    await importNewer()
+    await importOlder()
+    expect(await atTarget.offset()).toBe(4)
+    await atTarget.commit(9)
+    await importNewer()
+    expect(await atTarget.offset()).toBe(9)
+  }))
+
+test('an offset of a re-created topic is not imported', () =>
+  withGroup({}, async ({ sim: { source, target }, atSource, atTarget }) => {
+    await target.send(controlMirrorApi, { name, action: 'pause', topics: null })
+    await deleteTopic(atSource.client, 'orders')
+    await source.admin.createTopic({ name: 'orders', assignment: [[1]] })
+    await atSource.commit(0)
+    expect([await atTarget.join(), await atTarget.offset()]).toEqual([WAIT, 2])
+  }))
+
+test('a group waits for a selected topic that the mirror has not created yet', () =>
+  withGroup({}, async ({ sim: { source, target }, atSource, atTarget }) => {
+    await target.send(controlMirrorApi, { name, action: 'pause', topics: null })
+    await source.admin.createTopic({ name: 'returns', assignment: [[1]] })
+    await atSource.commit(0, 'returns')
+    expect(await atTarget.move()).toMatch('topic returns is not mirrored yet')
+  }))
+
+test.each(['classic', 'consumer', 'share'] as const)('a %s group that the source lacks moves at once', protocol =>
+  withGroup({}, async ({ sim }) => {
+    const group = new Group(sim.target, protocol, 'new')
+    expect([await group.join(), group.hasMoved]).toEqual(['NONE', true])
+  })
+)
+
+test('an unreachable source blocks only selected groups of mirrored topics, until their move is forced', () =>
+  withGroup({ mirror: { groups: 'app|new' } }, async ({ sim, atTarget, problems }) => {
+    await sim.target.admin.createTopic({ name: 'local', assignment: [[1]] })
+    sim.cutLink()
+    const unselected = new Group(sim.target, 'consumer', 'other')
+    expect([await unselected.join(), await new Group(sim.target, 'consumer', 'new').join('local')]).toEqual([
+      'NONE',
+      'NONE'
+    ])
+    expect(await unselected.move()).toMatch('does not select')
+    expect(await atTarget.joinWithin(60)).toBe(WAIT)
+    expect((await problems()).toSorted()).toEqual(['group-waiting', 'groups-unknown'])
+    expect([await atTarget.move(true), await atTarget.join(), await atTarget.offset()]).toEqual(['', 'NONE', 2])
+    sim.restoreLink()
+    await sim.target.sleep(40_000)
+    expect(await problems()).toEqual([])
+  }))
+
+async function runAtTarget({ target }: SimMirror): Promise<void> {
+  const group = new Group(target)
+  await group.join()
+  await group.leave()
+}
+
+test('a group that ran here before is neither blocked nor overwritten, and the conflict is reported', () =>
+  withGroup({ prepare: runAtTarget }, async ({ atSource, atTarget, problems }) => {
+    await atSource.join()
+    expect([await problems(), await atTarget.join(), await atTarget.offset()]).toEqual([
+      ['group-conflict'],
+      'NONE',
+      undefined
+    ])
+  }))
+
+test('group settings follow the source until the group moves', () =>
+  withGroup({ protocol: 'share' }, async ({ sim: { target }, atSource, atTarget }) => {
+    const setting = 'share.isolation.level'
+    const copyOf = async (value: string | null): Promise<string | undefined> => {
+      await alterConfigs(
+        atSource.client,
+        { type: ConfigResourceType.group, name: 'app', changes: [{ name: setting, value }] },
+        false
+      )
+      await target.sleep(IMPORT_MS)
+      return target.image.configsOf('group', 'app').get(setting)
+    }
+    expect([await copyOf('read_committed'), await copyOf(null)]).toEqual(['read_committed', undefined])
+    await atTarget.join()
+    expect(await copyOf('read_committed')).toBeUndefined()
+  }))
+
+test.each([false, true])('a promotion needs idle groups, and imports their last offsets (standby: %s)', isStandby =>
+  withGroup({ brokers: 3, mirror: { isStandby } }, async ({ sim, atSource, atTarget }) => {
+    const promote = async (): Promise<string[]> =>
+      (await sim.target.send(promoteMirrorApi, { name, topics: null })).blockers.map(({ kind }) => kind)
+    await atSource.join()
+    expect(await promote()).toEqual(['group-active'])
+    await atSource.leave()
+    await atSource.commit(6)
+    expect(await promote()).toEqual([])
+    sim.cutLink()
+    expect([await atTarget.join(), await atTarget.offset()]).toEqual(['NONE', 6])
+  })
+)
+
+test('after a forced failover, a group starts at the cut, even if it once ran on the standby', () =>
+  withGroup({ prepare: runAtTarget, mirror: { isStandby: true } }, async ({ sim, atSource, atTarget }) => {
+    sim.cutLink()
+    await atSource.commit(6)
+    expect(await atTarget.join()).toBe(WAIT)
+    await sim.target.send(promoteMirrorApi, { name, topics: null, isForced: true })
+    expect([await atTarget.joinWithin(5), await atTarget.offset()]).toEqual(['NONE', 2])
+  }))
+
+test('a standby follows a moved group again after it is deleted there', () =>
+  withGroup({ mirror: { isStandby: true } }, async ({ sim, atTarget }) => {
+    await atTarget.commit(9)
+    await atTarget.send(deleteGroupsApi, { groupsNames: ['app'] })
+    await sim.target.sleep(120_000 + IMPORT_MS)
+    expect([atTarget.hasMoved, await atTarget.offset()]).toEqual([false, 2])
+  }))
