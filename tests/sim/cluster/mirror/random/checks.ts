@@ -1,6 +1,6 @@
 // Reads both clusters as clients do, and compares them with the model and with each other.
 import { EARLIEST, fetchCommitted, fetchPartition, listOffsets } from '@streambus/client'
-import { readLastOffset, readRecords, walkBatches } from '@streambus/protocol/records'
+import { isControl, readLastOffset, readProducerId, readRecords, walkBatches } from '@streambus/protocol/records'
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
 import { type ReplicaView, readReplica } from '../../../../safety/read-replica.ts'
 import { labelOf, retrying } from '../../../../safety/session.ts'
@@ -33,14 +33,31 @@ async function readChecked(
   const replica = `broker ${id} of the ${cluster === model.sim.source ? 'source' : 'target'}`
   try {
     const view = await readReplica(await client.node(id), partition)
+    cluster.trace.add(`n${id} serves ${labelOf(ledger)} from ${view.startOffset} until ${view.endOffset}`)
+    // The model learns of a forced promotion, which aborts transactions, only when all topics are promoted.
+    const isPromoted = cluster.image.topicById(partition.topic.id)?.mirror?.state === 'promoted'
+    if (isPromoted && cluster === model.secondary) return view
     ledger.checkView(view, replica)
     if (cluster === model.secondary && !ledger.isUnchecked && !ledger.isAbandoned)
       for (const record of view.records) model.served.add(ledger.checkRecord(record, replica))
     return view
   } catch (error) {
+    if (error instanceof Violation) await traceLogs(model, ledger)
     if (error instanceof Violation || error instanceof TypeError) throw error
     client.forget()
     return null
+  }
+}
+
+/** Adds the batch headers of both clusters' leaders to the trace, to explain a violation. */
+async function traceLogs({ sim }: Model, { topic: { name: topic }, index: partition }: PartitionLedger): Promise<void> {
+  for (const cluster of [sim.source, sim.target]) {
+    const lines: string[] = []
+    await forEachBatch(cluster.session(), topic, partition, batch => {
+      const marker = isControl(batch, 0) ? ` ${['abort', 'commit'][readRecords(batch)[0]?.key?.[3] ?? -1]}` : ''
+      lines.push(`..${readLastOffset(batch, 0)} p${readProducerId(batch, 0).toString(16)}${marker}`)
+    }).catch((error: Error) => lines.push(error.message))
+    cluster.trace.add(`the batches of ${topic}-${partition}: ${lines.join(', ')}`)
   }
 }
 
@@ -95,27 +112,31 @@ export async function differenceOf(
   return wanted === copied ? null : `${CHANGED_SETTING} of ${topic.name} is ${wanted}, and ${copied} in its copy`
 }
 
-async function readAll(
-  { client }: ClientProcess,
-  { topic: { name }, index }: PartitionLedger
-): Promise<Map<number, string>> {
+async function readAll(session: ClientProcess, { topic, index }: PartitionLedger): Promise<Map<number, string>> {
   const records = new Map<number, string>()
+  await forEachBatch(session, topic.name, index, batch => {
+    for (const { offset, timestamp, key, value, headers } of readRecords(batch)) {
+      const fields = [key, value, ...headers.flatMap(header => [header.key, header.value])]
+      records.set(offset, JSON.stringify([timestamp, ...fields.map(field => field?.toString())]))
+    }
+  })
+  return records
+}
+
+async function forEachBatch(
+  { client }: ClientProcess,
+  topic: string,
+  partition: number,
+  visit: (batch: Buffer) => void
+): Promise<void> {
   client.forget()
-  let offset = (await listOffsets(client, name, { partitions: [index], timestampMs: EARLIEST })).get(index) ?? 0
-  for (;;) {
-    const { records: bytes } = await fetchPartition(client, {
-      topic: name,
-      partition: index,
-      offset,
-      isCommitted: false
-    })
-    if (bytes === null || bytes.length === 0) return records
-    walkBatches(bytes, position => {
-      for (const { offset: at, timestamp, key, value, headers } of readRecords(bytes.subarray(position))) {
-        const fields = [key, value, ...headers.flatMap(header => [header.key, header.value])]
-        records.set(at, JSON.stringify([timestamp, ...fields.map(field => field?.toString())]))
-      }
-      offset = readLastOffset(bytes, position) + 1
+  const starts = await listOffsets(client, topic, { partitions: [partition], timestampMs: EARLIEST })
+  for (let offset = starts.get(partition) ?? 0; ; ) {
+    const { records } = await fetchPartition(client, { topic, partition, offset })
+    if (records === null || records.length === 0) return
+    walkBatches(records, position => {
+      visit(records.subarray(position))
+      offset = readLastOffset(records, position) + 1
     })
   }
 }
