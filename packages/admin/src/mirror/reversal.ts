@@ -9,9 +9,11 @@ import {
 } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, isRetriable, sleep } from '@streambus/wire-client'
 import type { MirrorDefinition, MirrorProblem } from '../requests/mirror-status.ts'
-import { controlMirror } from './requests.ts'
+import { controlMirror, describeMirror } from './requests.ts'
 
 const POLL_MS = 100
+/** Long enough for the copy to resume after a leader change. */
+const CHECK_WAIT_MS = 3_000
 /** The blockers of a promotion that end by themselves once the primary rejects writes. */
 const TRANSIENT_BLOCKERS: ReadonlySet<string> = new Set([
   'source-active',
@@ -51,10 +53,15 @@ export async function checkSwitch(reversal: Reversal): Promise<void> {
     throw rejection(name, `topics were promoted without a switch: ${remedy}`)
   }
   await previewRejoin(reversal)
-  const response = await standby.sendToAny(promoteMirrorApi, { name, topics: null, validateOnly: true })
-  check(`mirror ${name}`, response)
-  const blockers = response.blockers.filter(({ kind }) => !TRANSIENT_BLOCKERS.has(kind))
-  if (blockers.length > 0) throw rejection(name, `the switch is blocked: ${blockers.map(textOf).join('; ')}`)
+  await repeat({ ...reversal, waitMs: CHECK_WAIT_MS }, async () => {
+    const response = await standby.sendToAny(promoteMirrorApi, { name, topics: null, validateOnly: true })
+    check(`mirror ${name}`, response)
+    const blockers = response.blockers.filter(({ kind }) => !TRANSIENT_BLOCKERS.has(kind))
+    return { waitsFor: blockers.length === 0 ? null : `the switch is blocked: ${blockers.map(textOf).join('; ')}` }
+  })
+  const { lagMs } = await describeMirror(standby, name)
+  if (lagMs !== null && lagMs > Math.max(reversal.waitMs, CHECK_WAIT_MS))
+    throw rejection(name, `the standby is ${lagMs} ms behind: wait until it has caught up, or raise --wait`)
 }
 
 /** Demotes the primary, promotes the standby, and starts the reverse mirror. Cancels itself if the promotion fails. */

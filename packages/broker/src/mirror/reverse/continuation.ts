@@ -30,7 +30,7 @@ export async function compare(context: MirrorContext, topic: TopicImage, standby
   if (standby.sourceTopicId !== topic.id) return differs("the new primary's topic is not a copy of it")
   if (standby.partitions.length !== topic.partitions.length) return differs('it has partitions that were not copied')
   const request = { topic: topic.name, partitions: [...topic.partitions.keys()], timestamp: null }
-  const offsets = await context.data.offsets(request)
+  const offsets = await context.data.reader.offsets(request)
   const mismatches = standby.partitions.map(async ({ endOffset, sourceEpoch }, index) => {
     const { logStartOffset, highWatermark } = unwrap(offsets[index])
     if (highWatermark < endOffset) return `partition ${index} has lost records that were copied`

@@ -40,7 +40,7 @@ export async function epochBefore(
   offset: number
 ): Promise<number> {
   if (offset === 0) return -1
-  const { batches } = await data.read({ topic, partition, fromOffset: offset - 1, isReadCommitted: false })
+  const { batches } = await data.reader.read({ topic, partition, fromOffset: offset - 1, isReadCommitted: false })
   const header = Buffer.from(batches.subarray(0, HEADER_BYTES))
   return header.length > 0 && readBaseOffset(header, 0) < offset ? header.readInt32BE(LEADER_EPOCH_AT) : -1
 }
