@@ -23,6 +23,7 @@ import { importedProducerId, prepareImport } from './imported-batches.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
 import { type LargeBatchValidator, RECOMPRESSED_BYTES_MAX, validateLargeBatch } from './large-batches/validate.ts'
 import type { Isolation, Replica } from './replica.ts'
+import { restoreMarkerIds } from './returning-markers.ts'
 
 /** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
 const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024
@@ -344,6 +345,7 @@ export class Leadership {
     const { log, settings } = this.replica
     const newBatches = prepareImport(batches, log.logEndOffset, this.epoch)
     if (newBatches.length === 0) return
+    restoreMarkerIds(newBatches, log)
     try {
       this.replica.appendAsFollower(newBatches, this.epoch)
     } finally {

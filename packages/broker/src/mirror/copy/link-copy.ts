@@ -85,7 +85,9 @@ export class LinkCopy {
         return [id, response as readonly PartitionProgress[] | null] as const
       })
     )
-    this.#otherProgress = new Map(responses)
+    const isMirroring = ({ topicId }: PartitionProgress): boolean =>
+      this.#context.image.topicById(topicId)?.mirror?.state === 'mirroring'
+    this.#otherProgress = new Map(responses.map(([id, all]) => [id, all?.length ? all.filter(isMirroring) : null]))
     return responses.flatMap(([, partitions]) => partitions ?? [])
   }
 

@@ -192,7 +192,10 @@ export class PartitionCopy {
     const { log, directory } = this.replica
     const nowMs = this.#context.clock.wallMs()
     try {
-      if (skippedEnd(bytes, fetchOffset) > log.logEndOffset) this.leader.endImportedTransactions([], nowMs)
+      if (skippedEnd(bytes, fetchOffset) > log.logEndOffset) {
+        this.leader.endImportedTransactions([], nowMs)
+        log.requestSync()
+      }
       this.leader.appendImported(bytes)
     } catch (error) {
       if (error instanceof AppendError && isDiskFull(error.cause)) directory.writeFailed()

@@ -17,8 +17,8 @@ export class CopyThrottle {
   }
 
   /**
-   * The brokers that are behind get equal shares of what the others leave unused. `otherBrokers` has the partitions of
-   * each, or null if they are unknown.
+   * The brokers that are behind get equal shares of what the others leave unused. `otherBrokers` has the partitions that
+   * each one copies, or null if they are unknown.
    */
   update(limit: number | null, otherBrokers: readonly (readonly PartitionProgress[] | null)[]): void {
     const currentBrokers = otherBrokers.filter(partitions => partitions !== null && !partitions.some(isBehind))
@@ -40,6 +40,6 @@ export class CopyThrottle {
   }
 }
 
-function isBehind({ sourceEndOffset, logEndOffset }: PartitionProgress): boolean {
-  return sourceEndOffset !== null && sourceEndOffset > logEndOffset
+function isBehind({ sourceEndOffset, logEndOffset, problem }: PartitionProgress): boolean {
+  return sourceEndOffset === null ? problem === null : sourceEndOffset > logEndOffset
 }
