@@ -19,7 +19,7 @@ export const RECORD_SETTINGS: readonly TopicSettingName[] = [
 export const TIERING_SETTING = /^(remote|local)\./
 const OPERATIONAL_SETTING = /^(min\.insync|unclean|flush|(leader|follower)\.replication|streambus\.(backup|deletion))\./
 
-/** Whether the setting follows the source. The others describe how one cluster stores the topic, and are copied once. */
+/** Whether the setting follows the source. The others describe how a cluster stores the topic, and are copied once. */
 export function followsSource(name: string): boolean {
   return !TIERING_SETTING.test(name) && !OPERATIONAL_SETTING.test(name)
 }

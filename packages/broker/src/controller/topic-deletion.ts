@@ -80,8 +80,8 @@ export function deletionRecords(
   retention: Retention | null
 ): MetadataRecord[] {
   const removal = { type: 'topic-removed', topicId: topic.id } as const
-  if (retention === null || INTERNAL_TOPICS.has(topic.name)) return [removal]
-  const records: MetadataRecord[] = [{ ...removal, retention }]
+  if (retention === null || INTERNAL_TOPICS.has(topic.name)) return [removal, ...releaseRecords(image, topic)]
+  const records: MetadataRecord[] = [{ ...removal, retention }, ...releaseRecords(image, topic)]
   let excess = image.retained.partitionCount + topic.partitions.length - RETAINED_PARTITIONS_MAX
   for (const { topic: oldest } of image.retained.all()) {
     if (excess <= 0) break
@@ -89,6 +89,14 @@ export function deletionRecords(
     excess -= oldest.partitions.length
   }
   return records
+}
+
+/** Keeps a mirror that still copies other topics from replacing a promoted topic with the source's outdated one. */
+function releaseRecords({ mirrors }: MetadataImage, { name, mirror }: TopicImage): MetadataRecord[] {
+  const link = mirror?.state === 'promoted' ? mirrors.links.get(mirror.link) : undefined
+  if (link === undefined || link.isPromoted) return []
+  const releasedTopics = [...new Set(link.releasedTopics).add(name)]
+  return [{ type: 'mirror-link', name: link.name, link: { ...link, releasedTopics } }]
 }
 
 /** The partitions for which no broker has reported a replica with all committed records. */

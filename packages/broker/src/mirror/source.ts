@@ -6,6 +6,7 @@ import { metadataApi } from '@streambus/protocol'
 import type { Socket } from '@streambus/raft/network'
 import {
   type Address,
+  type ClientSecurity,
   ClusterClient,
   Connection,
   formatAddress,
@@ -19,6 +20,8 @@ import type { MirrorLink } from '../rpc/mirror/link-shapes.ts'
 import { type Credentials, readCredentials } from './link/credentials.ts'
 
 const CONNECT_TIMEOUT_MS = 5_000
+/** Decrypting a keystore takes tens of milliseconds, too long for every attempt to reach a source that is down. */
+const CREDENTIALS_CACHE_MS = 10_000
 const REGISTRY_TIMEOUT_MS = 10_000
 /** Long enough for a failover at the source. The mirror's parts repeat their work, so they need no more. */
 const RETRY: RetryPolicy = { totalMs: 8_000, pauseMs: 50, pauseMsMax: 1_000 }
@@ -74,11 +77,16 @@ export class Sources {
   }
 
   #createClient(link: MirrorLink): ClusterClient {
+    let cached: { readonly security: ClientSecurity | null; readonly expiresMs: number } | null = null
     const open = async (address: Address): Promise<Connection> => {
       if (this.#isStopped || this.#clients.get(keyOf(link))?.client !== client)
         throw new Error("the mirror's client is closed")
+      const nowMs = this.#options.clock.monotonicMs()
+      // A new definition reads the file every time, because the operator may have just corrected it.
+      if (cached === null || cached.expiresMs <= nowMs || link.sourceClusterId === '')
+        cached = { security: (await this.#credentialsOf(link)).security, expiresMs: nowMs + CREDENTIALS_CACHE_MS }
       try {
-        return await this.#open(link, address)
+        return await this.#open(link, address, cached.security)
       } catch (error) {
         client.avoid(address)
         throw error instanceof WireError ? forOperator(error, link) : error
@@ -89,14 +97,14 @@ export class Sources {
     return client
   }
 
-  async #open(link: MirrorLink, address: Address): Promise<Connection> {
+  async #open(link: MirrorLink, address: Address, security: ClientSecurity | null): Promise<Connection> {
     const { clock, dialSource } = this.#options
     const connection = await Connection.open({
       address,
       clock,
       clientId: 'streambus-mirror',
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      security: (await this.#credentialsOf(link)).security,
+      security,
       ...(dialSource && { dial: () => dialSource(address) })
     })
     try {

@@ -3,7 +3,7 @@ import { type ApiError, apiError } from '../../controller/command-queue.ts'
 import { protectionError } from '../../controller/deletion-protection.ts'
 import { deletedRetentionMs, deletionRecords, retentionAt } from '../../controller/topic-deletion.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { isActive } from '../../metadata/mirror-table.ts'
+import { isActive, isReadOnly } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { changeMetadata, topicsOf } from '../context.ts'
 import { unknownMirror } from './definition.ts'
@@ -18,12 +18,20 @@ export function pauseRecords(image: MetadataImage, name: string, isPaused: boole
   return switchError(image, name) ?? [{ type: 'mirror-link', name, link: { ...link, isPaused } }]
 }
 
-/** Read-only topics keep the mirror's name, so that a new mirror with that name continues them. */
+/** Read-only topics and their moved groups keep the mirror's name, so that a new mirror of that name continues them. */
 export function removalRecords(image: MetadataImage, name: string): MetadataRecord[] | ApiError {
   if (!image.mirrors.links.has(name)) return unknownMirror(name)
-  const busy = topicsOf(image, name).find(({ mirror }) => mirror.state === 'promoting')
-  if (busy === undefined) return switchError(image, name) ?? [{ type: 'mirror-link', name, link: null }]
-  return apiError('INVALID_REQUEST', `topic ${busy.name} is being promoted: wait until that is complete`)
+  const topics = topicsOf(image, name)
+  const busy = topics.find(({ mirror }) => mirror.state === 'promoting')
+  if (busy !== undefined)
+    return apiError('INVALID_REQUEST', `topic ${busy.name} is being promoted: wait until that is complete`)
+  const movedGroups = [...image.mirrors.records()].filter(each => each.type === 'mirror-group' && each.link === name)
+  return (
+    switchError(image, name) ?? [
+      { type: 'mirror-link', name, link: null },
+      ...(topics.some(isReadOnly) ? movedGroups : [])
+    ]
+  )
 }
 
 function switchError(image: MetadataImage, name: string): ApiError | null {

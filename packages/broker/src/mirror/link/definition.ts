@@ -4,8 +4,10 @@ import { formatAddress, parseBootstrap } from '@streambus/wire-client'
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { type ApiError, apiError } from '../../controller/command-queue.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { isReadOnly } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import { topicsOf } from '../context.ts'
 import { errorText } from './finding.ts'
 
 /** The name of a mirror or of a credentials file. It cannot be a path. */
@@ -77,7 +79,7 @@ export function unknownMirror(name: string): ApiError {
 export function definitionRecords(image: MetadataImage, link: MirrorLink, isNew: boolean): MetadataRecord[] | ApiError {
   const { name } = link
   const current = image.mirrors.links.get(name)
-  if (current === undefined) return isNew ? [{ type: 'mirror-link', name, link }] : unknownMirror(name)
+  if (current === undefined) return isNew ? creationRecords(image, link) : unknownMirror(name)
   if (isNew) return apiError('DUPLICATE_RESOURCE', `mirror ${name} exists: change it with \`streambus mirror alter\``)
   if (link.isStandby !== current.isStandby)
     return apiError('INVALID_REQUEST', 'whether a mirror is a standby cannot be changed')
@@ -87,4 +89,10 @@ export function definitionRecords(image: MetadataImage, link: MirrorLink, isNew:
   }
   const { isPaused, isPromoted } = current
   return [{ type: 'mirror-link', name, link: { ...current, ...link, isPaused, isPromoted } }]
+}
+
+/** The removal clears the moved groups of an earlier mirror with this name, unless the new one continues its topics. */
+function creationRecords(image: MetadataImage, link: MirrorLink): MetadataRecord[] {
+  const creation = { type: 'mirror-link', name: link.name, link } as const
+  return topicsOf(image, link.name).some(isReadOnly) ? [creation] : [{ ...creation, link: null }, creation]
 }

@@ -45,7 +45,7 @@ export function errorText(error: unknown): string {
 export function problemsOf(findings: readonly Finding[]): MirrorProblem[] {
   return findings
     .filter(({ outcome }) => outcome === 'denied' || outcome === 'failed')
-    .map(({ resource, name, message }) => ({ kind: `${resource}_not_copied`, subject: name, message }))
+    .map(({ resource, name, message }) => ({ kind: `${resource}-not-copied`, subject: name, message }))
 }
 
 /** Commits the records of `decide`, unless the pass is a dry run or its mirror has stopped. Rejects on an error. */

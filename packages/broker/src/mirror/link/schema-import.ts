@@ -53,9 +53,8 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
       await change(subject, () => registerVersion(target, subject, version))
     }
   }
-  // A version can be deleted only after those that reference it.
-  for (const version of versions.toReversed()) {
-    if (!version.deleted || existing.get(keyOf(version))?.deleted === true) continue
+  for (const version of deletionsOf(versions, existing)) {
+    if (failures.has(version.subject) && existing.has(keyOf(version))) continue
     const path = `${registryPath('subjects', version.subject)}/versions/${version.version}`
     await change(version.subject, () => findInRegistry(target, 'DELETE', path))
   }
@@ -85,6 +84,22 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
       )
     )
   ]
+}
+
+/**
+ * The versions to soft-delete, each before those that it references. They include the target's versions that the source
+ * has hard-deleted, but not those above the source's latest, which a client may have registered at the target.
+ */
+function deletionsOf(versions: readonly Version[], existing: ReadonlyMap<string, Version>): Version[] {
+  const keys = new Set(versions.map(keyOf))
+  const latest = new Map(versions.map(({ subject, version }) => [subject, version]))
+  const removed = [...existing.values()].filter(
+    each => !keys.has(keyOf(each)) && each.version < (latest.get(each.subject) ?? 0)
+  )
+  const deletions = [...removed, ...versions.filter(({ deleted }) => deleted)].filter(
+    each => existing.get(keyOf(each))?.deleted !== true
+  )
+  return withReferencesFirst(deletions.sort((a, b) => a.version - b.version)).reverse()
 }
 
 /** Why `version` cannot be imported, given the target's version with the same number or else the same id. */

@@ -3,8 +3,8 @@ import { isBrokerManagedTopic, readConfigs, viaAnyBroker } from '@streambus/admi
 import { isAuthorized } from '@streambus/admin/acl'
 import { metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { TopicMetadata } from '@streambus/wire-client'
-import { patternOfSetting } from '../../config/name-pattern.ts'
 import type { NewTopic } from '../../controller/controller.ts'
+import { nameMatcher } from '../../metadata/mirrored-names.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import type { MirrorLink, TopicMirror } from '../../rpc/mirror/link-shapes.ts'
 import { commit, errorText, type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
@@ -17,10 +17,12 @@ export type SourceTopic = TopicMetadata & { readonly name: string }
 type ConfiguredTopic = SourceTopic & { readonly configs: ReadonlyMap<string, string> }
 
 /** Returns a function that says whether the mirror's patterns select a topic name. Throws PatternError. */
-export function topicSelector(link: Pick<MirrorLink, 'topics' | 'excludedTopics'>): (name: string) => boolean {
-  const included = patternOfSetting(link.topics)
-  const excluded = patternOfSetting(link.excludedTopics ?? '')
-  return name => !isBrokerManagedTopic(name) && included.matches(name) && !excluded.matches(name)
+export function topicSelector(
+  link: Pick<MirrorLink, 'topics' | 'excludedTopics' | 'releasedTopics'>
+): (name: string) => boolean {
+  const matches = nameMatcher(link)
+  const released = new Set(link.releasedTopics)
+  return name => !isBrokerManagedTopic(name) && !released.has(name) && matches(name)
 }
 
 /** The source's topics that the mirror's user may describe, without internal ones. */

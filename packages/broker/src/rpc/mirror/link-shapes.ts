@@ -23,6 +23,8 @@ export const mirrorLink = struct({
   isPaused: boolean,
   /** All topics were promoted together, so the mirror copies nothing more. */
   isPromoted: boolean,
+  /** Topics that were promoted and then deleted in this cluster. The mirror does not copy them again. */
+  releasedTopics: optional(array(string)),
   /** Digests of the ACLs and quotas that the mirror has copied. It deletes only those. */
   aclDigests: optional(array(string)),
   quotaDigests: optional(array(string))

@@ -1,0 +1,134 @@
+// A mirror's connections to real brokers: TLS, SASL, the schema registry and the cluster id.
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { alterMirror, describeMirror, type MirrorChange } from '@streambus/admin/mirror'
+import { makeCertificate } from '@streambus/base/certificates'
+import { nodeClock, nodeDisk } from '@streambus/base/node'
+import { exportMetadataApi } from '@streambus/protocol'
+import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
+import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { planRestore } from '../../src/controller/quorum/restored-metadata.ts'
+import { readCredentials } from '../../src/mirror/link/credentials.ts'
+import { capturedLog } from '../observability/captured-log.ts'
+
+const POLL = { timeout: 30_000 }
+const LOGIN =
+  'security.protocol=SASL_SSL\nssl.ca.location=ca.pem\nsasl.mechanism=PLAIN\nsasl.username=hiddenuser\nsasl.password=hiddenword\n'
+const directory = tempDir('credentials')
+const write = (name: string, text: string): void => writeFileSync(path.join(directory.path, name), text)
+
+let source: TestBroker
+beforeAll(async () => {
+  const validity = { fromMs: Date.now(), days: 10 }
+  const authority = makeCertificate({ commonName: 'CA', authority: null, ...validity })
+  const own = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost', '127.0.0.1'], ...validity })
+  write('ca.pem', authority.certificate)
+  write('broker.pem', own.key + own.certificate)
+  source = await startBroker({
+    memory: true,
+    topics: ['orders'],
+    config: {
+      listeners: 'SASL_SSL://127.0.0.1:0',
+      'ssl.keystore.location': path.join(directory.path, 'broker.pem'),
+      'sasl.enabled.mechanisms': 'PLAIN',
+      'sasl.jaas.config':
+        'org.apache.kafka.common.security.plain.PlainLoginModule required user_hiddenuser="hiddenword";'
+    }
+  })
+  for (const type of ['int', 'long']) {
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ schema: `"${type}"` })
+    }
+    expect((await fetch(`${source.schemaRegistryUrl}/subjects/orders-value/versions`, request)).status).toBe(200)
+  }
+}, 60_000)
+afterAll(async () => {
+  await source?.stop()
+  directory.remove()
+})
+
+async function startTarget() {
+  const { log, lines } = capturedLog()
+  const target = await startBroker({ memory: true, log, config: { 'mirror.credentials.dir': directory.path } })
+  const client = new ClusterClient({
+    bootstrap: parseBootstrap(target.bootstrap),
+    clock: nodeClock,
+    open: address => Connection.open({ address, clientId: 'test' })
+  })
+  onTestFinished(() => client.destroy().then(target.stop))
+  const definition = { name: 'main', isNew: true, bootstrap: [source.bootstrap], topics: '.*', credentials: 'source' }
+  const create = (fields: Partial<MirrorChange> = {}) => alterMirror(client, { ...definition, ...fields })
+  return { target, client, lines, create }
+}
+
+test.each(['topic', 'REST API'])('schemas come from the %s, and no log or backup has the login', async origin => {
+  const { target, client, lines, create } = await startTarget()
+  write('source', LOGIN)
+  const { findings } = await create({ schemaRegistry: origin === 'topic' ? null : source.schemaRegistryUrl })
+  expect(findings.filter(({ outcome }) => outcome === 'failed')).toEqual([])
+  await expect
+    .poll(async () => (await fetch(`${target.schemaRegistryUrl}/schemas/ids/2`)).json(), POLL)
+    .toMatchObject({ schema: '"long"' })
+  const { records } = await client.sendToAny(exportMetadataApi, { includeRecords: true })
+  expect(records.toString()).toContain('mirror-topic')
+  expect(records.toString() + JSON.stringify(lines)).not.toContain('hidden')
+
+  const restored = planRestore({ records, brokerIds: [1], seed: '' }).records
+  expect(restored).toContainEqual(expect.objectContaining({ type: 'topic', name: 'orders' }))
+  expect(restored.filter(({ type }) => type.startsWith('mirror'))).toEqual([])
+  await target.reset()
+  await expect(describeMirror(client, 'main')).rejects.toThrow('main')
+})
+
+test('an error names the wrong setting but not its value, and a corrected file needs no restart', async () => {
+  const { create } = await startTarget()
+  for (const [line, message] of [
+    ['sasl.password=hiddenmistake', 'rejects the login'],
+    ['sasl.mechanism=hidden', 'sasl.mechanism is invalid'],
+    ['ssl.ca.location=hidden', 'ssl.ca.location does not exist'],
+    ['bootstrap.servers=hidden:9092', 'its bootstrap.servers does not list']
+  ] as const) {
+    write('source', LOGIN + line)
+    const error = await create().then(() => '', String)
+    expect(error).toContain(message)
+    expect(error).not.toMatch(/hidden/i)
+  }
+  write('source', `${LOGIN}bootstrap.servers=${source.bootstrap}`)
+  await create()
+})
+
+test("a registry's login is valid only for the registry that the file names", async () => {
+  write(
+    'registry',
+    'basic.auth.user.info=a:b\nschema.registry.url=https://one/\nschema.registry.ssl.ca.location=ca.pem'
+  )
+  const read = (schemaRegistry: string) =>
+    readCredentials(nodeDisk, directory.path, { credentials: 'registry', bootstrap: [], schemaRegistry })
+  expect(await read('https://one')).toMatchObject({
+    security: { tls: null },
+    registry: { login: 'a:b', tls: { ca: expect.any(String) } }
+  })
+  await expect(read('http://one')).rejects.toThrow('schema.registry.url')
+})
+
+test("another cluster at the source's address is not read", async () => {
+  const { create } = await startTarget()
+  const first = await startBroker({ memory: true })
+  const definition = { bootstrap: [first.bootstrap], credentials: null }
+  await create(definition).finally(first.stop)
+  const second = await startBroker({
+    memory: true,
+    config: { listeners: `PLAINTEXT://${definition.bootstrap.join()}` }
+  })
+  onTestFinished(second.stop)
+  const { findings } = await create({ ...definition, isNew: false, validateOnly: true })
+  expect(findings[0]).toMatchObject({
+    outcome: 'failed',
+    message: expect.stringContaining("not to the mirror's source")
+  })
+  write('source', LOGIN)
+  await expect(create({ isNew: false })).rejects.toThrow('but mirror main copies cluster')
+})
