@@ -150,7 +150,7 @@ export function activityOf({ state }: SourceGroup): string | null {
 }
 
 /**
- * Returns a function that records groups as moved, or with null as not moved, and resolves with an error message or null.
+ * Returns a function that records groups as moved, or with null as not moved, and resolves with any error.
  * It fails if a group's coordinator has changed since this call, because the new one may have imported other offsets.
  */
 export function moveRecorder(

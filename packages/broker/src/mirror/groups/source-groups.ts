@@ -57,7 +57,7 @@ export async function readGroups(source: ClusterClient, query: SourceQuery): Pro
   })
 }
 
-/** Counts only the mirror's topics, so the sum also rises if the mirror gains a topic in which the group has offsets. */
+/** Counts only mirrored topics, so the sum also rises if the mirror gains a topic in which the group has offsets. */
 export function offsetSum(image: MetadataImage, link: string, { offsets }: SourceGroup): number {
   const mirrored = offsets.filter(({ topic }) => image.topicByName(topic)?.mirror?.link === link)
   return mirrored.reduce((sum, { offset }) => sum + offset, 0)
