@@ -62,7 +62,8 @@ export class Reverser implements MirrorPart {
     if (isReversed && isPromoted) return NO_ERROR
     if (!isPromoted && (action === 'switch' || action === 'rejoin'))
       return apiError('INVALID_REQUEST', 'the standby has not been promoted')
-    const dryRun = { ...definition, name, isNew: current === undefined, validateOnly: true }
+    const fields: Omit<typeof definition, symbol> = definition
+    const dryRun = { ...fields, name, isNew: current === undefined, validateOnly: true }
     const link = await links.resolve(dryRun)
     if ('errorCode' in link) return { ...link, errorMessage: `the reverse mirror: ${link.errorMessage}` }
     if (link.sourceClusterId !== standbyClusterId)
