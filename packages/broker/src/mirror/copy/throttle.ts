@@ -17,8 +17,8 @@ export class CopyThrottle {
   }
 
   /**
-   * The brokers that are behind get equal shares of what the others leave unused. `otherBrokers` has the partitions that
-   * each one copies, or null if they are unknown.
+   * The brokers that are behind get equal shares of what the others leave unused. `otherBrokers` has the partitions
+   * that each one copies, or null if they are unknown.
    */
   update(limit: number | null, otherBrokers: readonly (readonly PartitionProgress[] | null)[]): void {
     const currentBrokers = otherBrokers.filter(partitions => partitions !== null && !partitions.some(isBehind))

@@ -1,0 +1,350 @@
+// Copying records: failovers on both sides, divergence, compaction, the log start and the throttle.
+import { coordinatorOf } from '@streambus/client'
+import { controlMirrorApi, DELETION_PROTECTION, endTxnApi } from '@streambus/protocol'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { fillerFor } from '@streambus/storage-log'
+import { expect, test } from 'vitest'
+import { initProducerId, produce } from '../../../safety/producers.ts'
+import { type PartitionRef, retrying } from '../../../safety/session.ts'
+import { replicaOn, untilIsr, valuesOf } from '../partition-script.ts'
+import type { ScriptRecord, SimCluster } from '../sim-cluster.ts'
+import { withSimMirror } from './scripted.ts'
+import type { SimMirror } from './sim-mirror.ts'
+
+const SINGLE = { source: { brokers: 1, settings: { 'log.cleaner.backoff.ms': '500' } }, target: { brokers: 1 } }
+const SINGLE_SOURCE = { source: SINGLE.source }
+const COMPACTED = { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0' }
+
+async function createOrders({ source }: SimMirror, configs = {}, replicas = source.ids): Promise<PartitionRef> {
+  return { topic: await source.admin.createTopic({ name: 'orders', assignment: [replicas], configs }), index: 0 }
+}
+
+async function startCopy(sim: SimMirror, replicationFactor = Math.min(3, sim.target.ids.length)) {
+  await sim.createMirror({ replicationFactor })
+  return { topic: await sim.caughtUp('orders'), index: 0 }
+}
+
+async function write({ source }: SimMirror, to: PartitionRef, records: Iterable<ScriptRecord>): Promise<void> {
+  for (const record of records) await source.produce(to, [record])
+}
+
+/** Returns the function that ends the transaction. */
+async function beginTransaction({ source }: SimMirror, to: PartitionRef, transactionalId: string) {
+  const session = source.session()
+  const id = await initProducerId(session, transactionalId)
+  const record = { key: null, value: Buffer.from(transactionalId), timestamp: session.clock.wallMs() }
+  const records = new RecordBatchBuilder().append(record).build({ ...id, baseSequence: 0, isTransactional: true })
+  await retrying(session, () => produce(session, to, { records, transactionalId }))
+  return async (committed: boolean): Promise<void> => {
+    const coordinator = await coordinatorOf(session.client, transactionalId, 'transaction')
+    await coordinator.send(endTxnApi, { transactionalId, ...id, committed }, { version: 5 })
+    await source.sleep(200)
+  }
+}
+
+async function whilePaused({ target }: SimMirror, run: () => Promise<unknown>): Promise<void> {
+  await target.send(controlMirrorApi, { name: 'main', action: 'pause', topics: null })
+  await target.sleep(100)
+  await run()
+  await target.send(controlMirrorApi, { name: 'main', action: 'resume', topics: null })
+}
+
+async function expectEqual(sim: SimMirror, from: PartitionRef, to: PartitionRef): Promise<void> {
+  await sim.caughtUp('orders')
+  await sim.target.sleep(2_000)
+  expect(await sim.target.read(to)).toEqual(await sim.source.read(from))
+  expect(sim.target.image.topicById(to.topic.id)?.mirror?.state).toBe('mirroring')
+}
+
+async function failureOf({ target }: SimMirror): Promise<string | undefined> {
+  const failure = () => target.image.topicByName('orders')?.mirror?.failure
+  await target.until(() => (failure() ? null : 'the topic has not failed'))
+  expect(failure()?.message).toContain('streambus mirror recopy main orders')
+  return failure()?.reason
+}
+
+const leaderOf = (cluster: SimCluster, partition: PartitionRef): number => cluster.partition(partition)?.leader ?? -1
+
+async function progressOf({ target }: SimMirror, id = 1) {
+  return (await target.machine(id).running?.mirrors.loaded?.copier.progress('main')) ?? []
+}
+
+/** Overwrites one key until the source has compacted everything before. */
+async function compact(sim: SimMirror, from: PartitionRef): Promise<void> {
+  await write(
+    sim,
+    from,
+    Array.from('uvwxyz', letter => ({ key: 'other', value: letter.repeat(400) }))
+  )
+  await sim.source.sleep(2_000)
+}
+
+test('records and transactions keep their offsets through failovers on both sides (redpanda#30785)', () =>
+  withSimMirror({ target: { brokers: 5 } }, async sim => {
+    const from = await createOrders(sim)
+    await write(sim, from, 'a')
+    const [commit, abort] = [await beginTransaction(sim, from, 'yes'), await beginTransaction(sim, from, 'no')]
+    const to = await startCopy(sim)
+    const bystander = sim.target.ids.find(id => replicaOn(sim.target, to, id) === undefined)
+    expect(await progressOf(sim, bystander)).toMatchObject([{ hasOpenTransaction: true, bytesLeft: 0, lagMs: 0 }])
+    await sim.target.stop('power', leaderOf(sim.target, to))
+    await commit(true)
+    await abort(false)
+    await sim.caughtUp('orders')
+    await sim.source.stop('kill', 1)
+    await write(sim, from, 'b')
+    await expectEqual(sim, from, to)
+    expect(await valuesOf(sim.target, to)).toEqual(['a', 'yes', 'b'])
+  }))
+
+test('the copy leaves a hung source leader, and ignores its late response (redpanda#28309)', () =>
+  withSimMirror({ target: SINGLE.target }, async sim => {
+    const from = await createOrders(sim)
+    await write(sim, from, 'a')
+    const to = await startCopy(sim)
+    await sim.source.sleep(100)
+    sim.source.pause(1)
+    await untilIsr(sim.source, from, [2, 3])
+    await write(sim, from, 'b')
+    await sim.target.until(() => sim.lagProblem('orders'), 6_000)
+    sim.source.start(1)
+    for (let step = 0; step < 100; step++) {
+      await sim.target.sleep(10)
+      expect(await progressOf(sim)).toMatchObject([{ sourceEndOffset: 2, problem: null }])
+    }
+    await expectEqual(sim, from, to)
+  }))
+
+test('a new leader of the copy detects an unclean election by its epoch alone', () =>
+  withSimMirror({}, async sim => {
+    const { source, target } = sim
+    const from = await createOrders(sim, { 'min.insync.replicas': '1' }, [1, 2])
+    await write(sim, from, 'a')
+    await source.stop('graceful', 2)
+    await write(sim, from, 'bc')
+    const to = await startCopy(sim)
+    // No batch is left to compare.
+    await source.admin.deleteRecords(from, 3)
+    await expectEqual(sim, from, to)
+    await whilePaused(sim, async () => {
+      await source.stop('kill', 1)
+      source.start(2)
+      await source.admin.setConfig(from.topic, 'unclean.leader.election.enable', 'true')
+      await write(sim, from, 'wxyz')
+      await target.stop('graceful', leaderOf(target, to))
+    })
+    expect(await failureOf(sim)).toBe('diverged')
+    expect(await valuesOf(target, to)).toEqual([])
+  }))
+
+test.each(['', 'x', 'xyz'])('a source that loses records without a new epoch and gets "%s" fails the topic', later =>
+  withSimMirror(SINGLE, async sim => {
+    const from = await createOrders(sim)
+    await write(sim, from, 'abc')
+    const to = await startCopy(sim)
+    await sim.target.stop('graceful', 1)
+    replicaOn(sim.source, from, 1)?.truncateTo(1)
+    await write(sim, from, later)
+    sim.target.start(1)
+    expect(await failureOf(sim)).toBe('diverged')
+    expect(await valuesOf(sim.target, to)).toEqual(['a', 'b', 'c'])
+  })
+)
+
+test('a truncation fails a copy that knows no epoch of the source', () =>
+  withSimMirror(SINGLE, async sim => {
+    const from = await createOrders(sim)
+    await write(sim, from, 'ab')
+    await sim.source.admin.deleteRecords(from, 2)
+    await startCopy(sim)
+    replicaOn(sim.source, from, 1)?.truncateFullyAndStartAt(0)
+    expect(await failureOf(sim)).toBe('truncated')
+  }))
+
+test('a deleted source topic leaves the copy readable, and a re-created one fails it', () =>
+  withSimMirror(SINGLE, async sim => {
+    const from = await createOrders(sim)
+    await write(sim, from, 'a')
+    const to = await startCopy(sim)
+    await sim.source.admin.deleteTopic(from.topic)
+    await sim.target.sleep(5_000)
+    const [progress] = await progressOf(sim)
+    expect(progress).toMatchObject({ problem: expect.stringContaining('UNKNOWN_TOPIC'), bytesLeft: null })
+    expect(progress?.lagMs).toBeGreaterThan(4_000)
+    await write(sim, await createOrders(sim), 'xyz')
+    expect(await failureOf(sim)).toBe('recreated')
+    expect(await valuesOf(sim.target, to)).toEqual(['a'])
+  }))
+
+test('after an unclean election at the target, copying resumes from the shorter log', () =>
+  withSimMirror({}, async sim => {
+    const { source, target } = sim
+    const from = await createOrders(sim)
+    await write(sim, from, 'a')
+    const to = await startCopy(sim, 2)
+    const [leader = 0, follower = 0] = target.partition(to)?.replicas ?? []
+    await target.admin.setConfig(to.topic, 'min.insync.replicas', '1')
+    await target.stop('graceful', follower)
+    await write(sim, from, 'b')
+    await source.stop('graceful', 1)
+    await write(sim, from, 'c')
+    await sim.caughtUp('orders')
+    await target.stop('kill', leader)
+    target.start(follower)
+    await target.admin.setConfig(to.topic, 'unclean.leader.election.enable', 'true')
+    await expectEqual(sim, from, to)
+    expect(target.partition(to)?.uncleanEpoch).toBeDefined()
+  }))
+
+test.each([
+  [0, true],
+  [65_000, false]
+])('a restarted leader that is %i ms behind crosses a compaction gap: %s', (behindMs, isSafe) =>
+  withSimMirror(SINGLE, async sim => {
+    const from = await createOrders(sim, { ...COMPACTED, 'delete.retention.ms': '60000' })
+    await write(sim, from, [{ key: 'k', value: 'v' }])
+    const to = await startCopy(sim)
+    await sim.target.sleep(70_000)
+    await sim.target.stop('kill', 1)
+    await write(sim, from, [{ key: 'k', value: null }])
+    await compact(sim, from)
+    await sim.source.sleep(behindMs)
+    sim.target.start(1)
+    if (isSafe) await sim.caughtUp('orders')
+    else expect(await failureOf(sim)).toBe('missed-tombstone')
+    expect((await valuesOf(sim.target, to)).includes(null)).toBe(isSafe)
+    expect(await progressOf(sim)).toMatchObject([{ consistentOffset: 8, logEndOffset: isSafe ? 8 : 1 }])
+  })
+)
+
+test('the first copy of a compacted log keeps its gaps', () =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const from = await createOrders(sim, COMPACTED)
+    await compact(sim, from)
+    await expectEqual(sim, from, await startCopy(sim))
+    expect((await valuesOf(sim.source, from)).length).toBeLessThan(6)
+  }))
+
+test.each([1, 3])('a copy starts at the log start %i of a batch of three records (redpanda#29861)', offset =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const from = await createOrders(sim)
+    await sim.source.produce(from, ['a', 'b', 'c'])
+    await sim.source.admin.deleteRecords(from, offset)
+    const to = await startCopy(sim)
+    await expectEqual(sim, from, to)
+    await write(sim, from, 'de')
+    await sim.source.admin.deleteRecords(from, 4)
+    await expectEqual(sim, from, to)
+    expect(sim.target.ids.map(id => replicaOn(sim.target, to, id)?.log.logStartOffset)).toEqual([4, 4, 4])
+  })
+)
+
+test('a log start of 2^36 is reached in steps', () =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const from = await createOrders(sim)
+    replicaOn(sim.source, from, 1)?.appendAsFollower(fillerFor(2 ** 36 - 1, 2 ** 36, 0), 0)
+    await write(sim, from, 'a')
+    await sim.source.admin.deleteRecords(from, 2 ** 36)
+    await expectEqual(sim, from, await startCopy(sim))
+  }))
+
+test.each(['', 'ab'])('a transaction ends although the source has deleted its marker, before "%s"', later =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const from = await createOrders(sim)
+    const end = await beginTransaction(sim, from, 'open')
+    const to = await startCopy(sim)
+    await whilePaused(sim, async () => {
+      await end(true)
+      await write(sim, from, later)
+      await sim.source.admin.deleteRecords(from, 2)
+    })
+    await expectEqual(sim, from, to)
+    expect(await progressOf(sim)).toMatchObject([{ hasOpenTransaction: false }])
+  })
+)
+
+test('a protected copy keeps what the source deletes, and fails if it has missed a marker', () =>
+  withSimMirror(SINGLE, async sim => {
+    const from = await createOrders(sim)
+    await write(sim, from, 'a')
+    const end = await beginTransaction(sim, from, 'open')
+    const to = await startCopy(sim)
+    await sim.target.admin.setConfig(to.topic, DELETION_PROTECTION, 'true')
+    await sim.source.admin.deleteRecords(from, 1)
+    await sim.target.sleep(35_000)
+    await whilePaused(sim, () => end(true).then(() => sim.source.admin.deleteRecords(from, 3)))
+    expect(await failureOf(sim)).toBe('missed-marker')
+    expect(await valuesOf(sim.target, to)).toEqual(['a'])
+  }))
+
+test('a tiered copy of a tiered log follows its log start', () => {
+  const settings = {
+    'remote.storage.url': 's3://bucket/a',
+    'remote.log.manager.task.interval.ms': '1000',
+    'log.retention.check.interval.ms': '1000'
+  }
+  return withSimMirror({ source: { brokers: 1, settings }, target: { settings } }, async sim => {
+    const tiering = { 'segment.bytes': '1024', 'remote.storage.enable': 'true', 'local.retention.bytes': '1' }
+    const from = await createOrders(sim, tiering)
+    await write(
+      sim,
+      from,
+      Array.from('abcdefg', letter => letter.repeat(400))
+    )
+    await sim.source.until(() => (replicaOn(sim.source, from, 1)?.log.logStartOffset === 6 ? null : 'not uploaded'))
+    const to = await startCopy(sim)
+    await sim.target.admin.setConfig(to.topic, 'remote.storage.enable', 'true')
+    const remote = () => sim.target.image.remote.logOf(to.topic.id, 0)
+    await sim.target.until(() => ((remote()?.endOffset ?? 0) > 3 ? null : 'not uploaded'))
+    await sim.source.admin.deleteRecords(from, 3)
+    await expectEqual(sim, from, to)
+    expect(remote()?.startOffset).toBe(3)
+  })
+})
+
+test('a leader stops fetching while a hung follower delays its commits', () =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const from = await createOrders(sim, { 'segment.bytes': '2000000' })
+    await write(sim, from, 'a')
+    const to = await startCopy(sim)
+    const [leader = 0, ...followers] = sim.target.partition(to)?.replicas ?? []
+    sim.target.pause(followers.find(id => id !== sim.target.controllerId) ?? 0)
+    await write(
+      sim,
+      from,
+      Array.from({ length: 14 }, () => 'x'.repeat(1e6))
+    )
+    await sim.target.sleep(200)
+    expect(replicaOn(sim.target, to, leader)?.log.logEndOffset).toBeLessThan(15)
+    await sim.caughtUp('orders')
+  }))
+
+test('nothing is copied below the minimum ISR', () =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const from = await createOrders(sim)
+    const to = await startCopy(sim)
+    const [leader, follower = 0] = sim.target.partition(to)?.replicas ?? []
+    await sim.target.admin.setConfig(to.topic, 'min.insync.replicas', '3')
+    await sim.target.stop('graceful', follower)
+    await write(sim, from, 'a')
+    await sim.target.sleep(2_000)
+    const problem = expect.stringContaining('min.insync.replicas')
+    expect(await progressOf(sim, leader)).toMatchObject([{ logEndOffset: 0, problem }])
+    sim.target.start(follower)
+    await expectEqual(sim, from, to)
+  }))
+
+test.each([1, 3])('the throttle limits the whole cluster if %i of three leaders are behind', count =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const topic = await sim.source.admin.createTopic({ name: 'orders', assignment: [[1], [1], [1]] })
+    for (let i = 0; i < 150; i++) await write(sim, { topic, index: i % count }, ['x'.repeat(930)])
+    await sim.createMirror({ bytesPerSecond: 6_000 })
+    await sim.target.sleep(20_000)
+    const progress = await progressOf(sim)
+    const sum = (field: 'bytesLeft' | 'bytesPerSecond' | 'highWatermark'): number =>
+      progress.reduce((total, each) => total + (each[field] ?? Number.NaN), 0)
+    expect(sum('highWatermark') / 120).toBeCloseTo(1, 0.7)
+    expect(sum('bytesPerSecond') / 6_000).toBeCloseTo(1, 0.7)
+    expect(sum('bytesLeft')).toBe((150 - sum('highWatermark')) * 1_000)
+  })
+)
