@@ -67,7 +67,7 @@ export function mirrorHandlers({ image, mirrors: loader }: Services<'image' | 'm
       reverseMirrorApi,
       'ALTER',
       (mirrors, request) => mirrors.reverser.reverse(request),
-      error => error
+      error => ({ ...error, topics: [], changes: [] })
     )
   ]
 }

@@ -48,7 +48,7 @@ The exit code of a dry run is 1 if a resource is denied or has failed.`
     .option('--quotas', 'copy client quotas')
     .option('--no-exclude-topics', 'exclude no topics')
     .option('--no-credentials', 'connect without TLS and SASL')
-    .option('--no-schema-registry-from', 'stop copying schemas')
+    .option('--no-schema-registry-from', "read schemas from the source's topic _schemas")
     .option('--no-replication-factor', 'use the default replication factor')
     // Commander makes a negated option true by default, which would overwrite the stored value.
     .setOptionValue('acls', undefined)
@@ -64,7 +64,10 @@ function withDefinition(command: Command, isNew: boolean): Command {
     .option('--exclude-topics <regex>', 'the topics to skip')
     .option('--groups <regex>', `the groups whose offsets are copied${isNew ? ' (default: all)' : ''}`)
     .option('--credentials <name>', "a client.properties file in every broker's mirror.credentials.dir")
-    .option('--schema-registry-from <url>', "the source's schema registry; schemas keep their ids")
+    .option(
+      '--schema-registry-from <url|none>',
+      "the source's schema registry, if it does not use the topic _schemas; 'none' skips schemas"
+    )
     .option(
       '--replication-factor <n>',
       'the replication factor of new topics',

@@ -1,4 +1,5 @@
 // Message schemas of DescribeMirrors (1030), which Kafka does not have.
+
 import {
   api,
   array,
@@ -12,6 +13,7 @@ import {
   string,
   struct
 } from '../schema/index.ts'
+import { MIRROR_DEFINITION } from './mirror-definition.ts'
 import { RESULT } from './result-fields.ts'
 
 /** A null `name` selects all mirrors. `includesBlockers` runs the checks of a promotion, which read the source. */
@@ -32,19 +34,7 @@ const describeMirrorsResponse = responseTo(describeMirrorsRequest, [
     string('name'),
     string('state'),
     string('sourceClusterId'),
-    struct('definition', [
-      array('bootstrap', 'string'),
-      string('credentials', { nullable: '0+' }),
-      string('topics'),
-      string('excludedTopics', { nullable: '0+' }),
-      string('groups'),
-      string('schemaRegistry', { nullable: '0+' }),
-      int32('replicationFactor'),
-      int64('bytesPerSecond'),
-      boolean('copiesAcls'),
-      boolean('copiesQuotas'),
-      boolean('isStandby')
-    ]),
+    struct('definition', MIRROR_DEFINITION),
     ...PROGRESS,
     int64('timeLeftMs'),
     int64('cutAgeMs'),

@@ -16,7 +16,7 @@ export class Monitor {
   /** Null until the first sample. */
   status: MirrorStatus | null = null
   readonly #options: MonitorOptions
-  #samples: readonly { readonly atMs: number; readonly bytesLeft: number }[] = []
+  #samples: readonly Record<'atMs' | 'bytesLeft' | 'topicCount', number>[] = []
   #sampleDueMs = 0
   #blockersDueMs: number
 
@@ -43,9 +43,11 @@ export class Monitor {
     const status = await read(includesBlockers)
     this.#sampleDueMs = atMs + SAMPLE_INTERVAL_MS
     if (status === null) return
-    const { bytesLeft, state } = status
-    this.#samples =
-      bytesLeft === null || state === 'paused' ? [] : [...this.#samples, { atMs, bytesLeft }].slice(-RATE_SAMPLES)
+    const { bytesLeft, topics } = status
+    // A topic that starts or stops being copied changes the bytes left at once, so the measurement restarts.
+    const topicCount = topics.filter(({ state }) => state === 'mirroring').length
+    const earlier = this.#samples.filter(sample => sample.topicCount === topicCount)
+    this.#samples = bytesLeft === null ? [] : [...earlier, { atMs, bytesLeft, topicCount }].slice(-RATE_SAMPLES)
     this.#logChanges(status)
     this.status = { ...status, blockers: status.blockers ?? this.status?.blockers ?? null }
   }

@@ -423,7 +423,7 @@ export const AUDITED_APIS: ReadonlyMap<string, ChangeDescriber> = new Map([
   auditedApi(moveMirrorGroupApi, ({ name, groupId, isForced }) => [
     [0, `mirror ${name}: group ${groupId} moved${isForced ? ' by force' : ''}`]
   ]),
-  auditedApi(reverseMirrorApi, ({ name }) => [[0, `mirror ${name}: reversed`]]),
+  auditedApi(reverseMirrorApi, ({ name, action }) => [[0, `mirror ${name}: reversal step ${action}`]]),
   auditedApi(unregisterBrokerApi, ({ brokerId }) => [[brokerId, `broker ${brokerId}: unregistered`]]),
   auditedApi(addRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: added as a voter`]]),
   auditedApi(removeRaftVoterApi, ({ voterId }) => [[voterId, `broker ${voterId}: removed as a voter`]]),

@@ -1,0 +1,106 @@
+// Follows one migration between two brokers, so the tests depend on their order.
+import fs from 'node:fs'
+import path from 'node:path'
+import type { MirrorStatus } from '@streambus/admin/requests'
+import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { type RunOptions, run } from '../fake-io.ts'
+
+const POLL = { timeout: 60_000 }
+const directory = tempDir('mirror')
+const auditFile = path.join(directory.path, 'audit.log')
+let source: TestBroker
+let target: TestBroker
+
+async function cli(broker: TestBroker, line: string, options?: RunOptions) {
+  const { exitCode, stdout, stderr } = await run(['-b', broker.bootstrap, ...line.split(' ')], options)
+  return { exitCode, text: `${stdout.toString()}${stderr}` }
+}
+
+const mirror = (line: string, options?: RunOptions) => cli(target, `mirror ${line}`, options)
+const outcome = (exitCode: number, text: string) => ({ exitCode, text: expect.stringContaining(text) })
+const status = async () => JSON.parse((await mirror('status old --json')).text) as MirrorStatus
+const states = async () => (await status()).topics.map(({ state }) => state)
+const produce = (topic: string) => cli(source, `produce ${topic}`, { stdin: Buffer.from('a\nb\n') })
+
+beforeAll(async () => {
+  source = await startBroker({ memory: true })
+  target = await startBroker({ config: { 'audit.log.path': auditFile } })
+  for (const topic of ['a-b', 'a.b']) {
+    await cli(source, `topic create ${topic}`)
+    await produce(topic)
+  }
+})
+
+afterAll(async () => {
+  await Promise.all([source.stop(), target.stop()])
+  directory.remove()
+})
+
+test('a dry run creates nothing, and fails if a topic cannot be copied', async () => {
+  for (const broker of [source, target]) await cli(broker, 'topic create taken')
+  const create = `create old --from ${source.bootstrap} --topics .*`
+  expect(await mirror(`${create} --dry-run`)).toEqual({ exitCode: 1, text: expect.stringMatching(/taken +failed/) })
+  expect(await mirror('status')).toEqual(outcome(0, 'no mirrors'))
+  expect(await mirror(`${create} --exclude-topics taken --no-acls`)).toEqual(outcome(0, 'created mirror old'))
+  await expect.poll(status, POLL).toMatchObject({ offsetsLeft: 0, bytesLeft: 0, blockers: [], problems: [] })
+  expect((await mirror('status')).text).toMatch(/promotion: +ready[^]*a\.b +mirroring/)
+})
+
+test('alter changes only what the command line names', async () => {
+  const { definition } = await status()
+  await mirror('alter old --throttle 5MB --replication-factor 1')
+  expect((await status()).definition).toEqual({ ...definition, bytesPerSecond: 5_000_000, replicationFactor: 1 })
+  await mirror('alter old --throttle none --no-replication-factor --acls --no-quotas')
+  expect((await status()).definition).toEqual({ ...definition, copiesAcls: true, copiesQuotas: false })
+})
+
+test.each([
+  ['create new --topics a', 2, '--from'],
+  ['alter old', 2, 'specify what to change'],
+  ['alter old --throttle 0', 2, 'positive rate'],
+  ['status new', 1, 'mirror new does not exist'],
+  ['promote old --topics a)|(b -y', 2, 'Invalid regular expression'],
+  ['promote old --topics z.* -y', 2, 'matches no topic'],
+  ['promote old --topics a.b,z -y', 1, 'has no topic z'],
+  ['promote old', 2, '--yes'],
+  ['recopy old a.b', 2, '--yes'],
+  ['delete old', 2, '--yes']
+])('rejects mirror %s', async (line, exitCode, text) => {
+  expect(await mirror(line)).toEqual(outcome(exitCode, text))
+})
+
+test('a paused mirror that is behind cannot be promoted', async () => {
+  await mirror('pause old')
+  await produce('a.b')
+  for (const option of ['--dry-run', '--yes'])
+    expect(await mirror(`promote old ${option}`)).toEqual(outcome(1, 'Promotion is blocked by'))
+  const declined = { stdin: Buffer.from('n\n'), terminal: { rows: 24, columns: 80 } }
+  expect(await mirror('promote old --force', declined)).toEqual(outcome(1, '--force ignores'))
+  expect(await states()).toEqual(['paused', 'paused'])
+  await mirror('resume old')
+})
+
+test('a failed topic is reported until it is copied again', async () => {
+  await cli(source, 'topic delete a-b --yes')
+  await cli(source, 'topic create a-b')
+  await expect.poll(states, POLL).toEqual(['failed', 'mirroring'])
+  expect(await mirror('status old')).toEqual(outcome(1, 'mirror recopy'))
+  const response = await fetch(`${target.adminUrl}/api/v1/mirrors?blockers=1`)
+  const problems = expect.arrayContaining([expect.objectContaining({ subject: 'a-b' })])
+  expect(await response.json()).toMatchObject({
+    mirrors: [{ problems, blockers: problems, topics: [{ state: 'failed', lag_seconds: null }, { name: 'a.b' }] }]
+  })
+  await mirror('recopy old a-b --yes')
+  await expect.poll(status, POLL).toMatchObject({ offsetsLeft: 0, blockers: [] })
+})
+
+test('moves a group, promotes only the named topic, and audits the changes', async () => {
+  await mirror('move-group old billing --force')
+  expect((await status()).movedGroups).toEqual(['billing'])
+  expect(await mirror('promote old --topics a.* --dry-run')).toEqual(outcome(0, 'would promote 2 topics'))
+  expect(await mirror('promote old --topics a.b --yes')).toEqual(outcome(0, 'promoted 1 topic (a.b)'))
+  expect(await mirror('delete old --yes')).toEqual(outcome(0, 'stay read-only: a-b)'))
+  for (const change of ['created', 'recopy a-b', 'group billing moved by force', 'a.b promoted', 'delete'])
+    await expect.poll(() => fs.readFileSync(auditFile, 'utf8'), POLL).toContain(`mirror old: ${change}`)
+})
