@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url'
 
 const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url))
 const POINTS = new URL('../kit/points.ts', import.meta.url).href
-const MIRROR_SOURCE = /mirror|rewind/
+/** Matches the path or the name of a point that only a simulation with a mirror can reach. */
+const MIRROR_POINT = /mirror|rewind|promotion|standby|old primary/
 
 export function loadPoints(): void {
   registerHooks({
@@ -16,11 +17,10 @@ export function loadPoints(): void {
 
 /** The names of the coverage marks and fault injection sites, either of the mirror or of all other sources. */
 export function declaredPoints(ofMirror = false): string[] {
-  const sources = globSync('{broker,raft,storage-log}/src/**/*.ts', { cwd: PACKAGES }).filter(
-    path => MIRROR_SOURCE.test(path) === ofMirror
+  const names = globSync('{broker,raft,storage-log}/src/**/*.ts', { cwd: PACKAGES }).flatMap(path =>
+    [...readFileSync(join(PACKAGES, path), 'utf8').matchAll(/(?<![.#\w])(?:mark|isFaultAt|delayMsAt)\('([^']+)'\)/g)]
+      .map(([, name]) => name as string)
+      .filter(name => MIRROR_POINT.test(`${path} ${name}`) === ofMirror)
   )
-  const calls = sources.flatMap(path => [
-    ...readFileSync(join(PACKAGES, path), 'utf8').matchAll(/(?<![.#\w])(?:mark|isFaultAt|delayMsAt)\('([^']+)'\)/g)
-  ])
-  return [...new Set(calls.map(([, name]) => name as string))].toSorted()
+  return [...new Set(names)].toSorted()
 }
