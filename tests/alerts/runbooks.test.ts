@@ -73,6 +73,7 @@ test('the index has every alert and every drill', () => {
 
 describe('on a running broker', () => {
   let broker: TestBroker
+  let source: TestBroker
   const streambus = (line: string, stdin: readonly string[] = []) => {
     const args = line
       .replaceAll(/\/data|DIRECTORY/g, broker.dataDir)
@@ -92,13 +93,16 @@ describe('on a running broker', () => {
     await streambus('streambus group reset-offsets billing --topic orders --to-earliest --execute')
     await streambus('streambus queues reset-offsets mailers --topic orders --to-earliest --execute')
     await beginTransaction(broker.bootstrap, { transactionalId: 'billing-1', topic: 'orders', partitions: [0] })
+    source = await startBroker({ memory: true })
+    await streambus(`streambus topic create payments --bootstrap ${source.bootstrap}`)
+    await streambus(`streambus mirror create old --from ${source.bootstrap} --topics payments`)
   })
-  afterAll(() => broker.stop())
+  afterAll(() => Promise.all([broker.stop(), source.stop()]))
 
   test('every command of the runbooks does what it is for', async () => {
     const failed: string[] = []
     for (const line of commandsOf(runbooks)) {
-      const needsYes = /^streambus (group delete|queues delete|txn abort)/.test(line)
+      const needsYes = /^streambus (group delete|queues delete|txn abort|mirror (recopy|promote|delete))/.test(line)
       const { exitCode, output } = await streambus(needsYes ? `${line} --yes` : line)
       if (exitCode !== 0) failed.push(`${line}: ${output}`)
     }

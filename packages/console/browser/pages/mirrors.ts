@@ -48,7 +48,7 @@ function Mirror({ mirror, find }: MirrorProps): VNode {
       <${Problems} title="Problems" severity="error" problems=${mirror.problems} />
       <${Problems} title="Promotion is blocked by" severity="warning" problems=${mirror.blockers ?? []} />
     </ul>
-    <${Topics} ...${{ mirror, find }} />
+    <section><${Topics} ...${{ mirror, find }} /></section>
   </section>`
 }
 
@@ -73,10 +73,11 @@ interface ProblemsProps {
 
 function Problems({ title, severity, problems }: ProblemsProps): VNode | null {
   if (problems.length === 0) return null
+  const shown = problems.slice(0, PROBLEMS_MAX)
   const omitted = problems.length - PROBLEMS_MAX
   return html`<li class=${severity}>
     <h3>${title}</h3>
-    ${problems.slice(0, PROBLEMS_MAX).map(({ subject, message }) => html`<p><b>${subject && `${subject}: `}</b>${message}</p>`)}
+    ${shown.map(({ subject, message }) => html`<p><b>${subject && `${subject}: `}</b>${message}</p>`)}
     ${omitted > 0 ? html`<p class="soft"><code>streambus mirror status</code> lists ${formatInteger(omitted)} more.</p>` : null}
   </li>`
 }

@@ -1,0 +1,23 @@
+import { startBroker } from '@streambus/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+import { cli } from './changes/admin-client.ts'
+import { HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
+
+test.skipIf(!HAS_CHROMIUM)('the Mirrors page shows topics, problems and blockers (needs Chromium)', async () => {
+  const fixture = await startConsoleCluster()
+  onTestFinished(() => fixture.stop())
+  const source = await startBroker({ memory: true })
+  onTestFinished(() => source.stop())
+  const tab = await fixture.newTab()
+  await tab.open('#/mirrors')
+  await tab.sees('There are no mirrors.')
+
+  // This cluster already has a topic named single, so that one cannot be copied.
+  await cli(source, ['topic', 'create', 'orders', 'single'])
+  await cli(fixture.emptyBroker, ['mirror', 'create', 'old', '--from', source.bootstrap, '--topics', '.*'])
+  await tab.page.reload()
+  await tab.sees('Problems')
+  await tab.sees('Promotion is blocked by')
+  expect(await tab.page.getByRole('link', { name: 'orders' }).getAttribute('href')).toBe('#/topics/orders')
+  expect(tab.complaints).toEqual([])
+})
