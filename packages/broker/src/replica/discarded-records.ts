@@ -1,4 +1,4 @@
-// Saves the records that a replica must truncate after an unclean election or a rewind. They may have been acknowledged.
+// Saves the records that a replica truncates after an unclean election or a rewind. They may have been acknowledged.
 
 import { type Disk, DiskError, makeDurableDirectory, replaceWhole } from '@streambus/base'
 import { readBaseOffset } from '@streambus/protocol/records'
