@@ -175,7 +175,8 @@ async function electUnclean(model: Model, topic: TopicModel): Promise<void> {
   await primary.healed({ isBusy: true })
   const { leader = -1, replicas = [] } = primary.partition(partition) ?? {}
   const follower = replicas.find(id => id !== leader)
-  if (follower === undefined) return
+  // A copy may have a third replica, which would win a clean election.
+  if (follower === undefined || replicas.length > 2) return
   await primary.stop('graceful', follower)
   await model.pause(3_000)
   model.count('unclean elections', topic.name)
