@@ -118,7 +118,9 @@ test("another cluster at the source's address is not read", async () => {
   const { create } = await startTarget()
   const first = await startBroker({ memory: true })
   const definition = { bootstrap: [first.bootstrap], credentials: null }
-  await create(definition).finally(first.stop)
+  onTestFinished(first.stop)
+  await create(definition)
+  await first.stop()
   const second = await startBroker({
     memory: true,
     config: { listeners: `PLAINTEXT://${definition.bootstrap.join()}` }
