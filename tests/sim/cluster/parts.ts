@@ -44,6 +44,7 @@ export { ConsoleLogs } from '../../../packages/broker/src/http/console/record-st
 export type { MetadataRecord } from '../../../packages/broker/src/metadata/records.ts'
 export { RecordCodec } from '../../../packages/broker/src/metadata/records.ts'
 export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.ts'
+export { type GroupsContext, Importer } from '../../../packages/broker/src/mirror/groups/importer.ts'
 export { localOffset } from '../../../packages/broker/src/replica/across-tiers.ts'
 export type { CommitWaiter } from '../../../packages/broker/src/replica/commit-queue.ts'
 export { NO_REMOTE_TIER } from '../../../packages/broker/src/replica/remote-tier.ts'
