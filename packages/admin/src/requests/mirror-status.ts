@@ -1,5 +1,4 @@
 // The status of a mirror, and its form in a DescribeMirrors response.
-import type { DescribeMirrorsResponse } from '@streambus/protocol'
 
 /** The fields of AlterMirror. A null `replicationFactor` selects the default, and null `bytesPerSecond` no throttle. */
 export interface MirrorDefinition {
@@ -59,7 +58,8 @@ export interface MirrorStatus extends MirrorProgress {
   readonly missingBrokers: readonly number[]
 }
 
-type EncodedStatus = DescribeMirrorsResponse['mirrors'][number]
+/** Not derived from the message schema, because the browser imports these types and lacks those of Node. */
+type EncodedStatus = ReturnType<typeof mapNumbers<number>>
 
 export function encodeMirrorStatus(status: MirrorStatus): EncodedStatus {
   return mapNumbers(status, value => Math.round(value ?? -1))

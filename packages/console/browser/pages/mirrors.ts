@@ -1,5 +1,5 @@
 // Shows each mirror's progress and problems, and what blocks its promotion.
-import type { MirrorProblem, MirrorStatus } from '@streambus/admin/requests'
+import type { MirrorProblem, MirrorStatus } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { usePolled } from '../broker.ts'
 import { Command, Filter, LabeledValue, MatchCount, MissingBrokers, Pending } from '../components.ts'
@@ -48,7 +48,7 @@ function Mirror({ mirror, find }: MirrorProps): VNode {
       <${Problems} title="Problems" severity="error" problems=${mirror.problems} />
       <${Problems} title="Promotion is blocked by" severity="warning" problems=${mirror.blockers ?? []} />
     </ul>
-    <section><${Topics} ...${{ mirror, find }} /></section>
+    <${Topics} ...${{ mirror, find }} />
   </section>`
 }
 
