@@ -65,7 +65,8 @@ export function encodeMirrorStatus(status: MirrorStatus): EncodedStatus {
   return mapNumbers(status, value => Math.round(value ?? -1))
 }
 
-export function decodeMirrorStatus(status: EncodedStatus): MirrorStatus {
+/** Replaces the −1 of a response with null. */
+export function decodeMirrorStatus(status: MirrorStatus): MirrorStatus {
   return mapNumbers(status, value => (value === -1 ? null : value))
 }
 
