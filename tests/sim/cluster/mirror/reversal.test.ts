@@ -1,0 +1,269 @@
+// `mirror switch` and `mirror rejoin` make a primary the standby of its former standby.
+import { Writable } from 'node:stream'
+import { coordinatorOf } from '@streambus/client'
+import { offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
+import { expect, test } from 'vitest'
+import { errorName, type PartitionRef, retrying } from '../../../safety/session.ts'
+import { createPartition, replicaOn, startServing, valuesOf } from '../partition-script.ts'
+import { mirrorRejoin, mirrorSwitch, Sink } from '../parts.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+import { STORE_URL } from '../tiered-topic.ts'
+import { batchOf, beginTransaction, contents, mirrorOrders, produceOnce, promote } from './promotion-script.ts'
+import { withSimMirror } from './scripted.ts'
+import type { SimMirror } from './sim-mirror.ts'
+
+const settings = { 'transaction.state.log.num.partitions': '2', 'offsets.topic.num.partitions': '2' }
+const SMALL = { source: { settings }, target: { settings } }
+const STANDBY = { isStandby: true }
+const DONE = 'now runs on the old primary'
+
+/** Resolves with the command's output or error message. */
+async function run(cluster: SimCluster, body: typeof mirrorSwitch, options = {}, clock = cluster.newProcess()) {
+  let output = ''
+  const write = (chunk: Buffer, _: unknown, done: () => void): void => {
+    output += chunk.toString()
+    done()
+  }
+  const command: typeof body = call =>
+    body({ ...call, io: { ...call.io, stdout: new Sink(new Writable({ write })) } }).catch((error: Error) => {
+      output += error.message
+      throw error
+    })
+  await cluster.runCommand<object>(command, ['main'], { json: false, timeout: 30_000, ...options }, clock)
+  return output
+}
+
+function partitionOf({ image }: SimCluster, name: string): PartitionRef {
+  return { topic: { name, id: image.topicByName(name)?.id ?? '' }, index: 0 }
+}
+
+function untilState(cluster: SimCluster, state: string): Promise<void> {
+  return cluster.until(() => (cluster.image.topicByName('orders')?.mirror?.state === state ? null : `not ${state}`))
+}
+
+/** Waits until every record of the other cluster is readable in `standby`. */
+async function untilCut(sim: SimMirror, standby: SimCluster, name = 'orders'): Promise<void> {
+  const copy = { topic: await sim.caughtUp(name, standby), index: 0 }
+  await standby.until(() => {
+    const replica = replicaOn(standby, copy, standby.partition(copy)?.leader ?? 1)
+    if (replica === undefined) return `${name} has no leader`
+    const { logEndOffset, firstUndecidedOffset } = replica.log
+    const isStable = [logEndOffset, firstUndecidedOffset].includes(replica.readableEndOffset('committed'))
+    return isStable && replica.readableEndOffset('uncommitted') === logEndOffset ? null : `no cut of ${name}`
+  })
+}
+
+async function failOver(sim: SimMirror): Promise<void> {
+  sim.cutLink()
+  expect((await promote(sim, { isForced: true })).error).toBe('NONE')
+  sim.restoreLink()
+}
+
+function savedOn(cluster: SimCluster, id: number): string {
+  const files = cluster.files(id).filter(({ path, isDirectory }) => path.includes('-stray') && !isDirectory)
+  return files.map(({ path }) => `${path} ${cluster.machine(id).readFile(path).toString()}`).join()
+}
+
+function commit(cluster: SimCluster, committedOffset: number): Promise<void> {
+  const session = cluster.session()
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }]
+  return retrying(session, async () => {
+    const request = { groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', topics }
+    const response = await (await coordinatorOf(session.client, 'g')).send(offsetCommitApi, request, { version: 8 })
+    const error = errorName(response.topics[0]?.partitions[0]?.errorCode)
+    if (error !== 'NONE') throw new Error(error)
+  })
+}
+
+async function committed(cluster: SimCluster): Promise<number | undefined> {
+  const connection = await coordinatorOf(cluster.session().client, 'g')
+  const { groups } = await connection.send(offsetFetchApi, { groups: [{ groupId: 'g', topics: null }] }, { version: 8 })
+  return groups[0]?.topics.find(({ name }) => name === 'orders')?.partitions[0]?.committedOffset
+}
+
+async function untilCommitted(cluster: SimCluster, offset: number): Promise<void> {
+  for (let count = 0; count < 40 && (await committed(cluster)) !== offset; count++) await cluster.sleep(250)
+  expect(await committed(cluster)).toBe(offset)
+}
+
+test('switches back and forth under load keep every acknowledged record, the group offsets and the logs', () =>
+  withSimMirror({ ...SMALL, target: { settings, brokers: 5 } }, async sim => {
+    const { from, to } = await mirrorOrders(sim, STANDBY)
+    const values = ['a', 'b']
+    for (const [round, primary] of [sim.source, sim.target, sim.source].entries()) {
+      const standby = sim.other(primary)
+      const orders = partitionOf(primary, 'orders')
+      await commit(primary, round + 1)
+      const switched = run(standby, mirrorSwitch)
+      while (
+        values.length < 500 &&
+        (await produceOnce(primary, orders, batchOf(primary, `${values.length}`))) === 'NONE'
+      ) {
+        values.push(`${values.length}`)
+        await primary.sleep(50)
+      }
+      expect(await switched).toContain(DONE)
+      expect(standby.image.mirrors.links.size).toBe(0)
+      expect(await committed(standby)).toBe(round + 1)
+      await standby.produce(partitionOf(standby, 'orders'), ['next'])
+      values.push('next')
+      await untilCut(sim, primary)
+      expect(await valuesOf(sim.source, from)).toEqual(values)
+      expect(await contents(sim.target, to)).toBe(await contents(sim.source, from))
+      expect(savedOn(primary, 1)).toBe('')
+    }
+  }))
+
+test('a switch waits for an open transaction, and cancels itself if that does not end in time', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const { from, to } = await mirrorOrders(sim, STANDBY)
+    const end = await beginTransaction(source, from, 't')
+    expect(await run(target, mirrorSwitch, { wait: 1_000 })).toMatch(/open transaction.*was cancelled/)
+    await source.produce(from, ['c'])
+    const switched = run(target, mirrorSwitch)
+    await untilState(source, 'demoted')
+    await source.sleep(1_000)
+    await end()
+    expect(await switched).toContain(DONE)
+    expect(await contents(target, to)).toBe('0:a 1:b 2:t 3:c')
+  }))
+
+test('an interrupted switch can be cancelled until the promotion, and continues after a restart of both clusters', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const { from, to } = await mirrorOrders(sim, STANDBY)
+    const interrupt = async (cluster: SimCluster, state: string): Promise<void> => {
+      const clock = target.newProcess()
+      void run(target, mirrorSwitch, {}, clock)
+      target.loop.afterEach(() => {
+        clock.isOver ||= cluster.image.topicByName('orders')?.mirror?.state === state
+      })
+      await cluster.until(() => (clock.isOver ? null : `not ${state}`))
+    }
+    for (const options of [{}, { force: true, source: source.bootstrap.join() }]) {
+      await interrupt(source, 'demoted')
+      await run(target, mirrorSwitch, { cancel: true, ...options })
+      await source.produce(from, ['c'])
+    }
+    await interrupt(target, 'promoting')
+    for (const cluster of [source, target]) {
+      await cluster.stop('power', ...cluster.ids)
+      await startServing(cluster, ...cluster.ids)
+    }
+    expect(await run(target, mirrorSwitch, { cancel: true })).toContain('can only be completed')
+    expect(await run(target, mirrorSwitch)).toContain(DONE)
+    await target.produce(to, ['d'])
+    await untilCut(sim, source)
+    expect(await contents(source, from)).toBe('0:a 1:b 2:c 3:c 4:d')
+  }))
+
+test('a cancellation stops a promotion that is running its checks', () =>
+  withSimMirror(SMALL, async sim => {
+    await mirrorOrders(sim, STANDBY)
+    await untilCut(sim, sim.target)
+    const promotion = promote(sim)
+    await sim.target.sleep(100)
+    await run(sim.target, mirrorSwitch, { cancel: true })
+    expect((await promotion).error).toBe('POLICY_VIOLATION')
+  }))
+
+test('a dry run and a wrong command change nothing', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const { from } = await mirrorOrders(sim, STANDBY)
+    await untilCut(sim, target)
+    expect(await run(target, mirrorSwitch, { dryRun: true })).toContain('all checks pass')
+    expect(await run(target, mirrorSwitch, { source: target.bootstrap.join() })).toContain("the mirror's source is")
+    expect(await run(target, mirrorSwitch, { from: source.bootstrap.join() })).toContain('needs another cluster')
+    expect(await run(target, mirrorRejoin)).toContain('promote all its topics first')
+    await failOver(sim)
+    await source.produce(from, ['extra'])
+    expect(await run(target, mirrorSwitch)).toContain('mirror rejoin main')
+    expect(await run(target, mirrorRejoin, { dryRun: true })).toContain('orders-0: offsets 2 to 2 would be truncated')
+    expect(source.image.mirrors.links.size).toBe(0)
+    expect(source.partition(from)?.leaderEpoch).toBe(0)
+  }))
+
+test('a rejoin saves the extra records on every replica, and aborts the transaction that was open at the cut', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const { from, to } = await mirrorOrders(sim, STANDBY)
+    await commit(source, 1)
+    const end = await beginTransaction(source, from, 'undecided')
+    await untilCut(sim, target)
+    await failOver(sim)
+    await end()
+    await source.produce(from, ['extra'])
+    await commit(source, 5)
+    await source.stop('graceful', 3)
+    await target.produce(to, ['c', 'd', 'e'])
+    const [, directory] = /offsets 3 to 4 are truncated, and saved in (\S+)/.exec(await run(target, mirrorRejoin)) ?? []
+    await untilCut(sim, source)
+    source.start(3)
+    await source.healed()
+    for (const id of source.ids) {
+      expect(await valuesOf(source, from, id)).toEqual(['a', 'b', 'c', 'd', 'e'])
+      expect(savedOn(source, id)).toContain(`/data/${directory}/`)
+      expect(savedOn(source, id)).toContain('extra')
+    }
+    await untilCommitted(source, 1)
+    expect(await run(source, mirrorSwitch)).toContain(DONE)
+    expect(await source.produce(from, ['f'])).toBe(7)
+  }))
+
+test('a rejoin renames the topics that no truncation can repair, and copies them again', () => {
+  const remote = { 'remote.storage.url': STORE_URL, 'remote.log.manager.task.interval.ms': '500' }
+  return withSimMirror({ ...SMALL, source: { settings: { ...settings, ...remote } } }, async sim => {
+    const { source, target } = sim
+    const tiering = { 'remote.storage.enable': 'true', 'segment.bytes': '1024', 'local.retention.bytes': '1' }
+    await createPartition(source, 'orders', [1, 2, 3], { 'cleanup.policy': 'compact' })
+    const tiered = await createPartition(source, 'tiered', [1, 2], tiering)
+    const trimmed = await createPartition(source, 'trimmed', [1])
+    const diverged = await createPartition(source, 'diverged', [2, 3], { 'min.insync.replicas': '1' })
+    const names = ['orders', 'tiered', 'trimmed', 'diverged']
+    const write = async (cluster: SimCluster, value: string): Promise<void> => {
+      for (const name of names) await cluster.produce(partitionOf(cluster, name), [{ key: value.repeat(400), value }])
+    }
+    await commit(source, 0)
+    await source.produce(diverged, ['0'])
+    await source.stop('graceful', 3)
+    await write(source, 'a')
+    await sim.createMirror(STANDBY)
+    for (const name of names) await untilCut(sim, target, name)
+    await failOver(sim)
+    await source.stop('kill', 2)
+    await startServing(source, 3)
+    await source.until(() => (source.partition(diverged)?.leader === -1 ? null : 'broker 2 leads'))
+    expect(await source.admin.elect(diverged, 'unclean')).toBe('NONE')
+    await startServing(source, 2)
+    names.push('both')
+    for (const cluster of [source, target]) await createPartition(cluster, 'both', [1, 2])
+    await createPartition(source, 'local', [1])
+    for (const value of 'xy') await write(source, value)
+    await write(target, 'b')
+    await commit(target, 2)
+    await source.admin.deleteRecords(trimmed, 2)
+    await source.until(() => (source.image.remote.logOf(tiered.topic.id, 0)?.endOffset === 2 ? null : 'no upload'))
+    await source.healed()
+    await source.stop('kill', 3)
+
+    const output = await run(target, mirrorRejoin)
+    expect(output).toContain('local: stays writable')
+    source.start(3)
+    for (const [name, values] of Object.entries({
+      orders: 'axy',
+      tiered: 'axy',
+      trimmed: 'y',
+      diverged: '0xy',
+      both: 'xy'
+    })) {
+      await untilCut(sim, source, name)
+      await source.healed()
+      const [savedName = ''] = new RegExp(`${name}-saved-\\w+`).exec(output) ?? []
+      expect((await valuesOf(source, partitionOf(source, savedName))).join('')).toBe(values)
+      expect(await contents(source, partitionOf(source, name))).toBe(await contents(target, partitionOf(target, name)))
+    }
+    await untilCommitted(source, 2)
+  })
+})
