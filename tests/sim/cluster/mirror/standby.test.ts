@@ -114,7 +114,12 @@ test('every cut, and a forced failover, has whole transactions and their group o
       const cutOf = (name: string) => target.image.topicByName(name)?.cut
       const offsetOfCut = () => cutOf('input')?.groups[0]?.offsets[0]?.offset ?? 0
       const untilNextCut = (last = offsetOfCut()) => target.until(() => (offsetOfCut() > last ? null : 'no new cut'))
-      for (let count = 0; count < 12; count++) {
+      await untilNextCut()
+      // Without the hold, the application would commit between the reads of the group offsets and the end offsets.
+      const { groups } = await target.machine(target.controllerId ?? 1).running!.mirrors.load()
+      const readSource = groups.readSource.bind(groups)
+      vi.spyOn(groups, 'readSource').mockImplementation(link => readSource(link).finally(() => source.sleep(250)))
+      for (let count = 0; count < 3; count++) {
         await untilNextCut()
         // A committed transaction takes two offsets: its record and its marker.
         for (const name of ['left', 'right']) expect((cutOf(name)?.endOffsets[0] ?? 0) >> 1).toBe(offsetOfCut())
@@ -167,10 +172,11 @@ test('a transaction whose marker is beyond the cut is unreadable after a restart
     expect(await valuesOf(target, copy)).toEqual(['a', 'c'])
   }))
 
-test('compaction, retention, tiering, DeleteRecords and backups stop at the cut, and continue with the next', () => {
+// A backup also protects records from cleanup, so one run has none.
+test.each([false, true])('cleanup and uploads stop at the cut, and continue with the next (backup: %s)', hasBackup => {
   const remote = {
     'remote.storage.url': STORE_URL,
-    'remote.backup.interval.ms': '1000',
+    'remote.backup.interval.ms': hasBackup ? '1000' : '0',
     'remote.log.manager.task.interval.ms': '500'
   }
   const options = {
@@ -199,10 +205,10 @@ test('compaction, retention, tiering, DeleteRecords and backups stop at the cut,
     for (const name in policies) await sim.caughtUp(name)
     expect(await source.admin.deleteRecords(partitions[3] as PartitionRef, 4)).toBe(true)
     await target.sleep(5_000)
-    const backup = await nextCut(target)
+    const backup = hasBackup ? await nextCut(target) : null
     for (const name in policies) {
       expect(await valuesOf(target, copyOf(sim, name)), name).toEqual(['a'.repeat(400)])
-      expect(backup.values(copyOf(sim, name)), name).toHaveLength(1)
+      if (backup !== null) expect(backup.values(copyOf(sim, name)), name).toHaveLength(1)
     }
     const uploadedEnd = () => target.image.remote.logOf(copyOf(sim, 'tiered').topic.id, 0)?.endOffset ?? 0
     expect(uploadedEnd()).toBe(0)
