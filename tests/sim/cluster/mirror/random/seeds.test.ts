@@ -8,7 +8,11 @@ const TIMEOUT_MS = 180_000
 test.each([
   { name: 'a migration', seed: '1', features: 'recreate', events: ['planned promotions'] },
   { name: 'a standby', seed: '1', features: 'standby,forced,reversal', events: ['forced promotions', 'rejoins'] }
-])('$name keeps its guarantees under random faults', ({ seed, features, events }) => {
-  const output = runSimulation('--scenario', 'mirror', '--seed', seed, '--only', `${FEATURES},${features}`)
-  for (const event of events) expect(output).toContain(event)
-}, TIMEOUT_MS)
+])(
+  '$name keeps its guarantees under random faults',
+  ({ seed, features, events }) => {
+    const output = runSimulation('--scenario', 'mirror', '--seed', seed, '--only', `${FEATURES},${features}`)
+    for (const event of events) expect(output).toContain(event)
+  },
+  TIMEOUT_MS
+)
