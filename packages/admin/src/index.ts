@@ -83,6 +83,13 @@ export {
   THROTTLE_CONFIG
 } from './requests/configs.ts'
 export {
+  aclDigest,
+  type MirrorInventory,
+  NO_MIRRORS,
+  quotaDigest,
+  readMirrorInventory
+} from './requests/mirror-inventory.ts'
+export {
   alterQuotas,
   describeQuotas,
   type EntityPart,

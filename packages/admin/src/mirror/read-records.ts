@@ -1,7 +1,7 @@
 // Reads a partition as a read_committed consumer, and reduces each record to what a comparison needs.
 import { createHash } from 'node:crypto'
-import { committedBatches, fetchPartition, walkRecords } from '@streambus/client'
-import { type RecordView, readLastOffset, walkBatches } from '@streambus/protocol/records'
+import { committedBatches, fetchNext, walkRecords } from '@streambus/client'
+import type { RecordView } from '@streambus/protocol/records'
 import type { ClusterClient } from '@streambus/wire-client'
 
 export interface LogRecord {
@@ -20,6 +20,8 @@ export interface LogRead {
   readonly start: number
   /** Reading stops at this offset or at the last stable offset, whichever is lower. */
   readonly end: number
+  /** Whether the last stable offset has reached `end` before, so that reading must not stop earlier. */
+  readonly isEndStable?: boolean
   readonly isCompacted: boolean
   /** False if the target replaces timestamps (LogAppendTime). */
   readonly comparesTimestamps: boolean
@@ -33,12 +35,9 @@ export async function* readLog(cluster: ClusterClient, options: LogRead): AsyncG
   while (offset < end) {
     const fetchOffset = offset
     const fetch = { topic, partition, offset, isCommitted: true }
-    const response = await cluster.retry(() => fetchPartition(cluster, fetch))
-    const batches = response.records ?? Buffer.alloc(0)
-    options.onFetch(batches.length)
-    walkBatches(batches, position => {
-      offset = readLastOffset(batches, position) + 1
-    })
+    const { response, nextOffset, isAtEnd } = await fetchNext(cluster, fetch, options.isEndStable ? end : 0)
+    options.onFetch(response.records?.length ?? 0)
+    offset = nextOffset
     const records: LogRecord[] = []
     for (const batch of committedBatches(response)) {
       walkRecords(batch, record => {
@@ -47,9 +46,7 @@ export async function* readLog(cluster: ClusterClient, options: LogRead): AsyncG
       })
     }
     yield* records
-    if (offset >= response.lastStableOffset) break
-    if (offset === fetchOffset)
-      throw new Error(`partition ${partition} of ${topic} returned no batch at offset ${offset}`)
+    if (isAtEnd) break
   }
   return Math.min(offset, end)
 }

@@ -80,8 +80,15 @@ export async function readPartition(cluster: ClusterClient, read: PartitionRead)
   }
 }
 
-/** Fetches until a response advances the offset, or shows that there is nothing left to read. */
-async function fetchNext(cluster: ClusterClient, read: PartitionRead) {
+/**
+ * Fetches until a response advances the offset, or shows that there is nothing left to read. `knownEnd` is an end
+ * offset that the caller has seen; a new leader may briefly report a lower one.
+ */
+export async function fetchNext(
+  cluster: ClusterClient,
+  read: PartitionRead,
+  knownEnd = 0
+): Promise<{ readonly response: PartitionResponse; readonly nextOffset: number; readonly isAtEnd: boolean }> {
   const { clock } = cluster
   const deadlineMs = clock.monotonicMs() + EMPTY_FETCH_RETRY.totalMs
   for (let attempt = 0; ; attempt++) {
@@ -91,7 +98,7 @@ async function fetchNext(cluster: ClusterClient, read: PartitionRead) {
     walkBatches(records, at => {
       nextOffset = readLastOffset(records, at) + 1
     })
-    const endOffset = read.isCommitted ? response.lastStableOffset : response.highWatermark
+    const endOffset = Math.max(knownEnd, read.isCommitted ? response.lastStableOffset : response.highWatermark)
     const isAtEnd = nextOffset >= endOffset
     if (isAtEnd || nextOffset > read.offset) return { response, nextOffset, isAtEnd }
     if (clock.monotonicMs() >= deadlineMs) {

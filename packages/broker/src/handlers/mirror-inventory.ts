@@ -1,0 +1,24 @@
+// Lists the mirrors and their resources from the metadata, so that `apply` and `export` do not load the mirror's code.
+import type { DescribeMirrorsResponse } from '@streambus/protocol'
+import { followsSource } from '../config/mirrored-settings.ts'
+import { patternOfSetting } from '../config/name-pattern.ts'
+import { TOPIC_SETTINGS } from '../config/topic-schema.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+
+export function mirrorInventory(image: MetadataImage): DescribeMirrorsResponse['inventory'] {
+  const { links, movedGroups } = image.mirrors
+  const mirrors = Array.from(links.values(), link => {
+    const { name, isPromoted, replicationFactor, bytesPerSecond, aclDigests = [], quotaDigests = [] } = link
+    const pattern = patternOfSetting(link.groups)
+    const groups = [...image.configuredGroups()].filter(id => pattern.matches(id) && !movedGroups.get(name)?.has(id))
+    const definition = { ...link, replicationFactor: replicationFactor ?? -1, bytesPerSecond: bytesPerSecond ?? -1 }
+    return { name, isPromoted, definition, aclDigests, quotaDigests, groups }
+  })
+  const topics = [...image.topics()].flatMap(({ name, mirror }) => {
+    if (mirror === undefined) return []
+    const { link, state, sourceTopicId, promotion } = mirror
+    const { endOffsets = [], isForced = false } = promotion ?? {}
+    return { name, mirror: link, state, sourceTopicId, endOffsets, isForced }
+  })
+  return { mirrors, topics, followedSettings: Object.keys(TOPIC_SETTINGS).filter(followsSource) }
+}
