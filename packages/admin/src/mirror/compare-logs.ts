@@ -6,6 +6,8 @@ const COMPACTED_RECORDS_MAX = 2_000_000
 
 export interface Logs {
   readonly source: AsyncIterable<LogRecord>
+  /** Reads the records that the source has received since the comparison began. The target may lack them. */
+  readonly readNewer?: () => AsyncIterable<LogRecord>
   /** The iterator's return value is the offset at which reading ended. */
   readonly target: AsyncIterator<LogRecord, number>
   /** Whether `target` starts partway through the log, so that its earlier records are not read. */
@@ -78,6 +80,9 @@ export async function compareByKey(logs: Logs, isFinal: boolean): Promise<Compar
     else missingOffsets.set(id, offset)
     if (liveValues.has(id)) sourceKeys.add(id)
   }
+  // Meanwhile the target may have received a newer record of a key, and compacted the compared one.
+  const newer = isFinal || missingOffsets.size === 0 ? undefined : logs.readNewer?.()
+  for await (const { digest, key } of newer ?? []) if (firstOffsets.has(digest)) missingOffsets.delete(key ?? digest)
   if (missingOffsets.size === 0)
     return { records, firstMissing: null, extra: liveValues.size - sourceKeys.size, translated }
   const firstMissing = [...missingOffsets.values()].reduce((a, b) => Math.min(a, b))

@@ -89,6 +89,7 @@ async function verifyPartition(mirror: Mirror, log: Log, end: number, offsets: r
   const targetRecords = readLog(target, { ...log, start: targetStart, end: Number.POSITIVE_INFINITY })
   const logs = {
     source: sourceRecords(),
+    readNewer: () => readLog(source, { ...log, start: readUntil, end: Number.POSITIVE_INFINITY }),
     target: targetRecords,
     isTargetPartial: targetStart > targetLogStart,
     offsets

@@ -50,6 +50,15 @@ test.each([
   expect(await compareByKey(logs(source, target), true)).toMatchObject({ firstMissing })
 })
 
+test.each([
+  ['a newer record of its key', 'a=2', false, null],
+  ['a record that the source does not have', 'a=9', false, 0],
+  ['a newer record, but the source must be idle', 'a=2', true, 0]
+])('compacted: the target has replaced a record with %s', async (_, copy, isFinal, firstMissing) => {
+  const readNewer = (): Logs['source'] => logs(['a=2', 'b=1', 'a=3'], []).source
+  expect(await compareByKey({ ...logs(['a=1'], [copy, 'b=1']), readNewer }, isFinal)).toMatchObject({ firstMissing })
+})
+
 test('compacted: an offset translates to the first unread record that the target has', async () => {
   const { translated } = await compareByKey(logs(['c=1', 'a=1', 'b=1', 'a=2'], ['c=1', 'b=1', 'a=2'], [2, 6, 8]), true)
   expect(Object.fromEntries(translated)).toEqual({ 2: 1, 6: 2, 8: 3 })
