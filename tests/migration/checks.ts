@@ -1,4 +1,4 @@
-// Compares a cluster with the application's ledger, without `verify-mirror`.
+// Compares a cluster with the application's ledger, without the commands that the guides use for that.
 import assert from 'node:assert/strict'
 import { EARLIEST, listOffsets, readPartition } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
@@ -34,12 +34,23 @@ export function checkGroups({ sent, profiles, read }: Application): Record<strin
   return Object.fromEntries(rereads)
 }
 
+/** The Kafka Streams application has counted each word once: its counts rise in steps of 1 to the word's total. */
+export async function checkCounts(cluster: ClusterClient, { words }: Application): Promise<void> {
+  const counts = new Map<string, number>()
+  for (const { key, value } of await recordsOf(cluster, 'counts')) {
+    const count = (counts.get(String(key)) ?? 0) + 1
+    assert.equal(Number(String(value)), count, `a count of ${String(key)} is repeated or skipped`)
+    counts.set(String(key), count)
+  }
+  assert.deepEqual(counts, words, 'the word counts differ')
+}
+
 /** The first few values that `found` lacks. */
 function missingValues(values: Iterable<string>, found: ReadonlySet<string>): string[] {
   return [...values].filter(value => !found.has(value)).slice(0, 10)
 }
 
-async function recordsOf(cluster: ClusterClient, topic: string) {
+export async function recordsOf(cluster: ClusterClient, topic: string) {
   const partitions = (await cluster.topic(topic)).partitions.map(({ partitionIndex }) => partitionIndex)
   const starts = await listOffsets(cluster, topic, { partitions, timestampMs: EARLIEST })
   const reads = [...starts].map(([partition, offset]) =>

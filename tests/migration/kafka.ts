@@ -1,14 +1,18 @@
-// One Apache Kafka broker with SCRAM and ACLs.
+// One broker of a three-broker Apache Kafka cluster with TLS, SCRAM and ACLs.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
+import { reapOnExit } from '@streambus/testkit/reaper'
 import { runOk } from '../compat/run.ts'
+
+export const KAFKA_IDS: readonly number[] = [0, 1, 2]
 
 export interface KafkaOptions {
   readonly java: readonly string[]
   readonly directory: string
-  /** The client listener. The next two ports are used too. */
+  readonly id: number
+  /** The first of the cluster's nine ports. A broker's client listener has `port + id`. */
   readonly port: number
   /** In the format of `kafka-storage --add-scram`. */
   readonly administrator: string
@@ -22,28 +26,28 @@ export class Kafka {
 
   constructor(options: KafkaOptions) {
     this.#options = options
-    this.#properties = path.join(options.directory, 'server.properties')
+    this.#properties = path.join(options.directory, `kafka-${options.id}.properties`)
   }
 
   async format(): Promise<void> {
-    const { java, directory, port, administrator, settings } = this.#options
+    const { java, directory, id, port, administrator, settings } = this.#options
     const all = {
       ...settings,
       'process.roles': 'broker,controller',
-      'node.id': 1,
-      listeners: ['SASL_PLAINTEXT', 'INTERNAL', 'CONTROLLER'].map((name, i) => `${name}://127.0.0.1:${port + i}`),
-      'listener.security.protocol.map': 'SASL_PLAINTEXT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT',
-      'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config':
+      'node.id': id,
+      listeners: ['SASL_SSL', 'INTERNAL', 'CONTROLLER'].map((name, i) => `${name}://127.0.0.1:${port + 3 * i + id}`),
+      'listener.security.protocol.map': 'SASL_SSL:SASL_SSL,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT',
+      'listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config':
         'org.apache.kafka.common.security.scram.ScramLoginModule required;',
       'super.users': 'User:admin;User:ANONYMOUS',
       'inter.broker.listener.name': 'INTERNAL',
       'controller.listener.names': 'CONTROLLER',
-      'controller.quorum.voters': `1@127.0.0.1:${port + 2}`,
-      'log.dirs': path.join(directory, 'kafka'),
-      'offsets.topic.replication.factor': 1,
+      'controller.quorum.voters': KAFKA_IDS.map(voter => `${voter}@127.0.0.1:${port + 6 + voter}`),
+      'log.dirs': path.join(directory, `kafka-${id}`),
+      'default.replication.factor': 3,
+      'min.insync.replicas': 2,
       'offsets.topic.num.partitions': 3,
-      'transaction.state.log.replication.factor': 1,
-      'transaction.state.log.min.isr': 1,
+      'transaction.abort.timed.out.transaction.cleanup.interval.ms': 1000,
       'transaction.state.log.num.partitions': 3,
       'group.initial.rebalance.delay.ms': 0,
       'log.cleaner.dedupe.buffer.size': 4 << 20,
@@ -57,15 +61,16 @@ export class Kafka {
 
   /** Does not wait until the broker is ready. */
   start(): void {
-    const log = fs.openSync(path.join(this.#options.directory, 'kafka.log'), 'a')
+    const log = fs.openSync(path.join(this.#options.directory, `kafka-${this.#options.id}.log`), 'a')
     this.#child = spawn('java', [...this.#options.java, 'kafka.Kafka', this.#properties], {
       stdio: ['ignore', log, log]
     })
+    if (this.#child.pid !== undefined) this.#child.once('exit', reapOnExit(this.#child.pid))
     fs.closeSync(log)
   }
 
-  async stop(signal: NodeJS.Signals): Promise<void> {
+  async kill(): Promise<void> {
     const child = this.#child
-    if (child?.kill(signal) === true) await once(child, 'exit')
+    if (child?.kill('SIGKILL') === true) await once(child, 'exit')
   }
 }

@@ -1,4 +1,7 @@
-// Counts words with Kafka Streams and a state store: bootstrap, from, to, directory for its state. Never ends.
+// Counts words with Kafka Streams and a state store: bootstrap, from, to, directory for its state, and optionally
+// a file with more client properties. Never ends.
+import java.io.FileReader;
+import java.io.IOException;
 import java.util.List;
 import java.util.Properties;
 import org.apache.kafka.common.serialization.Serdes;
@@ -8,7 +11,7 @@ import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThr
 import org.apache.kafka.streams.kstream.Materialized;
 
 public class WordCount {
-    public static void main(String[] args) throws InterruptedException {
+    public static void main(String[] args) throws InterruptedException, IOException {
         var builder = new StreamsBuilder();
         builder.<String, String>stream(args[1])
                 .flatMapValues(line -> List.of(line.split(" ")))
@@ -26,7 +29,7 @@ public class WordCount {
         Thread.currentThread().join();
     }
 
-    private static Properties config(String[] args) {
+    private static Properties config(String[] args) throws IOException {
         var config = new Properties();
         config.put("bootstrap.servers", args[0]);
         config.put("application.id", args[2]);
@@ -39,6 +42,7 @@ public class WordCount {
         config.put("consumer.session.timeout.ms", "10000");
         config.put("consumer.auto.offset.reset", "earliest");
         config.put("transaction.timeout.ms", "60000");
+        if (args.length > 4) config.load(new FileReader(args[4]));
         return config;
     }
 }
