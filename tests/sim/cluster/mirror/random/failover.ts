@@ -11,7 +11,7 @@ export interface LostTail {
 }
 
 /**
- * Replaces the model's topics and groups with copies, so that the old primary's clients can continue with the originals.
+ * Replaces the model's topics and groups with copies, and leaves the originals to describe the old primary.
  * A transaction's result becomes unknown, unless the mirror has served part of it or lacks part of it. With a standby,
  * all its records and its offset commit share one result, so a reader that finds only some of them fails the seed.
  */

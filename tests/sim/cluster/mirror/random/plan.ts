@@ -36,6 +36,8 @@ export interface Plan {
   readonly features: readonly Feature[]
   readonly source: SimClusterOptions
   readonly target: SimClusterOptions
+  /** With the feature `reversal`, how often the clusters swap roles. */
+  readonly reversals: number
 }
 
 const SETTINGS = {
@@ -60,6 +62,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   return {
     features: MIRROR_FEATURES.filter(feature => wanted.includes(feature) && choice.without?.includes(feature) !== true),
     source: drawCluster(),
-    target: drawCluster()
+    target: drawCluster(),
+    reversals: random.between(1, 3)
   }
 }

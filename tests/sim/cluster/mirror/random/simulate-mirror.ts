@@ -21,17 +21,17 @@ export async function simulateMirror(
   const { trace, loop } = sim.world
   trace.add(JSON.stringify(plan))
   const marks = collectMarks()
-  const run = { counts: model.counts, script: () => script(model) }
+  const run = { counts: model.counts, script: () => script(model, plan.reversals) }
   return { ...(await outcomeOf({ trace, loop, run: body => sim.run(body) }, options.seed, run)), marks }
 }
 
-async function script(model: Model): Promise<void> {
+async function script(model: Model, reversals: number): Promise<void> {
   const { random } = model
   await setUp(model)
   await (await load(model, true)).stop()
   await settle(model)
   const reverses = model.has('standby') && model.has('reversal')
-  const rounds = reverses ? random.between(1, 3) : 1
+  const rounds = reverses ? reversals : 1
   for (let round = 0; round < rounds; round++) {
     const isForced = model.has('forced') && (round === 0 || random.chance(0.5))
     // The model cannot tell which version of a diverged topic a forced promotion keeps.
