@@ -3,6 +3,7 @@
 /** The allowed imports of each folder of packages/broker/src. Files directly in src may import everything. */
 export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   server: [
+    'admin',
     'admin/diagnosis',
     'base/certificates',
     'cluster',
@@ -38,6 +39,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin/changes',
     'admin/diagnosis',
     'admin/previews',
+    'admin/requests',
     'cluster',
     'cluster-view',
     'config',
@@ -64,6 +66,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   observability: [
     'admin/acl',
     'admin/diagnosis',
+    'admin/requests',
     'base/keystore',
     'cluster',
     'cluster-view',
@@ -109,8 +112,11 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin',
     'admin/acl',
     'admin/format',
+    'admin/monitoring',
+    'schema-registry',
     'admin/requests',
     'backup/cut',
+    'backup/source',
     'client',
     'config',
     'controller',
@@ -226,7 +232,15 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   // Imports only types from tiered-storage, which is loaded on first use.
   metadata: ['admin/acl', 'config', 'protocol', 'rpc', 'security', 'tiered-storage'],
-  config: ['admin/acl', 'protocol/cleanup-pause', 'protocol/records', 'security', 'storage-log'],
+  config: [
+    'admin/acl',
+    'base/keystore',
+    'wire-client',
+    'protocol/cleanup-pause',
+    'protocol/records',
+    'security',
+    'storage-log'
+  ],
   security: ['admin/acl', 'base/certificates', 'base/keystore'],
   rpc: ['protocol']
 }

@@ -8,6 +8,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/lag': 'The freshness and cost of cluster-wide lag',
   'bench/overhead': 'The CPU cost of metrics',
   'bench/queues': 'Job queues, compared with Apache Kafka and BullMQ',
+  'bench/mirror': 'A mirror of Apache Kafka, against MirrorMaker 2',
   'bench/recovery': 'Topic restore and undelete on five secured brokers',
   'bench/remote': 'Tiered storage and the continuous backup, on MinIO',
   'bench/scale': 'Latency while a cluster grows and shrinks',

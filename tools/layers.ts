@@ -47,12 +47,17 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   broker: [
     'backup/cut',
+    'backup/source',
+    'admin/requests',
     'admin/acl',
     'admin/changes',
     'admin/replica-plan',
     // Loaded by the console's first preview.
     'admin',
     'admin/previews',
+    // Loaded by the first mirror.
+    'admin/monitoring',
+    'client',
     'admin/diagnosis',
     // Types only.
     'admin/lag',
@@ -99,12 +104,12 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'client',
     'protocol',
     'schema-registry',
-    'schema-registry/log',
     'wire-client'
   ],
   // dump-log and verify-log read the files themselves.
   cli: [
     'backup',
+    'admin/requests',
     // Loaded by a restore from an object store.
     'backup/bucket',
     'backup/topic',
@@ -119,7 +124,6 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin/replica-plan',
     'apply',
     'base',
-    'base/keystore',
     'base/node',
     'broker',
     'broker/audit',

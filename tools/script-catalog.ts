@@ -74,6 +74,7 @@ const BENCHMARKS: readonly Script[] = [
   script('services', 'bench/services/main.ts', 'small keyed records on three brokers, against Kafka and bare Node'),
   script('groups', 'bench/groups/main.ts', 'consumer group joins, rebalances, heartbeats and commits'),
   script('queues', 'bench/queues/main.ts', 'job queues, against Apache Kafka and BullMQ'),
+  script('mirror', 'bench/mirror/main.ts', 'a mirror of a running Apache Kafka, against MirrorMaker 2'),
   script('recovery', 'bench/recovery/main.ts', 'topic restore from MinIO, and undelete'),
   script('remote', 'bench/remote/main.ts', 'tiered storage and the continuous backup, on MinIO'),
   script('transactions', 'bench/transactions/main.ts', 'many transactional ids and open transactions'),

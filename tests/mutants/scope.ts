@@ -70,7 +70,7 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
     reporting: ['findUnread', 'hasTransactions', 'countRecords'],
     efficiency: ['checkpoint', 'prepareLogStart'],
     tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
-    unrelated: ['updateSettings', 'applyRetention', '#retainStep']
+    unrelated: ['updateSettings', 'applyRetention', '#retainStep', '#limitToCut', 'updateCut']
   },
   'replica/replica-state.ts': {
     reporting: ['updateRoles: roles.leader >= 0 && roles.isr.some(id => id !== nodeId)']

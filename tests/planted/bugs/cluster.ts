@@ -107,7 +107,7 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     ['if (!marker.isAbort || firstOffset < 0) return null', 'if (marker.producerId >= 0) return null']
   ),
   bug('c20', 'readers of committed records see what is not decided', 'broker/src/replica/replica.ts', [
-    "return isolation === 'committed' ? this.lastStableOffset : this.highWatermark",
-    'return this.highWatermark'
+    "return isolation === 'committed' ? this.lastStableOffset : this.clientHighWatermark",
+    'return this.clientHighWatermark'
   ])
 ]

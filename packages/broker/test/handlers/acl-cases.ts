@@ -157,7 +157,7 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
   DescribeMirrors: { version: 0, body: {} },
   PromoteMirror: { version: 0, body: { name: 'm', topics: null } },
   MoveMirrorGroup: { version: 0, body: { name: 'm', groupId: 'g' } },
-  ReverseMirror: { version: 0, body: { name: 'm' } },
+  ReverseMirror: { version: 0, body: { name: 'm', action: 'describe', definition: null, topics: [] } },
   DescribeBalance: { version: 0, body: {} },
   ListPartitionReassignments: { version: 0, body: { topics: null } },
   OffsetDelete: { version: 0, body: { groupId: 'g', topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] } },
