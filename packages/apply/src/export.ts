@@ -4,9 +4,11 @@ import {
   type Configs,
   configuredGroups,
   listSubjects,
+  type QuotaLimits,
   type Registry,
   readAcls,
   readConfigs,
+  readMirrorInventory,
   readQuotas,
   readRegistryConfig,
   readSubject,
@@ -17,6 +19,7 @@ import {
 import type { AclRule } from '@streambus/admin/acl'
 import { Errors, metadataApi } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
+import { mirrorEntry } from './file/mirror-entries.ts'
 import {
   aclEntries,
   quotaEntries,
@@ -26,6 +29,7 @@ import {
   topicEntries,
   toYaml
 } from './file/write.ts'
+import { type Copies, followedCopiesOf } from './mirrored.ts'
 import type { Target } from './target.ts'
 
 export interface Export {
@@ -69,19 +73,36 @@ export async function exportCluster(target: Target): Promise<Export> {
     notes.push('passwords cannot be read: add `password: { env: VARIABLE }` or `{ file: PATH }` to each user')
   }
   const quotas = await attempt(() => readQuotas(target))
+  const inventory = await attempt(() => readMirrorInventory(target))
+  if (inventory === null) gaps.push('mirrors are missing: you are not authorized to describe the cluster')
+  const mirrors = inventory?.mirrors.filter(({ isPromoted }) => !isPromoted) ?? []
+  const mirrorEntries = sortedByKey(mirrors.map(({ name, definition }) => [name, mirrorEntry(definition)] as const))
+  // Applying an exported copy would restore an ACL that the source has revoked since.
+  const copies = followedCopiesOf(mirrors)
+  if (mirrors.length > 0)
+    notes.push('the ACLs and quotas that a mirror copies are omitted: export again after its promotion')
   const { registry } = target
   if (registry === null) notes.push('schemas are not included: name a schema registry with --schema-registry URL')
   const sections = {
+    mirrors: mirrors.length === 0 ? undefined : new Map(mirrorEntries),
     brokerConfig: settingsEntry(broker),
     ...topicEntries(topics, topicConfigs),
     groups: groupEntries.length === 0 ? undefined : new Map(groupEntries),
     users: users && new Map(sortedByKey(users).map(([name, mechanisms]) => [name, { mechanisms }])),
-    acls: acls ? aclEntries(acls) : undefined,
-    quotas: quotas && quotaEntries(quotas),
+    acls: acls ? aclEntries(acls.filter(rule => !copies.hasAcl(rule))) : undefined,
+    quotas: quotas && quotaEntries(withoutCopies(quotas, copies)),
     schemas: registry === null ? undefined : await attempt(() => schemasEntry(registry, acls ?? [], gaps))
   }
   const comments = [...gaps.map(gap => `INCOMPLETE: ${gap}`), ...notes.map(note => `Note: ${note}`)]
   return { yaml: toYaml(sections, comments), gaps, notes }
+}
+
+function withoutCopies(quotas: ReadonlyMap<string, QuotaLimits>, copies: Copies): Map<string, QuotaLimits> {
+  const entries = [...quotas].flatMap(([id, { entity, limits }]) => {
+    const ownLimits = new Map([...limits].filter(([key]) => !copies.hasQuota(entity, key)))
+    return ownLimits.size === 0 ? [] : [[id, { entity, limits: ownLimits }] as const]
+  })
+  return new Map(entries)
 }
 
 /**

@@ -1,5 +1,12 @@
 // Applies a file from inside a broker's process, for `streambus start --apply` and the testkit.
-import { inProcessRegistry, inProcessSender, liveBrokerCount, readTopics, referencedSubject } from '@streambus/admin'
+import {
+  inProcessRegistry,
+  inProcessSender,
+  liveBrokerCount,
+  readMirrorInventory,
+  readTopics,
+  referencedSubject
+} from '@streambus/admin'
 import type { Config, LocalAdmin, RunOptions } from '@streambus/broker'
 import { TOPIC_SETTINGS, validateTopicConfigs } from '@streambus/broker/config'
 import { sleep } from '@streambus/wire-client'
@@ -121,14 +128,22 @@ function untilAborted(admin: LocalAdmin, signal: AbortSignal): LocalAdmin {
   }
 }
 
-async function brokersNeeded({ topics = [], schemas }: Spec, target: Target, defaultReplicas: number): Promise<number> {
+async function brokersNeeded(
+  { topics = [], mirrors = [], schemas }: Spec,
+  target: Target,
+  defaultReplicas: number
+): Promise<number> {
   const existingTopics = await readTopics(target)
+  const existingMirrors = new Set((await readMirrorInventory(target))?.mirrors.map(({ name }) => name))
+  const mirrorReplicas = mirrors
+    .filter(({ name }) => !existingMirrors.has(name))
+    .map(({ definition: { replicationFactor } }) => (replicationFactor > 0 ? replicationFactor : defaultReplicas))
   // Schemas need `defaultReplicas` brokers, because registering the first schema creates the registry's topic.
   return topics
     .filter(({ name }) => !existingTopics.has(name))
     .reduce(
       (max, { replicationFactor = defaultReplicas }) => Math.max(max, replicationFactor),
-      schemas ? defaultReplicas : 1
+      Math.max(schemas ? defaultReplicas : 1, ...mirrorReplicas)
     )
 }
 

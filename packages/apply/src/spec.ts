@@ -1,5 +1,5 @@
 // The resources that a file declares, and the errors that point into the file.
-import type { QuotaLimits, RegistryConfig, SchemaVersion } from '@streambus/admin'
+import type { MirrorInventory, QuotaLimits, RegistryConfig, SchemaVersion } from '@streambus/admin'
 import type { AclRule } from '@streambus/admin/acl'
 import type { ScramName } from '@streambus/wire-client'
 
@@ -52,6 +52,11 @@ export interface SchemasSpec extends Located {
   readonly subjects: readonly SubjectSpec[] | undefined
 }
 
+export interface MirrorSpec extends Located {
+  readonly name: string
+  readonly definition: MirrorInventory['mirrors'][number]['definition']
+}
+
 /** A parsed resource file. An omitted section is undefined, and its resources are neither read nor pruned. */
 export interface Spec {
   readonly file: string
@@ -66,6 +71,7 @@ export interface Spec {
   readonly acls: readonly AclSpec[] | undefined
   readonly quotas: readonly QuotaSpec[] | undefined
   readonly schemas: SchemasSpec | undefined
+  readonly mirrors?: readonly MirrorSpec[] | undefined
 }
 
 export interface Problem extends Located {

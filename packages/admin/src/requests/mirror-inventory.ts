@@ -9,7 +9,7 @@ export type MirrorInventory = NonNullable<DescribeMirrorsResponse['inventory']>
 
 export const NO_MIRRORS: MirrorInventory = { mirrors: [], topics: [], followedSettings: [] }
 
-/** Null if the caller lacks Describe on the cluster. Throws BrokerError. */
+/** Null if the inventory is not empty, and the caller lacks Describe on the cluster. Throws BrokerError. */
 export async function readMirrorInventory(sender: Sender): Promise<MirrorInventory | null> {
   if ((await sender.versionOf(describeMirrorsApi)) === null) return NO_MIRRORS
   const response = await sender.send(describeMirrorsApi, { isInventory: true })

@@ -41,6 +41,7 @@ export function mergeSpecs(specs: readonly Spec[]): Spec {
     topics: join('topics', (spec: Spec) => spec.topics, named('topic')),
     groups: join('groups', (spec: Spec) => spec.groups, named('group')),
     users: join('users', (spec: Spec) => spec.users, named('user')),
+    mirrors: join('mirrors', (spec: Spec) => spec.mirrors, named('mirror')),
     acls: join('acls', spec => spec.acls),
     quotas: join(
       'quotas',

@@ -3,11 +3,22 @@ import { isBrokerManagedTopic } from '@streambus/admin'
 import { decodeText } from '@streambus/base'
 import { settingInBaseUnit } from '@streambus/client'
 import { type Problem, type Settings, type Spec, SpecError, type TopicSpec } from '../spec.ts'
+import { parseMirrors } from './mirror-entries.ts'
 import { parseAcls, parseQuotas, parseUsers } from './parse-access.ts'
 import { parseSchemas } from './parse-schemas.ts'
 import { type Inputs, parseYaml, type YamlValue } from './yaml-value.ts'
 
-const SECTIONS = ['brokerConfig', 'topicDefaults', 'topics', 'groups', 'users', 'acls', 'quotas', 'schemas'] as const
+const SECTIONS = [
+  'brokerConfig',
+  'topicDefaults',
+  'topics',
+  'groups',
+  'users',
+  'acls',
+  'quotas',
+  'schemas',
+  'mirrors'
+] as const
 const FILE_BYTES_MAX = 32 * 1024 * 1024
 const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/
 /** A Unicode space in the indentation, or after `:` or `-`. */
@@ -70,7 +81,8 @@ function specOf(text: string, file: string, inputs: Inputs): Spec {
     users: parseSection('users', users => parseUsers(users, inputs)),
     acls: parseSection('acls', parseAcls),
     quotas: parseSection('quotas', parseQuotas),
-    schemas: parseSection('schemas', schemas => parseSchemas(schemas, inputs))
+    schemas: parseSection('schemas', schemas => parseSchemas(schemas, inputs)),
+    mirrors: parseSection('mirrors', parseMirrors)
   }
   if (problems.length === 0 && spec.topics === undefined) {
     section('topicDefaults')?.fail('topicDefaults applies only to the topics of this file; for all, use brokerConfig')

@@ -1,6 +1,7 @@
 // Plans the creation and deletion of ACLs.
 import { createAcls, deleteAcls, isStreamBus, readAcls } from '@streambus/admin'
 import { type AclRule, ruleKey, ruleText } from '@streambus/admin/acl'
+import { copiesOf } from '../mirrored.ts'
 import type { AclSpec } from '../spec.ts'
 import { change, type Plan } from './plan.ts'
 
@@ -26,7 +27,10 @@ export async function planAcls(plan: Plan, acls: readonly AclSpec[], file: strin
   const rulesOf = (batch: readonly AclSpec[]): AclRule[] => batch.map(({ rule }) => rule)
   plan.add(creations, batch => createAcls(target, rulesOf(batch)), Infinity)
 
-  const undeclaredRules = plan.pruned(currentRules.filter(rule => !desiredByKey.has(ruleKey(rule))))
+  const copies = copiesOf((await plan.readMirrors()).mirrors)
+  const undeclaredRules = plan.pruned(
+    currentRules.filter(rule => !desiredByKey.has(ruleKey(rule)) && !copies.hasAcl(rule))
+  )
   const deletions = undeclaredRules
     .filter(rule => !grantsCaller(plan, rule))
     .map(rule => ({

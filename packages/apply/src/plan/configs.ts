@@ -30,6 +30,8 @@ export interface DesiredConfigs extends Located {
   readonly defaults?: Settings
   /** A config whose override is kept even when pruning removes the overrides that the file does not declare. */
   readonly neverPruned?: string
+  /** Set if a mirror copies the resource: the settings that only the mirror changes. No override is pruned then. */
+  readonly mirroredSettings?: ReadonlySet<string>
 }
 
 const VENDOR_PREFIXES = [
@@ -53,7 +55,7 @@ export function isForeignSetting(name: string, knownSettings: ReadonlyMap<string
 /** The edits that turn `current` into `desired`. An empty `current` means that the defaults are unknown. */
 export function editsOf(
   plan: Plan,
-  { config, defaults = new Map(), neverPruned }: DesiredConfigs,
+  { name: resource, config, defaults = new Map(), neverPruned, mirroredSettings }: DesiredConfigs,
   current: Configs
 ): ConfigEdit[] {
   // Only for a topic does DescribeConfigs list every supported setting, so that a missing one is unsupported. The
@@ -76,8 +78,11 @@ export function editsOf(
     }
     const needsOverride = config.has(name) || plan.changingDefaults.has(name)
     const edit = diffConfig(current, name, spellingOf(name, value, currentConfig?.value ?? null), needsOverride)
-    if (edit !== null) edits.push(edit)
+    if (edit === null) continue
+    if (mirroredSettings?.has(name)) plan.notes.add(`${name} of ${resource} is skipped: it follows the mirror's source`)
+    else edits.push(edit)
   }
+  if (mirroredSettings !== undefined) return edits
   const isProtectionDeclared = config.has(DELETION_PROTECTION) || defaults.has(DELETION_PROTECTION)
   if (plan.options.prune === true && !isProtectionDeclared && current.get(DELETION_PROTECTION)?.value === 'true')
     plan.notes.add(`${DELETION_PROTECTION} is not pruned: to remove it from a topic, set it to false`)
@@ -154,10 +159,18 @@ export async function planGroups(plan: Plan, groups: readonly GroupSpec[], file:
   const declaredNames = new Set(groups.map(({ name }) => name))
   const groupsWithConfigs = plan.options.prune === true ? await configuredGroups(plan.target) : []
   if (groupsWithConfigs === null) plan.notes.add('group configs are not pruned: this cluster cannot list them')
-  const undeclaredGroups = (groupsWithConfigs ?? []).filter(name => !declaredNames.has(name))
+  const { mirrors } = await plan.readMirrors()
+  // The metadata does not say which of the selected groups the source has, so declared settings are still applied.
+  const mirroredNames = new Set(mirrors.flatMap(mirror => (mirror.isPromoted ? [] : mirror.groups)))
+  for (const name of [...declaredNames, ...(groupsWithConfigs ?? [])])
+    if (mirroredNames.has(name))
+      plan.notes.add(`group ${name} is not pruned, and gets the settings of a mirror's source if that has the group`)
+  const undeclaredGroups = (groupsWithConfigs ?? []).filter(
+    name => !declaredNames.has(name) && !mirroredNames.has(name)
+  )
   const errorCount = plan.errors.length
   await planConfigs(plan, 'group', [
-    ...groups,
+    ...groups.map(group => (mirroredNames.has(group.name) ? { ...group, mirroredSettings: new Set<string>() } : group)),
     ...undeclaredGroups.map(name => ({ name, at: file, config: new Map() }))
   ])
   // The broker validated the group configs against its current limits. If this plan also changes the violated limit,

@@ -1,5 +1,11 @@
 // A plan: the changes that bring a cluster to the state of a file, and the requests that make them.
-import type { ConfigUpdate, ResourceResult } from '@streambus/admin'
+import {
+  type ConfigUpdate,
+  type MirrorInventory,
+  NO_MIRRORS,
+  type ResourceResult,
+  readMirrorInventory
+} from '@streambus/admin'
 import { check } from '@streambus/client'
 import { DEFAULT_RETRY, isRetriable, retry } from '@streambus/wire-client'
 import type { Located, Problem } from '../spec.ts'
@@ -7,7 +13,7 @@ import type { Target } from '../target.ts'
 
 export interface Change {
   readonly action: 'create' | 'update' | 'delete'
-  readonly kind: 'topic' | 'group' | 'brokerConfig' | 'user' | 'acl' | 'quota' | 'subject' | 'registry'
+  readonly kind: 'topic' | 'group' | 'brokerConfig' | 'user' | 'acl' | 'quota' | 'subject' | 'registry' | 'mirror'
   readonly name: string
   readonly details: readonly string[]
   /** Consequences that cannot be undone. */
@@ -63,6 +69,8 @@ export class Plan {
   /** The config changes and topic deletions, from which the CLI estimates the loss of data. */
   readonly updates: ConfigUpdate[] = []
   deletedTopics: readonly string[] = []
+  /** The topics that a new or changed mirror selects at its source. */
+  readonly sourceTopics = new Set<string>()
   /** The number of resources and overrides that only pruning would delete. */
   unlistedCount = 0
   /** Whether pruning has found anything to delete. */
@@ -75,6 +83,11 @@ export class Plan {
 
   get changes(): Change[] {
     return this.steps.flatMap(({ changes }) => changes)
+  }
+
+  /** Call this after reading the resources in question, because a mirror can create one at any time. */
+  async readMirrors(): Promise<MirrorInventory> {
+    return (await readMirrorInventory(this.target)) ?? NO_MIRRORS
   }
 
   /** Returns the resources to delete: all of `unlisted` when pruning. Otherwise only counts them. */

@@ -1,5 +1,6 @@
 // Plans changes of client quotas.
 import { alterQuotas, entityKey, isStreamBus, readQuotas, userFirst } from '@streambus/admin'
+import { copiesOf, followedCopiesOf } from '../mirrored.ts'
 import type { QuotaSpec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 
@@ -10,22 +11,30 @@ export async function planQuotas(plan: Plan, declaredQuotas: readonly QuotaSpec[
   )
   if (quotas.length < declaredQuotas.length) plan.notes.add('the IP quotas are skipped: StreamBus has none')
   const currentQuotas = await readQuotas(plan.target)
+  const { mirrors } = await plan.readMirrors()
+  const [copies, followed] = [copiesOf(mirrors), followedCopiesOf(mirrors)]
   const declaredKeys = new Set(quotas.map(({ entity }) => entityKey(entity)))
   const undeclaredQuotas = [...currentQuotas]
     .filter(([key]) => !declaredKeys.has(key))
     .map(([, { entity }]): QuotaSpec => ({ at: file, entity, limits: new Map() }))
   const items = [...quotas, ...undeclaredQuotas].flatMap(({ at, entity, limits }) => {
     const oldLimits = currentQuotas.get(entityKey(entity))?.limits ?? new Map<string, number>()
-    const ops = [
-      ...[...limits].flatMap(([key, value]) => (oldLimits.get(key) === value ? [] : { key, value, remove: false })),
-      ...plan
-        .pruned([...oldLimits.keys()].filter(key => !limits.has(key)))
-        .map(key => ({ key, value: 0, remove: true }))
-    ]
-    if (ops.length === 0) return []
     const name = userFirst(entity)
       .map(({ entityType, entityName }) => (entityName === null ? `each ${entityType}` : `${entityType} ${entityName}`))
       .join(', ')
+    const updates = [...limits].flatMap(([key, value]) => {
+      if (oldLimits.get(key) === value) return []
+      if (!followed.hasQuota(entity, key)) return { key, value, remove: false }
+      plan.notes.add(`${key} of ${name} is skipped: it follows the mirror's source`)
+      return []
+    })
+    const ops = [
+      ...updates,
+      ...plan
+        .pruned([...oldLimits.keys()].filter(key => !limits.has(key) && !copies.hasQuota(entity, key)))
+        .map(key => ({ key, value: 0, remove: true }))
+    ]
+    if (ops.length === 0) return []
     const details = ops.map(
       op => `${op.key}: ${oldLimits.get(op.key) ?? '(none)'} -> ${op.remove ? '(none)' : op.value}`
     )

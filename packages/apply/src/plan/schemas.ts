@@ -23,7 +23,7 @@ import type { SchemaStep } from './schema-steps.ts'
 
 type MissingVersion = SchemaVersion & Located & { readonly subject: string }
 
-type SchemaPlan = Pick<Plan, 'steps' | 'errors' | 'conflicts' | 'notes' | 'pruned'>
+export type SchemaPlan = Pick<Plan, 'steps' | 'errors' | 'conflicts' | 'notes' | 'pruned'>
 
 /** The errors that an empty registry would report for these schemas. */
 export async function schemaErrorsOffline(schemas: SchemasSpec): Promise<Problem[]> {
