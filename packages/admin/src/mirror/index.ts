@@ -17,5 +17,6 @@ export {
   switchMirror,
   type TopicChange
 } from './reversal.ts'
+export { type CopyReport, type Verification, verifyCopies } from './verify-copy.ts'
 export { type GroupResult, groupsOf, verifyGroups } from './verify-groups.ts'
 export { type Mirror, type PartitionResult, topicsOf, verifyTopics } from './verify-topics.ts'

@@ -14,6 +14,7 @@ import type { Mirrors } from '../mirror/mirrors.ts'
 import { MIRROR_VERSION, metadataLevelOf } from '../rpc/table.ts'
 import { type ErrorFields, errorFields, standardError } from './errors.ts'
 import { type AnyHandler, type Handler, handler } from './handler.ts'
+import { withInventory } from './mirror-inventory.ts'
 import type { Services } from './services.ts'
 
 export function mirrorHandlers({ image, mirrors: loader }: Services<'image' | 'mirrors'>): AnyHandler[] {
@@ -45,11 +46,14 @@ export function mirrorHandlers({ image, mirrors: loader }: Services<'image' | 'm
       (mirrors, request) => mirrors.links.control(request),
       error => error
     ),
-    mirrorHandler(
-      describeMirrorsApi,
-      'DESCRIBE',
-      (mirrors, request) => mirrors.status.describe(request),
-      error => ({ ...error, mirrors: [] })
+    withInventory(
+      image,
+      mirrorHandler(
+        describeMirrorsApi,
+        'DESCRIBE',
+        (mirrors, request) => mirrors.status.describe(request),
+        error => ({ ...error, mirrors: [], inventory: null })
+      )
     ),
     mirrorHandler(
       promoteMirrorApi,

@@ -39,7 +39,7 @@ export function mirrorPromote(call: Call<PromoteOptions>): Promise<number> {
 }
 
 /** Plain names are not read as a regular expression, in which a dot could select another topic. */
-async function selectTopics(cluster: ClusterClient, mirror: string, selection: string): Promise<string[]> {
+export async function selectTopics(cluster: ClusterClient, mirror: string, selection: string): Promise<string[]> {
   if (TOPIC_NAMES.test(selection)) return selection.split(',')
   let pattern: RegExp
   try {

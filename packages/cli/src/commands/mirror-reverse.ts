@@ -13,10 +13,10 @@ import {
 } from '@streambus/admin/mirror'
 import type { MirrorStatus } from '@streambus/admin/requests'
 import { type ClusterClient, formatAddress } from '@streambus/wire-client'
-import { readClientSettings } from '../client-security.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { type SourceOptions, withSource } from '../mirror-source.ts'
 import { printResult } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
@@ -25,9 +25,7 @@ import { UsageError } from '../usage-error.ts'
 const WAIT_MS = 90_000
 const NOTICE_INTERVAL_MS = 5_000
 
-interface ReversalOptions {
-  readonly source?: string
-  readonly sourceConfig?: string
+interface ReversalOptions extends SourceOptions {
   readonly from?: string
   readonly credentials?: string | false
   readonly replicationFactor?: number
@@ -121,16 +119,12 @@ function withReversal<T>(
   })
 }
 
-/** Connects to the mirror's source. This cluster's login is never sent there. */
-async function withPrimary<T>(
+function withPrimary<T>(
   call: ReversalCall,
   mirror: MirrorStatus | null,
   run: (step: ReversalStep) => Promise<T>
 ): Promise<T> {
   const { io, options } = call
-  const settings = await readClientSettings(options.sourceConfig, [])
-  const bootstrap = options.source ?? settings.bootstrap ?? mirror?.definition.bootstrap.join()
-  if (bootstrap === undefined) throw new UsageError('name the primary with --source')
   let noticeMs: number | undefined
   const onWait = (reason: string): void => {
     const nowMs = io.clock.monotonicMs()
@@ -139,12 +133,9 @@ async function withPrimary<T>(
     noticeMs = nowMs
     io.stderr.line(`waiting: ${printable(reason)}`)
   }
-  return withCluster({ ...call, options: { ...options, bootstrap, security: settings.security } }, async primary => {
-    const { clusterId } = await metadataOf(primary)
-    if (mirror !== null && clusterId !== mirror.sourceClusterId)
-      throw new UsageError(`${bootstrap} is cluster ${clusterId}, but the mirror's source is ${mirror.sourceClusterId}`)
-    return run({ name: call.args[0] as string, primary, waitMs: options.wait ?? WAIT_MS, onWait })
-  })
+  return withSource(call, mirror, primary =>
+    run({ name: call.args[0] as string, primary, waitMs: options.wait ?? WAIT_MS, onWait })
+  )
 }
 
 function metadataOf(cluster: ClusterClient): ReturnType<ClusterClient['metadata']> {

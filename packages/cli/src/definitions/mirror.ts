@@ -1,6 +1,6 @@
 // Arguments and help of the `streambus mirror` commands.
 import { type Command, Option } from 'commander'
-import { type Definition, examples, integerOption, lazy, withWatch } from './define.ts'
+import { type Definition, examples, integerOption, lazy, milliseconds, withWatch } from './define.ts'
 import { defineMirrorReversal } from './mirror-reverse.ts'
 
 const YES_OPTION = ['-y, --yes', 'skip the confirmation prompt'] as const
@@ -21,6 +21,7 @@ The source is the other cluster. --bootstrap names the target, which does the co
   )
   defineCreate(definition, mirror)
   defineStatus(definition, mirror)
+  defineVerify(definition, mirror)
   defineControl(definition, mirror)
   defineCutOver(definition, mirror)
   defineMirrorReversal(definition, mirror)
@@ -88,6 +89,23 @@ function defineStatus(definition: Definition, mirror: Command): void {
       `${examples([['streambus mirror status old --watch', '']])}
 
 An unknown value is ?, or null with --json. The exit code is 1 if a mirror has a problem or a broker did not respond.`
+    )
+}
+
+function defineVerify(definition: Definition, mirror: Command): void {
+  mirror
+    .command('verify <name>')
+    .description('compare the committed records of both clusters, offset by offset')
+    .option('--topics <names|regex>', 'comma-separated names, or a regular expression (default: all topics)')
+    .option('--source <host:port,…>', "where this command reaches the source (default: the mirror's address)")
+    .option('--source-config <file>', 'client.properties with the TLS and SASL settings for the source')
+    .option('--wait <ms>', 'how long to wait for a copy that lags (default: 30000)', milliseconds('--wait'))
+    .action(lazy(definition, async () => (await import('../commands/mirror-verify.ts')).mirrorVerify))
+    .addHelpText(
+      'after',
+      `${examples([['streambus mirror verify old --source-config old.properties', '']])}
+
+Producers may keep running. The exit code is 1 if records differ, or if a topic or partition could not be verified.`
     )
 }
 

@@ -63,10 +63,14 @@ export class Status implements MirrorPart {
   async describe({ name, includesBlockers }: DescribeMirrorsRequest): Promise<Input<DescribeMirrorsResponse>> {
     // With stale metadata, a failed topic would look healthy, and `mirror alter` would restore an old definition.
     if (!(await this.#context.peers.isUpToDate()))
-      return { ...apiError('NOT_CONTROLLER', 'there is no active controller'), mirrors: [] }
+      return { ...apiError('NOT_CONTROLLER', 'there is no active controller'), mirrors: [], inventory: null }
     const mirrors = (await this.list(name, includesBlockers)).map(encodeMirrorStatus)
     const isMissing = name !== null && mirrors.length === 0
-    return { ...(isMissing ? apiError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`) : NO_ERROR), mirrors }
+    return {
+      ...(isMissing ? apiError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`) : NO_ERROR),
+      mirrors,
+      inventory: null
+    }
   }
 
   /** A null `name` selects all mirrors. */
