@@ -1,18 +1,22 @@
 // The ways in which the secondary cluster becomes the primary, each under faults.
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { labelOf } from '../../../../safety/session.ts'
+import { builderOf, initProducerId, produce } from '../../../../safety/producers.ts'
+import { retrying } from '../../../../safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { mirrorRejoin, mirrorSwitch } from '../../parts.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
+import { nameOf, remoteNameOf } from '../../world.ts'
 import { MIRROR } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
-import { brokerFaults, linkFaults, runEvents } from './events.ts'
+import { brokerFaults, changes, linkFaults, runEvents } from './events.ts'
 import { failOver, type LostTail } from './failover.ts'
 import { type Model, partitionIn } from './model.ts'
 import { expectStatus, promote } from './operator.ts'
 import { checkPrimary, isJustified, settle } from './settle.ts'
 
 const FAULTS_MS_MAX = 2_000
+/** A promotion watches the source's end offsets for at least this long. */
+const PROMOTION_CHECKS_MS = 500
 
 /** Producers stop at the source. If their topics exist at the target, they start there before the promotion. */
 export async function promotePlanned(model: Model, clients: Clients): Promise<void> {
@@ -24,33 +28,44 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
   model.count('planned promotions')
   if (startsEarly) swapRoles(model)
   const waiting = startsEarly ? new Clients(model) : null
+  const forgotten = random.pick(topics).ledgers[0] as PartitionLedger
+  let lateWrite = Promise.resolve(-1)
   await underFaults(model, [source, target], async () => {
+    lateWrite = writeLate(model, source, forgotten)
     if (startsEarly && random.chance(0.5)) await promote(model, target, false, [random.pick(topics).name])
     await promote(model, target, false)
   })
   if (!startsEarly) swapRoles(model)
   await waiting?.stop()
-  const forgotten = partitionIn(source, random.pick(topics).ledgers[0] as PartitionLedger)
-  await source.produce(forgotten, [{ key: 'late', value: 'write' }])
+  const { name } = forgotten.topic
+  const isCopied = (await lateWrite) < (target.image.topicByName(name)?.mirror?.promotion?.endOffsets[0] ?? 0)
+  model.count(isCopied ? 'copied late writes' : 'reported late writes')
   await checkPrimary(model)
-  await expectStatus(
-    model,
-    target,
-    `only the late write to ${labelOf(forgotten)}`,
-    ({ problems }) =>
-      problems
-        .filter(problem => !isJustified(model, problem))
-        .map(({ subject }) => subject)
-        .join() === forgotten.topic.name
-  )
+  await expectStatus(model, target, isCopied ? 'health' : `only the late write to ${name}`, ({ problems }) => {
+    const subjects = problems.filter(problem => !isJustified(model, problem)).map(({ subject }) => subject)
+    return subjects.join() === (isCopied ? '' : name)
+  })
+}
+
+/** A forgotten producer writes one record to the source, often just as the promotion begins. Resolves with its offset. */
+async function writeLate(model: Model, source: SimCluster, ledger: PartitionLedger): Promise<number> {
+  const session = source.session()
+  const { random } = model
+  const entry = ledger.newEntry(random, { outcome: 'committing' })
+  const delay = source.sleep(PROMOTION_CHECKS_MS + random.between(0, random.pick([30, 300, 3_000])))
+  const producer = { ...(await initProducerId(session, null)), baseSequence: 0 }
+  const request = { records: builderOf([entry], session.clock.wallMs()).build(producer), transactionalId: null }
+  await delay
+  return (await retrying(session, () => produce(session, partitionIn(source, ledger), request))).baseOffset
 }
 
 /** The old primary's clients keep writing for as long as that cluster runs. */
 export async function promoteForced(model: Model, clients: Clients): Promise<LostTail[]> {
   const { sim, primary, secondary, random } = model
   const disaster = random.pick(['power loss', 'cut link', 'none'])
-  model.count('forced promotions', `after: ${disaster}`)
   await clients.stopGroups(secondary)
+  if (random.chance(0.6)) await fallBehind(model)
+  model.count('forced promotions', `after: ${disaster}`)
   if (disaster === 'power loss') await primary.stop('power', ...primary.ids)
   if (disaster === 'cut link') sim.cutLink()
   await underFaults(model, [secondary], () => promote(model, secondary, true))
@@ -60,6 +75,19 @@ export async function promoteForced(model: Model, clients: Clients): Promise<Los
   swapRoles(model)
   await checkPrimary(model)
   return tails
+}
+
+/** Stalls the copy on some brokers while the primary changes, and sometimes lets it begin to catch up. */
+async function fallBehind(model: Model): Promise<void> {
+  const { sim, primary, secondary, random } = model
+  const hosts = secondary.ids.filter(() => random.chance(0.5)).map(remoteNameOf)
+  model.count('stalls before a failover', hosts.join())
+  for (const host of hosts) primary.tcp.blockedHosts.add(host)
+  await runEvents(model, 2 * FAULTS_MS_MAX, [changes(model).filter(([feature]) => feature !== 'groups')])
+  if (random.chance(0.5)) return
+  sim.restoreLink()
+  for (const host of hosts) for (const id of primary.ids) for (const each of primary.tcp.between(host, nameOf(id))) each.reset()
+  await model.pause(1_000)
 }
 
 /** Groups stop first. Producers keep writing until the switch fences their topics. */

@@ -10,11 +10,11 @@ import { Tasks } from '../../safety/tasks.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
 import { CHANGED_SETTING } from './checks.ts'
-import { addLedger, type Model, type TopicModel } from './model.ts'
+import { addLedger, type Model, partitionIn, type TopicModel } from './model.ts'
 import { control } from './operator.ts'
 import type { Feature } from './plan.ts'
 
-type Event = readonly [Feature, () => Promise<void> | void]
+export type Event = readonly [Feature, () => Promise<void> | void]
 
 const BROKER_FAULTS: readonly (readonly [Feature, ...BrokerFault[]])[] = [
   ['crashes', 'kill', 'kill', 'stop', 'pause'],
@@ -92,14 +92,16 @@ export function changes(model: Model): Event[] {
   ]
 }
 
-/** Events after which the primary cluster no longer has records that the mirror may have copied. */
-export function divergences(model: Model): Event[] {
-  const unstable = (): TopicModel => model.topics.find(({ kind }) => kind === 'unstable') as TopicModel
-  const events: Event[] = [
-    ['unclean', () => electUnclean(model, unstable())],
-    ['recreate', () => recreate(model, unstable())]
-  ]
+/** Events in which `cluster` loses committed records. Each is listed several times, so that it is picked more often. */
+export function losses(model: Model, cluster: SimCluster): Event[] {
+  const isPrimary = cluster === model.primary
+  const events: Event[] = [[isPrimary ? 'unclean' : 'unclean-copy', () => electUnclean(model, cluster)]]
+  if (isPrimary) events.push(['recreate', () => recreate(model, unstableTopic(model))])
   return [...events, ...events, ...events]
+}
+
+function unstableTopic({ topics }: Model): TopicModel {
+  return topics.find(({ kind }) => kind === 'unstable') as TopicModel
 }
 
 export async function addTopic(model: Model, kind: TopicModel['kind']): Promise<void> {
@@ -169,26 +171,30 @@ async function pauseMirror(model: Model): Promise<void> {
 }
 
 /** Elects a follower that was down while the leader accepted records. */
-async function electUnclean(model: Model, topic: TopicModel): Promise<void> {
-  const { primary } = model
-  const partition = { topic, index: 0 }
-  await primary.healed({ isBusy: true })
-  const { leader = -1, replicas = [] } = primary.partition(partition) ?? {}
-  const follower = replicas.find(id => id !== leader)
-  // A copy may have a third replica, which would win a clean election.
-  if (follower === undefined || replicas.length > 2) return
-  await primary.stop('graceful', follower)
+async function electUnclean(model: Model, cluster: SimCluster): Promise<void> {
+  const topic = unstableTopic(model)
+  const partition = partitionIn(cluster, { topic, index: 0 })
+  if (cluster.ids.length === 1 || cluster.partition(partition) === undefined) return
+  // A third replica would win a clean election.
+  if (cluster.partition(partition)?.replicas.length !== 2) await cluster.admin.reassign(partition, [1, 2])
+  await model.eventually('NOT_HEALED', () => cluster.healthProblem({ isBusy: true }))
+  const { leader = -1, replicas = [] } = cluster.partition(partition) ?? {}
+  if (replicas.length !== 2) return
+  const follower = replicas.find(id => id !== leader) as number
+  await cluster.stop('graceful', follower)
   await model.pause(3_000)
-  model.count('unclean elections', topic.name)
-  topic.causes.add('unclean')
-  for (const ledger of topic.ledgers) ledger.isUnchecked = true
-  await primary.stop('kill', leader)
-  primary.start(follower)
+  model.count(`unclean elections of ${cluster === model.primary ? 'a source' : 'a copy'}`, topic.name)
+  if (cluster === model.primary) {
+    topic.causes.add('unclean')
+    for (const ledger of topic.ledgers) ledger.isUnchecked = true
+  }
+  await cluster.stop('kill', leader)
+  cluster.start(follower)
   await model.eventually('EVENT_HANGS', async () => {
-    const error = await primary.admin.elect(partition, 'unclean')
-    return primary.partition(partition)?.leader === follower ? null : `the unclean election gets ${error}`
+    const error = await cluster.admin.elect(partition, 'unclean')
+    return cluster.partition(partition)?.leader === follower ? null : `the unclean election gets ${error}`
   })
-  primary.start(leader)
+  cluster.start(leader)
 }
 
 async function recreate(model: Model, old: TopicModel): Promise<void> {

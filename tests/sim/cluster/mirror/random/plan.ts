@@ -17,6 +17,8 @@ const CHANCES = {
   /** New topics, partitions and settings. */
   growth: 0.4,
   unclean: 0.2,
+  /** An unclean election in the secondary cluster, which must not fail the topic. */
+  'unclean-copy': 0.2,
   recreate: 0.2,
   groups: 0.7,
   pause: 0.2,

@@ -1,10 +1,11 @@
 // One seed: a loaded cluster is mirrored under faults, and its applications then move to the other cluster.
 import { collectMarks } from '../../../kit/points.ts'
 import { type ClusterOutcome, outcomeOf } from '../../outcome.ts'
+import type { SimCluster } from '../../sim-cluster.ts'
 import { SimMirror } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
 import { promoteForced, promotePlanned, rejoin, switchRoles } from './cut-over.ts'
-import { addTopic, brokerFaults, changes, divergences, linkFaults, runEvents } from './events.ts'
+import { addTopic, brokerFaults, changes, type Event, losses, linkFaults, runEvents } from './events.ts'
 import { Model } from './model.ts'
 import { drawPlan, type FeatureChoice } from './plan.ts'
 import { settle, watchTopics } from './settle.ts'
@@ -57,7 +58,7 @@ async function setUp(model: Model): Promise<void> {
   await addTopic(model, 'input')
   await addTopic(model, 'plain')
   if (model.has('compaction') || model.has('tombstones')) await addTopic(model, 'compacted')
-  if (model.has('unclean') || model.has('recreate')) await addTopic(model, 'unstable')
+  if (model.has('unclean') || model.has('unclean-copy') || model.has('recreate')) await addTopic(model, 'unstable')
   const ids = [
     'classic',
     'consumer',
@@ -80,8 +81,8 @@ async function setUp(model: Model): Promise<void> {
 /** Runs clients under random events, and returns them still running. */
 async function load(model: Model, mayDiverge: boolean): Promise<Clients> {
   const clients = new Clients(model)
-  const atPrimary = [...brokerFaults(model, model.primary), ...(mayDiverge ? divergences(model) : [])]
-  const others = model.isMirroring ? [brokerFaults(model, model.secondary), linkFaults(model), changes(model)] : []
-  await runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, [atPrimary, ...others])
+  const faultsOf = (cluster: SimCluster): Event[] => [...brokerFaults(model, cluster), ...(mayDiverge ? losses(model, cluster) : [])]
+  const others = model.isMirroring ? [faultsOf(model.secondary), linkFaults(model), changes(model)] : []
+  await runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, [faultsOf(model.primary), ...others])
   return clients
 }
