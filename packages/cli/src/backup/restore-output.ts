@@ -16,6 +16,7 @@ import type { OwnCluster } from '@streambus/broker/copied-metadata'
 import { urlsOf } from '@streambus/broker/restored-metadata'
 import { ADMIN } from '@streambus/broker/secure'
 import type { Call, Io } from '../io.ts'
+import { nameList } from '../output/mirror-problems.ts'
 import { printJson } from '../output/table.ts'
 import type { ClusterPlan } from './broker-metadata.ts'
 import { excludedTopicsOf, printExcludedTopics } from './excluded-topics.ts'
@@ -113,6 +114,7 @@ export function printClusterRestore(
       brokers,
       untieredTopics: plan.untieredTopics,
       settings: plan.settings,
+      removedMirrors: plan.removedMirrors,
       reducedPartitions: reducedCount,
       droppedSettings
     })
@@ -138,10 +140,19 @@ export function printClusterRestore(
     io.stdout.line('to tier them again, set remote.storage.url to an unused prefix, and remote.storage.enable=true')
   }
   printSettings(io, plan.settings)
+  printRemovedMirrors(io, plan.removedMirrors)
   printStart(io, restoredCluster)
   if (saved.cut === undefined) return
   printStoreNotes(io, remoteSummary(plan))
   printSecurityNotes(io, restoredCluster)
+}
+
+function printRemovedMirrors({ stdout }: Io, mirrors: OwnCluster['removedMirrors']): void {
+  for (const { name, topics } of mirrors) {
+    stdout.line(`mirror ${name} is not restored`)
+    if (topics.length > 0)
+      stdout.line(`read-only until you run \`streambus mirror promote ${name} --force\`: ${nameList(topics)}`)
+  }
 }
 
 function printSkipped(io: Io, skippedRanges: readonly string[]): void {
@@ -211,6 +222,7 @@ export function printBrokerRestore(
     if (cluster === null)
       io.stdout.line('WARNING: retention is not paused: start with the old log.retention.* settings')
     else printSettings(io, cluster.settings)
+    printRemovedMirrors(io, cluster?.removedMirrors ?? [])
     const needsStore = remote?.hadStore === true || summary.remoteSegments > 0
     io.stdout.line(needsStore ? `${startHint(targets)} ${NEW_STORE_FLAG}` : startHint(targets))
     if (needsStore) printStoreNotes(io, summary)

@@ -66,7 +66,7 @@ export class Transfers {
 const FAST_RETRY = { totalMs: 2_000, pauseMs: 1, pauseMsMax: 20 }
 
 /** The numbers that a read_committed consumer receives. */
-function numbersIn(bootstrap: string, topic: string, id: string): Promise<number[]> {
+export function numbersIn(bootstrap: string, topic: string, id: string): Promise<number[]> {
   return withClient({ bootstrap, clientId: 'transfers' }, async cluster => {
     const records = await readPartition(cluster, { topic, partition: 0, offset: 0, isCommitted: true })
     return records.filter(({ key }) => String(key) === id).map(({ value }) => Number(value))

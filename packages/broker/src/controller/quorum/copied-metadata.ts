@@ -12,6 +12,7 @@ import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
 import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
 import { type MetaProperties, raftIdentity, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
+import { type RemovedMirrors, removeMirrors } from './restored-mirrors.ts'
 import { enablesTiering, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
 import { type RestoredSettings, restoreSettings } from './restored-settings.ts'
 
@@ -51,6 +52,7 @@ export interface OwnCluster {
    */
   readonly missingId: string
   readonly settings: RestoredSettings
+  readonly removedMirrors: RemovedMirrors
 }
 
 /**
@@ -90,6 +92,7 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   // A topic restore cannot resume in the copy, because the backup may have appended abort markers to its logs.
   for (const { id } of hiddenTopics(state)) state.apply({ type: 'topic-removed', topicId: id })
   state.apply(staticDefaultsRecord(readStaticDefaults(disk, home.path)))
+  const removedMirrors = removeMirrors(state)
   const settings = restoreSettings(state, options.cleanupPause)
   const records = state.records().flatMap((record): readonly MetadataRecord[] => {
     if (record.type === 'cluster') return [{ ...record, clusterId }]
@@ -113,7 +116,14 @@ export async function foundOwnCluster(options: CopiedMetadataOptions): Promise<O
   disk.removeDirectory(metadataPath)
   disk.rename(`${metadataPath}.new`, metadataPath)
   disk.syncDirectory(home.path)
-  return { clusterId, others: [...otherBrokerIds].toSorted((a, b) => a - b), missing, missingId, settings }
+  return {
+    clusterId,
+    others: [...otherBrokerIds].toSorted((a, b) => a - b),
+    missing,
+    missingId,
+    settings,
+    removedMirrors
+  }
 }
 
 /** Reads the copy's metadata as encoded records. Returns null and throws like `remoteOfCopy`. */

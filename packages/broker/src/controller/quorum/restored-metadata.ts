@@ -12,6 +12,7 @@ import { SEEDED_USERS_RESOURCE } from '../../security/sasl/first-users.ts'
 import { placeReplicas } from '../placement.ts'
 import { originalReplicas } from '../reassignment.ts'
 import { markerOf, writeMetaProperties } from './meta-properties.ts'
+import { type RemovedMirrors, removeMirrors } from './restored-mirrors.ts'
 import { enablesTiering, remoteLogsOf, remoteRecordsOf, withOrigin } from './restored-remote-logs.ts'
 import { type RestoredSettings, restoreSettings } from './restored-settings.ts'
 
@@ -30,11 +31,8 @@ const REPLACED_RECORD_TYPES = [
   'remote-store',
   'remote-log'
 ]
-/**
- * Mirrored topics become ordinary topics. Their copy could not continue, because a restore appends abort markers at
- * offsets that the source uses for other records.
- */
-const MIRROR_RECORD_TYPE = /^(mirror-|topic-rewinds$)/
+/** The saved logs end at a standby's cut, and have all rewinds applied. */
+const APPLIED_RECORD_TYPES = ['mirror-cut', 'topic-rewinds']
 /** Skips the producer ids that the old cluster assigned after the backup, because those producers may still run. */
 const SKIPPED_PRODUCER_IDS = 2 ** 32
 
@@ -74,6 +72,7 @@ export interface RestorePlan {
   readonly users: ReadonlySet<string>
   readonly hasAcls: boolean
   readonly settings: RestoredSettings
+  readonly removedMirrors: RemovedMirrors
   replicasOf(topicId: string, index: number): readonly number[]
 }
 
@@ -85,6 +84,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const { brokerIds, seed, origin, droppedUser, cleanupPause } = request
   const state = new MetadataState()
   state.restore(new RecordCodec().decodeAll(request.records))
+  const removedMirrors = removeMirrors(state)
   const settings = restoreSettings(state, cleanupPause)
   const hasSameBrokers = state.brokers.size === brokerIds.length && brokerIds.every(id => state.brokers.has(id))
   const deriveUuid = (purpose: string): string => uuidOf([purpose, seed, state.clusterId, brokerIds, cleanupPause])
@@ -101,7 +101,8 @@ export function planRestore(request: RestoreRequest): RestorePlan {
   const tieringRecords = new Set(origin === undefined ? allRecords.filter(enablesTiering) : [])
   const retainedRecords = allRecords.flatMap((record): MetadataRecord[] => {
     const { type } = record
-    if (REPLACED_RECORD_TYPES.includes(type) || MIRROR_RECORD_TYPE.test(type) || tieringRecords.has(record)) return []
+    if (REPLACED_RECORD_TYPES.includes(type) || APPLIED_RECORD_TYPES.includes(type) || tieringRecords.has(record))
+      return []
     if (type === 'scram-user' && record.user === droppedUser) return []
     if (type === 'config' && record.resource === 'broker' && !retainedResources.includes(record.name)) {
       droppedSettings.add(record.name)
@@ -137,6 +138,7 @@ export function planRestore(request: RestoreRequest): RestorePlan {
     cleanMarker: markerOf(brokerEpoch),
     records,
     settings,
+    removedMirrors,
     reducedCount,
     droppedSettings: [...droppedSettings],
     remoteLogs,
