@@ -17,7 +17,7 @@ import {
 import type { ConfigValues } from '../config/schema.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { MirrorLink } from '../rpc/mirror/link-shapes.ts'
-import { type Credentials, readCredentials } from './link/credentials.ts'
+import { type CredentialsFile, readCredentials } from './link/credentials.ts'
 
 const CONNECT_TIMEOUT_MS = 5_000
 /** Decrypting a keystore takes tens of milliseconds, too long for every attempt to reach a source that is down. */
@@ -56,7 +56,7 @@ export class Sources {
   }
 
   async registryOf(link: MirrorLink): Promise<Registry> {
-    const { registry } = await this.#credentialsOf(link)
+    const registry = await this.#credentialsOf(link).forRegistry(link.schemaRegistry ?? '')
     const options = { ...registry, timeoutMs: REGISTRY_TIMEOUT_MS, option: '--schema-registry-from' }
     return httpRegistry(new URL(link.schemaRegistry ?? ''), options)
   }
@@ -84,7 +84,10 @@ export class Sources {
       const nowMs = this.#options.clock.monotonicMs()
       // A new definition reads the file every time, because the operator may have just corrected it.
       if (cached === null || cached.expiresMs <= nowMs || link.sourceClusterId === '')
-        cached = { security: (await this.#credentialsOf(link)).security, expiresMs: nowMs + CREDENTIALS_CACHE_MS }
+        cached = {
+          security: await this.#credentialsOf(link).forBrokers(link.bootstrap),
+          expiresMs: nowMs + CREDENTIALS_CACHE_MS
+        }
       try {
         return await this.#open(link, address, cached.security)
       } catch (error) {
@@ -119,8 +122,8 @@ export class Sources {
     }
   }
 
-  #credentialsOf(link: MirrorLink): Promise<Credentials> {
-    return readCredentials(this.#options.disk, this.#options.settings()['mirror.credentials.dir'], link)
+  #credentialsOf(link: MirrorLink): CredentialsFile {
+    return readCredentials(this.#options.disk, this.#options.settings()['mirror.credentials.dir'], link.credentials)
   }
 }
 

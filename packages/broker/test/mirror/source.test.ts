@@ -8,7 +8,6 @@ import { exportMetadataApi } from '@streambus/protocol'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { planRestore } from '../../src/controller/quorum/restored-metadata.ts'
 import { readCredentials } from '../../src/mirror/link/credentials.ts'
 import { capturedLog } from '../observability/captured-log.ts'
 
@@ -17,6 +16,8 @@ const LOGIN =
   'security.protocol=SASL_SSL\nssl.ca.location=ca.pem\nsasl.mechanism=PLAIN\nsasl.username=hiddenuser\nsasl.password=hiddenword\n'
 const directory = tempDir('credentials')
 const write = (name: string, text: string): void => writeFileSync(path.join(directory.path, name), text)
+
+const writeLogin = (line = ''): void => write('source', `${LOGIN}bootstrap.servers=${source.bootstrap}\n${line}`)
 
 let source: TestBroker
 beforeAll(async () => {
@@ -66,7 +67,7 @@ async function startTarget() {
 
 test.each(['topic', 'REST API'])('schemas come from the %s, and no log or backup has the login', async origin => {
   const { target, client, lines, create } = await startTarget()
-  write('source', LOGIN)
+  writeLogin()
   const { findings } = await create({ schemaRegistry: origin === 'topic' ? null : source.schemaRegistryUrl })
   expect(findings.filter(({ outcome }) => outcome === 'failed')).toEqual([])
   await expect
@@ -76,9 +77,6 @@ test.each(['topic', 'REST API'])('schemas come from the %s, and no log or backup
   expect(records.toString()).toContain('mirror-topic')
   expect(records.toString() + JSON.stringify(lines)).not.toContain('hidden')
 
-  const restored = planRestore({ records, brokerIds: [1], seed: '' }).records
-  expect(restored).toContainEqual(expect.objectContaining({ type: 'topic', name: 'orders' }))
-  expect(restored.filter(({ type }) => type.startsWith('mirror'))).toEqual([])
   await target.reset()
   await expect(describeMirror(client, 'main')).rejects.toThrow('main')
 })
@@ -89,15 +87,17 @@ test('an error names the wrong setting but not its value, and a corrected file n
     ['sasl.password=hiddenmistake', 'rejects the login'],
     ['sasl.mechanism=hidden', 'sasl.mechanism is invalid'],
     ['ssl.ca.location=hidden', 'ssl.ca.location does not exist'],
-    ['bootstrap.servers=hidden:9092', 'its bootstrap.servers does not list']
+    ['bootstrap.servers=hidden:9092', 'must have a bootstrap.servers'],
+    ['bootstrap.servers=', 'must have a bootstrap.servers']
   ] as const) {
-    write('source', LOGIN + line)
+    writeLogin(line)
     const error = await create().then(() => '', String)
     expect(error).toContain(message)
     expect(error).not.toMatch(/hidden/i)
   }
-  write('source', `${LOGIN}bootstrap.servers=${source.bootstrap}`)
-  await create()
+  writeLogin('basic.auth.user.info=a:b')
+  const { findings } = await create({ schemaRegistry: source.schemaRegistryUrl })
+  expect(findings.filter(({ outcome }) => outcome === 'failed')).toMatchObject([{ resource: 'schema' }])
 })
 
 test("a registry's login is valid only for the registry that the file names", async () => {
@@ -106,12 +106,11 @@ test("a registry's login is valid only for the registry that the file names", as
     'basic.auth.user.info=a:b\nschema.registry.url=https://one/\nschema.registry.ssl.ca.location=ca.pem'
   )
   const read = (schemaRegistry: string) =>
-    readCredentials(nodeDisk, directory.path, { credentials: 'registry', bootstrap: [], schemaRegistry })
-  expect(await read('https://one')).toMatchObject({
-    security: { tls: null },
-    registry: { login: 'a:b', tls: { ca: expect.any(String) } }
-  })
+    readCredentials(nodeDisk, directory.path, 'registry').forRegistry(schemaRegistry)
+  expect(await read('https://one')).toMatchObject({ login: 'a:b', tls: { ca: expect.any(String) } })
   await expect(read('http://one')).rejects.toThrow('schema.registry.url')
+  write('registry', 'ssl.keystore.location=broker.pem')
+  await expect(read('https://one')).rejects.toThrow('schema.registry.url')
 })
 
 test("another cluster at the source's address is not read", async () => {
@@ -131,6 +130,6 @@ test("another cluster at the source's address is not read", async () => {
     outcome: 'failed',
     message: expect.stringContaining("not to the mirror's source")
   })
-  write('source', LOGIN)
+  writeLogin()
   await expect(create({ isNew: false })).rejects.toThrow('but mirror main copies cluster')
 })

@@ -9,25 +9,19 @@ import {
   propertiesText
 } from '../../config/client-settings.ts'
 import { readProperties } from '../../config/read-properties.ts'
-import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 
-export interface Credentials {
-  readonly security: ClientSecurity | null
-  /** For the source's schema registry. `login` is `USER:PASSWORD`, or ''. */
-  readonly registry: { readonly tls: ClientTls | null; readonly login: string }
-}
-
-const NO_CREDENTIALS: Credentials = { security: null, registry: { tls: null, login: '' } }
 const REGISTRY_PREFIX = 'schema.registry.'
 
+export interface CredentialsFile {
+  /** These functions reject unless the file lists the addresses, so no request can send a login to another server. */
+  forBrokers(addresses: readonly string[]): Promise<ClientSecurity | null>
+  /** `login` is `USER:PASSWORD`, or ''. */
+  forRegistry(url: string): Promise<{ readonly tls: ClientTls | null; readonly login: string }>
+}
+
 /** A path in the file is relative to `directory`. */
-export async function readCredentials(
-  disk: Disk,
-  directory: string,
-  link: Pick<MirrorLink, 'credentials' | 'bootstrap' | 'schemaRegistry'>
-): Promise<Credentials> {
-  const { credentials: name } = link
-  if (name === null) return NO_CREDENTIALS
+export function readCredentials(disk: Disk, directory: string, name: string | null): CredentialsFile {
+  if (name === null) return { forBrokers: async () => null, forRegistry: async () => ({ tls: null, login: '' }) }
   const invalid = (problem: string): Error => new Error(`credentials file ${name}: ${problem}`)
   if (directory === '') throw invalid('set mirror.credentials.dir on every broker, and put the file there')
   if (path.basename(name) !== name) throw invalid('the name must not be a path')
@@ -49,19 +43,24 @@ export async function readCredentials(
     })
   const entries = readProperties(name, propertiesText(readFile('the file in mirror.credentials.dir', name)))
   const values = new Map(entries.map(entry => [clientSettingName(entry.name), entry.text]))
-  const { security, bootstrap } = await parse(values)
-  if (bootstrap !== null && !listsAll(bootstrap, link.bootstrap))
-    throw invalid("its bootstrap.servers does not list all of the mirror's addresses")
-  if (link.schemaRegistry === null || link.schemaRegistry === 'none') return { ...NO_CREDENTIALS, security }
-  // As in Confluent's serializers, a setting with this prefix applies only to the registry.
-  for (const entry of entries)
-    if (entry.name.startsWith(REGISTRY_PREFIX)) values.set(entry.name.slice(REGISTRY_PREFIX.length), entry.text)
-  const login = values.get('basic.auth.user.info') ?? ''
-  const urls = (values.get('schema.registry.url') ?? '').split(',').map(originOf)
-  if (login !== '' && !urls.includes(originOf(link.schemaRegistry)))
-    throw invalid("it has a registry's login, so its schema.registry.url must list the mirror's registry")
-  const { tls } = (await parse(values.set('security.protocol', 'SSL'))).security
-  return { security, registry: { tls, login } }
+  return {
+    async forBrokers(addresses) {
+      const { security, bootstrap } = await parse(values)
+      if (listsAll(bootstrap ?? '', addresses)) return security
+      throw invalid(`it must have a bootstrap.servers setting that lists ${addresses.join()}`)
+    },
+    async forRegistry(url) {
+      const settings = new Map(values)
+      // As in Confluent's serializers, a setting with this prefix applies only to the registry.
+      for (const [key, text] of values)
+        if (key.startsWith(REGISTRY_PREFIX)) settings.set(key.slice(REGISTRY_PREFIX.length), text)
+      const { tls } = (await parse(settings.set('security.protocol', 'SSL'))).security
+      const login = settings.get('basic.auth.user.info') ?? ''
+      const isListed = (values.get('schema.registry.url') ?? '').split(',').map(originOf).includes(originOf(url))
+      if (isListed || (login === '' && tls?.cert === undefined)) return { tls, login }
+      throw invalid(`it has a registry's login or a client certificate, so its schema.registry.url must list ${url}`)
+    }
+  }
 }
 
 function originOf(url: string): string | undefined {
