@@ -27,6 +27,8 @@ export interface MirrorChange extends Partial<MirrorDefinition> {
   readonly topics: string
   readonly isNew: boolean
   readonly validateOnly?: boolean
+  /** The fields to change in an existing mirror. Default: all. */
+  readonly changedFields?: readonly string[]
 }
 
 export async function describeMirrors(
@@ -40,7 +42,7 @@ export async function describeMirror(cluster: ClusterClient, name: string): Prom
   return (await describeMirrors(cluster, { name }))[0] as MirrorStatus
 }
 
-/** Creates a mirror or replaces its whole definition. */
+/** Creates a mirror or changes its definition. */
 export function alterMirror(cluster: ClusterClient, change: MirrorChange): Promise<AlterMirrorResponse> {
   const numbers = { replicationFactor: change.replicationFactor ?? -1, bytesPerSecond: change.bytesPerSecond ?? -1 }
   return send(cluster, alterMirrorApi, { ...change, ...numbers })

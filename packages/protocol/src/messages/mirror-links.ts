@@ -10,6 +10,8 @@ const alterMirrorRequest = message({
     string('name'),
     boolean('isNew', { fallback: true }),
     boolean('validateOnly', { fallback: false }),
+    // The fields to change in an existing mirror; null means all. Concurrent changes of other fields are kept.
+    array('changedFields', 'string', { nullable: '0+', fallback: null }),
     array('bootstrap', 'string'),
     string('credentials', { nullable: '0+', fallback: null }),
     string('topics'),
@@ -38,7 +40,12 @@ const controlMirrorRequest = message({
   name: 'ControlMirrorRequest',
   versions: '0',
   flexible: '0+',
-  fields: [string('name'), string('action'), array('topics', 'string', { nullable: '0+' })]
+  fields: [
+    string('name'),
+    string('action'),
+    array('topics', 'string', { nullable: '0+' }),
+    boolean('isForced', { fallback: false })
+  ]
 })
 const controlMirrorResponse = responseTo(controlMirrorRequest, [...RESULT])
 export type ControlMirrorRequest = Message<typeof controlMirrorRequest>

@@ -25,6 +25,8 @@ export interface RegistryRequest {
   readonly body: string
   /** The caller's permissions. If absent, every operation is allowed. */
   readonly rights?: RegistryPermissions | undefined
+  /** Whether a new schema's id is derived from its GUID, because another registry is assigning the next ids. */
+  readonly hashesIds?: boolean
 }
 
 export interface RegistryResponse {
@@ -38,13 +40,18 @@ export interface RegistryResponse {
 /** A request as a route handler sees it. */
 export class RouteRequest {
   readonly query: URLSearchParams
+  readonly hashesIds: boolean
   readonly #params: readonly string[]
   readonly #body: string
   readonly #permissions: RegistryPermissions | undefined
 
-  constructor(params: readonly string[], { query, body, rights }: Pick<RegistryRequest, 'query' | 'body' | 'rights'>) {
+  constructor(
+    params: readonly string[],
+    { query, body, rights, hashesIds = false }: Omit<RegistryRequest, 'method' | 'path' | 'accept'>
+  ) {
     this.#params = params
     this.query = query
+    this.hashesIds = hashesIds
     this.#body = body
     this.#permissions = rights
   }

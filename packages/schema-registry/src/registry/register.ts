@@ -16,6 +16,8 @@ export interface RegisterOptions {
   readonly isNormalized: boolean
   /** Skips the compatibility check. */
   readonly isForced: boolean
+  /** See `RegistryRequest.hashesIds`. */
+  readonly hashesIds?: boolean
 }
 
 export interface RegistrationResult extends SchemaRequest {
@@ -57,7 +59,7 @@ export class Registration {
     this.#validateNew(request, subject)
     const isChecked = !isImport && !options.isForced
     const proposal: ProposedVersion = {
-      ...this.#idFor(candidate.request, subject),
+      ...this.#idFor(candidate.request, subject, options),
       subject,
       mode,
       version: clientRequest.version <= 0 ? next : clientRequest.version,
@@ -118,7 +120,11 @@ export class Registration {
   }
 
   /** Chooses the schema id. The same schema has the same id in all subjects of a context. */
-  #idFor(request: SchemaRequest, subject: string): Pick<ProposedVersion, 'id' | 'isIdExplicit' | 'idOwner'> {
+  #idFor(
+    request: SchemaRequest,
+    subject: string,
+    { hashesIds }: RegisterOptions
+  ): Pick<ProposedVersion, 'id' | 'isIdExplicit' | 'idOwner'> {
     const [context, guid] = [contextOf(subject), guidOf(request)]
     // The GUID does not cover the type, and one text can be both Avro and JSON Schema.
     const hasType = (owner: SchemaVersion | undefined): boolean => owner?.schemaType === request.schemaType
@@ -128,7 +134,11 @@ export class Registration {
     }
     const existingId = this.#state.idOfGuid(context, guid)
     const isKnown = existingId !== undefined && hasType(this.#state.byId(context, existingId)[0])
-    return { id: isKnown ? existingId : this.#state.maxId(context) + 1, isIdExplicit: false, idOwner: undefined }
+    let newId = hashesIds
+      ? HASHED_ID_MIN + (Number.parseInt(guid.slice(0, 8), 16) % HASHED_ID_MIN)
+      : this.#state.maxId(context) + 1
+    while (this.#state.byId(context, newId).length > 0) newId++
+    return { id: isKnown ? existingId : newId, isIdExplicit: false, idOwner: undefined }
   }
 
   /** Registering a schema again removes its soft-deleted versions, unless other schemas reference them. */
@@ -170,6 +180,8 @@ function withVersionProperty(request: SchemaRequest, version: number): SchemaReq
 
 /** Records carry the id as a signed 32-bit integer. */
 const ID_MAX = 2 ** 31 - 1
+/** Hashed ids are below twice this value, which leaves a billion sequential ids above them. */
+const HASHED_ID_MIN = 2 ** 29
 
 /** The version that a registration would store. */
 interface ProposedVersion {

@@ -1,5 +1,8 @@
-import { alterQuotas, createAcls, deleteAcls, viaAnyBroker } from '@streambus/admin'
+import { createRequire } from 'node:module'
+import { alterQuotas, createAcls, deleteAcls, inProcessRegistry, viaAnyBroker } from '@streambus/admin'
 import type { AclRule } from '@streambus/admin/acl'
+import { assert } from '@streambus/base'
+import { commitOffsets, fetchCommitted } from '@streambus/client'
 import {
   type AlterMirrorRequest,
   alterMirrorApi,
@@ -15,6 +18,7 @@ import type { SimCluster } from '../sim-cluster.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
 
+const Simulation: typeof SimMirror = createRequire(import.meta.url)('./sim-mirror.ts').SimMirror
 const SINGLE = { source: { brokers: 1 }, target: { brokers: 1 } }
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
 const SECURED = { brokers: 1, settings: { ...AUTHORIZER, 'super.users': 'User:ANONYMOUS' } }
@@ -29,6 +33,17 @@ const alter = ({ source, target }: SimMirror, fields: Partial<Input<AlterMirrorR
 
 async function control({ target }: SimMirror, action: string, topics: string[] | null = null): Promise<string | null> {
   return (await target.send(controlMirrorApi, { name: 'main', action, topics })).errorMessage
+}
+
+function registryOf(cluster: SimCluster, id = 1) {
+  const { broker } = cluster.machine(id)
+  assert(broker !== null, 'the broker is running')
+  return inProcessRegistry(request => broker.schemas.route.handle(request))
+}
+
+async function register(cluster: SimCluster, type: string): Promise<number> {
+  const { json } = await registryOf(cluster)('POST', `/subjects/${type}/versions`, { schema: `"${type}"` })
+  return (json as { id: number }).id
 }
 
 function acl(resourceName: string, fields: Partial<AclRule> = {}): AclRule {
@@ -116,6 +131,7 @@ test('invalid definitions are rejected, and a mirror can be altered while its so
       [{ credentials: 'file' }, 'set mirror.credentials.dir'],
       [{ schemaRegistry: 'http://ann:secret@n1' }, 'must not contain a login'],
       [{ replicationFactor: 2 }, 'replication factor 2'],
+      [{ isNew: false, changedFields: ['speed'] }, 'has no field speed'],
       [{ bytesPerSecond: 0 }, 'throttle'],
       [{ isNew: false, isStandby: true }, 'cannot be changed']
     ]
@@ -148,7 +164,7 @@ test('a paused or deleted mirror copies nothing, and a new mirror of the same na
     expect(target.image.mirrors.movedGroups.get('main')?.has('billing')).toBe(true)
   }))
 
-test('a re-created topic changes its copy only through recopy, which keeps the former copy for an undeletion', () =>
+test('a re-created topic changes its copy only through recopy, which saves the former copy', () =>
   withSimMirror(SINGLE, async sim => {
     const { source, target } = sim
     const topic = await create(source, 'orders')
@@ -168,8 +184,9 @@ test('a re-created topic changes its copy only through recopy, which keeps the f
     expect(await control(sim, 'recopy', ['orders'])).toBe('')
     const copy = await sim.caughtUp('orders')
     expect(target.image.topicById(copy.id)?.mirror).toMatchObject({ sourceTopicId: id, state: 'mirroring' })
-    expect(await undelete(target.session(), former, { newName: 'saved' })).toBe('NONE')
-    expect(await target.produce({ topic: { ...former, name: 'saved' }, index: 0 }, ['c'])).toBe(2)
+    const saved = { ...former, name: target.image.topicById(former.id)?.name ?? '' }
+    expect(saved.name).toMatch(/^orders-saved-/)
+    expect(await target.produce({ topic: saved, index: 0 }, ['c'])).toBe(2)
 
     await control(sim, 'pause')
     await target.admin.deleteTopic(copy)
@@ -231,3 +248,118 @@ test("ACLs and quotas follow the source across a restart, and the target's own s
       [200, undefined, 7]
     ])
   }))
+
+test("a schema is found as soon as the source has it, and the target's own schemas take none of the source's ids", () =>
+  withSimMirror({ source: { brokers: 1 } }, async sim => {
+    const { source, target } = sim
+    await sim.createMirror()
+    await target.sleep(1_000)
+    const lookUp = (id: number) =>
+      Promise.all(target.ids.map(each => registryOf(target, each)('GET', `/schemas/ids/${id}`)))
+    for (const [type, ownType] of [
+      ['int', 'float'],
+      ['long', 'double']
+    ] as const) {
+      const id = await register(source, type)
+      expect(await lookUp(id)).toMatchObject(target.ids.map(() => ({ json: { schema: `"${type}"` } })))
+      expect(await register(target, ownType)).toBeGreaterThanOrEqual(2 ** 29)
+    }
+    expect((await lookUp(3)).map(({ status }) => status)).toEqual([404, 404, 404])
+    sim.cutLink()
+    expect((await lookUp(3)).map(({ status }) => status)).toEqual([503, 503, 503])
+  }))
+
+test('a mirror is not created if one id has different schemas in the two clusters', () =>
+  withSimMirror(SINGLE, async sim => {
+    await register(sim.source, 'int')
+    await register(sim.target, 'long')
+    expect((await alter(sim, {})).errorMessage).toContain('id 1 belongs to another schema')
+    await sim.createMirror({ schemaRegistry: 'none' })
+    expect(await register(sim.target, 'float')).toBe(2)
+  }))
+
+test('a missing Read ACL on an existing _schemas topic is a problem', () =>
+  withSimMirror(
+    { ...SINGLE, source: { brokers: 1, settings: { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' } } },
+    async sim => {
+      await register(sim.source, 'int')
+      await createAcls(senderOf(sim.source), [acl('_schemas', { principal: 'User:ANONYMOUS', operation: 'DESCRIBE' })])
+      expect((await alter(sim, {})).findings.find(({ resource }) => resource === 'schema')?.outcome).toBe('denied')
+    }
+  ))
+
+test("a copied ACL grants no access to the target's own topics", () =>
+  withSimMirror({ source: SECURED, target: SECURED }, async sim => {
+    const { source, target } = sim
+    await create(source, 'orders')
+    await create(target, 'salaries')
+    await createAcls(senderOf(source), [acl('*'), acl('salaries'), acl('or', { patternType: 'PREFIXED' })])
+    await sim.createMirror()
+    await target.sleep(PASS_MS)
+    expect(Array.from(target.image.acls.all(), ({ resourceName }) => resourceName)).toEqual(['or'])
+    await createAcls(senderOf(target), [acl('*')])
+    const { findings } = await alter(sim, { isNew: false, validateOnly: true })
+    expect(findings.filter(({ outcome }) => outcome === 'failed')).toMatchObject([{ resource: 'acl' }])
+  }))
+
+test("recopy needs --force for a moved group's topic, and keeps the group's offsets with the saved records", () =>
+  withSimMirror({ source: { brokers: 1 }, target: { settings: { 'delete.topic.retention.ms': '0' } } }, async sim => {
+    const { source, target } = sim
+    await source.produce({ topic: await create(source, 'orders'), index: 0 }, ['a', 'b'])
+    await create(source, 'unread')
+    await sim.createMirror()
+    const { id } = await sim.caughtUp('orders')
+    const { client } = target.session()
+    await commitOffsets(client, 'billing', [{ topic: 'orders', partition: 0, offset: 1 }])
+    expect(await control(sim, 'recopy', ['unread', 'unread'])).toBe('')
+    expect(await control(sim, 'recopy', ['orders'])).toContain('no offsets in the new copy: billing')
+    await target.send(controlMirrorApi, { name: 'main', action: 'recopy', topics: ['orders'], isForced: true })
+    await target.sleep(PASS_MS)
+    expect((await sim.caughtUp('orders')).id).not.toBe(id)
+    const name = target.image.topicById(id)?.name ?? ''
+    expect((await fetchCommitted(client, ['billing']))[0]?.offsets).toMatchObject([{ topic: name, offset: 1 }])
+    expect(await target.produce({ topic: { id, name }, index: 0 }, ['c'])).toBe(2)
+  }))
+
+test('concurrent changes of different fields are both kept', () =>
+  withSimMirror(SINGLE, async sim => {
+    await sim.createMirror()
+    const changes = [{ bytesPerSecond: 7 }, { copiesAcls: false }]
+    await Promise.all(
+      changes.map(each => sim.createMirror({ ...each, isNew: false, changedFields: Object.keys(each) }))
+    )
+    expect(sim.target.image.mirrors.links.get('main')).toMatchObject({ bytesPerSecond: 7, copiesAcls: false })
+  }))
+
+test("a new mirror neither continues a deleted standby's topics without cuts, nor takes a promoted topic for a copy", () =>
+  withSimMirror(SINGLE, async sim => {
+    const { source, target } = sim
+    const topic = await create(source, 'orders')
+    await sim.createMirror({ isStandby: true })
+    await control(sim, 'delete')
+    expect((await alter(sim, {})).errorMessage).toContain('add --standby')
+    await sim.createMirror({ isStandby: true })
+    await target.send(promoteMirrorApi, { name: 'main', topics: null, isForced: true })
+    expect((await alter(sim, { isNew: false, isStandby: true, topics: 'more' })).errorMessage).toContain('promoted')
+    await control(sim, 'delete')
+    await source.admin.deleteTopic(topic)
+    await create(source, 'orders')
+    expect((await alter(sim, {})).findings[0]).toMatchObject({ name: 'orders', outcome: 'failed' })
+  }))
+
+test('a cluster below metadata.version 31 rejects a mirror and loads none of its code, but can be a source', () => {
+  const sim = new Simulation({ target: { brokers: 1 } })
+  for (const machine of sim.source.machines.values()) machine.maxVersion = 5
+  return sim.run(async ({ source, target }) => {
+    await source.stop('graceful', 1)
+    source.machine(1).maxVersion = null
+    source.start(1)
+    await source.healed()
+    const { errorMessage } = await source.send(alterMirrorApi, { name: 'a', bootstrap: target.bootstrap, topics: '.*' })
+    expect(errorMessage).toContain('metadata.version 31')
+    await source.produce({ topic: await create(source, 'orders'), index: 0 }, ['a'])
+    await sim.createMirror()
+    await sim.caughtUp('orders')
+    expect(source.ids.map(id => source.machine(id).running?.mirrors.loaded)).toEqual([null, null, null])
+  })
+})

@@ -9,6 +9,7 @@ import { type HttpAccessOptions, httpSecurity, httpsOf } from '../security.ts'
 import { AdminServer, type BoundHttpAddress } from '../server.ts'
 import { BatchChecks } from './batch-checks.ts'
 import { bindSchemas, observeSchemas } from './metrics.ts'
+import { handleWithMirrors, type RefreshSchemas } from './mirrored-schemas.ts'
 import { registryError, SchemaApi } from './schema-api.ts'
 import { handleAsLeader, SchemaRoute } from './schema-route.ts'
 import { NOT_RUNNING, TopicLocator, type TopicLocatorOptions } from './topic-locator.ts'
@@ -37,6 +38,8 @@ export class SchemaService {
   /** Decodes records for the console. */
   readonly recordReader: SchemaApi['recordReader']
   readonly catalogue: SchemaApi['catalogue']
+  /** Set when the broker's subsystems are created. */
+  refreshMirrored: RefreshSchemas = () => Promise.resolve(false)
   readonly #options: SchemaServiceOptions
   readonly #log: Log
   readonly #topic: TopicLocator
@@ -84,7 +87,13 @@ export class SchemaService {
       clock,
       locateLeader,
       sendRpc,
-      handle: request => handleAsLeader(this.#topic.local, api, request)
+      handle: request =>
+        handleWithMirrors(
+          request,
+          each => handleAsLeader(this.#topic.local, api, each),
+          running()?.controller.image.mirrors,
+          this.refreshMirrored
+        )
     })
     this.recordReader = () => api.recordReader()
     this.catalogue = () => api.catalogue()

@@ -1,7 +1,6 @@
 // Copies the source's ACLs and quotas, and deletes the copies of those that the source has deleted.
-import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { readAcls, readQuotas, viaAnyBroker } from '@streambus/admin'
+import { aclDigest, isBrokerManagedTopic, quotaDigest, readAcls, readQuotas, viaAnyBroker } from '@streambus/admin'
 import { type AclRule, matchesResourceName, ruleKey, ruleProblem, ruleText, WILDCARD } from '@streambus/admin/acl'
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { entityOf } from '../../controller/quota-commands.ts'
@@ -39,21 +38,21 @@ export async function copyAcls(pass: Pass): Promise<Finding[]> {
     return [finding('acl', '', 'denied', `${missingAcl('Describe', 'the cluster')}; or use --no-acls`)]
   const isPromoted = promotedFilter(pass)
   const isRelevant = await relevanceFilter(pass)
+  const findExposed = exposureFinder(pass)
   const wanted: Entry[] = []
   const findings = rules
     .filter(rule => isRelevant(rule) && !isPromoted(rule))
     .map(rule => {
+      const notCopied = (outcome: Finding['outcome'], reason: string): Finding =>
+        finding('acl', '', outcome, `${ruleText(rule)}: ${reason}`)
       const problem = ruleProblem(rule)
       // Without one of its DENY ACLs, the source's other ACLs would allow too much.
-      if (problem !== null)
-        return finding('acl', '', rule.permission === 'DENY' ? 'failed' : 'skipped', `${ruleText(rule)}: ${problem}`)
+      if (problem !== null) return notCopied(rule.permission === 'DENY' ? 'failed' : 'skipped', problem)
       if (rule.resourceType === 'CLUSTER' && !link.isStandby)
-        return finding(
-          'acl',
-          '',
-          'skipped',
-          `${ruleText(rule)}: only a standby copies the ACLs of the cluster resource`
-        )
+        return notCopied('skipped', 'only a standby copies the ACLs of the cluster resource')
+      const exposed = findExposed(rule)
+      if (exposed !== undefined)
+        return notCopied('failed', `it would apply to ${exposed}, which is not mirrored; add it here, or use --no-acls`)
       wanted.push(aclEntry(rule))
       return finding('acl', '', 'copied', ruleText(rule))
     })
@@ -74,15 +73,14 @@ async function relevanceFilter(pass: Pass): Promise<(rule: AclRule) => boolean> 
   const isSelected = topicSelector(link)
   const groups = patternOfSetting(link.groups)
   const selected = (await readSourceTopics(pass)).filter(({ name }) => isSelected(name))
-  const names = [...new Set([...selected, ...topicsOf(image, link.name)].map(({ name }) => name))]
+  const findTopic = topicFinder([...selected, ...topicsOf(image, link.name)])
   return rule => {
     const { resourceType, resourceName } = rule
-    const isPattern = rule.patternType === 'PREFIXED' || resourceName === WILDCARD
-    if (resourceType === 'GROUP') return isPattern || groups.matches(resourceName)
+    if (resourceType === 'GROUP') return isPattern(rule) || groups.matches(resourceName)
     if (resourceType === 'SUBJECT') return link.schemaRegistry !== 'none'
     // A DENY must be in place before a topic that it protects is discovered.
-    if (resourceType !== 'TOPIC' || (isPattern && rule.permission === 'DENY')) return true
-    return isSelected(resourceName) || names.some(name => matchesResourceName(rule, name))
+    if (resourceType !== 'TOPIC' || (isPattern(rule) && rule.permission === 'DENY')) return true
+    return isSelected(resourceName) || findTopic(rule) !== undefined
   }
 }
 
@@ -91,10 +89,34 @@ function promotedFilter({ image, link }: Pass): (rule: AclRule) => boolean {
   const { promoted = [], other = [] } = Object.groupBy(topicsOf(image, link.name), ({ mirror }) =>
     mirror.state === 'promoted' ? 'promoted' : 'other'
   )
+  const [findPromoted, findOther] = [topicFinder(promoted), topicFinder(other)]
+  return rule => findPromoted(rule) !== undefined && findOther(rule) === undefined
+}
+
+/** Returns a function that finds a topic which is not from the source, and to which a new ACL would grant access. */
+function exposureFinder({ image, link }: Pass): (rule: AclRule) => string | undefined {
+  const isFromSource = (mirror = ''): boolean =>
+    mirror === link.name || image.mirrors.links.get(mirror)?.sourceClusterId === link.sourceClusterId
+  const findOwn = topicFinder(
+    [...image.topics()].filter(({ name, mirror }) => !isBrokerManagedTopic(name) && !isFromSource(mirror?.link))
+  )
+  const localKeys = new Set(Array.from(image.acls.all(), ruleKey))
+  return rule =>
+    link.isStandby || rule.permission === 'DENY' || localKeys.has(ruleKey(rule)) ? undefined : findOwn(rule)
+}
+
+/** Returns a function that finds one of the topics to which an ACL applies. */
+function topicFinder(topics: readonly { readonly name: string }[]): (rule: AclRule) => string | undefined {
+  const names = new Set(topics.map(({ name }) => name))
   return rule => {
-    const isCovered = ({ name }: { readonly name: string }): boolean => matchesResourceName(rule, name)
-    return rule.resourceType === 'TOPIC' && promoted.some(isCovered) && !other.some(isCovered)
+    if (rule.resourceType !== 'TOPIC') return undefined
+    if (isPattern(rule)) return topics.find(({ name }) => matchesResourceName(rule, name))?.name
+    return names.has(rule.resourceName) ? rule.resourceName : undefined
   }
+}
+
+function isPattern({ patternType, resourceName }: AclRule): boolean {
+  return patternType === 'PREFIXED' || resourceName === WILDCARD
 }
 
 export async function copyQuotas(pass: Pass): Promise<Finding[]> {
@@ -163,17 +185,13 @@ function reconcile(
 }
 
 function aclEntry(rule: AclRule): Entry {
-  return { digest: digestOf(ruleKey(rule)), record: { type: 'acl', rule }, removal: { type: 'acl-removed', rule } }
+  return { digest: aclDigest(rule), record: { type: 'acl', rule }, removal: { type: 'acl-removed', rule } }
 }
 
 function quotaEntry(entity: QuotaEntity, key: QuotaKey, limit: number): Entry {
   const record = { type: 'quota', entity, key, limit } as const
-  const digest = digestOf(JSON.stringify({ user: entity.user, clientId: entity.clientId, key }))
+  const digest = quotaDigest(entity, key)
   return { digest, limit, record, removal: { ...record, limit: null } }
-}
-
-function digestOf(key: string): string {
-  return createHash('sha256').update(key).digest('base64url').slice(0, 16)
 }
 
 function asDenied(error: unknown): 'denied' {

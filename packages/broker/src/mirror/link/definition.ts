@@ -14,8 +14,10 @@ import { errorText } from './finding.ts'
 const PLAIN_NAME = /^\w[\w.-]{0,99}$/
 const NAME_RULE = 'up to 100 letters, digits, ".", "_" and "-", and does not begin with "." or "-"'
 
+export type Definition = Omit<AlterMirrorRequest, 'changedFields'> & Partial<AlterMirrorRequest>
+
 /** The requested mirror, whose `sourceClusterId` is still empty. */
-export function parseDefinition(request: AlterMirrorRequest, image: MetadataImage): MirrorLink | ApiError {
+export function parseDefinition(request: Definition, image: MetadataImage): MirrorLink | ApiError {
   const problem = definitionProblem(request, image)
   if (problem !== null) return apiError('INVALID_REQUEST', problem)
   const { name, credentials, topics, excludedTopics, groups, schemaRegistry, copiesAcls, copiesQuotas } = request
@@ -38,9 +40,11 @@ export function parseDefinition(request: AlterMirrorRequest, image: MetadataImag
   }
 }
 
-function definitionProblem(request: AlterMirrorRequest, { brokers }: MetadataImage): string | null {
+function definitionProblem(request: Definition, { brokers }: MetadataImage): string | null {
   const { name, credentials, replicationFactor, bytesPerSecond, schemaRegistry } = request
   if (!PLAIN_NAME.test(name)) return `the name of a mirror has ${NAME_RULE}`
+  const unknownField = request.changedFields?.find(field => !Object.hasOwn(request, field))
+  if (unknownField !== undefined) return `a mirror has no field ${unknownField}`
   if (credentials !== null && !PLAIN_NAME.test(credentials))
     return `the credentials are the name of a file in mirror.credentials.dir, not a path: it has ${NAME_RULE}`
   if (replicationFactor !== -1 && (replicationFactor < 1 || replicationFactor > brokers.size))
@@ -76,7 +80,11 @@ export function unknownMirror(name: string): ApiError {
 }
 
 /** The records that create a mirror, or that replace its definition and keep its state. */
-export function definitionRecords(image: MetadataImage, link: MirrorLink, isNew: boolean): MetadataRecord[] | ApiError {
+export function definitionRecords(
+  image: MetadataImage,
+  link: MirrorLink,
+  { isNew, changedFields }: Definition
+): MetadataRecord[] | ApiError {
   const { name } = link
   const current = image.mirrors.links.get(name)
   if (current === undefined) return isNew ? creationRecords(image, link) : unknownMirror(name)
@@ -88,11 +96,22 @@ export function definitionRecords(image: MetadataImage, link: MirrorLink, isNew:
     return apiError('INCONSISTENT_CLUSTER_ID', `${link.bootstrap.join()} is ${clusters}`)
   }
   const { isPaused, isPromoted } = current
-  return [{ type: 'mirror-link', name, link: { ...current, ...link, isPaused, isPromoted } }]
+  const changes = Object.entries(link).filter(([field]) => changedFields?.includes(field) ?? true)
+  const changed = { ...current, ...Object.fromEntries(changes), isPaused, isPromoted }
+  if (isPromoted && changed.topics !== current.topics)
+    return apiError('INVALID_REQUEST', `mirror ${name} has been promoted: create another mirror for more topics`)
+  return [{ type: 'mirror-link', name, link: changed }]
 }
 
 /** The removal clears the moved groups of an earlier mirror with this name, unless the new one continues its topics. */
-function creationRecords(image: MetadataImage, link: MirrorLink): MetadataRecord[] {
+function creationRecords(image: MetadataImage, link: MirrorLink): MetadataRecord[] | ApiError {
   const creation = { type: 'mirror-link', name: link.name, link } as const
-  return topicsOf(image, link.name).some(isReadOnly) ? [creation] : [{ ...creation, link: null }, creation]
+  const topics = topicsOf(image, link.name).filter(isReadOnly)
+  // Readers stop at a topic's cut, and only a standby advances it.
+  const other = topics.find(({ mirror, cut }) => mirror.state === 'mirroring' && (cut !== undefined) !== link.isStandby)
+  if (other !== undefined) {
+    const remedy = `${link.isStandby ? 'omit' : 'add'} --standby, or delete its topics`
+    return apiError('INVALID_REQUEST', `topic ${other.name} belongs to a deleted mirror of this name: ${remedy}`)
+  }
+  return topics.length > 0 ? [creation] : [{ ...creation, link: null }, creation]
 }

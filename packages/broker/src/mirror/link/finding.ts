@@ -13,6 +13,8 @@ export interface Finding {
   /** `skipped` is by design. `denied`, a missing ACL at the source, and `failed` need an operator. */
   readonly outcome: 'copied' | 'skipped' | 'denied' | 'failed'
   readonly message: string
+  /** The two registries use one schema id or version number for different schemas. */
+  readonly isConflict?: boolean
 }
 
 /** One comparison of a mirror's source with this cluster. */

@@ -1,11 +1,12 @@
 // Changes mirrors and, on the active controller, follows their sources' topics and other resources.
-import { isStreamBus, viaAnyBroker } from '@streambus/admin'
-import type {
-  AlterMirrorRequest,
-  AlterMirrorResponse,
-  ControlMirrorRequest,
-  ControlMirrorResponse,
-  Input
+import { viaAnyBroker } from '@streambus/admin'
+import { waitAtMost } from '@streambus/base/scheduling'
+import {
+  type AlterMirrorResponse,
+  type ControlMirrorRequest,
+  type ControlMirrorResponse,
+  type Input,
+  reverseMirrorApi
 } from '@streambus/protocol'
 import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import { isActive } from '../../metadata/mirror-table.ts'
@@ -15,9 +16,10 @@ import { changeMetadata, type MirrorContext, type MirrorPart } from '../context.
 import { type ControllerTask, ControllerTasks } from '../controller-tasks.ts'
 import { copyAcls, copyQuotas } from './access.ts'
 import { checkCuts, checkGroups } from './checks.ts'
-import { discardCopies, pauseRecords, removalRecords } from './control.ts'
-import { definitionRecords, parseDefinition, unknownMirror } from './definition.ts'
+import { pauseRecords, removalRecords } from './control.ts'
+import { type Definition, definitionRecords, parseDefinition, unknownMirror } from './definition.ts'
 import { errorText, type Finding, finding, type Pass, problemsOf } from './finding.ts'
+import { saveCopies } from './recopy.ts'
 import { SchemaCopier } from './schemas.ts'
 import { copySettings, copyTopics } from './topics.ts'
 
@@ -25,6 +27,8 @@ import { copySettings, copyTopics } from './topics.ts'
 const FAILURE_GRACE_MS = 30_000
 /** How long a change waits for its findings. A mirror must be alterable while its source is unreachable. */
 const FINDINGS_TIMEOUT_MS = 4_000
+/** Shorter than the timeout of a forwarded registry request. */
+const REFRESH_TIMEOUT_MS = 3_000
 
 interface Step {
   readonly resource: Finding['resource']
@@ -69,23 +73,29 @@ export class Links implements MirrorPart {
   }
 
   /** Creates a mirror or replaces its definition. The findings are those of a dry run before the change. */
-  async alter(request: AlterMirrorRequest): Promise<Input<AlterMirrorResponse>> {
+  async alter(request: Definition): Promise<Input<AlterMirrorResponse>> {
     const context = this.#context
     const link = await this.resolve(request)
     if ('errorCode' in link) return { ...link, findings: [] }
-    const plan = definitionRecords(context.image, link, request.isNew)
+    const plan = definitionRecords(context.image, link, request)
     if ('errorCode' in plan) return { ...plan, findings: [] }
     const findings = await this.#survey(link, request.validateOnly ? null : FINDINGS_TIMEOUT_MS)
     const response = { sourceClusterId: link.sourceClusterId, findings }
     if (request.validateOnly) return { ...NO_ERROR, ...response }
-    const result = await changeMetadata(context, () => definitionRecords(context.image, link, request.isNew))
+    // Consumers would decode the copied records with this cluster's schemas.
+    const conflict = findings.find(({ isConflict }) => isConflict && request.isNew)
+    if (conflict !== undefined) {
+      const remedy = "Or use --schema-registry-from none, and keep the source's registry for these topics"
+      return { ...apiError('POLICY_VIOLATION', `${conflict.message}. ${remedy}`), ...response }
+    }
+    const result = await changeMetadata(context, () => definitionRecords(context.image, link, request))
     // A client could otherwise auto-create a selected topic right after the response.
     if (result.errorCode === 0 && request.isNew) await this.discover(link)
     return { ...result, ...response }
   }
 
   /** Validates a definition, and reads the cluster id of a new source. Changes nothing. */
-  async resolve(request: AlterMirrorRequest): Promise<MirrorLink | ApiError> {
+  async resolve(request: Definition): Promise<MirrorLink | ApiError> {
     const { image, source, peers } = this.#context
     await peers.isUpToDate()
     const link = parseDefinition(request, image)
@@ -101,17 +111,21 @@ export class Links implements MirrorPart {
           'INVALID_REQUEST',
           `the source has this cluster's id, ${sourceClusterId}: a mirror needs another cluster`
         )
-      if (link.isStandby && !(await isStreamBus(viaAnyBroker(source(link)))))
-        return apiError('INVALID_REQUEST', 'the source of a standby must be a StreamBus cluster')
+      if (link.isStandby && (await viaAnyBroker(source(link)).versionOf(reverseMirrorApi)) === null)
+        return apiError(
+          'INVALID_REQUEST',
+          'the source of a standby must be a StreamBus cluster of a release with mirrors'
+        )
       return { ...link, sourceClusterId }
     } catch (error) {
       return sourceError(error)
     }
   }
 
-  async control({ name, action, topics }: ControlMirrorRequest): Promise<Input<ControlMirrorResponse>> {
+  async control(request: ControlMirrorRequest): Promise<Input<ControlMirrorResponse>> {
+    const { name, action, topics } = request
     const context = this.#context
-    if (action === 'recopy') return this.#recopy(name, topics ?? [])
+    if (action === 'recopy') return this.#recopy(request)
     if (!['pause', 'resume', 'delete'].includes(action))
       return apiError('INVALID_REQUEST', 'the action must be pause, resume, delete or recopy')
     if ((topics?.length ?? 0) > 0)
@@ -136,12 +150,19 @@ export class Links implements MirrorPart {
     return problemsOf(await runSteps({ ...this.#context, link, isDryRun: false }, [this.#schemas]))
   }
 
-  async #recopy(name: string, topics: readonly string[]): Promise<ApiError> {
+  /** For a client that looks up an unknown schema id. Resolves with whether all of the source's schemas are here. */
+  async refreshSchemas(name: string): Promise<boolean> {
+    const { image, clock } = this.#context
+    const link = image.mirrors.links.get(name)
+    return link === undefined || (await waitAtMost(clock, REFRESH_TIMEOUT_MS, this.copySchemas(link)))?.length === 0
+  }
+
+  async #recopy(request: ControlMirrorRequest): Promise<ApiError> {
+    const { name } = request
     await this.#context.peers.isUpToDate()
     const link = this.#context.image.mirrors.links.get(name)
     if (link === undefined) return unknownMirror(name)
-    if (topics.length === 0) return apiError('INVALID_REQUEST', 'name the topics to copy again')
-    const result = await discardCopies({ ...this.#context, link, isDryRun: false }, topics).catch(sourceError)
+    const result = await saveCopies({ ...this.#context, link, isDryRun: false }, request).catch(sourceError)
     if (result.errorCode === 0) await this.discover(link)
     return result
   }
@@ -168,16 +189,13 @@ export class Links implements MirrorPart {
 
   /** A dry run of all steps. With `timeoutMs`, a step that takes longer is reported as not checked. */
   async #survey(link: MirrorLink, timeoutMs: number | null): Promise<Finding[]> {
-    const timeout = Promise.withResolvers<void>()
-    const timer = timeoutMs === null ? null : this.#context.clock.after(timeoutMs, timeout.resolve)
     const message = 'not checked, because the source is slow or unreachable: see `streambus mirror status`'
-    const results = [...this.#tasks, ...CHECKS].map(step =>
-      Promise.race([
-        runSteps({ ...this.#context, link, isDryRun: true }, [step]),
-        timeout.promise.then(() => [finding(step.resource, '', 'skipped', message)])
-      ])
-    )
-    return (await Promise.all(results).finally(() => timer?.cancel())).flat()
+    const results = [...this.#tasks, ...CHECKS].map(async step => {
+      const run = runSteps({ ...this.#context, link, isDryRun: true }, [step])
+      const findings = await (timeoutMs === null ? run : waitAtMost(this.#context.clock, timeoutMs, run))
+      return findings ?? [finding(step.resource, '', 'skipped', message)]
+    })
+    return (await Promise.all(results)).flat()
   }
 }
 

@@ -4,6 +4,7 @@ import {
   findInRegistry,
   type Registry,
   readRegistryConfig,
+  referencedSubject,
   registerVersion,
   registryBody,
   registryPath,
@@ -43,12 +44,17 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
       .catch((error: unknown) => failures.set(subject, errorText(error)))
   }
   const changedSubjects = new Set<string>()
+  const conflictKeys = new Set<string>()
   for (const version of versions) {
     const { subject } = version
     const copy = existing.get(keyOf(version))
-    const conflict = await conflictOf(target, version, copy ?? owners.get(idOf(version)))
-    if (conflict !== null) failures.set(subject, conflict)
-    else if (copy === undefined || (copy.deleted && !version.deleted)) {
+    const conflict =
+      referenceConflictOf(version, conflictKeys) ??
+      (await conflictOf(target, version, copy ?? owners.get(idOf(version))))
+    if (conflict !== null) {
+      failures.set(subject, conflict)
+      conflictKeys.add(keyOf(version))
+    } else if (copy === undefined || (copy.deleted && !version.deleted)) {
       changedSubjects.add(subject)
       await change(subject, () => registerVersion(target, subject, version))
     }
@@ -75,14 +81,15 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
       'copied',
       `subjects: ${new Set(copied.map(({ subject }) => subject)).size}, versions: ${copied.length}`
     ),
-    ...Array.from(failures, ([scope, reason]) =>
-      finding(
+    ...Array.from(failures, ([scope, reason]) => ({
+      isConflict: conflictKeys.size > 0,
+      ...finding(
         'schema',
         '',
         'failed',
         `cannot copy ${scope === '' ? "the registry's config" : `subject ${scope}`}: ${reason}`
       )
-    )
+    }))
   ]
 }
 
@@ -100,6 +107,14 @@ function deletionsOf(versions: readonly Version[], existing: ReadonlyMap<string,
     each => existing.get(keyOf(each))?.deleted !== true
   )
   return withReferencesFirst(deletions.sort((a, b) => a.version - b.version)).reverse()
+}
+
+/** A reference names a version number, so in the target it would resolve to the conflicting schema. */
+function referenceConflictOf({ subject, references }: Version, conflictKeys: ReadonlySet<string>): string | null {
+  const reference = references.find(each =>
+    conflictKeys.has(keyOf({ ...each, subject: referencedSubject(subject, each.subject) }))
+  )
+  return reference ? `it references version ${reference.version} of ${reference.subject}, which is not copied` : null
 }
 
 /** Why `version` cannot be imported, given the target's version with the same number or else the same id. */
@@ -171,7 +186,7 @@ function contextOf(subject: string): string {
   return /^:\.[^:]*:/.exec(subject)?.[0] ?? ''
 }
 
-function keyOf({ subject, version }: ListedVersion): string {
+function keyOf({ subject, version }: Pick<Version, 'subject' | 'version'>): string {
   return `${version} ${subject}`
 }
 

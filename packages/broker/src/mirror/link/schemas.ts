@@ -22,8 +22,26 @@ interface Comparison {
 export class SchemaCopier {
   /** The last full comparison for each definition. */
   readonly #comparisons = new WeakMap<MirrorLink, Comparison>()
+  /** By mirror name: the last import, and the one that waits for its predecessor. */
+  readonly #lastImports = new Map<string, Promise<unknown>>()
+  readonly #waitingImports = new Map<string, Promise<Finding[]>>()
 
-  async copy(pass: Pass): Promise<Finding[]> {
+  /** Imports run one at a time, because they switch subjects' modes. Each caller gets one that starts after its call. */
+  copy(pass: Pass): Promise<Finding[]> {
+    if (pass.isDryRun) return this.#copy(pass)
+    const { name } = pass.link
+    const next =
+      this.#waitingImports.get(name) ??
+      Promise.allSettled([this.#lastImports.get(name)]).then(() => {
+        this.#waitingImports.delete(name)
+        return this.#copy({ ...pass, link: pass.image.mirrors.links.get(name) ?? pass.link })
+      })
+    this.#waitingImports.set(name, next)
+    this.#lastImports.set(name, next)
+    return next
+  }
+
+  async #copy(pass: Pass): Promise<Finding[]> {
     const { link, image, clock } = pass
     if (link.schemaRegistry === 'none') return []
     const isDryRun = pass.isDryRun || !isActive(image.mirrors.links.get(link.name))
@@ -37,8 +55,9 @@ export class SchemaCopier {
     const hasFailed = last?.findings.some(({ outcome }) => outcome === 'failed') === true
     if (link.schemaRegistry !== null) return compare(await pass.sourceRegistry(link), '', isFullDue || hasFailed)
     const remedy = 'name its registry with --schema-registry-from URL'
+    let position: string | null = null
     try {
-      const position = await positionOf(pass.source(link))
+      position = await positionOf(pass.source(link))
       if (position === null)
         return [
           finding('schema', '', 'skipped', `the source has no topic ${SCHEMAS_TOPIC}; if it has schemas, ${remedy}`)
@@ -47,9 +66,11 @@ export class SchemaCopier {
       return await compare(await registryOfTopic(pass.source(link)), position, true)
     } catch (error) {
       if (!isDenied(error)) throw error
-      // Whether a Kafka cluster has a registry is unknown. The source of a standby always has one.
+      // Without Describe, it is unknown whether the topic exists. The source of a standby always has a registry.
       const message = `${missingAcl('Read', `topic ${SCHEMAS_TOPIC}`)}; or ${remedy}`
-      return [finding('schema', '', link.isStandby || last !== undefined ? 'denied' : 'skipped', message)]
+      return [
+        finding('schema', '', link.isStandby || last !== undefined || position !== null ? 'denied' : 'skipped', message)
+      ]
     }
   }
 }

@@ -4,6 +4,7 @@ import { isAuthorized } from '@streambus/admin/acl'
 import { metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { TopicMetadata } from '@streambus/wire-client'
 import type { NewTopic } from '../../controller/controller.ts'
+import { isReadOnly } from '../../metadata/mirror-table.ts'
 import { nameMatcher } from '../../metadata/mirrored-names.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import type { MirrorLink, TopicMirror } from '../../rpc/mirror/link-shapes.ts'
@@ -42,7 +43,8 @@ export async function copyTopics(pass: Pass): Promise<Finding[]> {
   const missing: SourceTopic[] = []
   for (const topic of await readSourceTopics(pass)) {
     const local = image.topicByName(topic.name)
-    if (local?.mirror?.link !== link.name && !isSelected(topic.name)) continue
+    const isMirrored = local?.mirror?.link === link.name && isReadOnly(local)
+    if (!isMirrored && !isSelected(topic.name)) continue
     if (local === undefined) missing.push(topic)
     else findings.push(await followTopic(pass, topic, local))
   }
@@ -88,7 +90,7 @@ async function followTopic(pass: Pass, topic: SourceTopic, { mirror, partitions 
   const { name } = topic
   if (mirror?.state === 'promoted' && mirror.sourceTopicId === topic.topicId)
     return finding('topic', name, 'skipped', 'it has been promoted')
-  if (mirror?.link !== pass.link.name) {
+  if (mirror?.link !== pass.link.name || mirror.state === 'promoted') {
     const owner = mirror === undefined || mirror.state === 'promoted' ? '' : ` and belongs to mirror ${mirror.link}`
     return finding(
       'topic',

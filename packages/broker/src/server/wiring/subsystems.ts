@@ -111,6 +111,7 @@ function withMirrors(context: StorageContext, subsystems: Omit<RunningSubsystems
   )
   subsystems.peers.serve(mirrors.services())
   subsystems.coordinators.groups.coordinator.gate.admit = async use => (await mirrors.load()).groups.admit(use)
+  context.schemas.refreshMirrored = async name => (await mirrors.load()).links.refreshSchemas(name)
   return { ...subsystems, mirrors }
 }
 

@@ -84,3 +84,12 @@ test.each([true, false])(
     expect((await target('GET', '/config')).json).toEqual({ compatibilityLevel: 'BACKWARD' })
   }
 )
+
+test("a schema is not imported if its reference would resolve to the target's own schema", async () => {
+  const [source, target] = [newRegistry(), newRegistry()]
+  await register(source, 'z', 'x')
+  await register(target, 'z', 'own')
+  await register(source, 'a', '', { schema: '["null","R"]', references: [{ name: 'R', subject: 'z', version: 1 }] })
+  expect(await failuresOf(source, target)).toContainEqual(expect.stringContaining('it references version 1 of z'))
+  expect((await target('GET', '/schemas/ids/2')).status).toBe(404)
+})

@@ -1,0 +1,66 @@
+// Renames the copies of topics, so that the mirror copies those topics again.
+import type { ControlMirrorRequest } from '@streambus/protocol'
+import { type ApiError, apiError } from '../../controller/command-queue.ts'
+import { protectionError } from '../../controller/deletion-protection.ts'
+import { isActive } from '../../metadata/mirror-table.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
+import { leaderOf } from '../../partition-access/cluster-access.ts'
+import { changeMetadata } from '../context.ts'
+import { unknownMirror } from './definition.ts'
+import type { Finding, Pass } from './finding.ts'
+import { savedTopicRecords } from './saved-topic.ts'
+import { readCopyable, readSourceTopics, topicSelector } from './topics.ts'
+
+const COORDINATOR_TIMEOUT_MS = 5_000
+
+/** Renames no copy unless all can be copied again. */
+export async function saveCopies(pass: Pass, { topics, isForced }: ControlMirrorRequest): Promise<ApiError> {
+  const { image, link } = pass
+  const names = new Set(topics)
+  if (names.size === 0) return rejection('no topic is named')
+  const sourceTopics = (await readSourceTopics(pass)).filter(({ name }) => names.has(name))
+  const findings: Finding[] = []
+  const copyable = new Set((await readCopyable(pass, sourceTopics, findings)).map(({ name }) => name))
+  const groupIds = isForced ? [] : await movedReaders(pass, names)
+  return changeMetadata(pass, () => {
+    const current = image.mirrors.links.get(link.name)
+    if (current === undefined) return unknownMirror(link.name)
+    if (!isActive(current)) return rejection(`mirror ${link.name} is ${current.isPromoted ? 'promoted' : 'paused'}`)
+    const isSelected = topicSelector(current)
+    const records: MetadataRecord[] = []
+    for (const name of names) {
+      const topic = image.topicByName(name)
+      if (topic?.mirror?.link !== link.name) return rejection(`mirror ${link.name} has no topic ${name}`)
+      const { state } = topic.mirror
+      if (state !== 'mirroring' && state !== 'failed') return rejection(`topic ${name} is ${state}`)
+      if (!isSelected(name)) return rejection(`the mirror's patterns no longer select ${name}`)
+      if (!copyable.has(name))
+        return rejection(findings.find(each => each.name === name)?.message ?? `the source has no topic ${name}`)
+      const plan = protectionError(topic) ?? savedTopicRecords(pass, topic)
+      if ('errorCode' in plan) return plan
+      records.push(...plan)
+    }
+    if (groupIds.length === 0) return records
+    const remedy = 'Stop them, add --force, and reset their offsets when the new copy has caught up'
+    return rejection(`these moved groups would have no offsets in the new copy: ${groupIds.join(', ')}. ${remedy}`)
+  })
+}
+
+/** The moved groups that may read the topics: all but those that have committed offsets only in other topics. */
+async function movedReaders({ image, link, data, coordinators }: Pass, names: ReadonlySet<string>): Promise<string[]> {
+  const { topic, runtime } = coordinators.groups
+  const readers = Array.from(image.mirrors.movedGroups.get(link.name)?.keys() ?? [], async groupId => {
+    const offsets = await data.router
+      .one(
+        { locate: () => leaderOf(image, topic.name, runtime.partitionOf(groupId)), timeoutMs: COORDINATOR_TIMEOUT_MS },
+        id => data.broker(id)('committedOffsets', [groupId])
+      )
+      .catch(() => [])
+    return offsets?.length === 0 || offsets?.some(each => names.has(each.topic)) ? [groupId] : []
+  })
+  return (await Promise.all(readers)).flat()
+}
+
+function rejection(reason: string): ApiError {
+  return apiError('INVALID_REQUEST', `nothing is copied again: ${reason}`)
+}
