@@ -116,11 +116,19 @@ test('a dry run names what is copied, what is not, and the missing ACLs; the sta
     }
   ))
 
+test('a creation can be retried, unless the mirror has changed since', () =>
+  withSimMirror(SINGLE, async sim => {
+    await sim.createMirror()
+    await sim.createMirror()
+    await sim.target.send(controlMirrorApi, { name: 'main', action: 'pause', topics: null })
+    await expect(sim.createMirror()).rejects.toThrow('mirror main exists')
+  }))
+
 test('invalid definitions are rejected, and a mirror can be altered while its source is unreachable', () =>
   withSimMirror(SINGLE, async sim => {
     await sim.createMirror()
     const cases: [Partial<Input<AlterMirrorRequest>>, string][] = [
-      [{}, 'mirror main exists'],
+      [{ topics: 'other' }, 'mirror main exists'],
       [{ name: 'other', isNew: false }, 'does not exist'],
       [{ name: 'a b' }, 'the name of a mirror'],
       [{ topics: '*' }, 'the topic pattern is invalid'],

@@ -88,6 +88,8 @@ export function definitionRecords(
   const { name } = link
   const current = image.mirrors.links.get(name)
   if (current === undefined) return isNew ? creationRecords(image, link) : unknownMirror(name)
+  // A client repeats the creation if a controller failover or a timeout has hidden its success.
+  if (isNew && JSON.stringify({ ...current, ...link }) === JSON.stringify(current)) return []
   if (isNew) return apiError('DUPLICATE_RESOURCE', `mirror ${name} exists: change it with \`streambus mirror alter\``)
   if (link.isStandby !== current.isStandby)
     return apiError('INVALID_REQUEST', 'whether a mirror is a standby cannot be changed')
