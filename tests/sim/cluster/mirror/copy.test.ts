@@ -1,6 +1,6 @@
 // Copying records: failovers on both sides, divergence, compaction, the log start and the throttle.
 import { coordinatorOf } from '@streambus/client'
-import { controlMirrorApi, DELETION_PROTECTION, endTxnApi } from '@streambus/protocol'
+import { controlMirrorApi, DELETION_PROTECTION, describeMirrorsApi, endTxnApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { fillerFor } from '@streambus/storage-log'
 import { expect, test } from 'vitest'
@@ -260,6 +260,25 @@ test.each(['', 'ab'])('a transaction ends although the source has deleted its ma
     })
     await expectEqual(sim, from, to)
     expect(await progressOf(sim)).toMatchObject([{ hasOpenTransaction: false }])
+  })
+)
+
+test.each([
+  ['orders', '-1', ['records-missed']],
+  ['app-repartition', '3600000', ['records-missed']],
+  ['app-repartition', '-1', []]
+])('skipped records of %s with retention.ms=%s are reported as %j', (name, retentionMs, kinds) =>
+  withSimMirror(SINGLE, async sim => {
+    const configs = { 'retention.ms': retentionMs }
+    const from = { topic: await sim.source.admin.createTopic({ name, assignment: [[1]], configs }), index: 0 }
+    await write(sim, from, 'a')
+    await sim.createMirror()
+    await sim.caughtUp(name)
+    await whilePaused(sim, () => write(sim, from, 'bc').then(() => sim.source.admin.deleteRecords(from, 2)))
+    await sim.caughtUp(name)
+    await sim.target.sleep(5_000)
+    const { mirrors } = await sim.target.send(describeMirrorsApi, { name: 'main' })
+    expect(mirrors[0]?.problems.map(({ kind }) => kind)).toEqual(kinds)
   })
 )
 

@@ -276,7 +276,10 @@ export class PartitionCopy {
     if (limit === null && settings.isCompacted)
       throw new CopyFailure('missed-tombstone', `${cause}, and they may include tombstones`)
     mark('a mirror skips records that the source has deleted')
-    this.missedAtMs = this.#context.clock.monotonicMs()
+    // Kafka Streams deletes these records as soon as it has processed them, so no consumer misses them.
+    const { retentionMs, retentionBytes } = settings.log
+    const isPurged = this.replica.topic.endsWith('-repartition') && retentionMs < 0 && retentionBytes < 0
+    if (!isPurged) this.missedAtMs = this.#context.clock.monotonicMs()
     return clientLogStart >= Math.min(limit ?? 0, log.logEndOffset)
   }
 
