@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { EARLIEST, listOffsets, readPartition } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Application } from './application.ts'
+import type { Cluster } from './clusters.ts'
 
 /** Every record of the ledger is in the cluster, and no aborted one. Returns the number of duplicates. */
 export async function checkRecords(cluster: ClusterClient, { sent, profiles }: Application): Promise<number> {
@@ -48,6 +49,11 @@ export async function checkCounts(cluster: ClusterClient, { words }: Application
 /** The first few values that `found` lacks. */
 function missingValues(values: Iterable<string>, found: ReadonlySet<string>): string[] {
   return [...values].filter(value => !found.has(value)).slice(0, 10)
+}
+
+/** The offset of partition 0 at a timestamp, such as LATEST. */
+export async function offsetOf({ client }: Cluster, topic: string, timestampMs: number): Promise<number> {
+  return (await listOffsets(client, topic, { partitions: [0], timestampMs })).get(0) ?? 0
 }
 
 export async function recordsOf(cluster: ClusterClient, topic: string) {

@@ -50,6 +50,9 @@ export class Kafka {
       'transaction.abort.timed.out.transaction.cleanup.interval.ms': 1000,
       'transaction.state.log.num.partitions': 3,
       'group.initial.rebalance.delay.ms': 0,
+      // A consumer that stops while its coordinator is down stays a member for this long.
+      'group.consumer.session.timeout.ms': 20_000,
+      'group.consumer.min.session.timeout.ms': 20_000,
       'log.cleaner.dedupe.buffer.size': 4 << 20,
       'log.cleaner.backoff.ms': 2000
     }

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import path from 'node:path'
 import { describeMirror } from '@streambus/admin/mirror'
+import { EARLIEST, LATEST } from '@streambus/client'
 import { ROLES, type Role } from './application.ts'
-import { checkCounts, checkRecords } from './checks.ts'
+import { checkCounts, checkRecords, offsetOf } from './checks.ts'
 import { type Cluster, PASSWORDS } from './clusters.ts'
 import { compareClusters } from './compare.ts'
 import { commandsOf, report, retry } from './guide.ts'
@@ -37,7 +38,7 @@ export async function migrate(migration: Migration): Promise<void> {
   await goBack(migration)
 }
 
-async function startMirror({ workload, kafka, streambus }: Migration): Promise<void> {
+async function startMirror({ workload, kafka }: Migration): Promise<void> {
   const { shell, environment } = workload
   fs.writeFileSync(path.join(environment.directory, 'credentials/mirror.properties'), kafka.settingsOf('mirror'))
   Object.assign(shell.environment, {
@@ -49,14 +50,16 @@ async function startMirror({ workload, kafka, streambus }: Migration): Promise<v
   })
   await shell.show(step('1.'))
   await shell.show(step('2.'))
-  await streambus.untilHealthy()
 }
 
 async function copy(migration: Migration): Promise<void> {
   const { workload, kafka, streambus, kills } = migration
+  // The throttle makes the first copy last about 30 s, so the first kills interrupt it.
+  await retry(async () => assert.ok((await offsetOf(streambus, 'clicks', LATEST)) > 0, 'the copy has not begun'))
+  for (let round = 0; round < kills; round++) await crashBrokers(migration)
   await workload.cli(kafka, CHANGES)
   await workload.register(kafka, 'audit-value')
-  for (let round = 0; round < kills; round++) await crashBrokers(migration)
+  await fallBehindPurge(migration)
   await retry(async () => {
     const { lagMs } = await describeMirror(streambus.client, 'kafka')
     assert.ok(lagMs !== null && lagMs < 5000, `the mirror's lag is ${lagMs} ms`)
@@ -65,6 +68,16 @@ async function copy(migration: Migration): Promise<void> {
   })
   await workload.shell.repeat(step('3.'))
   await compareClusters(workload.application, kafka, streambus, false)
+}
+
+/** Pauses the mirror until Kafka Streams has deleted records of its repartition topic that are not copied yet. */
+async function fallBehindPurge({ workload: { shell }, kafka, streambus }: Migration): Promise<void> {
+  const topic = 'counts-counts-repartition'
+  await shell.show('streambus mirror pause kafka')
+  await retry(async () =>
+    assert.ok((await offsetOf(kafka, topic, EARLIEST)) > (await offsetOf(streambus, topic, LATEST)))
+  )
+  await shell.show('streambus mirror resume kafka')
 }
 
 /** A rolling restart: each group has consumers in both clusters for a while. */

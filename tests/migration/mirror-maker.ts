@@ -1,8 +1,8 @@
 // Follows docs/MIRRORMAKER.md while the clients run, and checks the result.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { commitOffsets, LATEST, listOffsets } from '@streambus/client'
-import { checkRecords } from './checks.ts'
+import { commitOffsets, LATEST } from '@streambus/client'
+import { checkRecords, offsetOf } from './checks.ts'
 import type { Cluster } from './clusters.ts'
 import { commandsOf, report, retry } from './guide.ts'
 import type { Workload } from './workload.ts'
@@ -59,8 +59,7 @@ export async function moveWithMirrorMaker(workload: Workload, { source, target, 
 
 /** Waits until MirrorMaker has copied a record. Returns a function that stops it. */
 async function startMirrorMaker({ shell, environment }: Workload, target: Cluster): Promise<() => Promise<void>> {
-  const endOffset = async (): Promise<number> =>
-    (await listOffsets(target.client, 'orders', { partitions: [0], timestampMs: LATEST })).get(0) ?? 0
+  const endOffset = (): Promise<number> => offsetOf(target, 'orders', LATEST)
   const before = await endOffset()
   // With a trap, the shell exits only after MirrorMaker.
   const child = shell.start(`trap exit TERM\n${step('3.')}`, `mirror-to-${target.name}.log`)
