@@ -9,6 +9,7 @@ import {
   TRANSACTIONS_TOPIC,
   writeTxnMarkersApi
 } from '@streambus/protocol'
+import { FIRST_IMPORTED_PRODUCER_ID } from '@streambus/protocol/records'
 import { BrokerError, type ClusterClient, type Connection } from '@streambus/wire-client'
 import { WILDCARD } from '../acl/rule.ts'
 import { partitionsByTopic, type TopicPartition } from '../groups/offset-stores.ts'
@@ -25,8 +26,6 @@ import {
 } from './transactions.ts'
 
 const PARTITIONS_PER_REQUEST = 500
-/** A mirror moves the source's producer ids into this range. Their coordinators are at the source. */
-const FIRST_IMPORTED_PRODUCER_ID = 2 ** 52
 
 /** A transaction as one partition sees it. */
 export interface OpenTransaction extends TopicPartition {
@@ -64,6 +63,7 @@ export async function findHanging(
   partitionsToSearch: PartitionsByTopic
 ): Promise<HangingSearchResult> {
   const { open, offline } = await openTransactions(cluster, partitionsToSearch)
+  // The coordinator of a mirrored transaction is at the source.
   const local = open.filter(({ producerId }) => producerId < FIRST_IMPORTED_PRODUCER_ID)
   const suspects = local.length === 0 ? [] : await withoutCoordinator(cluster, local)
   if (suspects.length === 0) return { hanging: [], offline }

@@ -40,6 +40,8 @@ export const DELETE_HORIZON_BIT = 0x40
 
 /** The value of an absent producer id, producer epoch, base sequence, leader epoch or timestamp. */
 export const NONE = -1
+/** Restored and mirrored batches get producer ids from here on. The controller never allocates ids this high. */
+export const FIRST_IMPORTED_PRODUCER_ID = 2 ** 52
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime'
 
