@@ -209,3 +209,32 @@ test('a late write at the source is not copied, and is reported by a new control
     }
     expect(await contents(target, to)).toBe('0:a 1:b 2:c 3:d 4:e')
   }))
+
+test('records that a forced promotion left behind do not page, and a later write pages for five minutes', () =>
+  withSimMirror({ ...OPTIONS, target: { brokers: 1 } }, async sim => {
+    const { from } = await mirrorOrders(sim, { replicationFactor: 1, groups: '' })
+    const kindsAfter = async (ms: number): Promise<unknown> => {
+      await sim.target.sleep(ms)
+      return (await status(sim)).match(/late-write|records-left-behind/g)
+    }
+    await control(sim, 'pause')
+    await sim.target.sleep(1_000)
+    await sim.source.produce(from, ['c'])
+    await promote(sim, { isForced: true })
+    expect(await kindsAfter(6_000)).toEqual(['records-left-behind'])
+    await sim.source.produce(from, ['d'])
+    expect(await kindsAfter(60_000)).toEqual(['late-write'])
+    expect(await kindsAfter(250_000)).toEqual(['records-left-behind'])
+  }))
+
+test('the preview of a forced promotion works although the credentials file is missing', () =>
+  withSimMirror(OPTIONS, async sim => {
+    await mirrorOrders(sim)
+    const link = { ...(sim.target.image.mirrors.links.get('main') ?? expect.unreachable()), credentials: 'missing' }
+    await sim.target.machine(1).running?.controller.execute(
+      'change_mirror',
+      () => ({ records: [{ type: 'mirror-link', name: 'main', link }], respond: () => null }),
+      () => null
+    )
+    expect((await promote(sim, { isForced: true, validateOnly: true })).blockers).toEqual(['source-unreachable'])
+  }))

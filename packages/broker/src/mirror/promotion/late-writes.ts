@@ -6,12 +6,21 @@ import { readSourceEnds, type SourceTopic } from './source-ends.ts'
 
 /** A shorter outage of the source needs no operator, because the next check finds what was written meanwhile. */
 const OUTAGE_MS_MAX = 300_000
+/** How long a write is reported as `late-write`, which pages. Afterwards it is a warning. */
+const RECENT_WRITE_MS = 300_000
+
+interface Observation {
+  /** For each partition, the offset at which it was promoted, and its last known end offset at the source. */
+  readonly ranges: readonly { readonly start: number; readonly end: number }[]
+  /** When an end offset last changed. */
+  readonly writtenMs: number
+}
 
 /** Watches the source of one mirror. */
 export class LateWrites {
   readonly #context: MirrorContext
   /** By topic id. */
-  readonly #findings = new Map<string, MirrorProblem>()
+  readonly #observations = new Map<string, Observation>()
   #lastReadMs: number
 
   constructor(context: MirrorContext) {
@@ -28,26 +37,40 @@ export class LateWrites {
     const ends = topics.length === 0 ? new Map<string, SourceTopic>() : await readSourceEnds(source(link), topics)
     if (typeof ends !== 'string') {
       this.#lastReadMs = clock.monotonicMs()
-      for (const topic of topics) this.#compare(topic, ends.get(topic.name))
+      for (const topic of topics) this.#observe(topic, ends.get(topic.name))
     }
-    const problems = topics.flatMap(({ id }) => this.#findings.get(id) ?? [])
+    const problems = topics.flatMap(topic => this.#problemsOf(topic))
     if (typeof ends !== 'string' || clock.monotonicMs() - this.#lastReadMs < OUTAGE_MS_MAX) return problems
     const message = `late writes cannot be detected, because ${ends}; delete the mirror if its source is retired`
     return [...problems, { kind: 'source-unreachable', subject: '', message }]
   }
 
-  #compare({ id, name, mirror }: MirroredTopic, source: SourceTopic | undefined): void {
-    // A forgotten producer may have auto-created the topic again.
-    const promotedEnds = source?.id === mirror.sourceTopicId ? mirror.promotion?.endOffsets : []
-    const [first, ...others] = (source?.endOffsets ?? []).flatMap((end, index) => {
-      const start = promotedEnds?.[index] ?? 0
-      return end !== null && end > start ? [`offsets ${start} to ${end - 1} of partition ${index}`] : []
+  #observe({ id, mirror: { promotion, sourceTopicId } }: MirroredTopic, source: SourceTopic | undefined): void {
+    const last = this.#observations.get(id)
+    const ranges = (source?.endOffsets ?? []).map((end, index) => {
+      // A forgotten producer may have auto-created the topic again.
+      const start = source?.id === sourceTopicId ? (promotion?.endOffsets[index] ?? 0) : 0
+      return { start, end: end ?? last?.ranges[index]?.end ?? start }
     })
-    if (first !== undefined) {
-      const ranges = others.length === 0 ? first : `${first} (${others.length + 1} partitions are affected)`
-      const remedy = 'move any remaining producer to this cluster, and produce those records again'
-      const message = `the source has records that the promoted topic lacks: ${ranges}; ${remedy}`
-      this.#findings.set(id, { kind: 'late-write', subject: name, message })
-    } else if (source?.endOffsets.includes(null) !== true) this.#findings.delete(id)
+    // The operator of a forced promotion expects the records that the first check finds.
+    const isExpected = last === undefined && promotion?.isForced === true
+    const isWritten = !isExpected && ranges.some(({ start, end }, i) => end > start && end !== last?.ranges[i]?.end)
+    const writtenMs = isWritten ? this.#lastReadMs : (last?.writtenMs ?? Number.NEGATIVE_INFINITY)
+    this.#observations.set(id, { ranges, writtenMs })
+  }
+
+  #problemsOf({ id, name }: MirroredTopic): MirrorProblem[] {
+    const { ranges = [], writtenMs = 0 } = this.#observations.get(id) ?? {}
+    const [first, ...others] = ranges.flatMap(({ start, end }, index) =>
+      end > start ? [`offsets ${start} to ${end - 1} of partition ${index}`] : []
+    )
+    if (first === undefined) return []
+    const offsets = others.length === 0 ? first : `${first} (${others.length + 1} partitions are affected)`
+    const [kind, remedy] =
+      this.#context.clock.monotonicMs() - writtenMs < RECENT_WRITE_MS
+        ? ['late-write', 'move any remaining producer to this cluster, and produce those records again']
+        : ['records-left-behind', 'see the runbook MirrorLateWrite for how to recover them and end this warning']
+    const message = `the source has records that the promoted topic lacks: ${offsets}; ${remedy}`
+    return [{ kind, subject: name, message }]
   }
 }

@@ -1,7 +1,9 @@
 // Reads the current end offsets of topics at a mirror's source.
+import { waitAtMost } from '@streambus/base/scheduling'
 import { check, LATEST, logOffsets } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
-import { BrokerError, type ClusterClient, WireError } from '@streambus/wire-client'
+import type { ClusterClient } from '@streambus/wire-client'
+import { errorText } from '../link/finding.ts'
 
 const TIMEOUT_MS = 5_000
 
@@ -19,19 +21,10 @@ export async function readSourceEnds(
   source: ClusterClient,
   topics: readonly { readonly name: string }[]
 ): Promise<SourceEnds | string> {
-  const timeout = Promise.withResolvers<string>()
-  const timer = source.clock.after(TIMEOUT_MS, () =>
-    timeout.resolve(`the source has not responded within ${TIMEOUT_MS / 1000} s`)
-  )
   const names = topics.map(({ name }) => name)
-  try {
-    return await Promise.race([read(source, names), timeout.promise])
-  } catch (error) {
-    if (error instanceof WireError || error instanceof BrokerError) return `the source cannot be read: ${error.message}`
-    throw error
-  } finally {
-    timer.cancel()
-  }
+  const reading = read(source, names).catch((error: unknown) => `the source cannot be read: ${errorText(error)}`)
+  const ends = await waitAtMost(source.clock, TIMEOUT_MS, reading)
+  return ends ?? `the source has not responded within ${TIMEOUT_MS / 1000} s`
 }
 
 async function read(source: ClusterClient, names: readonly string[]): Promise<SourceEnds> {
