@@ -1,6 +1,8 @@
-import { alterConfigs, ConfigResourceType } from '@streambus/admin'
+import { alterConfigs, ConfigResourceType, createAcls, viaAnyBroker } from '@streambus/admin'
+import type { AclRule } from '@streambus/admin/acl'
 import { assert } from '@streambus/base'
 import {
+  alterSchedule,
   alterShareOffsets,
   commitOffsets,
   coordinatorOf,
@@ -8,6 +10,7 @@ import {
   fetchCommitted,
   fetchShareOffsets,
   findCoordinator,
+  ShareConsumer,
   TransactionalProducer
 } from '@streambus/client'
 import {
@@ -29,6 +32,7 @@ import { expect, test } from 'vitest'
 import { errorName } from '../../../safety/session.ts'
 import { type GroupsContext, Importer } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
+import { promote } from './promotion-script.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
 
@@ -45,6 +49,7 @@ class Group {
   readonly #protocol: Protocol
   readonly client: ClusterClient
   #memberId = 'member'
+  #memberEpoch = 0
 
   constructor(cluster: SimCluster, protocol: Protocol = 'consumer', groupId = 'app') {
     this.#cluster = cluster
@@ -80,6 +85,10 @@ class Group {
     return this.joinWithin(seconds - 1)
   }
 
+  heartbeat(): Promise<string> {
+    return this.#heartbeat(this.#memberEpoch, null)
+  }
+
   async leave(): Promise<void> {
     if (this.#protocol !== 'classic') await this.#heartbeat(-1, null)
     else await this.send(leaveGroupApi, { groupId: this.#groupId, members: [{ memberId: this.#memberId }] })
@@ -91,14 +100,15 @@ class Group {
   }
 
   /** Reads the offset as an admin tool does. */
-  async offset(): Promise<number | null | undefined> {
-    if (this.#protocol === 'share') return (await fetchShareOffsets(this.client, [this.#groupId]))[0]?.startOffset
-    return (await fetchCommitted(this.client, [this.#groupId]))[0]?.offsets[0]?.offset
+  async offset(topic = 'orders'): Promise<number | null | undefined> {
+    if (this.#protocol === 'share')
+      return (await fetchShareOffsets(this.client, [this.#groupId])).find(each => each.topic === topic)?.startOffset
+    return (await fetchCommitted(this.client, [this.#groupId]))[0]?.offsets.find(each => each.topic === topic)?.offset
   }
 
   /** Reads the offset as a consumer does. */
-  async fetch(): Promise<unknown> {
-    const request = { groupId: this.#groupId, topics: [{ name: 'orders', partitionIndexes: [0] }], groups: [] }
+  async fetch(topic = 'orders'): Promise<unknown> {
+    const request = { groupId: this.#groupId, topics: [{ name: topic, partitionIndexes: [0] }], groups: [] }
     const { errorCode, topics } = await this.send(offsetFetchApi, request, 7)
     return errorCode === 0 ? topics[0]?.partitions[0] : errorName(errorCode)
   }
@@ -119,10 +129,11 @@ class Group {
 
   async #heartbeat(memberEpoch: number, subscribedTopicNames: string[] | null): Promise<string> {
     const request = { groupId: this.#groupId, memberId: this.#memberId, memberEpoch, subscribedTopicNames }
-    const { errorCode } = await (this.#protocol === 'share'
+    const response = await (this.#protocol === 'share'
       ? this.send(shareGroupHeartbeatApi, request)
       : this.send(consumerGroupHeartbeatApi, { ...request, rebalanceTimeoutMs: 60_000, topicPartitions: [] }))
-    return errorName(errorCode)
+    if (response.errorCode === 0) this.#memberEpoch = response.memberEpoch
+    return errorName(response.errorCode)
   }
 }
 
@@ -138,16 +149,18 @@ interface Scene {
 interface SceneOptions {
   readonly protocol?: Protocol
   readonly brokers?: number
+  /** The broker settings of both clusters. */
+  readonly settings?: Record<string, string>
   readonly mirror?: Parameters<SimMirror['createMirror']>[0]
   readonly prepare?: (sim: SimMirror) => Promise<void>
 }
 
 /** Mirrors `orders` with ten records, in which the source's group `app` has committed offset 2. */
 function withGroup(
-  { protocol, brokers = 1, mirror, prepare }: SceneOptions,
+  { protocol, brokers = 1, settings = {}, mirror, prepare }: SceneOptions,
   script: (scene: Scene) => Promise<void>
 ): Promise<void> {
-  return withSimMirror({ source: { brokers: 1 }, target: { brokers } }, async sim => {
+  return withSimMirror({ source: { brokers: 1, settings }, target: { brokers, settings } }, async sim => {
     const topic = await sim.source.admin.createTopic({ name: 'orders', assignment: [[1]] })
     const produce = (): Promise<number> =>
       sim.source.produce(
@@ -171,7 +184,7 @@ function withGroup(
 }
 
 test.each(['classic', 'consumer', 'share'] as const)(
-  'a %s group joins after it has left the source, at its last offset',
+  'a %s group joins after it has left the source, at its last offset (connect#3182)',
   protocol =>
     withGroup({ protocol, brokers: 3 }, async ({ atSource, atTarget }) => {
       expect(await atTarget.offset()).toBe(2)
@@ -194,7 +207,7 @@ test('OffsetFetch returns only final offsets, and does not move the group', () =
     expect([await atTarget.fetch(), await atTarget.offset(), atTarget.hasMoved]).toEqual([WAIT, 5, false])
   }))
 
-test('a restart does not rewind a moved group, and a later commit at the source is a problem', () =>
+test('a restart does not rewind a moved group (connect#3503), and a later commit at the source is a problem', () =>
   withGroup({ brokers: 5 }, async ({ sim: { target }, atSource, atTarget, problems }) => {
     await atTarget.commit(9)
     await target.stop('kill', ...target.ids)
@@ -258,6 +271,7 @@ test('a slow read of the source overwrites neither a later import nor a moved gr
       ...running,
       ...running.mirrors.loaded,
       image: running.controller.image,
+      settings: () => ({ 'offsets.retention.minutes': 60 }),
       source: () => atSource.client
     }
     const importer = new Importer(context as unknown as GroupsContext)
@@ -352,13 +366,11 @@ test('group settings follow the source until the group moves', () =>
 
 test.each([false, true])('a promotion needs idle groups, and imports their last offsets (standby: %s)', isStandby =>
   withGroup({ brokers: 3, mirror: { isStandby } }, async ({ sim, atSource, atTarget }) => {
-    const promote = async (): Promise<string[]> =>
-      (await sim.target.send(promoteMirrorApi, { name, topics: null })).blockers.map(({ kind }) => kind)
     await atSource.join()
-    expect(await promote()).toEqual(['group-active'])
+    expect((await promote(sim)).blockers).toEqual(['group-active'])
     await atSource.leave()
     await atSource.commit(6)
-    expect(await promote()).toEqual([])
+    expect((await promote(sim)).blockers).toEqual([])
     sim.cutLink()
     expect([await atTarget.join(), await atTarget.offset()]).toEqual(['NONE', 6])
   })
@@ -379,4 +391,126 @@ test('a standby follows a moved group again after it is deleted there', () =>
     await atTarget.send(deleteGroupsApi, { groupsNames: ['app'] })
     await sim.target.sleep(120_000 + IMPORT_MS)
     expect([atTarget.hasMoved, await atTarget.offset()]).toEqual([false, 2])
+  }))
+
+const AUTHORIZER = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found': 'true'
+}
+
+/** Allows this operation on the group `app`, and thereby denies the others. */
+async function allowOnly({ client }: Group, operation: AclRule['operation']): Promise<void> {
+  const group = { resourceType: 'GROUP', resourceName: 'app', patternType: 'LITERAL' } as const
+  await createAcls(viaAnyBroker(client), [{ ...group, principal: 'User:*', host: '*', operation, permission: 'ALLOW' }])
+}
+
+test.each([false, true])('a group that the source denies is reported, and delays no other (standby: %s)', isStandby =>
+  withGroup({ settings: AUTHORIZER, mirror: { isStandby, copiesAcls: false } }, async scene => {
+    const { sim, atSource, atTarget, problems } = scene
+    await allowOnly(atSource, 'DESCRIBE_CONFIGS')
+    await new Group(sim.source, 'consumer', 'other').commit(4)
+    expect([await problems(), await new Group(sim.target, 'consumer', 'other').offset()]).toEqual([['group-denied'], 4])
+    expect([await atTarget.join(), (await promote(sim)).blockers]).toEqual([WAIT, ['group-denied']])
+    await atTarget.move(true)
+    expect([await problems(), (await promote(sim)).blockers]).toEqual([[], []])
+  })
+)
+
+test('a client without the Read ACL neither moves a group nor waits for it', () =>
+  withGroup({ settings: AUTHORIZER }, async ({ atSource, atTarget }) => {
+    await allowOnly(atTarget, 'DESCRIBE')
+    expect([await atTarget.join(), atTarget.hasMoved]).toEqual(['GROUP_AUTHORIZATION_FAILED', false])
+    await atSource.join()
+    expect(await atTarget.fetch()).toMatchObject({ committedOffset: 2 })
+  }))
+
+test('a waiting consumer is not told about topics that it may be unable to describe', () =>
+  withGroup({ protocol: 'share' }, async ({ atSource, atTarget }) => {
+    await atSource.commit(15)
+    const request = { groupId: 'app', memberId: 'member', memberEpoch: 0, subscribedTopicNames: ['other'] }
+    const { errorCode, errorMessage } = await atTarget.send(shareGroupHeartbeatApi, request)
+    expect([errorName(errorCode), errorMessage?.includes('orders')]).toEqual([WAIT, false])
+  }))
+
+test.each(['consumer', 'share'] as const)(
+  'a moved %s group gets its offsets in a topic that is added later',
+  protocol =>
+    withGroup({ protocol, mirror: { topics: 'orders' } }, async ({ sim, atSource, atTarget, problems }) => {
+      const topic = await sim.source.admin.createTopic({ name: 'returns', assignment: [[1]] })
+      const poll = (): Promise<unknown> => (protocol === 'share' ? atTarget.heartbeat() : atTarget.fetch('returns'))
+      await atSource.commit(1, 'returns')
+      await atTarget.commit(9)
+      expect(await atTarget.join('returns')).toBe('NONE')
+      await sim.createMirror({ isNew: false })
+      await sim.caughtUp('returns')
+      expect(await poll()).toBe(WAIT)
+      if (protocol === 'consumer') expect(await atTarget.fetch()).toMatchObject({ committedOffset: 9 })
+      expect((await promote(sim)).blockers).toEqual(['group-behind'])
+      await sim.source.produce({ topic, index: 0 }, ['x', 'y'])
+      await sim.caughtUp('returns')
+      expect(await poll()).not.toBe(WAIT)
+      expect([await atTarget.offset('returns'), await atTarget.offset()]).toEqual([1, 9])
+      await atTarget.leave()
+      await atTarget.commit(2, 'returns')
+      expect([await problems(), await atTarget.offset('returns')]).toEqual([[], 2])
+    })
+)
+
+test('an offset that has not changed for long does not expire right after the promotion', () =>
+  withGroup(
+    { settings: { 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '5000' } },
+    async ({ sim, atSource, atTarget }) => {
+      await sim.target.sleep(40_000)
+      await atSource.commit(2)
+      await promote(sim)
+      await sim.target.sleep(40_000)
+      expect(await atTarget.offset()).toBe(2)
+    }
+  ))
+
+test('a group that is always ahead of the copy gets more earlier offsets than fit in one batch', () =>
+  withGroup({}, async ({ sim, atSource, atTarget }) => {
+    const partitions = Array.from({ length: 201 }, (_, index) => index)
+    const topic = await sim.source.admin.createTopic({ name: 'wide', assignment: partitions.map(() => [1]) })
+    await sim.caughtUp('wide')
+    for (const offset of [1, 2]) {
+      await commitOffsets(
+        atSource.client,
+        'app',
+        partitions.map(partition => ({ topic: 'wide', partition, offset }))
+      )
+      await sim.target.sleep(IMPORT_MS)
+    }
+    await Promise.all(partitions.map(index => sim.source.produce({ topic, index }, ['x'])))
+    await sim.target.sleep(IMPORT_MS)
+    expect((await fetchCommitted(atTarget.client, ['app']))[0]?.offsets).toHaveLength(partitions.length + 1)
+  }))
+
+test('a queue does not move unforced while that would run completed jobs again', () =>
+  withGroup({ protocol: 'share' }, async ({ sim, atTarget }) => {
+    const { client: cluster, random: prng } = sim.source.session()
+    const consumer = new ShareConsumer({
+      cluster,
+      prng,
+      groupId: 'app',
+      topic: 'orders',
+      capacity: () => 10,
+      onDelivery: job => void (job.offset > 2 && job.acknowledge('accept')),
+      onFatal: () => expect.unreachable()
+    })
+    await sim.source.sleep(IMPORT_MS)
+    await consumer.close()
+    expect(await atTarget.move()).toMatch('7 completed')
+    expect((await promote(sim)).blockers).toEqual(['group-unfinished'])
+    expect([await atTarget.move(true), (await promote(sim)).blockers]).toEqual(['', []])
+  }))
+
+test('a schedule at the source blocks the promotion of its queue, also after the group has moved', () =>
+  withGroup({ protocol: 'share' }, async ({ sim, atSource, atTarget }) => {
+    const queue = { groupId: 'app', topic: 'orders' }
+    const job = { key: null, value: Buffer.from('x'), headers: [] }
+    await alterSchedule(atSource.client, queue, 'yearly', { cron: '0 0 1 6 *', timeZone: 'UTC', ...job })
+    expect([await atTarget.join(), (await promote(sim)).blockers]).toEqual(['NONE', ['schedules']])
+    await alterSchedule(atSource.client, queue, 'yearly', null)
+    expect((await promote(sim)).blockers).toEqual([])
   }))

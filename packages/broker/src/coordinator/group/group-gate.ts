@@ -3,7 +3,7 @@ import type { MirrorTable } from '../../metadata/mirror-table.ts'
 
 export interface GroupUse {
   readonly groupId: string
-  /** `share` is a join or an offset change of a share group. */
+  /** `share` is a heartbeat or an offset change of a share group. */
   readonly kind: 'join' | 'commit' | 'fetch' | 'share'
   /** The topics of the request. Empty if they are unknown, as for a pattern subscription. */
   readonly topics: readonly string[]
@@ -22,7 +22,7 @@ export class GroupGate {
   isGated(groupId: string): boolean {
     const { links, movedGroups } = this.#mirrors
     for (const { name, isPromoted } of links.values())
-      if (!isPromoted && movedGroups.get(name)?.has(groupId) !== true) return true
+      if (!isPromoted && movedGroups.get(name)?.get(groupId)?.laterTopics.length !== 0) return true
     return false
   }
 }

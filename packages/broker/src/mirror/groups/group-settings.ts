@@ -6,7 +6,7 @@ import type { ConfigAlteration, ConfigOperation } from '../../controller/control
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import type { MirrorContext } from '../context.ts'
-import { hasMoved } from './local-groups.ts'
+import { moveOf } from './local-groups.ts'
 
 /** Keeps the local settings that the source does not know. Resolves with what could not be copied. */
 export async function copyGroupSettings(
@@ -35,7 +35,7 @@ export async function copyGroupSettings(
       fail(groupId, `StreamBus does not have ${name}; delete it at the source, or move the group`)
       return []
     })
-    if (operations.length === 0 || hasMoved(image, link, groupId)) return []
+    if (operations.length === 0 || moveOf(image, link, groupId) !== undefined) return []
     return [{ resource: 'group', name: groupId, operations, validateOnly: false, isReplacement: false }]
   })
   const results = alterations.length === 0 ? [] : await controller.alterAllConfigs(alterations)

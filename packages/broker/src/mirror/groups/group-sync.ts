@@ -3,12 +3,13 @@ import type { ImportRequest, MovedGroup } from '../../rpc/mirror/group-shapes.ts
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { errorText } from '../link/finding.ts'
+import { denial, scheduleBlockers } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
 import { type GroupsContext, Importer, type Snapshot } from './importer.ts'
-import { hasMoved, isImported, isLocal, topicsInUse } from './local-groups.ts'
-import { activityOf, Mover, moveRecorder, waitText } from './mover.ts'
+import { isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
+import { Mover, moveRecorder, offsetSum, sourceState } from './mover.ts'
 import { followsGroups, selectorOf } from './selection.ts'
-import { type GroupName, offsetSum, type SourceGroup } from './source-groups.ts'
+import type { GroupName, SourceGroup } from './source-groups.ts'
 
 const SOURCE_INTERVAL_MS = 5_000
 const CUT_INTERVAL_MS = 1_000
@@ -51,34 +52,32 @@ export class GroupSync {
   /** Resolves with what blocks the move or the promotion. */
   async handle(link: MirrorLink, { action, partitions, subjects }: ImportRequest): Promise<MirrorProblem[]> {
     if (action === 'move' || action === 'force-move') {
-      const [subject = ''] = subjects
-      const reason = await this.mover.move(link, subject, action)
-      return reason === null ? [] : [{ kind: 'group-waiting', subject, message: waitText(subject, reason) }]
+      const problem = await this.mover.move(link, subjects[0] ?? '', action)
+      return problem === null ? [] : [problem]
     }
-    const { image, coordinators } = this.#context
+    const { image, source, coordinators } = this.#context
     const includes = (groupId: string): boolean =>
       partitions.includes(coordinators.groups.runtime.partitionOf(groupId)) && selectorOf(link).hasGroup(groupId)
     // A group that rejects its offsets is reported by the periodic import, and must not stall a failover.
     if (action === 'import-cut') return this.#importer.importCut(link, includes).then(() => [])
-    const known = this.#importedGroups(link).filter(({ groupId }) => includes(groupId))
+    const known = this.#importedGroups(link, includes)
     const snapshot = await this.#importer.read(link, { includes, known, requiresAll: true, pendingIn: 'committed' })
     const names = new Set(subjects.map(topicId => image.topicById(topicId)?.name))
-    const groups = snapshot.groups
-      .map(group => ({ ...group, offsets: group.offsets.filter(({ topic }) => names.has(topic)) }))
-      .filter(({ groupId, offsets }) => offsets.length > 0 && !hasMoved(image, link, groupId))
+    const groups = snapshot.groups.map(group => ({
+      ...group,
+      offsets: group.offsets.filter(({ topic }) => names.has(topic))
+    }))
     const isDryRun = action === 'check'
-    const problems = isDryRun ? [] : await this.#import(snapshot)
-    // A setting that cannot be copied is reported, but blocks no promotion.
-    const rejections = new Map(
-      problems.filter(({ kind }) => kind === 'group-rejected').map(each => [each.subject, each])
-    )
-    return groups.flatMap(group => {
-      const subject = group.groupId
-      if (this.#runsHere(link, subject)) return this.#conflict(link, group)
-      const reason = activityOf(group) ?? this.#importer.difference(snapshot, group, isDryRun)
-      const kind = group.state === 'active' ? 'group-active' : 'group-behind'
-      return reason === null ? [] : [rejections.get(subject) ?? { kind, subject, message: waitText(subject, reason) }]
-    })
+    // A setting that cannot be copied is reported by the periodic import, and blocks no promotion.
+    if (!isDryRun) await this.#copySettings(link, groups)
+    const blockersOf = async (group: SourceGroup): Promise<MirrorProblem | MirrorProblem[]> => {
+      if (this.#importer.followedOffsets(link, group).length > 0)
+        return (await this.#importer.importFinal(snapshot, group, isDryRun)) ?? []
+      return moveOf(image, link, group.groupId) === undefined ? this.#problemsOf(link, group) : []
+    }
+    return (
+      await Promise.all(groups.flatMap(group => [blockersOf(group), scheduleBlockers(source(link), group)]))
+    ).flat()
   }
 
   async #run(link: MirrorLink, task: Task): Promise<void> {
@@ -98,53 +97,52 @@ export class GroupSync {
   async #followSource(link: MirrorLink): Promise<MirrorProblem[]> {
     if (link.isPaused || link.groups === '') return []
     await ensureCoordinators(this.#context)
-    const snapshot = await this.#importer.read(link, { includes: id => this.#coordinates(link, id), known: [] })
-    const problems = await this.#import(snapshot)
+    const includes = (groupId: string): boolean => this.#coordinates(link, groupId)
+    const snapshot = await this.#importer.read(link, { includes, known: this.#importedGroups(link, includes) })
+    const imports = snapshot.groups
+      .filter(group => this.#readsMirror(link, group) && this.#importer.followedOffsets(link, group).length > 0)
+      .map(group => this.#importer.import(snapshot, group))
+    const problems = await Promise.all([this.#copySettings(link, snapshot.groups), ...imports])
     this.#importer.prune(snapshot)
     await this.#updateMoves(snapshot)
-    return [...problems, ...snapshot.groups.flatMap(group => this.#conflict(link, group))]
+    return [...problems.flat(), ...snapshot.groups.flatMap(group => this.#problemsOf(link, group))]
   }
 
-  async #import(snapshot: Snapshot): Promise<MirrorProblem[]> {
-    const { link } = snapshot
-    const groups = snapshot.groups.filter(
-      group => this.#readsMirror(link, group) && !this.#runsHere(link, group.groupId)
-    )
-    const settings = copyGroupSettings(
-      this.#context,
-      link,
-      groups.map(({ groupId }) => groupId)
-    )
-    return (await Promise.all([settings, ...groups.map(group => this.#importer.import(snapshot, group))])).flat()
+  #copySettings(link: MirrorLink, groups: readonly SourceGroup[]): Promise<MirrorProblem[]> {
+    const groupIds = groups
+      .filter(group => this.#readsMirror(link, group) && !this.#runsHere(link, group.groupId))
+      .map(({ groupId }) => groupId)
+    return copyGroupSettings(this.#context, link, groupIds)
   }
 
   /** Completes the record of a move that was forced without the source, and forgets the moves of deleted groups. */
   async #updateMoves({ link, groups }: Snapshot): Promise<void> {
     const { image, clock, coordinators } = this.#context
-    const sums = new Map(groups.map(group => [group.groupId, offsetSum(image, link.name, group)]))
+    const groupsById = new Map(groups.map(group => [group.groupId, group]))
     const changes = new Map<string, MovedGroup | null>()
     for (const [groupId, moved] of image.mirrors.movedGroups.get(link.name) ?? []) {
       const shard = coordinators.groups.runtime.shardOf(groupId)
-      const sourceOffsetSum = sums.get(groupId)
+      const group = groupsById.get(groupId)
       // With the group still at the source, a deletion here is an offset reset, which an import must not undo.
       // On a standby, it is how the operator returns the group to the primary.
-      const isGone =
-        shard !== null && shard.find(groupId) === undefined && (link.isStandby || sourceOffsetSum === undefined)
+      const isGone = shard !== null && shard.find(groupId) === undefined && (link.isStandby || group === undefined)
       if (isGone && clock.wallMs() - moved.movedMs >= UNUSED_MOVE_MS) changes.set(groupId, null)
-      else if (moved.sourceOffsetSum === null && sourceOffsetSum !== undefined)
-        changes.set(groupId, { ...moved, sourceOffsetSum })
+      else if (moved.sourceOffsetSum === null && group !== undefined && group.state !== 'denied')
+        changes.set(groupId, { ...moved, ...sourceState(image, link, groupId, group) })
     }
     if (changes.size > 0) await moveRecorder(this.#context, link)(changes)
   }
 
-  /** Detects a group that runs in both clusters, and so processes records twice. */
-  #conflict(link: MirrorLink, group: SourceGroup): MirrorProblem[] {
+  /** Detects a group that the source denies, or that runs in both clusters and so processes records twice. */
+  #problemsOf(link: MirrorLink, group: SourceGroup): MirrorProblem[] {
     const { groupId } = group
-    if (!this.#readsMirror(link, group) || !this.#runsHere(link, groupId)) return []
+    if (!this.#runsHere(link, groupId)) return group.state === 'denied' ? [denial(group)] : []
+    if (!this.#readsMirror(link, group)) return []
     const { image } = this.#context
-    const moved = image.mirrors.movedGroups.get(link.name)?.get(groupId)
+    const moved = moveOf(image, link, groupId)
     const isUnchanged =
-      moved !== undefined && offsetSum(image, link.name, group) <= (moved.sourceOffsetSum ?? Number.POSITIVE_INFINITY)
+      moved !== undefined &&
+      offsetSum(image, link, group, moved.laterTopics) <= (moved.sourceOffsetSum ?? Number.POSITIVE_INFINITY)
     if (isUnchanged && group.state !== 'active') return []
     const message =
       `group ${groupId} is used in both clusters, and its offsets at the source are not imported. To keep the ` +
@@ -152,14 +150,12 @@ export class GroupSync {
     return [{ kind: 'group-conflict', subject: groupId, message }]
   }
 
-  #importedGroups(link: MirrorLink): GroupName[] {
+  #importedGroups(link: MirrorLink, includes: (groupId: string) => boolean): GroupName[] {
     const { image, coordinators } = this.#context
     return [...coordinators.groups.runtime.shards()].flatMap(shard =>
       [...shard.groups()]
-        .filter(
-          ({ groupId }) =>
-            !this.#runsHere(link, groupId) && topicsInUse(image, shard, groupId).some(topic => isImported(link, topic))
-        )
+        .filter(({ groupId }) => includes(groupId) && !runsHere(image, link, shard, groupId))
+        .filter(({ groupId }) => topicsInUse(image, shard, groupId).some(topic => isImported(link, topic)))
         .map(({ groupId, type }) => ({ groupId, isShareGroup: type === 'share' }))
     )
   }
@@ -174,8 +170,7 @@ export class GroupSync {
 
   #runsHere(link: MirrorLink, groupId: string): boolean {
     const { image, coordinators } = this.#context
-    const shard = coordinators.groups.runtime.shardOf(groupId)
-    return hasMoved(image, link, groupId) || (shard !== null && isLocal(image, link, shard, groupId))
+    return runsHere(image, link, coordinators.groups.runtime.shardOf(groupId), groupId)
   }
 }
 

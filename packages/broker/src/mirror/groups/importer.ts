@@ -1,6 +1,7 @@
 // Imports offsets into the groups that this broker coordinates.
 import { mark } from '@streambus/base'
 import type { PartitionOffset } from '@streambus/client'
+import { topicNames } from '../../coordinator/group/group-gate.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
 import { respond } from '../../coordinator/runtime/shard.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
@@ -8,12 +9,15 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { type MirrorContext, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
-import { hasMoved, isImported, isLocal, isStored, storeOffsets, type TopicOffset } from './local-groups.ts'
+import { blocker, sourceBlocker } from './blockers.ts'
+import { followedTopics, isImported, isStored, storeOffsets, type TopicOffset } from './local-groups.ts'
 import { isAwaited } from './selection.ts'
 import { type GroupName, readGroups, type SourceGroup, type SourceQuery } from './source-groups.ts'
 
 /** Keeps a batch of `__consumer_offsets` below 1 MiB, even with 4 KiB of metadata for each offset. */
 const OFFSETS_PER_BATCH = 200
+/** An unchanged offset is committed again after this fraction of its retention, so that it does not expire here. */
+const REFRESH_FRACTION = 0.1
 
 export type GroupsContext = MirrorContext & { readonly copier: Pick<Copier, 'progress'> }
 
@@ -62,16 +66,14 @@ export class Importer {
   async import(snapshot: Snapshot, group: SourceGroup): Promise<MirrorProblem[]> {
     const { link, sequence } = snapshot
     const { image } = this.#context
-    if (link.isStandby)
-      return this.#importCut(
-        link,
-        group,
-        topicsOf(image, link.name).map(({ name }) => name)
-      )
+    if (link.isStandby) return this.#importCut(link, group, topicNames(group.offsets))
+    // All batches of this import use the offsets that were deferred before it.
+    let earlier: LastImport['deferred'] | undefined
     return this.#write(link, group, shard => {
       const lastImports = this.#lastImports.get(shard) ?? new Map<string, LastImport>()
       const last = lastImports.get(group.groupId)
       if (!snapshot.shards.has(shard) || (last?.sequence ?? 0) > sequence || group.offsets.length === 0) return []
+      earlier ??= last?.deferred
       const deferred = new Map<string, PartitionOffset>()
       this.#lastImports.set(shard, lastImports.set(group.groupId, { sequence, deferred }))
       return group.offsets.flatMap(newest => {
@@ -80,7 +82,7 @@ export class Importer {
         if (this.#isCopied(snapshot, newest)) return [{ ...newest, topic }]
         mark('a mirrored offset waits for its records')
         const key = keyOf(topic.id, newest.partition)
-        const oldest = last?.deferred.get(key) ?? newest
+        const oldest = earlier?.get(key) ?? newest
         const isReady = this.#isCopied(snapshot, oldest)
         deferred.set(key, isReady || newest.offset < oldest.offset ? newest : oldest)
         return isReady ? [{ ...oldest, topic }] : []
@@ -107,8 +109,27 @@ export class Importer {
     return (await Promise.all(results)).flat()
   }
 
+  /** Imports the group's offsets, unless `isDryRun`. Resolves with the reason why it cannot continue here, if any. */
+  async importFinal(snapshot: Snapshot, group: SourceGroup, isDryRun = false): Promise<MirrorProblem | null> {
+    const { link } = snapshot
+    const { image, source } = this.#context
+    const offsets = this.followedOffsets(link, group)
+    const mirrored = offsets.filter(({ topic }) => isImported(link, image.topicByName(topic)))
+    const [rejection] = isDryRun ? [] : await this.import(snapshot, group)
+    const problem = (await sourceBlocker(source(link), { ...group, offsets: mirrored })) ?? rejection
+    const reason = this.#difference(snapshot, { ...group, offsets }, isDryRun)
+    return problem ?? (reason === null ? null : blocker('group-behind', group.groupId, reason))
+  }
+
+  /** The offsets that the group still takes from the source. */
+  followedOffsets(link: MirrorLink, { groupId, offsets }: SourceGroup): PartitionOffset[] {
+    const { image, coordinators } = this.#context
+    const isFollowed = followedTopics(image, link, coordinators.groups.runtime.shardOf(groupId), groupId)
+    return offsets.filter(({ topic }) => isFollowed(topic))
+  }
+
   /** Why the group's offsets here differ from the source's. With `isDryRun`, ignores those that could be imported. */
-  difference(snapshot: Snapshot, { groupId, offsets }: SourceGroup, isDryRun = false): string | null {
+  #difference(snapshot: Snapshot, { groupId, offsets }: SourceGroup, isDryRun: boolean): string | null {
     const { image, coordinators } = this.#context
     const shard = coordinators.groups.runtime.shardOf(groupId)
     if (shard === null) return 'its coordinator in this cluster is changing'
@@ -157,13 +178,16 @@ export class Importer {
     group: GroupName,
     select: (shard: GroupShard) => TopicOffset[]
   ): Promise<MirrorProblem[]> {
-    const { image, coordinators } = this.#context
+    const { image, coordinators, settings } = this.#context
     const { groupId } = group
+    const refreshMs = settings()['offsets.retention.minutes'] * 60_000 * REFRESH_FRACTION
     let hasMore = false
     const error = await coordinators.groups.runtime
       .execute<string | null>(groupId, (shard, nowMs) => {
-        if (hasMoved(image, link, groupId) || isLocal(image, link, shard, groupId)) return respond(null)
-        const changes = select(shard).filter(each => !isStored(shard, groupId, each))
+        const isFollowed = followedTopics(image, link, shard, groupId)
+        const changes = select(shard).filter(
+          each => isFollowed(each.topic.name) && !isStored(shard, groupId, each, nowMs - refreshMs)
+        )
         hasMore = changes.length > OFFSETS_PER_BATCH
         return changes.length === 0
           ? respond(null)

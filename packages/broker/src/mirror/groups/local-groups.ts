@@ -4,6 +4,7 @@ import type { GroupResult } from '../../coordinator/group/group.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
 import { ADMINISTRATOR } from '../../coordinator/group/offset-reset.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { MovedGroup } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 
 export interface TopicOffset extends Omit<PartitionOffset, 'topic'> {
@@ -15,8 +16,24 @@ export function isImported(link: MirrorLink, topic: TopicImage | undefined): top
   return topic?.mirror?.link === link.name && topic.mirror.state !== 'promoted' && topic.mirror.state !== 'demoted'
 }
 
-export function hasMoved(image: MetadataImage, link: MirrorLink, groupId: string): boolean {
-  return image.mirrors.movedGroups.get(link.name)?.has(groupId) === true
+export function moveOf(image: MetadataImage, link: MirrorLink, groupId: string): MovedGroup | undefined {
+  return image.mirrors.movedGroups.get(link.name)?.get(groupId)
+}
+
+export function runsHere(image: MetadataImage, link: MirrorLink, shard: GroupShard | null, groupId: string): boolean {
+  return moveOf(image, link, groupId) !== undefined || (shard !== null && isLocal(image, link, shard, groupId))
+}
+
+/** Returns a function that says whether the group still takes its offsets in a topic from the source. */
+export function followedTopics(
+  image: MetadataImage,
+  link: MirrorLink,
+  shard: GroupShard | null,
+  groupId: string
+): (topic: string) => boolean {
+  if (!runsHere(image, link, shard, groupId)) return () => true
+  const laterTopics = new Set(moveOf(image, link, groupId)?.laterTopics)
+  return topic => laterTopics.has(topic)
 }
 
 /** The topics in which the group has committed offsets or share state. */
@@ -31,7 +48,7 @@ export function topicsInUse(image: MetadataImage, shard: GroupShard, groupId: st
  * Whether the group belongs to this cluster although it has not moved: it has members, or state that no import writes.
  * On a standby only members count, because a former primary has the outdated state of every group.
  */
-export function isLocal(image: MetadataImage, link: MirrorLink, shard: GroupShard, groupId: string): boolean {
+function isLocal(image: MetadataImage, link: MirrorLink, shard: GroupShard, groupId: string): boolean {
   const group = shard.find(groupId)
   if (group === undefined) return false
   if (!group.isEmpty || link.isStandby) return !group.isEmpty
@@ -39,16 +56,18 @@ export function isLocal(image: MetadataImage, link: MirrorLink, shard: GroupShar
   return topicsInUse(image, shard, groupId).some(({ mirror }) => mirror === undefined)
 }
 
-/** Whether importing the offset would change nothing. */
-export function isStored(shard: GroupShard, groupId: string, imported: TopicOffset): boolean {
+/** Whether the group has this offset. An offset that was committed before `sinceMs` does not count. */
+export function isStored(shard: GroupShard, groupId: string, imported: TopicOffset, sinceMs = 0): boolean {
   const { topic, partition, offset, metadata = '' } = imported
   const progress = shard.share.store.get({ groupId, topicId: topic.id, partition })?.progress
   if (progress !== undefined) return progress.startOffset === offset && progress.nextOffset === offset
   const stored = shard.store.get(groupId, topic.name, partition)
-  return stored?.offset === offset && stored.metadata === metadata && stored.leaderEpoch === -1
+  return (
+    stored?.offset === offset && stored.metadata === metadata && stored.leaderEpoch === -1 && stored.commitMs >= sinceMs
+  )
 }
 
-/** Responds with the error of a rejected offset, or with null. */
+/** Responds with the error of a rejected offset, or with null. No member may be consuming these topics. */
 export function storeOffsets(
   shard: GroupShard,
   { groupId, isShareGroup }: { readonly groupId: string; readonly isShareGroup: boolean },
@@ -63,13 +82,16 @@ export function storeOffsets(
         offsets: new Map(partitions.map(({ partition, offset }) => [partition, offset]))
       })
     )
+    const group = shard.share.find(groupId)
+    if (group?.isEmpty === false) return { records: shard.share.states.reset(group, startOffsets), response: null }
     return { ...shard.share.alterOffsets(groupId, startOffsets), response: null }
   }
   // The source's leader epochs are not those of the copied batches.
   const commits = offsets.map(({ topic, partition, offset, metadata = '' }) => {
     return { topic: topic.name, topicId: topic.id, partition, offset, metadata, leaderEpoch: -1 }
   })
-  const result = shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs })
+  // Like a hidden topic, these topics may get offsets while members consume other topics.
+  const result = shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs, isTopicHidden: true })
   const error = result.response.find(each => each !== 'NONE') ?? null
   return {
     ...result,

@@ -2,8 +2,9 @@
 import { mark } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
 import { apiError } from '../../controller/command-queue.ts'
-import type { GroupUse } from '../../coordinator/group/group-gate.ts'
+import { type GroupUse, topicNames } from '../../coordinator/group/group-gate.ts'
 import { respond } from '../../coordinator/runtime/shard.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { MovedGroup } from '../../rpc/mirror/group-shapes.ts'
@@ -11,11 +12,12 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, topicsOf } from '../context.ts'
 import { errorText } from '../link/finding.ts'
+import { blocker } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
 import type { GroupsContext, Importer } from './importer.ts'
-import { hasMoved, isImported, isLocal, topicsInUse } from './local-groups.ts'
+import { isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
 import { followsGroups, isAwaited } from './selection.ts'
-import { offsetSum, type SourceGroup } from './source-groups.ts'
+import type { SourceGroup } from './source-groups.ts'
 
 /** Shorter than the timeouts of an RPC and of a client's request. */
 const SOURCE_TIMEOUT_MS = 3_000
@@ -27,7 +29,7 @@ const LONG_WAIT_MS = 60_000
 const ABANDONED_WAIT_MS = 15_000
 
 interface Wait {
-  readonly reason: string
+  readonly message: string
   readonly sinceMs: number
   readonly checkedMs: number
 }
@@ -52,18 +54,17 @@ export class Mover {
     const running = this.#attempts.get(groupId)
     if (running !== undefined) return running.then(() => this.admit(link, use))
     const wait = this.#waits.get(groupId)
-    if (wait !== undefined && clock.monotonicMs() - wait.checkedMs < RECHECK_MS) throw waitError(groupId, wait.reason)
+    if (wait !== undefined && clock.monotonicMs() - wait.checkedMs < RECHECK_MS) throw waitError(link)
     const attempt = this.move(link, groupId, use.kind).finally(() => this.#attempts.delete(groupId))
     this.#attempts.set(groupId, attempt)
-    const reason = await attempt
-    if (reason === null) return void this.#waits.delete(groupId)
+    const problem = await attempt
+    if (problem === null) return void this.#waits.delete(groupId)
     mark('a consumer waits for its group to move')
     const checkedMs = clock.monotonicMs()
-    this.#waits.set(groupId, { reason, checkedMs, sinceMs: wait?.sinceMs ?? checkedMs })
-    const error = waitError(groupId, reason)
+    this.#waits.set(groupId, { message: problem.message, checkedMs, sinceMs: wait?.sinceMs ?? checkedMs })
     if (wait === undefined)
-      log.info(error.message, { event: 'mirror_group_waiting', mirror: link.name, group: groupId })
-    throw error
+      log.info(problem.message, { event: 'mirror_group_waiting', mirror: link.name, group: groupId })
+    throw waitError(link)
   }
 
   /**
@@ -74,22 +75,25 @@ export class Mover {
     link: MirrorLink,
     groupId: string,
     cause: GroupUse['kind'] | 'move' | 'force-move'
-  ): Promise<string | null> {
+  ): Promise<MirrorProblem | null> {
     const { clock, log, image, coordinators } = this.#context
     const shard = coordinators.groups.runtime.shardOf(groupId)
     const isShareGroup = cause === 'share' || shard?.find(groupId)?.type === 'share'
     const record = moveRecorder(this.#context, link)
-    const unknown = (text: string): FinalImport => ({ reason: `its offsets at the source are unknown: ${text}` })
+    const unknown = (text: string): FinalImport => {
+      return { problem: blocker('group-waiting', groupId, `its offsets at the source are unknown: ${text}`) }
+    }
     const importing = this.#importFinal(link, groupId, isShareGroup).catch((error: unknown) =>
       unknown(errorText(error))
     )
-    const { reason, group } = (await waitAtMost(clock, SOURCE_TIMEOUT_MS, importing)) ?? unknown('the read timed out')
-    if (cause === 'fetch' || (reason !== null && cause !== 'force-move')) return reason
-    const sourceOffsetSum = group === undefined ? null : offsetSum(image, link.name, group)
-    const error = await record(new Map([[groupId, { movedMs: clock.wallMs(), sourceOffsetSum }]]))
-    if (error !== null) return error
+    const { problem, group } = (await waitAtMost(clock, SOURCE_TIMEOUT_MS, importing)) ?? unknown('the read timed out')
+    if (cause === 'fetch' || (problem !== null && cause !== 'force-move')) return problem
+    const error = await record(
+      new Map([[groupId, { movedMs: clock.wallMs(), ...sourceState(image, link, groupId, group) }]])
+    )
+    if (error !== null) return blocker('group-waiting', groupId, error)
     this.#waits.delete(groupId)
-    const message = `group ${groupId} has moved to this cluster${reason === null ? '' : `, although ${reason}`}`
+    const message = `group ${groupId} has moved to this cluster${problem === null ? '' : `; --force ignored: ${problem.message}`}`
     log.info(message, { event: 'mirror_group_moved', mirror: link.name, group: groupId })
     return null
   }
@@ -101,19 +105,25 @@ export class Mover {
       if (nowMs - checkedMs > ABANDONED_WAIT_MS) this.#waits.delete(groupId)
     return [...this.#waits]
       .filter(([, wait]) => wait.checkedMs - wait.sinceMs >= LONG_WAIT_MS)
-      .map(([groupId, { reason }]) => {
+      .map(([groupId, { message }]) => {
         const remedy = `To start its consumers anyway, run: streambus mirror move-group ${link.name} ${groupId} --force`
-        return { kind: 'group-waiting', subject: groupId, message: `${waitText(groupId, reason)}. ${remedy}` }
+        return { kind: 'group-waiting', subject: groupId, message: `${message}. ${remedy}` }
       })
   }
 
   /** A group that uses no mirrored topic must not depend on the source. */
-  async #isExempt(link: MirrorLink, { groupId, topics }: GroupUse): Promise<boolean> {
+  async #isExempt(link: MirrorLink, { groupId, kind, topics }: GroupUse): Promise<boolean> {
     const { image, coordinators } = this.#context
     const { runtime } = coordinators.groups
     const shard = runtime.shardOf(groupId) ?? (await runtime.execute(groupId, loaded => respond(loaded)))
-    if (hasMoved(image, link, groupId) || isLocal(image, link, shard, groupId) || !followsGroups(image, link))
-      return true
+    if (!followsGroups(image, link)) return true
+    if (runsHere(image, link, shard, groupId)) {
+      // A consumer may join, because it fetches its offsets afterwards. A member of a share group does not.
+      const isUsed = (name: string): boolean =>
+        kind !== 'join' && (topics.includes(name) || shard.share.find(groupId)?.isSubscribedTo(name) === true)
+      const laterTopics = moveOf(image, link, groupId)?.laterTopics ?? []
+      return !laterTopics.some(name => isImported(link, image.topicByName(name)) && isUsed(name))
+    }
     const isMirrored = (name: string): boolean =>
       isImported(link, image.topicByName(name)) || isAwaited(image, link, name)
     const names = [...topics, ...topicsInUse(image, shard, groupId).map(({ name }) => name)]
@@ -128,25 +138,42 @@ export class Mover {
       pendingIn: topicsOf(image, link.name)
     })
     const group = snapshot.groups[0] as SourceGroup
+    const problem = await this.#importer.importFinal(snapshot, group)
     const shard = coordinators.groups.runtime.shardOf(groupId)
-    if (hasMoved(image, link, groupId) || (shard !== null && isLocal(image, link, shard, groupId)))
-      return { group, reason: activityOf(group) }
-    const [rejection] = await this.#importer.import(snapshot, group)
-    const reason = activityOf(group) ?? rejection?.message ?? this.#importer.difference(snapshot, group)
-    if (reason === null && group.state !== 'absent') await copyGroupSettings(this.#context, link, [groupId])
-    return { group, reason }
+    if (problem === null && group.state !== 'absent' && !runsHere(image, link, shard, groupId))
+      await copyGroupSettings(this.#context, link, [groupId])
+    return { group, problem }
   }
 }
 
 interface FinalImport {
-  readonly reason: string | null
+  readonly problem: MirrorProblem | null
   readonly group?: SourceGroup
 }
 
-/** Why the group's offsets at the source can still change. */
-export function activityOf({ state }: SourceGroup): string | null {
-  if (state === 'active') return 'it has members at the source; stop them'
-  return state === 'committing' ? 'an open transaction at the source has offsets for it' : null
+/** What a move records about the group at the source. `group` is undefined if it could not be read. */
+export function sourceState(
+  image: MetadataImage,
+  link: MirrorLink,
+  groupId: string,
+  group: SourceGroup | undefined
+): Omit<MovedGroup, 'movedMs'> {
+  const isKnown = group !== undefined && group.state !== 'denied'
+  const topics = isKnown ? topicNames(group.offsets) : (moveOf(image, link, groupId)?.laterTopics ?? [])
+  const laterTopics = topics.filter(name => image.topicByName(name)?.mirror?.link !== link.name)
+  return { laterTopics, sourceOffsetSum: isKnown ? offsetSum(image, link, group, laterTopics) : null }
+}
+
+/** The sum of the group's offsets in the mirror's topics, without `laterTopics`. */
+export function offsetSum(
+  image: MetadataImage,
+  link: MirrorLink,
+  { offsets }: SourceGroup,
+  laterTopics: readonly string[]
+): number {
+  return offsets
+    .filter(({ topic }) => image.topicByName(topic)?.mirror?.link === link.name && !laterTopics.includes(topic))
+    .reduce((sum, { offset }) => sum + offset, 0)
 }
 
 /**
@@ -179,11 +206,11 @@ export function moveRecorder(
   }
 }
 
-export function waitText(groupId: string, reason: string): string {
-  return `group ${groupId} cannot move to this cluster yet: ${reason}`
-}
-
-/** Every client retries this error. librdkafka retries no other coordinator error of OffsetFetch. */
-function waitError(groupId: string, reason: string): CoordinatorError {
-  return new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', waitText(groupId, reason))
+/**
+ * Every client retries this error. librdkafka retries no other coordinator error of OffsetFetch. The message omits the
+ * reason, which can name the source's brokers, or topics that the client may not describe.
+ */
+function waitError({ name }: MirrorLink): CoordinatorError {
+  const message = `the group cannot move to this cluster yet; see streambus mirror status ${name}`
+  return new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', message)
 }

@@ -1,15 +1,6 @@
 // Reads the offsets at which the source's share groups continue in this cluster.
-import { isStreamBus, viaAnyBroker } from '@streambus/admin'
-import {
-  check,
-  fetchShareOffsets,
-  fromCoordinators,
-  LATEST,
-  LogOffsets,
-  listOffsets,
-  type PartitionOffset,
-  type ShareOffset
-} from '@streambus/client'
+import { isStreamBus, partitionsByTopic, viaAnyBroker } from '@streambus/admin'
+import { check, fetchShareOffsets, fromCoordinators, LATEST, logOffsets, type PartitionOffset } from '@streambus/client'
 import { describeShareGroupOffsetsApi, Errors } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 
@@ -20,32 +11,49 @@ interface StartOffsets {
 
 /**
  * The start offset that Kafka reports trails the last acknowledgement, whose records would be delivered again. So a
- * partition without lag continues at its end offset. That end is read before the lag, so that no new record is skipped.
+ * partition without lag continues at its end offset.
  */
 export async function startOffsets(source: ClusterClient, groupIds: readonly string[]): Promise<StartOffsets[]> {
   const groups = await storedOffsets(source, groupIds)
-  const startedIds = groups.filter(({ offsets }) => offsets.length > 0).map(({ groupId }) => groupId)
-  if (startedIds.length === 0 || (await isStreamBus(viaAnyBroker(source)))) return groups
-  const withoutLag = async (): Promise<ShareOffset[]> =>
-    (await fetchShareOffsets(source, startedIds)).filter(({ lag }) => lag === 0)
-  const ends = new LogOffsets()
-  const reads = Array.from(
-    Map.groupBy(await withoutLag(), each => each.topic),
-    async ([topic, entries]) => {
-      const partitions = [...new Set(entries.map(({ partition }) => partition))]
-      const offsets = await listOffsets(source, topic, { partitions, timestampMs: LATEST, isCommitted: true })
-      for (const [partition, offset] of offsets) ends.set(topic, partition, offset)
-    }
-  )
-  await Promise.all(reads)
-  const drained = new Set((await withoutLag()).map(each => `${each.topic} ${each.partition} ${each.groupId}`))
+  const started = groups.filter(({ offsets }) => offsets.length > 0)
+  if (started.length === 0 || (await isStreamBus(viaAnyBroker(source)))) return groups
+  const backlogOf = await readBacklogs(source, started)
   return groups.map(({ groupId, offsets }) => ({
     groupId,
-    offsets: offsets.map(({ topic, partition, offset }) => {
-      const end = drained.has(`${topic} ${partition} ${groupId}`) ? ends.get(topic, partition) : null
-      return { topic, partition, offset: Math.max(offset, end ?? 0) }
+    offsets: offsets.map(each => {
+      const { end, lag } = backlogOf(groupId, each)
+      return lag === 0 && end !== null ? { ...each, offset: Math.max(each.offset, end) } : each
     })
   }))
+}
+
+/**
+ * A lower bound of the records above the start offsets that the group has completed, and would receive again here.
+ * Always 0 for Kafka, whose trailing start offset would keep every group with a lag from moving.
+ */
+export async function completedCount(source: ClusterClient, group: StartOffsets): Promise<number> {
+  if (group.offsets.length === 0 || !(await isStreamBus(viaAnyBroker(source)))) return 0
+  const backlogOf = await readBacklogs(source, [group])
+  return group.offsets.reduce((sum, each) => {
+    const { end, lag } = backlogOf(group.groupId, each)
+    if (end === null || lag === null) throw new Error(`partition ${each.partition} of ${each.topic} is offline`)
+    return sum + Math.max(0, end - each.offset - lag)
+  }, 0)
+}
+
+/** Reads the high watermarks before the lags, so that a new record never counts as completed. Null is unknown. */
+async function readBacklogs(
+  source: ClusterClient,
+  groups: readonly StartOffsets[]
+): Promise<(groupId: string, partition: PartitionOffset) => Record<'end' | 'lag', number | null>> {
+  const offsets = groups.flatMap(group => group.offsets)
+  const groupIds = groups.map(({ groupId }) => groupId)
+  const ends = await logOffsets(source, partitionsByTopic(offsets), LATEST)
+  const described = await fetchShareOffsets(source, groupIds)
+  const lags = new Map(described.map(each => [`${each.topic} ${each.partition} ${each.groupId}`, each.lag]))
+  return (groupId, { topic, partition }) => {
+    return { end: ends.get(topic, partition), lag: lags.get(`${topic} ${partition} ${groupId}`) ?? null }
+  }
 }
 
 /** Unlike `fetchShareOffsets`, rejects if the start offset of a partition is unknown. */

@@ -1,20 +1,23 @@
 // Reads the groups of a mirror's source: their offsets, and whether they are still running there.
 import {
   check,
-  describeGroups,
   fetchCommitted,
+  findCoordinator,
   fromCoordinators,
   listGroups,
   MissingBrokers,
   type PartitionOffset
 } from '@streambus/client'
-import { Errors, offsetFetchApi } from '@streambus/protocol'
+import { Errors, findCoordinatorApi, offsetFetchApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { TopicImage } from '../../metadata/image.ts'
+import { isDenied } from '../link/finding.ts'
 import { startOffsets } from './share-offsets.ts'
 
 /** The first version of OffsetFetch with `requireStable`, and the last one for a single group. */
 const STABLE_VERSION = 7
+/** The first version of FindCoordinator that takes several groups. */
+const BATCHED_VERSION = 4
 
 export interface GroupName {
   readonly groupId: string
@@ -22,10 +25,15 @@ export interface GroupName {
 }
 
 export interface SourceGroup extends GroupName {
-  /** `committing`: the group has no members, but an open transaction has offsets for it. */
-  readonly state: 'absent' | 'empty' | 'committing' | 'active'
+  /**
+   * `committing`: the group has no members, but an open transaction has offsets for it.
+   * `denied`: the mirror's user lacks the Describe ACL, so the offsets are unknown.
+   */
+  readonly state: 'absent' | 'empty' | 'committing' | 'active' | 'denied'
   readonly offsets: readonly PartitionOffset[]
 }
+
+type ListedGroup = Omit<SourceGroup, 'offsets'>
 
 export interface SourceQuery {
   readonly includes: (groupId: string) => boolean
@@ -39,17 +47,43 @@ export interface SourceQuery {
 
 /** Reads the members, then the open transactions, then the offsets, so that the offsets of an empty group are final. */
 export async function readGroups(source: ClusterClient, query: SourceQuery): Promise<SourceGroup[]> {
-  const groups = new Map<string, Omit<SourceGroup, 'offsets'>>()
-  for (const { groupId, isShareGroup } of query.known) groups.set(groupId, { groupId, isShareGroup, state: 'absent' })
-  for (const group of await listStates(source, query)) groups.set(group.groupId, group)
-  const { share = [], consumer = [] } = Object.groupBy(groups.values(), each =>
-    each.isShareGroup ? 'share' : 'consumer'
-  )
+  const groups = await listStates(source, query)
+  try {
+    return await withOffsets(source, groups, query)
+  } catch (error) {
+    if (!isDenied(error)) throw error
+    const deniedIds = await deniedGroups(source, idsOf(groups))
+    const { denied = [], allowed = [] } = Object.groupBy(groups, ({ groupId }) =>
+      deniedIds.has(groupId) ? 'denied' : 'allowed'
+    )
+    const unknown = denied.map((group): SourceGroup => ({ ...group, state: 'denied', offsets: [] }))
+    return [...(await withOffsets(source, allowed, query)), ...unknown]
+  }
+}
+
+/** The groups that the mirror's user may not describe. With Describe on the cluster, ListGroups returns them too. */
+export async function deniedGroups(source: ClusterClient, groupIds: readonly string[]): Promise<Set<string>> {
+  const connection = await source.any()
+  if (connection.requireVersion(findCoordinatorApi) < BATCHED_VERSION) {
+    const denials = await Promise.all(groupIds.map(id => findCoordinator(source, id).then(() => false, isDenied)))
+    return new Set(groupIds.filter((_, index) => denials[index]))
+  }
+  const { coordinators } = await connection.send(findCoordinatorApi, { keyType: 0, coordinatorKeys: groupIds })
+  const denials = coordinators.filter(({ errorCode }) => errorCode === Errors.GROUP_AUTHORIZATION_FAILED.code)
+  return new Set(denials.map(({ key }) => key))
+}
+
+async function withOffsets(
+  source: ClusterClient,
+  groups: readonly ListedGroup[],
+  query: SourceQuery
+): Promise<SourceGroup[]> {
+  const { share = [], consumer = [] } = Object.groupBy(groups, each => (each.isShareGroup ? 'share' : 'consumer'))
   const idleIds = idsOf(consumer.filter(({ state }) => state !== 'active'))
   const committingIds = new Set(query.pendingIn && (await withPendingOffsets(source, idleIds, query.pendingIn)))
   const results = await Promise.all([fetchCommitted(source, idsOf(consumer)), startOffsets(source, idsOf(share))])
   const offsetsOf = new Map(results.flat().map(({ groupId, offsets }) => [groupId, offsets]))
-  return Array.from(groups.values(), (group): SourceGroup => {
+  return groups.map((group): SourceGroup => {
     const offsets = offsetsOf.get(group.groupId)
     if (offsets === undefined || (group.state === 'absent' && offsets.length > 0))
       throw new Error(`the coordinator of group ${group.groupId} is changing`)
@@ -57,29 +91,20 @@ export async function readGroups(source: ClusterClient, query: SourceQuery): Pro
   })
 }
 
-/** Counts only mirrored topics, so the sum also rises if the mirror gains a topic in which the group has offsets. */
-export function offsetSum(image: MetadataImage, link: string, { offsets }: SourceGroup): number {
-  const mirrored = offsets.filter(({ topic }) => image.topicByName(topic)?.mirror?.link === link)
-  return mirrored.reduce((sum, { offset }) => sum + offset, 0)
-}
-
 function idsOf(groups: readonly { readonly groupId: string }[]): string[] {
   return groups.map(({ groupId }) => groupId)
 }
 
 /** Uses ListGroups, because it covers every type of group, including streams groups (KIP-1071). */
-async function listStates(source: ClusterClient, query: SourceQuery): Promise<Omit<SourceGroup, 'offsets'>[]> {
+async function listStates(source: ClusterClient, query: SourceQuery): Promise<ListedGroup[]> {
   const missing = query.requiresAll === true ? new MissingBrokers() : undefined
   const listed = (await listGroups(source, missing)).filter(({ groupId }) => query.includes(groupId))
   if (missing !== undefined && missing.ids.length > 0) throw new Error(`broker ${missing.ids[0]} is unavailable`)
-  // Before Kafka 2.6, ListGroups has no state.
-  const described = await describeGroups(source, idsOf(listed.filter(({ state }) => state === '')))
-  const states = new Map(described.map(({ groupId, group }) => [groupId, group?.state]))
-  return listed.map(({ groupId, type, state }) => ({
-    groupId,
-    isShareGroup: type === 'share',
-    state: (states.get(groupId) ?? state) === 'Empty' ? 'empty' : 'active'
-  }))
+  const groups = new Map<string, ListedGroup>()
+  for (const { groupId, isShareGroup } of query.known) groups.set(groupId, { groupId, isShareGroup, state: 'absent' })
+  for (const { groupId, type, state } of listed)
+    groups.set(groupId, { groupId, isShareGroup: type === 'share', state: state === 'Empty' ? 'empty' : 'active' })
+  return [...groups.values()]
 }
 
 /** OffsetFetch reports the first pending offset of a partition only if the request names that partition. */
@@ -93,7 +118,6 @@ function withPendingOffsets(
       ? null
       : scope.map(({ name, partitions }) => ({ name, partitionIndexes: [...partitions.keys()] }))
   return fromCoordinators(source, groupIds, async (connection, { keys }) => {
-    if (connection.requireVersion(offsetFetchApi) < STABLE_VERSION) return []
     const results = keys.map(async groupId => {
       const request = { groupId, topics, groups: [], requireStable: true }
       const response = await connection.send(offsetFetchApi, request, { version: STABLE_VERSION })

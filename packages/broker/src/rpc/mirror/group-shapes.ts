@@ -1,11 +1,13 @@
 // The state of a mirrored group, and the requests to its coordinator.
 import { array, boolean, nullable, number, type Shape, string, struct, type ValueOf } from '../shape.ts'
 
-/** A group that has moved to this cluster, and gets no more offsets from the source. */
+/** A group that has moved to this cluster. */
 export const movedGroup = struct({
   movedMs: number,
   /** The sum of the group's offsets at the source when it moved, which later commits raise. Null if unknown. */
-  sourceOffsetSum: nullable(number)
+  sourceOffsetSum: nullable(number),
+  /** The group's topics that were not mirrored when it moved. It gets the source's offsets only in these. */
+  laterTopics: array(string)
 })
 export type MovedGroup = ValueOf<typeof movedGroup>
 

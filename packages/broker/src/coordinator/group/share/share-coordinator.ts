@@ -38,7 +38,8 @@ export class ShareCoordinator {
 
   /** Handles ShareGroupHeartbeat, with which a member joins, stays in or leaves the group. */
   async heartbeat(groupId: string, request: ShareHeartbeat): Promise<HeartbeatResponse> {
-    if (request.memberEpoch === JOIN_EPOCH && this.#gate.isGated(groupId))
+    // Any heartbeat can assign a topic that a mirror has just created.
+    if (request.memberEpoch >= JOIN_EPOCH && this.#gate.isGated(groupId))
       await this.#gate.admit({ groupId, kind: 'share', topics: request.subscribedTopics ?? [] })
     return this.#execute(groupId, (shard, nowMs) => shard.heartbeat(groupId, request, nowMs))
   }
