@@ -227,7 +227,7 @@ test('records that a forced promotion left behind do not page, and a later write
     expect(await kindsAfter(250_000)).toEqual(['records-left-behind'])
   }))
 
-test('the preview of a forced promotion works although the credentials file is missing', () =>
+test('a missing credentials file is a blocker, and the preview of a forced promotion does not need it', () =>
   withSimMirror(OPTIONS, async sim => {
     await mirrorOrders(sim)
     const link = { ...(sim.target.image.mirrors.links.get('main') ?? expect.unreachable()), credentials: 'missing' }
@@ -236,5 +236,6 @@ test('the preview of a forced promotion works although the credentials file is m
       () => ({ records: [{ type: 'mirror-link', name: 'main', link }], respond: () => null }),
       () => null
     )
-    expect((await promote(sim, { isForced: true, validateOnly: true })).blockers).toEqual(['source-unreachable'])
+    expect((await promote(sim)).blockers).toEqual(['source-unreachable'])
+    expect((await promote(sim, { isForced: true, validateOnly: true })).blockers).toEqual([])
   }))

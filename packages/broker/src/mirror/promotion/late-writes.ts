@@ -39,7 +39,7 @@ export class LateWrites {
       this.#lastReadMs = clock.monotonicMs()
       for (const topic of topics) this.#observe(topic, ends.get(topic.name))
     }
-    const problems = topics.flatMap(topic => this.#problemsOf(topic))
+    const problems = topics.flatMap(topic => this.#problemsOf(link, topic))
     if (typeof ends !== 'string' || clock.monotonicMs() - this.#lastReadMs < OUTAGE_MS_MAX) return problems
     const message = `late writes cannot be detected, because ${ends}; delete the mirror if its source is retired`
     return [...problems, { kind: 'source-unreachable', subject: '', message }]
@@ -59,17 +59,17 @@ export class LateWrites {
     this.#observations.set(id, { ranges, writtenMs })
   }
 
-  #problemsOf({ id, name }: MirroredTopic): MirrorProblem[] {
+  #problemsOf(link: MirrorLink, { id, name }: MirroredTopic): MirrorProblem[] {
     const { ranges = [], writtenMs = 0 } = this.#observations.get(id) ?? {}
     const [first, ...others] = ranges.flatMap(({ start, end }, index) =>
       end > start ? [`offsets ${start} to ${end - 1} of partition ${index}`] : []
     )
     if (first === undefined) return []
     const offsets = others.length === 0 ? first : `${first} (${others.length + 1} partitions are affected)`
-    const [kind, remedy] =
-      this.#context.clock.monotonicMs() - writtenMs < RECENT_WRITE_MS
-        ? ['late-write', 'move any remaining producer to this cluster, and produce those records again']
-        : ['records-left-behind', 'see the runbook MirrorLateWrite for how to recover them and end this warning']
+    const kind = this.#context.clock.monotonicMs() - writtenMs < RECENT_WRITE_MS ? 'late-write' : 'records-left-behind'
+    const remedy = link.isStandby
+      ? `stop the source's clients, and save the records with: streambus mirror rejoin ${link.name}`
+      : "move any remaining producer here, produce the records again, and delete the source's topic or the mirror"
     const message = `the source has records that the promoted topic lacks: ${offsets}; ${remedy}`
     return [{ kind, subject: name, message }]
   }

@@ -79,11 +79,11 @@ export class Promoter implements MirrorPart {
   async #promote(request: PromoteMirrorRequest): Promise<Outcome> {
     const context = this.#context
     if (request.validateOnly) {
-      const { blockers } = await check(context, request, true)
-      return {
-        ...NO_ERROR,
-        blockers: request.isForced ? [...blockers, ...failoverWarnings(context, request)] : blockers
-      }
+      // A failover must not wait for a source that is down.
+      const blockers = request.isForced
+        ? failoverWarnings(context, request)
+        : (await check(context, request, true)).blockers
+      return { ...NO_ERROR, blockers }
     }
     const checked = request.isForced ? null : await check(context, request, false)
     const [blocker] = checked?.blockers ?? []
