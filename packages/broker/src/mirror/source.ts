@@ -137,6 +137,8 @@ function forOperator(error: WireError, { credentials }: MirrorLink): WireError {
   const withMessage = (text: string): WireError =>
     new WireError(failure, address, `the source's broker ${formatAddress(address)} ${text}`)
   if (failure === 'refused') return withMessage('refuses connections')
+  if (failure === 'tls-peer' || failure === 'not-kafka')
+    return withMessage('does not respond to ApiVersions: check the port; TLS needs security.protocol in --credentials')
   if (failure === 'authentication' && credentials !== null)
     return withMessage(`rejects the login: check the protocol, mechanism, user and password in the file ${credentials}`)
   return error

@@ -85,6 +85,7 @@ test('an error names the wrong setting but not its value, and a corrected file n
   const { create } = await startTarget()
   for (const [line, message] of [
     ['sasl.password=hiddenmistake', 'rejects the login'],
+    ['security.protocol=PLAINTEXT', 'in --credentials'],
     ['sasl.mechanism=hidden', 'sasl.mechanism is invalid'],
     ['ssl.ca.location=hidden', 'ssl.ca.location does not exist'],
     ['bootstrap.servers=hidden:9092', 'must have a bootstrap.servers'],

@@ -1,22 +1,27 @@
-// Pauses, resumes and deletes a mirror.
+// Pauses, resumes and deletes a mirror, and acknowledges its missed records.
 import { type ApiError, apiError } from '../../controller/command-queue.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { isReadOnly } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { topicsOf } from '../context.ts'
+import { acknowledgementRecords } from '../copy/missed-records.ts'
 import { unknownMirror } from './definition.ts'
 
-export function pauseRecords(image: MetadataImage, name: string, isPaused: boolean): MetadataRecord[] | ApiError {
+export function controlRecords(image: MetadataImage, name: string, action: string): MetadataRecord[] | ApiError {
   const link = image.mirrors.links.get(name)
   if (link === undefined) return unknownMirror(name)
+  if (action === 'delete') return removalRecords(image, name)
+  if (action === 'acknowledge') return acknowledgementRecords(image, name)
+  if (action !== 'pause' && action !== 'resume')
+    return apiError('INVALID_REQUEST', 'the action must be pause, resume, delete, recopy or acknowledge')
+  const isPaused = action === 'pause'
   if (link.isPromoted) return apiError('INVALID_REQUEST', `mirror ${name} has been promoted, and copies nothing`)
   if (link.isPaused === isPaused) return []
   return switchError(image, name) ?? [{ type: 'mirror-link', name, link: { ...link, isPaused } }]
 }
 
 /** Read-only topics and their moved groups keep the mirror's name, so that a new mirror of that name continues them. */
-export function removalRecords(image: MetadataImage, name: string): MetadataRecord[] | ApiError {
-  if (!image.mirrors.links.has(name)) return unknownMirror(name)
+function removalRecords(image: MetadataImage, name: string): MetadataRecord[] | ApiError {
   const topics = topicsOf(image, name)
   const busy = topics.find(({ mirror }) => mirror.state === 'promoting')
   if (busy !== undefined)

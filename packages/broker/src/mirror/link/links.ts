@@ -16,7 +16,7 @@ import { changeMetadata, type MirrorContext, type MirrorPart } from '../context.
 import { type ControllerTask, ControllerTasks } from '../controller-tasks.ts'
 import { copyAcls, copyQuotas } from './access.ts'
 import { checkCuts, checkGroups } from './checks.ts'
-import { pauseRecords, removalRecords } from './control.ts'
+import { controlRecords } from './control.ts'
 import { type Definition, definitionRecords, parseDefinition, unknownMirror } from './definition.ts'
 import { errorText, type Finding, finding, type Pass, problemsOf } from './finding.ts'
 import { saveCopies } from './recopy.ts'
@@ -126,13 +126,9 @@ export class Links implements MirrorPart {
     const { name, action, topics } = request
     const context = this.#context
     if (action === 'recopy') return this.#recopy(request)
-    if (!['pause', 'resume', 'delete'].includes(action))
-      return apiError('INVALID_REQUEST', 'the action must be pause, resume, delete or recopy')
     if ((topics?.length ?? 0) > 0)
       return apiError('INVALID_REQUEST', `${action} applies to a whole mirror, not to topics`)
-    return changeMetadata(context, () =>
-      action === 'delete' ? removalRecords(context.image, name) : pauseRecords(context.image, name, action === 'pause')
-    )
+    return changeMetadata(context, () => controlRecords(context.image, name, action))
   }
 
   /** Copies topics, partitions, settings, ACLs, quotas and schemas now, on any broker. Resolves with what failed. */
