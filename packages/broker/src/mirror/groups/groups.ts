@@ -70,7 +70,7 @@ export class Groups implements MirrorPart {
     )
   }
 
-  /** Reads the committed offsets in the mirror's topics, for a cut. Omits denied groups, and rejects on other errors. */
+  /** Reads the committed offsets in the mirror's topics, for a cut. Omits the groups that the source denies. */
   async readSource(link: MirrorLink): Promise<readonly GroupOffsets[]> {
     const { image, source } = this.#context
     const includes = selectorOf(link).hasGroup
