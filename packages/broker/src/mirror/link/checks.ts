@@ -1,12 +1,10 @@
 // Checks, for a dry run, the ACLs that the mirror needs at the source to copy groups and to take cuts.
 import { readConfigs, viaAnyBroker } from '@streambus/admin'
 import { check, listGroups } from '@streambus/client'
-import { Errors, exportMetadataApi, findCoordinatorApi } from '@streambus/protocol'
+import { Errors, exportMetadataApi } from '@streambus/protocol'
 import { patternOfSetting } from '../../config/name-pattern.ts'
+import { deniedGroups } from '../groups/source-groups.ts'
 import { type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
-
-/** FindCoordinator takes several groups from this version on. */
-const BATCHED_SINCE = 4
 
 export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
   const pattern = patternOfSetting(link.groups)
@@ -16,14 +14,8 @@ export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
     return [
       finding('group', '', 'skipped', "no group matches yet, or the mirror's user lacks Describe on those that do")
     ]
-  const missing = new Map<string, string[]>(groupIds.map(id => [id, []]))
-  // With Describe on the cluster, ListGroups also returns the groups that the user may not describe.
-  const isBatched = ((await sender.versionOf(findCoordinatorApi)) ?? 0) >= BATCHED_SINCE
-  const results = isBatched
-    ? (await sender.send(findCoordinatorApi, { key: '', keyType: 0, coordinatorKeys: groupIds })).coordinators
-    : []
-  for (const { key, errorCode } of results)
-    if (errorCode === Errors.GROUP_AUTHORIZATION_FAILED.code) missing.get(key)?.push('Describe')
+  const denied = await deniedGroups(source(link), groupIds)
+  const missing = new Map(groupIds.map(id => [id, denied.has(id) ? ['Describe'] : []]))
   // A source without group settings, as before Kafka 4.0, returns other errors.
   await readConfigs(
     sender,
