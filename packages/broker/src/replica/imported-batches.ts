@@ -3,6 +3,7 @@ import { shiftCrc32c } from '@streambus/base'
 import {
   CRC_AT,
   computeCrc,
+  FIRST_IMPORTED_PRODUCER_ID,
   HEADER_BYTES,
   LEADER_EPOCH_AT,
   PRODUCER_ID_AT,
@@ -14,8 +15,6 @@ import {
 } from '@streambus/protocol/records'
 import { AppendError } from '@streambus/storage-log'
 
-/** The controller allocates producer ids upwards from 0, and never gets this far. */
-const FIRST_IMPORTED_PRODUCER_ID = 2 ** 52
 /** Bounds the work of one append, because a gap takes a new segment for every 2^31 offsets. */
 export const OFFSETS_PER_APPEND_MAX = 2 ** 34
 

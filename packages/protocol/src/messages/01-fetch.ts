@@ -2,6 +2,7 @@
 import {
   api,
   array,
+  boolean,
   int8,
   int16,
   int32,
@@ -70,7 +71,9 @@ export const fetchRequest = message({
       ],
       { since: 7 }
     ),
-    string('rackId', { since: 11, fallback: '', ignorable: true })
+    string('rackId', { since: 11, fallback: '', ignorable: true }),
+    // A StreamBus extension for mirrors, which Kafka ignores.
+    boolean('includePurgedOffset', { since: 12, tag: 10_000, fallback: false, ignorable: true })
   ]
 })
 export type FetchRequest = Message<typeof fetchRequest>
@@ -111,6 +114,8 @@ export const fetchResponse = responseTo(fetchRequest, [
         ],
         { since: 12, tag: 10_000 }
       ),
+      // Sent with records if `includePurgedOffset` is set. Compaction has removed no tombstone or marker from here on.
+      int64('purgedOffset', { since: 12, tag: 10_001, fallback: -1 }),
       array('abortedTransactions', [int64('producerId'), int64('firstOffset')], { nullable: '0+', ignorable: true }),
       int32('preferredReadReplica', { since: 11, fallback: -1 }),
       records('records', { nullable: '0+' })

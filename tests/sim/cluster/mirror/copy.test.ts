@@ -1,13 +1,24 @@
 // Copying records: failovers on both sides, divergence, compaction, the log start and the throttle.
 import { coordinatorOf } from '@streambus/client'
-import { controlMirrorApi, DELETION_PROTECTION, describeMirrorsApi, endTxnApi } from '@streambus/protocol'
+import {
+  controlMirrorApi,
+  DELETION_PROTECTION,
+  describeMirrorsApi,
+  endTxnApi,
+  type FetchResponse,
+  fetchApi,
+  type ListOffsetsResponse,
+  listOffsetsApi
+} from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { fillerFor } from '@streambus/storage-log'
-import { expect, test } from 'vitest'
+import { Connection } from '@streambus/wire-client'
+import { afterEach, expect, test, vi } from 'vitest'
 import { initProducerId, produce } from '../../../safety/producers.ts'
 import { type PartitionRef, retrying } from '../../../safety/session.ts'
 import { replicaOn, untilIsr, valuesOf } from '../partition-script.ts'
-import type { ScriptRecord, SimCluster } from '../sim-cluster.ts'
+import type { ScriptRecord } from '../sim-cluster.ts'
+import { batchOf, leaderOf, promote } from './promotion-script.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
 
@@ -63,7 +74,31 @@ async function failureOf({ target }: SimMirror): Promise<string | undefined> {
   return failure()?.reason
 }
 
-const leaderOf = (cluster: SimCluster, partition: PartitionRef): number => cluster.partition(partition)?.leader ?? -1
+afterEach(() => void vi.restoreAllMocks())
+
+/** Lets `edit` change or delay the responses to one API. */
+function intercept<Response>(api: unknown, edit: (response: Response) => unknown): void {
+  const send = Reflect.get(Connection.prototype, 'send')
+  vi.spyOn(Connection.prototype, 'send').mockImplementation(async function (this: Connection, ...args) {
+    const response = await send.apply(this, args)
+    if (args[0] === api) await edit(response as Response)
+    return response
+  })
+}
+
+/** Makes the source respond like Apache Kafka. */
+function hidePurgedOffsets(): void {
+  intercept<FetchResponse>(fetchApi, ({ responses }) => {
+    for (const each of responses.flatMap(({ partitions }) => partitions)) Object.assign(each, { purgedOffset: -1 })
+  })
+}
+
+async function missedRecords({ target }: SimMirror): Promise<string> {
+  await target.sleep(300)
+  const { mirrors } = await target.send(describeMirrorsApi, { name: 'main' })
+  expect(mirrors).toHaveLength(1)
+  return mirrors[0]?.problems.find(({ kind }) => kind === 'records-missed')?.message ?? ''
+}
 
 async function progressOf({ target }: SimMirror, id = 1) {
   return (await target.machine(id).running?.mirrors.loaded?.copier.progress('main')) ?? []
@@ -97,7 +132,7 @@ test('records and transactions keep their offsets through failovers on both side
     expect(await valuesOf(sim.target, to)).toEqual(['a', 'yes', 'b'])
   }))
 
-test('the copy leaves a hung source leader, and ignores its late response (redpanda#28309)', () =>
+test('the copy leaves a hung source leader', () =>
   withSimMirror({ target: SINGLE.target }, async sim => {
     const from = await createOrders(sim)
     await write(sim, from, 'a')
@@ -108,10 +143,33 @@ test('the copy leaves a hung source leader, and ignores its late response (redpa
     await write(sim, from, 'b')
     await sim.target.until(() => sim.lagProblem('orders'), 6_000)
     sim.source.start(1)
-    for (let step = 0; step < 100; step++) {
-      await sim.target.sleep(10)
-      expect(await progressOf(sim)).toMatchObject([{ sourceEndOffset: 2, problem: null }])
-    }
+    await expectEqual(sim, from, to)
+  }))
+
+test("a late response of the source's former leader changes nothing (redpanda#28309)", () =>
+  withSimMirror({ target: SINGLE.target }, async sim => {
+    const { source } = sim
+    const configs = { 'min.insync.replicas': '1', 'unclean.leader.election.enable': 'true' }
+    const from = await createOrders(sim, configs, [1, 2])
+    await write(sim, from, 'a')
+    const to = await startCopy(sim)
+    const delay = Promise.withResolvers<void>()
+    intercept<FetchResponse>(
+      fetchApi,
+      ({ responses }) => responses[0]?.partitions[0]?.records?.includes('lost') && delay.promise
+    )
+    // The request that is already waiting is not intercepted.
+    await source.sleep(1_000)
+    await source.stop('graceful', 2)
+    await write(sim, from, ['lost'])
+    await source.sleep(1_000)
+    await source.stop('kill', 1)
+    source.start(2)
+    await untilIsr(source, from, [2])
+    await source.sleep(5_000)
+    delay.resolve()
+    await source.sleep(10)
+    expect(await progressOf(sim)).toMatchObject([{ sourceEndOffset: 1, logEndOffset: 1, problem: null }])
     await expectEqual(sim, from, to)
   }))
 
@@ -197,10 +255,12 @@ test('after an unclean election at the target, copying resumes from the shorter 
   }))
 
 test.each([
-  [0, true],
-  [65_000, false]
-])('a restarted leader that is %i ms behind crosses a compaction gap: %s', (behindMs, isSafe) =>
+  [0, 'Kafka', true],
+  [65_000, 'Kafka', false],
+  [65_000, 'StreamBus', true]
+])('a restarted leader that is %i ms behind %s crosses a compaction gap: %s', (behindMs, product, isSafe) =>
   withSimMirror(SINGLE, async sim => {
+    if (product === 'Kafka') hidePurgedOffsets()
     const from = await createOrders(sim, { ...COMPACTED, 'delete.retention.ms': '60000' })
     await write(sim, from, [{ key: 'k', value: 'v' }])
     const to = await startCopy(sim)
@@ -217,6 +277,41 @@ test.each([
   })
 )
 
+test.each(['Kafka', 'StreamBus'])('a tombstone that %s removes early during a pause fails the topic', product =>
+  withSimMirror(SINGLE, async sim => {
+    if (product === 'Kafka') hidePurgedOffsets()
+    const from = await createOrders(sim, COMPACTED)
+    await write(sim, from, [{ key: 'k', value: 'v' }])
+    await startCopy(sim)
+    await whilePaused(sim, async () => {
+      await sim.source.admin.setConfig(from.topic, 'delete.retention.ms', '100')
+      await write(sim, from, [{ key: 'k', value: null }])
+      await compact(sim, from)
+      await compact(sim, from)
+      expect(await valuesOf(sim.source, from)).not.toContain(null)
+      if (product === 'StreamBus') await sim.source.admin.setConfig(from.topic, 'delete.retention.ms', '86400000')
+    })
+    expect(await failureOf(sim)).toBe('missed-tombstone')
+  })
+)
+
+test('a first copy fails if it continues from a replica that has removed a tombstone', () =>
+  withSimMirror({ source: { settings: SINGLE.source.settings }, target: SINGLE.target }, async sim => {
+    const from = await createOrders(sim, { ...COMPACTED, 'delete.retention.ms': '100' })
+    await write(sim, from, [
+      { key: 'first', value: 'x'.repeat(900) },
+      { key: 'k', value: null }
+    ])
+    await compact(sim, from)
+    await compact(sim, from)
+    await sim.source.admin.setConfig(from.topic, 'delete.retention.ms', '86400000')
+    await sim.createMirror({ bytesPerSecond: 100 })
+    await sim.target.sleep(2_000)
+    expect(await progressOf(sim)).toMatchObject([{ logEndOffset: 1 }])
+    await sim.source.stop('graceful', 1)
+    expect(await failureOf(sim)).toBe('missed-tombstone')
+  }))
+
 test('the first copy of a compacted log keeps its gaps', () =>
   withSimMirror(SINGLE_SOURCE, async sim => {
     const from = await createOrders(sim, COMPACTED)
@@ -225,19 +320,81 @@ test('the first copy of a compacted log keeps its gaps', () =>
     expect((await valuesOf(sim.source, from)).length).toBeLessThan(6)
   }))
 
-test.each([1, 3])('a copy starts at the log start %i of a batch of three records (redpanda#29861)', offset =>
+test.each([1, 3])('a copy starts at the log start %i of a batch of three records', offset =>
   withSimMirror(SINGLE_SOURCE, async sim => {
     const from = await createOrders(sim)
     await sim.source.produce(from, ['a', 'b', 'c'])
     await sim.source.admin.deleteRecords(from, offset)
     const to = await startCopy(sim)
     await expectEqual(sim, from, to)
+    expect(await missedRecords(sim)).toBe('')
     await write(sim, from, 'de')
     await sim.source.admin.deleteRecords(from, 4)
     await expectEqual(sim, from, to)
     expect(sim.target.ids.map(id => replicaOn(sim.target, to, id)?.log.logStartOffset)).toEqual([4, 4, 4])
   })
 )
+
+test('an offset of -1 from the source is retried, and is not used as a position (redpanda#29861)', () =>
+  withSimMirror(SINGLE, async sim => {
+    const from = await createOrders(sim)
+    await write(sim, from, 'ab')
+    await sim.source.admin.deleteRecords(from, 1)
+    intercept<ListOffsetsResponse>(listOffsetsApi, ({ topics }) =>
+      Object.assign(topics[0]?.partitions[0] ?? {}, { offset: -1 })
+    )
+    await sim.createMirror()
+    await sim.target.sleep(2_000)
+    expect(await progressOf(sim)).toMatchObject([{ problem: expect.stringContaining('does not report') }])
+    vi.restoreAllMocks()
+    await expectEqual(sim, from, { topic: await sim.caughtUp('orders'), index: 0 })
+  }))
+
+test('missed records are reported until they are acknowledged, also after a restart and a promotion', () =>
+  withSimMirror(SINGLE, async sim => {
+    const { source, target } = sim
+    const from = await createOrders(sim)
+    const to = await startCopy(sim)
+    await target.sleep(1_000)
+    const miss = async (logStartOffset: number): Promise<void> => {
+      await whilePaused(sim, () => write(sim, from, 'abc').then(() => source.admin.deleteRecords(from, logStartOffset)))
+      await expectEqual(sim, from, to)
+    }
+    await miss(2)
+    expect(await missedRecords(sim)).toContain('partition 0 between offsets 0 and 1')
+    await target.send(controlMirrorApi, { name: 'main', action: 'acknowledge', topics: null })
+    expect(await missedRecords(sim)).toBe('')
+    await miss(5)
+    await miss(9)
+    await target.stop('power', 1)
+    target.start(1)
+    await target.healed()
+    expect((await promote(sim)).error).toBe('NONE')
+    expect(await missedRecords(sim)).toContain('between offsets 3 and 8')
+  }))
+
+test('in a chain or after a reversal, successive producers with one id keep their own outcomes', () =>
+  withSimMirror(SINGLE_SOURCE, async sim => {
+    const { source, target } = sim
+    const from = await createOrders(sim)
+    const { producerId } = await initProducerId(source.session(), 'own')
+    // The source was itself a copy, and its promotion aborted a transaction with a higher epoch and sequence number.
+    const leader = source.machine(1).running?.partitions.leaderById(from.topic.id, 0)
+    if (typeof leader !== 'object') throw new Error('the source has no leader')
+    leader.appendImported(
+      batchOf(source, 'old', { producerId, producerEpoch: 90, baseSequence: 7, isTransactional: true })
+    )
+    leader.endImportedTransactions([], 0)
+    await (await beginTransaction(sim, from, 'own'))(true)
+    await beginTransaction(sim, from, 'own')
+    const to = await startCopy(sim)
+    await target.stop('power', ...target.ids)
+    target.start(...target.ids)
+    await target.healed({ isBusy: true })
+    expect((await promote(sim, { isForced: true })).error).toBe('NONE')
+    await target.produce(to, ['new'])
+    expect(await valuesOf(target, to)).toEqual(['own', 'new'])
+  }))
 
 test('a log start of 2^36 is reached in steps', () =>
   withSimMirror(SINGLE_SOURCE, async sim => {
@@ -318,6 +475,27 @@ test('a tiered copy of a tiered log follows its log start', () => {
     await sim.source.admin.deleteRecords(from, 3)
     await expectEqual(sim, from, to)
     expect(remote()?.startOffset).toBe(3)
+    // The copy resumes in the source's remote segments, in a later leader epoch: first at its end, then beyond it.
+    for (const startOffset of [4, 16]) {
+      await whilePaused(sim, async () => {
+        await sim.source.stop('graceful', 1)
+        sim.source.start(1)
+        await write(
+          sim,
+          from,
+          Array.from('hijklmn', letter => letter.repeat(400))
+        )
+        await sim.source.sleep(4_000)
+        await sim.source.admin.deleteRecords(from, startOffset)
+      })
+      await expectEqual(sim, from, to)
+      expect(remote()?.startOffset).toBe(startOffset)
+    }
+    await sim.target.stop('graceful', leaderOf(sim.target, to))
+    await write(sim, from, 'z')
+    await expectEqual(sim, from, to)
+    await sim.target.until(() => ((remote()?.endOffset ?? 0) > 17 ? null : 'not uploaded'))
+    expect(await missedRecords(sim)).toContain('between offsets 14 and 15')
   })
 })
 

@@ -19,6 +19,7 @@ type PartitionReadServices = Services<'clock' | 'onStorageError'>
 
 export interface ReadLimits {
   readonly isolation: Isolation
+  readonly includePurgedOffset: boolean
   readonly bytesMax: number
   /** The bytes that may be read into memory now. The rest is streamed from disk. */
   readonly bytesAtOnce: number
@@ -89,6 +90,7 @@ export class PartitionReads {
     // The first batch of a response may exceed every limit (KIP-74).
     const minOneBatch = !this.hasRecords
     if (bytesMax === 0 && !minOneBatch) return
+    if (this.#limits.includePurgedOffset) response.purgedOffset = replica.purgedOffset
     const remoteBatches = readRemote(replica, fetchOffset, { bytesMax, minOneBatch })
     if (remoteBatches !== null) return this.#addRemote(response, remoteBatches, replica)
     const fromOffset = localOffset(replica, fetchOffset)

@@ -60,6 +60,7 @@ export class ResponseBuilder {
     this.#fetcher = { clientId: context.clientId, host, connectionId, isolation, atMs: services.clock.monotonicMs() }
     this.#reads = new PartitionReads(services, {
       isolation,
+      includePurgedOffset: request.includePurgedOffset,
       bytesMax: Math.min(request.maxBytes, services.bytesMax(), context.fetchBytesMax),
       bytesAtOnce: context.bytesAtOnce
     })

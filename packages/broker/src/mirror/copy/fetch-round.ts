@@ -1,10 +1,10 @@
 // Sends one Fetch request to a broker of the source, and applies the response to its partitions.
+import { ConfigResourceType } from '@streambus/admin'
 import { mark } from '@streambus/base'
 import { check } from '@streambus/client'
-import { Errors, fetchApi, listOffsetsApi } from '@streambus/protocol'
+import { describeConfigsApi, Errors, fetchApi, listOffsetsApi } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
 import type { MetadataRecord } from '../../metadata/records.ts'
-import type { SourceLog } from '../../rpc/mirror/copy-shapes.ts'
 import { changeMetadata, type MirrorContext } from '../context.ts'
 import { CopyFailure, type FetchPosition, type PartitionCopy, type PartitionResponse } from './partition-copy.ts'
 import { type SourceBatches, UNKNOWN_EPOCH } from './source-batches.ts'
@@ -20,6 +20,8 @@ export interface Fetched {
   readonly position: FetchPosition
   readonly response: PartitionResponse
 }
+
+type Checked = Fetched & { readonly batches: SourceBatches | null }
 
 /** Fetches as a read_uncommitted consumer. The source fills the response in the order of `copies`. */
 export async function fetchFrom(
@@ -44,7 +46,8 @@ export async function fetchFrom(
     }
     return { ...topic, partitions: [partition] }
   })
-  const result = await connection.send(fetchApi, { maxWaitMs, minBytes: 1, maxBytes, topics, forgottenTopicsData: [] })
+  const options = { maxWaitMs, minBytes: 1, maxBytes, includePurgedOffset: true }
+  const result = await connection.send(fetchApi, { ...options, topics, forgottenTopicsData: [] })
   check('the source', result)
   return result.responses.flatMap(topic =>
     topic.partitions.flatMap(response => {
@@ -55,27 +58,30 @@ export async function fetchFrom(
 }
 
 /** Checks and appends the responses. Resolves with the number of bytes appended. */
-export async function applyFetched(context: MirrorContext, fetched: readonly Fetched[]): Promise<number> {
-  const appends: (Fetched & { readonly batches: SourceBatches })[] = []
+export async function applyFetched(
+  context: MirrorContext,
+  connection: Connection,
+  fetched: readonly Fetched[]
+): Promise<number> {
+  const checked: Checked[] = []
   const outOfRange: Fetched[] = []
-  const sourceLogs = new Map<PartitionCopy, SourceLog>()
   forEachActive(fetched, each => {
     const { copy, position, response } = each
     if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return void outOfRange.push(each)
     check('the source', response)
-    const batches = copy.check(position, response)
-    if (batches !== null) appends.push({ ...each, batches })
-    const sourceLog = (batches && copy.sourceLogFor(batches)) ?? copy.renewedSourceLog()
-    if (sourceLog !== null) sourceLogs.set(copy, sourceLog)
+    checked.push({ ...each, batches: copy.check(position, response) })
   })
-  if (sourceLogs.size > 0) await storeSourceLogs(context, sourceLogs)
+  const gaps = checked.filter(({ batches }) => batches?.hasGap)
+  if (gaps.length > 0) await checkGaps(connection, gaps)
+  const unstored = checked.filter(({ copy, position, batches }) => copy.sourceLogFor(position, batches) !== null)
+  if (unstored.length > 0) await storeSourceLogs(context, unstored)
   let bytes = 0
-  forEachActive(appends, ({ copy, position, batches }) => {
-    if (copy.writeProblem !== null) return
+  forEachActive(checked, ({ copy, position, batches }) => {
+    if (batches === null || copy.writeProblem !== null) return
     copy.append(position, batches)
     bytes += batches.bytes.length
   })
-  if (outOfRange[0] !== undefined) await explainOutOfRange(outOfRange[0].position.connection, outOfRange)
+  if (outOfRange.length > 0) await explainOutOfRange(connection, outOfRange)
   return bytes
 }
 
@@ -83,23 +89,41 @@ export async function applyFetched(context: MirrorContext, fetched: readonly Fet
 function forEachActive<T extends Fetched>(items: readonly T[], apply: (item: T) => void): void {
   for (const item of items) {
     try {
-      if (item.copy.isActive && item.copy.route === item.position.route) apply(item)
+      // A partition that skips one step must skip the later ones, even if the mirror is resumed in between.
+      if (!item.copy.isActive) item.copy.route = null
+      else if (item.copy.route === item.position.route) apply(item)
     } catch (error) {
       item.copy.interrupt(error as Error)
     }
   }
 }
 
-async function storeSourceLogs(context: MirrorContext, logs: ReadonlyMap<PartitionCopy, SourceLog>): Promise<void> {
-  const result = await changeMetadata(context, () =>
-    [...logs].flatMap(([copy, source]): MetadataRecord[] => {
+/** Reads `delete.retention.ms` from the source, because the copy's setting is stale after a pause or an outage. */
+async function checkGaps(connection: Connection, fetched: readonly Fetched[]): Promise<void> {
+  const resources = [...new Set(fetched.map(({ copy }) => copy.replica.topic))].map(resourceName => ({
+    resourceType: ConfigResourceType.topic,
+    resourceName,
+    configurationKeys: ['delete.retention.ms']
+  }))
+  const { results } = await connection.send(describeConfigsApi, { resources })
+  const byTopic = new Map(results.map(result => [result.resourceName, result]))
+  forEachActive(fetched, ({ copy, response }) => {
+    const result = byTopic.get(copy.replica.topic)
+    check("the source topic's settings", result)
+    copy.checkGap(response, Number(result.configs[0]?.value ?? copy.replica.settings.log.deleteRetentionMs))
+  })
+}
+
+async function storeSourceLogs(context: MirrorContext, checked: readonly Checked[]): Promise<void> {
+  const result = await changeMetadata(context, () => {
+    const records: MetadataRecord[] = []
+    forEachActive(checked, ({ copy, position, batches }) => {
       const { topicId, index } = copy.replica
-      if (copy.isActive) return [{ type: 'mirror-partition', topicId, index, source }]
-      // The batches must not be appended even if the mirror is resumed before this change completes.
-      copy.route = null
-      return []
+      const source = copy.sourceLogFor(position, batches)
+      if (source !== null) records.push({ type: 'mirror-partition', topicId, index, source })
     })
-  )
+    return records
+  })
   check("storing the source's leader epochs", result)
 }
 

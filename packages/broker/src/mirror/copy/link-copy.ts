@@ -6,6 +6,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import { failTopics, type MirrorContext, topicsOf } from '../context.ts'
 import { applyFetched, fetchFrom } from './fetch-round.ts'
 import { followLogStarts } from './log-starts.ts'
+import { missedRecordProblems } from './missed-records.ts'
 import { PartitionCopy } from './partition-copy.ts'
 import { firstBatchOf } from './source-batches.ts'
 import { SourceLeaders } from './source-leaders.ts'
@@ -15,9 +16,8 @@ const FETCH_WAIT_MS = 500
 const CONGESTED_WAIT_MS = 5
 /** A loop that has caught up pauses between requests, so that it does not fetch and fsync each batch by itself. */
 const LINGER = { belowBytes: 256 * 1024, ms: 10, msPerPartition: 0.05 }
-const TASK_INTERVAL_MS = { route: 200, fail: 200, delete: 200, share: 2_000, report: 1_000 }
+const TASK_INTERVAL_MS = { route: 200, fail: 200, delete: 200, share: 2_000 }
 const OVERDUE_MS = 2_000
-const MISSED_REPORT_MS = 15 * 60_000
 
 export class LinkCopy {
   readonly #context: MirrorContext
@@ -54,14 +54,13 @@ export class LinkCopy {
     if (link.bytesPerSecond !== null && copies.length > 0) this.#run('share', () => this.#readOtherLeaders())
     this.#run('delete', () => followLogStarts(this.#context, copies))
     this.#run('fail', () => this.#storeFailures())
-    this.#run('report', async () => this.#reportMissedRecords())
+    this.#context.report(link.name, 'copy', missedRecordProblems(this.#context, link.name))
     this.#startLoops()
   }
 
   stop(): void {
     for (const copy of this.#copies.values()) copy.route = null
     this.#copies.clear()
-    this.#reportMissedRecords()
   }
 
   localProgress(): PartitionProgress[] {
@@ -165,7 +164,7 @@ export class LinkCopy {
       const isServed = firstBatchOf(response.records) !== null
       if (isServed && this.#copies.delete(copy.leader)) this.#copies.set(copy.leader, copy)
     }
-    const bytes = await applyFetched(this.#context, fetched)
+    const bytes = await applyFetched(this.#context, connection, fetched)
     return bytes < LINGER.belowBytes ? LINGER.ms + Math.floor(LINGER.msPerPartition * copies.length) : 0
   }
 
@@ -178,18 +177,5 @@ export class LinkCopy {
       failures.set(replica.topicId, { reason: failure.reason, message })
     }
     if (failures.size > 0) await failTopics(this.#context, failures)
-  }
-
-  #reportMissedRecords(): void {
-    const sinceMs = this.#context.clock.monotonicMs() - MISSED_REPORT_MS
-    const copies = [...this.#copies.values()].filter(copy => copy.missedAtMs > sinceMs)
-    const problems = [...new Set(copies.map(copy => copy.replica.topic))].map(subject => ({
-      kind: 'records-missed',
-      subject,
-      message:
-        "the source deleted records before they were copied. Copying continues at the source's log start. " +
-        "If consumers here need every record, raise the source's retention or the mirror's throttle"
-    }))
-    this.#context.report(this.#link.name, 'copy', problems)
   }
 }

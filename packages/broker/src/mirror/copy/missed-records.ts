@@ -3,7 +3,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { SourceLog } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import { topicsOf } from '../context.ts'
+import { type MirrorContext, topicsOf } from '../context.ts'
 
 type Range = NonNullable<SourceLog['missed']>
 
@@ -16,10 +16,14 @@ export function withSkippedOffsets(missed: Range | undefined, logEndOffset: numb
   return { fromOffset: range.fromOffset < range.untilOffset ? range.fromOffset : firstOffset, untilOffset: fetchOffset }
 }
 
-export function missedRecordProblems(image: MetadataImage, link: string): MirrorProblem[] {
-  return topicsOf(image, link).flatMap(({ id, name: subject }) => {
+export function missedRecordProblems({ image, settingsOf }: MirrorContext, link: string): MirrorProblem[] {
+  return topicsOf(image, link).flatMap(topic => {
+    const { id, name: subject } = topic
     const [first, ...others] = affectedPartitions(image, id).toSorted((a, b) => a.index - b.index)
     if (first === undefined) return []
+    // Kafka Streams deletes these records as soon as it has processed them, so no consumer misses them.
+    const { retentionMs, retentionBytes } = settingsOf(topic).log
+    if (subject.endsWith('-repartition') && retentionMs < 0 && retentionBytes < 0) return []
     const suffix = others.length === 0 ? '' : ` (${others.length + 1} partitions are affected)`
     const message =
       `the source deleted records of partition ${first.index} between offsets ${first.fromOffset} and ` +

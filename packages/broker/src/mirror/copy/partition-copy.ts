@@ -7,8 +7,10 @@ import type { Leadership } from '../../replica/leadership.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { PartitionProgress, SafePoint, SourceLog } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorContext } from '../context.ts'
+import { gapRisk } from './compaction-gaps.ts'
 import { CopyMeter } from './copy-meter.ts'
 import { deletionLimit } from './log-starts.ts'
+import { withSkippedOffsets } from './missed-records.ts'
 import {
   fillerBefore,
   firstBatchOf,
@@ -43,6 +45,8 @@ export class CopyFailure extends Error {
 export interface Route {
   readonly leaderId: number
   readonly leaderEpoch: number
+  /** Equal for two routes only if no other replica can have been the leader in between. */
+  readonly logId: string
 }
 
 export interface FetchPosition {
@@ -61,8 +65,6 @@ export class PartitionCopy {
   route: Route | null = null
   failure: CopyFailure | null = null
   sourceStartOffset = 0
-  /** When the copy last skipped records that the source had already deleted. */
-  missedAtMs = Number.NEGATIVE_INFINITY
   readonly #context: MirrorContext
   readonly #link: string
   readonly #meter = new CopyMeter()
@@ -70,7 +72,7 @@ export class PartitionCopy {
   /** The connection on which the last copied batch was compared with the source's. */
   #comparedOn: Connection | null = null
   #consistentOffset: number | null = null
-  /** The source's log start when the copy began. Earlier records do not count as missed. */
+  /** The source's log start when the copy began. Until then, the log has only fillers. */
   #initialStartOffset = 0
   /** The last time at which the log had no record that a tombstone or marker could refer to. */
   #emptyPoint: SafePoint | undefined
@@ -136,7 +138,10 @@ export class PartitionCopy {
     return { route: this.route, fetchOffset, lastFetchedEpoch, connection, sentMs: this.#context.clock.wallMs() }
   }
 
-  /** Checks a response that has no error code, and returns the batches to append. Throws CopyFailure. */
+  /**
+   * Checks a response that has no error code, and returns the batches to append. If their `hasGap` is set, they must
+   * also pass `checkGap`. Throws CopyFailure.
+   */
   check(position: FetchPosition, response: PartitionResponse): SourceBatches | null {
     const { log, settings } = this.replica
     const { highWatermark, divergingEpoch } = response
@@ -165,26 +170,41 @@ export class PartitionCopy {
     const isEmpty = this.replica.clientLogStart >= log.logEndOffset && log.firstUndecidedOffset < 0
     const skippedCount = skippedEnd(batches.bytes, position.fetchOffset) - log.logEndOffset
     if (skippedCount > 0 && !this.#canSkip(skippedCount)) return null
-    if (isEmpty || skippedCount > 0) this.#emptyPoint = { ...point, offset: log.logEndOffset }
-    else if (batches.hasGap) this.#checkGap()
     if (batches.hasGap) this.#consistentOffset = Math.max(this.#consistentOffset, highWatermark)
-    return batches
+    if (!isEmpty && skippedCount <= 0) return batches
+    const source = { logId: position.route?.logId ?? '', endOffset: highWatermark, purgedOffset: response.purgedOffset }
+    const firstCopy = { ...source, timestampMs: batches.timestampMs }
+    this.#emptyPoint = { ...point, offset: log.logEndOffset, firstCopy }
+    return { ...batches, hasGap: false }
   }
 
-  /** What the metadata must have before `batches` are appended, or null if it has that already. */
-  sourceLogFor(batches: SourceBatches): SourceLog | null {
-    const epochs = withEpochStarts(this.#stored.epochs, batches.epochStarts, this.leader.epoch)
-    return epochs === this.#stored.epochs ? null : { epochs, safePoints: this.#safePointsToStore() }
+  /**
+   * Throws CopyFailure if a gap in the response may hide a tombstone or marker. Applies to every topic, because the
+   * source may have been compacted under an earlier `cleanup.policy`.
+   */
+  checkGap({ purgedOffset }: PartitionResponse, retentionMs: number): void {
+    const { logEndOffset: offset, firstUndecidedOffset } = this.replica.log
+    const source = { logId: this.route?.logId ?? '', purgedOffset, retentionMs, nowMs: this.#context.clock.wallMs() }
+    const risk = gapRisk(
+      { ...source, offset, hasOpenTransaction: firstUndecidedOffset >= 0 },
+      this.#safePointAt(offset)
+    )
+    if (risk === null) return
+    mark('a mirror may have missed a tombstone')
+    const loss = `compaction at the source may have removed tombstones or transaction markers from offset ${offset} on`
+    throw new CopyFailure('missed-tombstone', `${loss}, because ${risk}`)
   }
 
-  /** The metadata with a newer safe point, or null if the stored one is recent enough. */
-  renewedSourceLog(): SourceLog | null {
-    const latest = this.#safePointAt(this.replica.highWatermark)
-    if (latest === undefined || this.replica.highWatermark === 0) return null
-    const stored = this.#stored.safePoints.at(-1) ?? { ...latest, atMs: Number.NEGATIVE_INFINITY }
-    const intervalMs = Math.min(stored.retentionMs, latest.retentionMs) / SAFE_POINTS_PER_RETENTION
-    const isDue = latest.atMs - stored.atMs >= Math.max(intervalMs, SAFE_POINT_INTERVAL_MS_MIN)
-    return isDue ? { epochs: this.#stored.epochs, safePoints: this.#safePointsToStore() } : null
+  /** What the metadata must have before `batches` are appended, or null if it has that and a recent safe point. */
+  sourceLogFor({ fetchOffset }: FetchPosition, batches: SourceBatches | null): SourceLog | null {
+    const stored = this.#stored
+    const epochs = withEpochStarts(stored.epochs, batches?.epochStarts ?? [], this.leader.epoch)
+    const missed = withSkippedOffsets(stored.missed, this.replica.log.logEndOffset, fetchOffset)
+    const point = this.#safePointAt(this.replica.highWatermark)
+    if (epochs === stored.epochs && missed === stored.missed && !isRenewalDue(stored.safePoints.at(-1), point))
+      return null
+    // The first safe point stays, for a replica that wins an unclean election with a shorter log.
+    return { epochs, missed, safePoints: point ? [...stored.safePoints.slice(0, 1), point] : stored.safePoints }
   }
 
   /** Throws AppendError or DiskError. */
@@ -276,43 +296,24 @@ export class PartitionCopy {
     if (limit === null && settings.isCompacted)
       throw new CopyFailure('missed-tombstone', `${cause}, and they may include tombstones`)
     mark('a mirror skips records that the source has deleted')
-    // Kafka Streams deletes these records as soon as it has processed them, so no consumer misses them.
-    const { retentionMs, retentionBytes } = settings.log
-    const isPurged = this.replica.topic.endsWith('-repartition') && retentionMs < 0 && retentionBytes < 0
-    if (!isPurged) this.missedAtMs = this.#context.clock.monotonicMs()
     return clientLogStart >= Math.min(limit ?? 0, log.logEndOffset)
-  }
-
-  /** Applies to every topic, because the source may have been compacted under an earlier `cleanup.policy`. */
-  #checkGap(): void {
-    const { log, settings } = this.replica
-    const point = this.#safePointAt(log.logEndOffset)
-    const retentionMs = Math.min(point?.retentionMs ?? Number.POSITIVE_INFINITY, settings.log.deleteRetentionMs)
-    if (point !== undefined && this.#context.clock.wallMs() < point.atMs + retentionMs) return
-    mark('a mirror may have missed a tombstone')
-    throw new CopyFailure(
-      'missed-tombstone',
-      `compaction at the source may have removed tombstones or transaction markers from offset ${log.logEndOffset} on, ` +
-        `because the copy may be more than delete.retention.ms (${retentionMs}) behind. ` +
-        'Raise that setting at the source if a whole copy takes longer'
-    )
   }
 
   /** The latest safe point of a log that ends at `endOffset`. */
   #safePointAt(endOffset: number): SafePoint | undefined {
     let latest: SafePoint | undefined
-    for (const point of [...this.#stored.safePoints, this.#emptyPoint, this.#meter.reachedBy(endOffset)])
+    const sample = this.#meter.reachedBy(endOffset)
+    const reached = sample && { offset: sample.offset, atMs: sample.atMs, retentionMs: sample.retentionMs }
+    for (const point of [...this.#stored.safePoints, this.#emptyPoint, reached])
       if (point !== undefined && point.offset <= endOffset && point.atMs >= (latest?.atMs ?? 0)) latest = point
     return latest
   }
+}
 
-  /** Keeps the first safe point too, for a replica that wins an unclean election with a shorter log. */
-  #safePointsToStore(): readonly SafePoint[] {
-    const latest = this.#safePointAt(this.replica.highWatermark)
-    if (latest === undefined) return this.#stored.safePoints
-    const { offset, atMs, retentionMs } = latest
-    return [...this.#stored.safePoints.slice(0, 1), { offset, atMs, retentionMs }]
-  }
+function isRenewalDue(stored: SafePoint | undefined, latest: SafePoint | undefined): boolean {
+  if (stored === undefined || latest === undefined) return stored !== latest
+  const intervalMs = Math.min(stored.retentionMs, latest.retentionMs) / SAFE_POINTS_PER_RETENTION
+  return latest.atMs - stored.atMs >= Math.max(intervalMs, SAFE_POINT_INTERVAL_MS_MIN)
 }
 
 function divergence(offset: number): CopyFailure {

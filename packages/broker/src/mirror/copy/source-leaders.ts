@@ -60,7 +60,8 @@ export class SourceLeaders {
       throw this.#onceConfirmed(copy, 'diverged', `the source's leader epoch has fallen ${change}, as after a restore`)
     }
     this.#contradictedSinceMs.delete(copy)
-    return { leaderId, leaderEpoch }
+    const logId = partition.replicaNodes.length === 1 ? `${leaderId}` : `${leaderId}/${leaderEpoch}`
+    return { leaderId, leaderEpoch, logId }
   }
 
   /** Returns a retriable error in place of a CopyFailure while stale metadata can explain the contradiction. */

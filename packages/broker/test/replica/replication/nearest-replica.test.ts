@@ -44,6 +44,7 @@ async function fetched(
     clusterId: null,
     replicaId,
     replicaState: { replicaId: -1, replicaEpoch: -1 },
+    includePurgedOffset: false,
     maxWaitMs,
     minBytes: 1,
     maxBytes: 1 << 20,

@@ -164,6 +164,7 @@ export async function sendFetch(
       clusterId: null,
       replicaId: -1,
       replicaState: { replicaId: brokerId, replicaEpoch: brokerEpoch },
+      includePurgedOffset: false,
       maxWaitMs,
       minBytes: 1,
       maxBytes,
@@ -197,6 +198,7 @@ export const EMPTY_RESPONSE: PartitionResponse = {
   currentLeader: { leaderId: -1, leaderEpoch: -1 },
   snapshotId: { endOffset: -1, epoch: -1 },
   compaction: { purgeLimit: 0, purgedOffset: 0, divergingGapEnd: -1 },
+  purgedOffset: -1,
   abortedTransactions: null,
   preferredReadReplica: -1,
   records: null
