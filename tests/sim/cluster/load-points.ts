@@ -18,7 +18,11 @@ export function loadPoints(): void {
 /** The names of the coverage marks and fault injection sites, either of the mirror or of all other sources. */
 export function declaredPoints(ofMirror = false): string[] {
   const names = globSync('{broker,raft,storage-log}/src/**/*.ts', { cwd: PACKAGES }).flatMap(path =>
-    [...readFileSync(join(PACKAGES, path), 'utf8').matchAll(/(?<![.#\w])(?:mark|isFaultAt|delayMsAt)\((['"])(.+?)\1\)/g)]
+    [
+      ...readFileSync(join(PACKAGES, path), 'utf8').matchAll(
+        /(?<![.#\w])(?:mark|isFaultAt|delayMsAt)\((['"])(.+?)\1\)/g
+      )
+    ]
       .map(([, , name]) => name as string)
       .filter(name => MIRROR_POINT.test(`${path} ${name}`) === ofMirror)
   )

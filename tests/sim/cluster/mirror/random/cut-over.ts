@@ -47,7 +47,7 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
   })
 }
 
-/** A forgotten producer writes one record to the source, often just as the promotion begins. Resolves with its offset. */
+/** A forgotten producer writes a record to the source, often as the promotion begins. Resolves with its offset. */
 async function writeLate(model: Model, source: SimCluster, ledger: PartitionLedger): Promise<number> {
   const session = source.session()
   const { random } = model
@@ -83,10 +83,13 @@ async function fallBehind(model: Model): Promise<void> {
   const hosts = secondary.ids.filter(() => random.chance(0.5)).map(remoteNameOf)
   model.count('stalls before a failover', hosts.join())
   for (const host of hosts) primary.tcp.blockedHosts.add(host)
-  await runEvents(model, 2 * FAULTS_MS_MAX, [changes(model).filter(([feature]) => feature !== 'groups')])
+  await runEvents(model, 2 * FAULTS_MS_MAX, [
+    changes(model).filter(([feature]) => feature === 'growth' || feature === 'delete-records')
+  ])
   if (random.chance(0.5)) return
   sim.restoreLink()
-  for (const host of hosts) for (const id of primary.ids) for (const each of primary.tcp.between(host, nameOf(id))) each.reset()
+  for (const host of hosts)
+    for (const id of primary.ids) for (const each of primary.tcp.between(host, nameOf(id))) each.reset()
   await model.pause(1_000)
 }
 

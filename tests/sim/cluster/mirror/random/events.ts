@@ -11,7 +11,7 @@ import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
 import { CHANGED_SETTING } from './checks.ts'
 import { addLedger, type Model, partitionIn, type TopicModel } from './model.ts'
-import { control } from './operator.ts'
+import { control, redefine } from './operator.ts'
 import type { Feature } from './plan.ts'
 
 export type Event = readonly [Feature, () => Promise<void> | void]
@@ -88,6 +88,7 @@ export function changes(model: Model): Event[] {
     ],
     ['delete-records', () => deleteRecords(model)],
     ['groups', () => moveGroup(model)],
+    ['redefine', () => redefine(model)],
     ['pause', () => pauseMirror(model)]
   ]
 }

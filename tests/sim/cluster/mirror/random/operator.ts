@@ -1,6 +1,7 @@
 // The operator's requests to a mirror. Each goes to a random broker, and is repeated until it succeeds.
 import {
   type ApiSchema,
+  alterMirrorApi,
   controlMirrorApi,
   type DescribeMirrorsResponse,
   describeMirrorsApi,
@@ -11,6 +12,8 @@ import { errorName } from '../../../../safety/session.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { MIRROR } from '../sim-mirror.ts'
 import type { Model } from './model.ts'
+
+export const TOPIC_PATTERN = 'app\\..*'
 
 interface Result {
   readonly errorCode: number
@@ -34,6 +37,29 @@ export function promote(
   topics: string[] | null = null
 ): Promise<void> {
   return model.eventually('NOT_PROMOTED', () => attempt(cluster, promoteMirrorApi, { name: MIRROR, topics, isForced }))
+}
+
+/** The new mirror must continue the topics. An attempt to drop the standby's cuts must not block their readers. */
+export async function redefine(model: Model): Promise<void> {
+  const { primary, secondary } = model
+  const exists = (): boolean => secondary.image.mirrors.links.has(MIRROR)
+  // Without a mirror, nothing makes a moving group wait for its offsets.
+  if (model.groups.some(({ home }) => home === secondary)) return
+  model.count('re-created mirrors')
+  await model.eventually('CONTROL_FAILS', async () => {
+    const problem = await attempt(secondary, controlMirrorApi, { name: MIRROR, action: 'delete', topics: null })
+    return exists() ? (problem ?? 'the mirror still exists') : null
+  })
+  await model.pause(2_000)
+  const definition = {
+    name: MIRROR,
+    bootstrap: primary.bootstrap,
+    topics: TOPIC_PATTERN,
+    isStandby: model.has('standby')
+  }
+  if ([...secondary.image.topics()].some(({ cut }) => cut !== undefined))
+    await attempt(secondary, alterMirrorApi, { ...definition, isStandby: false })
+  await model.eventually('CONTROL_FAILS', () => (exists() ? null : attempt(secondary, alterMirrorApi, definition)))
 }
 
 /** Waits until the mirror's status is `expected`. */

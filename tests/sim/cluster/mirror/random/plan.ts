@@ -22,6 +22,8 @@ const CHANCES = {
   recreate: 0.2,
   groups: 0.7,
   pause: 0.2,
+  /** The operator deletes the mirror and creates it again. */
+  redefine: 0.15,
   throttle: 0.15,
   standby: 0.5,
   /** The first promotion is forced. */

@@ -1,10 +1,25 @@
 import { expect, test } from 'vitest'
 import { runSimulation } from '../../simulated.ts'
 
-/** Two seeds with small clusters. `npm run test:long mirror-sim` runs many more. */
-const SEEDS = { migration: 81, standby: 1_190 }
+// Each seed runs once for all its tests. If a change to the broker's timing lets a bug survive, plant it and find
+// another seed with small clusters with `npm run test:long mirror-sim`.
+const migration = passes(81, 'planned promotions')
+const standby = passes(1_190, 'rejoins')
+const failover = passes(1_190, 'forced promotions', '--only', 'standby,forced,transactions,groups')
+const SLOW = { timeout: 180_000 }
 
-test('a migration and a standby keep their guarantees under random faults', { timeout: 180_000 }, () => {
-  const output = runSimulation('--scenario', 'mirror', '--seed', Object.values(SEEDS).join())
-  for (const event of ['planned promotions', 'forced promotions', 'rejoins']) expect(output).toContain(event)
-})
+function passes(seed: number, event: string, ...flags: string[]): () => void {
+  let output: string | undefined
+  return () => {
+    output ??= runSimulation('--scenario', 'mirror', '--seed', String(seed), ...flags)
+    expect(output).toContain(event)
+  }
+}
+
+test('planted: imported batches keep their producer ids', SLOW, standby)
+test('planted: a group moves while it has members at the source', SLOW, migration)
+test('planted: a re-created source topic does not fail its copy', SLOW, migration)
+test('planted: a promotion commits the open transactions', SLOW, standby)
+test('planted: a standby serves records beyond its cut', SLOW, standby)
+test('planted: a rewind does not save the records', SLOW, standby)
+test('planted: a forced failover keeps the records beyond the cut', SLOW, failover)

@@ -22,7 +22,8 @@ export function watchTopics(model: Model, cluster: SimCluster): void {
       holds(mirror === undefined || name.startsWith('app.'), 'NOT_SELECTED', () => `${name} is mirrored`)
       if (mirror?.state !== 'failed') continue
       const { reason = '', message } = mirror.failure ?? {}
-      const causes = [...(model.topics.find(topic => topic.name === name)?.causes ?? [])]
+      // The pattern also selects a topic that a rejoin has saved under a new name.
+      const causes = [...(model.topics.find(topic => topic.name === name.split('-saved-')[0])?.causes ?? [])]
       holds(
         causes.some(cause => REASONS[cause].includes(reason)),
         'NO_CAUSE',
@@ -48,7 +49,7 @@ export async function settle(model: Model): Promise<void> {
   const [primary, secondary] = [model.primary.session(), model.secondary.session()]
   await model.eventually('NOT_HEALED', () => model.secondary.healthProblem({ isBusy: true }))
   await model.eventually('MIRROR_DIFFERS', async () => {
-    for (const topic of model.topics) await recopyIfFailed(model, topic)
+    for (const topic of Array.from(model.secondary.image.topics())) await recopyIfFailed(model, topic.name)
     for (const topic of model.topics) {
       const problem = await copyProblem(model, topic, primary, secondary)
       if (problem !== null) return problem
@@ -88,7 +89,7 @@ async function copyProblem(
   )
 }
 
-async function recopyIfFailed(model: Model, { name }: TopicModel): Promise<void> {
+async function recopyIfFailed(model: Model, name: string): Promise<void> {
   const mirror = model.secondary.image.topicByName(name)?.mirror
   if (mirror?.state !== 'failed') return
   model.count(`failures with ${mirror.failure?.reason}`, name)

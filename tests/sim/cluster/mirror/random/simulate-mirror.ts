@@ -5,8 +5,9 @@ import type { SimCluster } from '../../sim-cluster.ts'
 import { SimMirror } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
 import { promoteForced, promotePlanned, rejoin, switchRoles } from './cut-over.ts'
-import { addTopic, brokerFaults, changes, type Event, losses, linkFaults, runEvents } from './events.ts'
+import { addTopic, brokerFaults, changes, type Event, linkFaults, losses, runEvents } from './events.ts'
 import { Model } from './model.ts'
+import { TOPIC_PATTERN } from './operator.ts'
 import { drawPlan, type FeatureChoice } from './plan.ts'
 import { settle, watchTopics } from './settle.ts'
 
@@ -69,7 +70,7 @@ async function setUp(model: Model): Promise<void> {
   const clients = new Clients(model)
   await model.pause(3_000)
   await sim.createMirror({
-    topics: 'app\\..*',
+    topics: TOPIC_PATTERN,
     isStandby: model.has('standby'),
     replicationFactor: random.pick([-1, -1, random.between(1, sim.target.ids.length)]),
     bytesPerSecond: model.has('throttle') ? THROTTLED_BYTES_PER_SECOND : -1
@@ -81,7 +82,10 @@ async function setUp(model: Model): Promise<void> {
 /** Runs clients under random events, and returns them still running. */
 async function load(model: Model, mayDiverge: boolean): Promise<Clients> {
   const clients = new Clients(model)
-  const faultsOf = (cluster: SimCluster): Event[] => [...brokerFaults(model, cluster), ...(mayDiverge ? losses(model, cluster) : [])]
+  const faultsOf = (cluster: SimCluster): Event[] => [
+    ...brokerFaults(model, cluster),
+    ...(mayDiverge ? losses(model, cluster) : [])
+  ]
   const others = model.isMirroring ? [faultsOf(model.secondary), linkFaults(model), changes(model)] : []
   await runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, [faultsOf(model.primary), ...others])
   return clients
