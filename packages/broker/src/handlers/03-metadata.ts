@@ -198,10 +198,11 @@ function describe(
     topicId: topic.id,
     isInternal: INTERNAL_TOPICS.has(topic.name),
     partitions: topic.partitions.map(partition => {
-      const isLeaderless = partition.leader < 0 || partitions.isOffline(topic.name, partition.index)
+      const isLocalOffline = partitions.isOffline(topic.name, partition.index)
+      const isLeaderless = partition.leader < 0 || (isLocalOffline && partition.leader === nodeId)
       const isLocalCorrupt = partitions.find(topic.name, partition.index)?.isCorrupt === true
       const isReplicaOffline = (id: number): boolean =>
-        brokers.get(id)?.isFenced !== false || (id === nodeId && isLocalCorrupt)
+        brokers.get(id)?.isFenced !== false || (id === nodeId && (isLocalOffline || isLocalCorrupt))
       const offlineIds = partition.replicas.filter(isReplicaOffline)
       return {
         errorCode: isLeaderless ? Errors.LEADER_NOT_AVAILABLE.code : Errors.NONE.code,

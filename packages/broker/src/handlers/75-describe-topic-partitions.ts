@@ -14,7 +14,7 @@ type TopicResponse = Response['topics'][number]
 type PartitionResponse = TopicResponse['partitions'][number]
 type Cursor = NonNullable<DescribeTopicPartitionsRequest['cursor']>
 
-type DescribeTopicPartitionsServices = Services<'image' | 'partitions'>
+type DescribeTopicPartitionsServices = Services<'image' | 'partitions' | 'nodeId'>
 
 type DescribeContext = DescribeTopicPartitionsServices & Pick<RequestContext, 'access'>
 
@@ -84,7 +84,7 @@ function namesFrom(
 }
 
 function describe(
-  { image, partitions: replicas, access }: DescribeContext,
+  { image, partitions: replicas, access, nodeId }: DescribeContext,
   { name, id }: TopicImage,
   partitions: readonly PartitionImage[]
 ): TopicResponse {
@@ -94,7 +94,7 @@ function describe(
     topicId: id,
     isInternal: INTERNAL_TOPICS.has(name),
     partitions: partitions.map(partition =>
-      describePartition(image, partition, replicas.isOffline(name, partition.index))
+      describePartition(image, partition, replicas.isOffline(name, partition.index) ? nodeId : null)
     ),
     topicAuthorizedOperations: authorizedOperationsOf(access, 'TOPIC', name)
   }
@@ -103,10 +103,10 @@ function describe(
 function describePartition(
   { brokers }: Pick<MetadataImage, 'brokers'>,
   partition: PartitionImage,
-  isOffline: boolean
+  offlineId: number | null
 ): PartitionResponse {
-  const isLeaderless = partition.leader < 0 || isOffline
-  const offlineIds = partition.replicas.filter(id => brokers.get(id)?.isFenced !== false)
+  const isLeaderless = partition.leader < 0 || partition.leader === offlineId
+  const offlineIds = partition.replicas.filter(id => id === offlineId || brokers.get(id)?.isFenced !== false)
   return {
     errorCode: (isLeaderless ? Errors.LEADER_NOT_AVAILABLE : Errors.NONE).code,
     partitionIndex: partition.index,

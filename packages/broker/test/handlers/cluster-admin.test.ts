@@ -272,6 +272,7 @@ describe('DescribeTopicPartitions', () => {
   const request = ({ topics = [], limit = 2000, cursor = null }: Page = {}) => {
     const handler = describeTopicPartitionsHandler({
       image: admin.image,
+      nodeId: 1,
       partitions: { isOffline: (topic: string, index: number) => topic === 't' && index === 1 } as never
     })
     const body = { topics: topics.map(name => ({ name })), responsePartitionLimit: limit, cursor }
