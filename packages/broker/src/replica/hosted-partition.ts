@@ -231,3 +231,17 @@ export function leaderIn(
   if (epoch < 0 || epoch === leadership.epoch) return leadership
   return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
 }
+
+/**
+ * The partitions of a rewound topic whose leader is this broker's offline replica, although the ISR has other members.
+ * A replica that lacks the space to save its void records is offline long before its disk is reported as full.
+ */
+export function offlineRewoundLeaders(
+  entry: TopicEntry | undefined,
+  nodeId: number
+): { topicId: string; image: PartitionImage }[] {
+  if (entry?.image.rewinds === undefined) return []
+  return entry.image.partitions
+    .filter(({ index, leader, isr }) => entry.partitions[index] === null && leader === nodeId && isr.length > 1)
+    .map(image => ({ topicId: entry.id, image }))
+}

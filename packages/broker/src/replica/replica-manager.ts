@@ -17,6 +17,7 @@ import {
   endFollowerReader,
   type HostedPartition,
   leaderIn,
+  offlineRewoundLeaders,
   type ReplicationHost,
   type RoleHost,
   type TopicEntry,
@@ -181,6 +182,10 @@ export class ReplicaManager {
     for (const { name, partitions } of this.#topicsByName.values()) {
       for (const [index, partition] of partitions.entries()) if (partition === null) yield { topic: name, index }
     }
+  }
+
+  offlineRewoundLeaders(): Pick<CorruptPartition, 'topicId' | 'image'>[] {
+    return [...this.#topicsToRetry].flatMap(id => offlineRewoundLeaders(this.#topicsById.get(id), this.#options.nodeId))
   }
 
   /** Replicated partitions whose local log is corrupt. */

@@ -1,5 +1,7 @@
 // Every replica applies a rewind before it leads, follows or takes part in an election.
+import { describeTopicPartitionsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
+import { undelete } from '../../../safety/deleted-topics.ts'
 import type { PartitionRef } from '../../../safety/session.ts'
 import { createPartition, replicaOn, startServing, valuesOf } from '../partition-script.ts'
 import { changeMetadata, rewindRecords } from '../parts.ts'
@@ -54,14 +56,17 @@ test('a partition that is rewound without a leader elects a rewound log', () =>
     expect(cluster.partition(orders)?.uncleanEpoch).toBeUndefined()
   }))
 
-test('a replica that cannot save its void records stays offline, and keeps them', () =>
+test('a replica that cannot save its void records keeps them, and gives up the leadership', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
     const orders = await createOrders(cluster, [1, 2, 3])
     const freeSpace = cluster.machine(1).disk.failAlways('write', { code: 'ENOSPC', path: '-stray' })
     await rewind(cluster, orders, 2)
     expect(replicaOn(cluster, orders, 1)).toBeUndefined()
-    freeSpace()
     expect(await cluster.produce(orders, ['e'])).toBe(2)
+    const request = { topics: [{ name: 'orders' }], responsePartitionLimit: 1, cursor: null }
+    const { topics } = await cluster.send(describeTopicPartitionsApi, request, 1)
+    expect(topics[0]?.partitions).toMatchObject([{ leaderId: 2, offlineReplicas: [1] }])
+    freeSpace()
     await cluster.healed()
     expect(await valuesOf(cluster, orders, 1)).toEqual(['a', 'b', 'e'])
     expect(savedOn(cluster, 1)).toEqual([2, 3])
@@ -82,4 +87,23 @@ test('a log that was emptied before the rewind restarts at its offset, and one t
     cluster.start(1, 2, 3)
     await cluster.healed()
     expect(await cluster.produce(orders, ['h'])).toBe(5)
+  }))
+
+test('a replica that misses a rewind applies it after an undeletion, and its saved records outlive a reassignment', () =>
+  withSimCluster({ brokers: 4, settings: { 'delete.topic.retention.ms': '3600000' } }, async cluster => {
+    const orders = await createOrders(cluster, [1, 2, 3])
+    await cluster.stop('graceful', 3)
+    await rewind(cluster, orders, 2)
+    await cluster.admin.deleteTopic(orders.topic)
+    await startServing(cluster, 3)
+    expect(await undelete(cluster.session(), orders.topic)).toBe('NONE')
+    await cluster.healed()
+    expect(await cluster.produce(orders, ['e'])).toBe(2)
+    await cluster.admin.reassign(orders, [4])
+    await cluster.until(() => (cluster.partition(orders)?.replicas.length === 1 ? null : 'the reassignment is running'))
+    await cluster.stop('power', ...cluster.ids)
+    cluster.start(...cluster.ids)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders)).toEqual(['a', 'b', 'e'])
+    expect(cluster.ids.map(id => savedOn(cluster, id).join())).toEqual(['2,3', '2,3', '2,3', ''])
   }))

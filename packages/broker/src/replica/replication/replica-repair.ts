@@ -10,7 +10,7 @@ const RETRY_MS = 1_000
 export interface ReplicaRepairOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly nodeId: number
-  readonly partitions: Pick<ReplicaManager, 'corruptPartitions' | 'resetCorruptReplicas'>
+  readonly partitions: Pick<ReplicaManager, 'corruptPartitions' | 'resetCorruptReplicas' | 'offlineRewoundLeaders'>
   /** Proposes an ISR without `nodeId`, which also ends its leadership. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
   /** Whether elections compare logs. If not, a leader that steps down would be elected again. Default: true. */
@@ -45,6 +45,7 @@ export class ReplicaRepair {
       follow(replica, image.leader, image.leaderEpoch)
     }
     partitions.resetCorruptReplicas()
+    for (const leader of partitions.offlineRewoundLeaders()) this.#resign({ ...leader, replica: null, step: 'yield' })
   }
 
   #report(replica: Replica): void {

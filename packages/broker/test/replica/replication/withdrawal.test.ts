@@ -137,6 +137,7 @@ test.each([
   const { promise, resolve } = Promise.withResolvers<IsrResponse>()
   const partitions = {
     corruptPartitions: () => [{ topicId: 't', image, replica, step: 'resign' as const }].values(),
+    offlineRewoundLeaders: () => [],
     resetCorruptReplicas() {}
   }
   const options = { clock: new ManualClock(), nodeId: 2, partitions, alterIsr: () => promise }
