@@ -35,6 +35,8 @@ interface TopicEpochs {
 export interface CutRequests<Partition, End, Metadata> {
   /** The name of the operation in error messages. */
   readonly label: string
+  /** More brokers to hold. On a standby, a hold also delays the storing of the standby's next cut. */
+  readonly standbyBrokerIds?: readonly number[]
   /** Makes each broker delay new transaction commits, and checks the responses with `requireLoaded`. */
   hold(coordinatorsByBroker: ReadonlyMap<number, readonly Partition[]>): Promise<void>
   /** Lets the brokers commit transactions again. Rejects if a broker's hold has already expired. */
@@ -67,7 +69,8 @@ export async function takeCut<Partition extends PartitionLeader, End, Metadata>(
   initialPartitions: readonly Partition[]
 ): Promise<{ readonly metadata: Metadata; readonly ends: readonly End[] }> {
   const coordinators = initialPartitions.filter(({ topic }) => topic.name === TRANSACTIONS_TOPIC)
-  const byBroker = groupByLeader(coordinators)
+  const byBroker = new Map(groupByLeader(coordinators))
+  for (const id of requests.standbyBrokerIds ?? []) if (!byBroker.has(id)) byBroker.set(id, [])
   const brokerIds = [...byBroker.keys()]
   const readPromise = requests.hold(byBroker).then(() => readInOrder(requests, initialPartitions))
   const { partitions, ...cut } = await (requests.withDeadline?.(readPromise) ?? readPromise).catch(

@@ -2,11 +2,19 @@
 import type { ExportMetadataResponse } from '@streambus/protocol'
 import type { CoordinatorShard, PartitionLeader } from '../cut/protocol.ts'
 
-export type ClusterMetadata = Pick<ExportMetadataResponse, 'clusterId' | 'brokerIds' | 'topics' | 'records'>
+export type ClusterMetadata = Pick<
+  ExportMetadataResponse,
+  'clusterId' | 'brokerIds' | 'standbyBrokerIds' | 'topics' | 'records'
+>
 export type TopicInfo = ClusterMetadata['topics'][number]
 
 /** A partition and its leader. Requests for it fail once the leader epoch has changed. */
 export type SourcePartition = PartitionLeader<TopicInfo>
+
+/** The partition's end offset in the stored cut of a standby, or −1 if no cut limits it. */
+export function cutOffsetOf({ topic, index }: SourcePartition): number {
+  return topic.partitions[index]?.cutOffset ?? -1
+}
 
 export interface Bounds {
   readonly logStartOffset: number

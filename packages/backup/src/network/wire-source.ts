@@ -14,7 +14,15 @@ import {
 } from '@streambus/protocol'
 import { type ClusterClient, isRetriable, WireError } from '@streambus/wire-client'
 import { type CoordinatorShard, nameOf, RetriableCutError } from '../cut/protocol.ts'
-import type { BackupSource, Bounds, ClusterMetadata, FetchPosition, FetchResult, SourcePartition } from './source.ts'
+import {
+  type BackupSource,
+  type Bounds,
+  type ClusterMetadata,
+  cutOffsetOf,
+  type FetchPosition,
+  type FetchResult,
+  type SourcePartition
+} from './source.ts'
 
 const OFFSET_QUERIES = {
   start: { timestamp: -2, isolationLevel: 0 },
@@ -75,7 +83,8 @@ export class WireSource implements BackupSource {
       return partitions.map((partition, i) => {
         const highWatermark = endOffsets[i] as number
         // A new leader's high watermark may be lower than its predecessor's, until its followers have fetched.
-        if (highWatermark < (epochStarts[i] as number))
+        // A standby reports its cut instead, which the backup compares with the metadata.
+        if (highWatermark < (epochStarts[i] as number) && cutOffsetOf(partition) < 0)
           throw new RetriableCutError(`${nameOf(partition)} has a new leader and too few in-sync replicas`)
         return { logStartOffset: startOffsets[i] as number, highWatermark }
       })

@@ -93,9 +93,9 @@ export class ModelCluster implements BackupSource {
         isCompacted: !PLAIN.includes(name),
         deleteRetentionMs: this.#deleteRetentionMs,
         segmentBytes: 2_000,
-        partitions: partitions.map(({ leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
+        partitions: partitions.map(({ leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch, cutOffset: -1 }))
       }))
-      return { clusterId: 'model', brokerIds: BROKERS, topics, records: Buffer.from('records') }
+      return { clusterId: 'model', brokerIds: BROKERS, standbyBrokerIds: [], topics, records: Buffer.from('records') }
     })
   }
 

@@ -8,6 +8,7 @@ import { isExcludedFromBackup, topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { staticDefaultsRecord } from '../metadata/saved-settings.ts'
+import { partitionCut, standbyBrokerIds } from '../replica/partition-cut.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -32,10 +33,13 @@ export function exportMetadataHandler(
       )
     }
     const values = settings()
-    const topics = Array.from(image.topics(), ({ name, id: topicId, configs, partitions }) => {
+    const topics = Array.from(image.topics(), topic => {
+      const { name, id: topicId, configs, partitions } = topic
       const { isCompacted, log } = topicSettings(configs, values)
       const { deleteRetentionMs, segmentBytes } = log
-      const leaders = partitions.map(({ leader: leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch }))
+      const leaders = partitions.map(({ index, leader: leaderId, leaderEpoch }) => {
+        return { leaderId, leaderEpoch, cutOffset: partitionCut(topic, index)?.endOffset ?? -1 }
+      })
       const isExcluded = isExcludedFromBackup(configs)
       return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders, isExcluded }
     })
@@ -44,6 +48,7 @@ export function exportMetadataHandler(
       errorMessage: null,
       clusterId: image.clusterId,
       brokerIds: [...image.brokers.keys()].toSorted((a, b) => a - b),
+      standbyBrokerIds: standbyBrokerIds(image),
       topics,
       records: includeRecords
         ? new RecordCodec().encodeAll([...image.records().filter(isExported), defaultsRecord])

@@ -1,4 +1,5 @@
 // The offsets at which a standby's stored cut limits one partition. A forced failover removes the records beyond it.
+import type { MetadataImage } from '../metadata/image.ts'
 import type { MirrorFields } from '../metadata/mirror-table.ts'
 
 export interface PartitionCut {
@@ -17,4 +18,10 @@ export function partitionCut({ mirror, cut }: MirrorFields, index: number): Part
     stableOffset: cut.stableOffsets[index] ?? 0,
     endOffset: cut.endOffsets[index] ?? 0
   }
+}
+
+/** The brokers that may store a standby's next cut, by becoming the active controller. Empty without a standby. */
+export function standbyBrokerIds({ mirrors, brokers }: MetadataImage): number[] {
+  if (!mirrors.links.values().some(({ isStandby, isPromoted }) => isStandby && !isPromoted)) return []
+  return [...brokers.values()].filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
 }

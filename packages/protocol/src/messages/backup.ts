@@ -39,10 +39,13 @@ const exportMetadataResponse = responseTo(exportMetadataRequest, [
     boolean('isCompacted'),
     int64('deleteRetentionMs'),
     int32('segmentBytes'),
-    array('partitions', [int32('leaderId'), int32('leaderEpoch')]),
+    // On a standby, `cutOffset` is the partition's end offset in the stored cut.
+    array('partitions', [int32('leaderId'), int32('leaderEpoch'), int64('cutOffset', { tag: 0, fallback: -1 })]),
     boolean('isExcluded', { tag: 0, fallback: false })
   ]),
-  bytes('records')
+  bytes('records'),
+  // The brokers that may store a standby's next cut. A backup sends them HoldCommits.
+  array('standbyBrokerIds', 'int32', { tag: 0 })
 ])
 export type ExportMetadataResponse = Message<typeof exportMetadataResponse>
 

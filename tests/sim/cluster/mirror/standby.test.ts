@@ -1,5 +1,5 @@
 // A standby shows and keeps only what its stored cut contains, and a forced failover returns to that cut.
-import { coordinatorOf } from '@streambus/client'
+import { commitOffsets, coordinatorOf } from '@streambus/client'
 import {
   endTxnApi,
   holdCommitsApi,
@@ -9,11 +9,13 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { MemoryDisk } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { initProducerId, produce, TransactionalProducer } from '../../../safety/producers.ts'
 import { errorName, type PartitionRef, retrying } from '../../../safety/session.ts'
 import { createPartition, logged, replicaOn, valuesOf } from '../partition-script.ts'
+import { saveCluster, WireSource } from '../parts.ts'
 import { nextCut } from '../remote/backup-script.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'
@@ -317,4 +319,114 @@ test('on a slow network, cuts continue while a source broker hangs, and hold com
     await source.sleep(10_000)
     await source.produce(input, ['a'])
     await untilCut(sim, 'input', 3)
+  }))
+
+/** Runs `backup --cluster`, and resolves with the end offset of each topic's first partition. */
+async function backUp(
+  cluster: SimCluster,
+  source = new WireSource(cluster.session().client)
+): Promise<Record<string, number | undefined>> {
+  const clock = cluster.newProcess()
+  const disk = new MemoryDisk()
+  disk.makeDirectory('/backup')
+  const options = { disk, clock, directory: '/backup', retryTimeoutMs: 10_000, onBytes() {}, onRetry() {} }
+  const { topics } = await saveCluster({ ...options, source })
+  return Object.fromEntries(topics.map(({ name, partitions }) => [name, partitions[0]?.endOffset]))
+}
+
+test('a cluster backup waits for a leader that lacks the stored cut, and accepts a new leader beyond that cut', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const orders = await createPartition(source, 'orders', [1, 2, 3])
+    await sim.createMirror({ isStandby: true })
+    await source.produce(orders, ['a'])
+    await untilCut(sim, 'orders', 1)
+    await target.sleep(100)
+    const leader = target.partition(copyOf(sim, 'orders'))?.leader ?? 1
+    const replica = replicaOn(target, orders, leader)!
+    const lag = vi.spyOn(replica, 'updateCut').mockReturnValue()
+    await source.produce(orders, ['b'])
+    await untilCut(sim, 'orders', 2)
+    await expect.soft(backUp(target)).rejects.toThrow('stored cut')
+    lag.mockRestore()
+    await stopCuts(sim)
+    await source.produce(orders, ['c'])
+    await sim.caughtUp('orders')
+    await target.stop('graceful', leader)
+    target.start(leader)
+    await target.healed({ mayHang: true })
+    expect(await backUp(target)).toMatchObject({ orders: 2 })
+  }))
+
+test('a backup of a busy standby has the records and the group offsets of one cut', () => {
+  const backup = { 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '1000' }
+  const options = {
+    source: { settings, delayMsMax: 20 },
+    target: { settings: { ...settings, ...backup }, delayMsMax: 20 }
+  }
+  return withSimMirror(options, async sim => {
+    const { source, target } = sim
+    await source.produce(await createPartition(source, 'input', [1]), Array(1_000).fill('x'))
+    const output = await createPartition(source, 'output', [2])
+    await sim.createMirror({ isStandby: true })
+    let isOver = false
+    const application = runApplication(source, [output], () => isOver)
+    await target.until(() => (target.image.topicByName('input')?.cut?.groups.length ? null : 'no cut has the group'))
+    for (let count = 0; count < 6; count++) {
+      const cut = await nextCut(target)
+      const offsets = await cut.groupOffsets(copyOf(sim, 'input').topic, 'app')
+      expect(offsets).toEqual([cut.values(copyOf(sim, 'output')).length])
+    }
+    // Without the hold, each attempt of this slow backup would see a new cut after it has read the metadata.
+    const slow = new WireSource(target.session().client)
+    const metadata = slow.metadata.bind(slow)
+    vi.spyOn(slow, 'metadata').mockImplementation(withRecords =>
+      metadata(withRecords).finally(() => target.sleep(withRecords ? 4_000 : 0))
+    )
+    expect((await backUp(target, slow))['output']).toBeGreaterThan(0)
+    isOver = true
+    await application
+  })
+})
+
+test('the first copy of an added topic does not stall the cuts, and a failover warns of each incomplete topic', () =>
+  withSimMirror({ source: { brokers: 1 }, target: { brokers: 1 } }, async sim => {
+    const { source, target } = sim
+    const orders = await createPartition(source, 'orders', [1])
+    const large = await createPartition(source, 'large', [1], { 'segment.bytes': '1048576' })
+    const deleted = await createPartition(source, 'deleted', [1])
+    for (let count = 0; count < 200; count++) await source.produce(large, ['x'.repeat(20_000)])
+    const definition = { isStandby: true, bytesPerSecond: 20_000 }
+    await sim.createMirror({ ...definition, topics: 'orders|deleted' })
+    await untilCut(sim, 'orders', 0)
+    await source.admin.deleteTopic(deleted.topic)
+    await createPartition(source, 'deleted', [1])
+    await sim.createMirror({ ...definition, isNew: false })
+    await logged(target, 'cuts continue without topic large')
+    await source.produce(orders, ['a'])
+    await untilCut(sim, 'orders', 1)
+    const dryRun = { name: 'main', topics: ['large', 'deleted'], isForced: true, validateOnly: true }
+    const warnings = (await target.send(promoteMirrorApi, dryRun)).blockers.filter(({ kind }) => kind.includes('cut'))
+    expect(Object.fromEntries(warnings.map(({ subject, message }) => [subject, message]))).toEqual({
+      orders: expect.stringContaining('not promoted with the others'),
+      large: expect.stringContaining('leaves it empty'),
+      deleted: expect.stringContaining('has failed')
+    })
+    await sim.createMirror({ isStandby: true, isNew: false })
+    await untilCut(sim, 'large', 200)
+  }))
+
+test('large cuts are stored less often', () =>
+  withSimMirror({ source: { brokers: 1, settings }, target: { brokers: 1, settings } }, async sim => {
+    const { source, target } = sim
+    const orders = await createPartition(source, 'orders', [1])
+    const { client } = source.session()
+    const offsets = [{ topic: 'orders', partition: 0, offset: 0, metadata: 'x'.repeat(4_000) }]
+    for (let count = 0; count < 250; count++) await commitOffsets(client, `group-${count}`, offsets)
+    await sim.createMirror({ isStandby: true })
+    await untilCut(sim, 'orders', 0)
+    const startMs = target.nowMs
+    await source.produce(orders, ['a'])
+    await untilCut(sim, 'orders', 1)
+    expect(target.nowMs - startMs).toBeGreaterThan(3_000)
   }))

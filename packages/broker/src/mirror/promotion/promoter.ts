@@ -12,7 +12,6 @@ import {
   beginChecked,
   beginForced,
   check,
-  failoverWarnings,
   type PromotionContext,
   type Selection,
   selectedTopics
@@ -81,7 +80,7 @@ export class Promoter implements MirrorPart {
     if (request.validateOnly) {
       // A failover must not wait for a source that is down.
       const blockers = request.isForced
-        ? failoverWarnings(context, request)
+        ? await context.standby.failoverWarnings(request.name, request.topics)
         : (await check(context, request, true)).blockers
       return { ...NO_ERROR, blockers }
     }

@@ -97,14 +97,6 @@ async function progressAt(
   }
 }
 
-/** What a forced promotion would remove from the topics of a standby, beyond the usual records after the cut. */
-export function failoverWarnings(context: MirrorContext, selection: Selection): MirrorProblem[] {
-  const message = 'the topic is in no stored cut yet, so a forced promotion leaves it empty'
-  return selectedTopics(context, selection)
-    .filter(({ cut }) => cut?.endOffsets.length === 0)
-    .map(({ name }) => ({ kind: 'no-cut', subject: name, message }))
-}
-
 /** Stops copying the topics that have passed `check`. */
 export function beginChecked(context: PromotionContext, selection: Selection, checked: CheckResult): Promise<ApiError> {
   const promotion = { atMs: context.clock.wallMs(), isForced: false, endsMirror: selection.topics === null }

@@ -1,8 +1,10 @@
 // Takes the cuts of one standby on the active controller, and stores the newest cut that is copied completely.
 import { WireSource } from '@streambus/backup/source'
 import { mark } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { ClusterClient } from '@streambus/wire-client'
 import { apiError } from '../../controller/command-queue.ts'
+import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext, topicsOf } from '../context.ts'
@@ -10,13 +12,17 @@ import type { Copier } from '../copy/copier.ts'
 import type { Groups } from '../groups/groups.ts'
 import { errorText } from '../link/finding.ts'
 import type { Links } from '../link/links.ts'
+import { indexProgress } from '../promotion/checks.ts'
 import { cutRecords, findBlocker } from './cut-rules.ts'
-import { Prerequisites } from './prerequisites.ts'
+import { backfillingTopics, Prerequisites } from './prerequisites.ts'
 import { readSourceCut, type SourceCut } from './source-cut.ts'
 
 const CUT_INTERVAL_MS = 1_000
 /** The pause after a cut is at least this multiple of its hold, so holds take at most 10 % of the time. */
 const PAUSE_PER_HOLD = 9
+/** Large cuts are taken less often, because every broker fsyncs and applies their metadata records. */
+const METADATA_BYTES_PER_MS = 250
+const THROTTLE_MS_MAX = 10_000
 const PENDING_CUTS_MAX = 8
 /** The time without a stored cut after which the reason is reported. */
 const STALL_MS = 60_000
@@ -31,6 +37,7 @@ export class CutPipeline {
   #pending: readonly SourceCut[] = []
   /** Infinity during an attempt. */
   #nextCutMs = 0
+  #throttledUntilMs = 0
   #isStoring = false
   #isStopped = false
   #storedCutMs: number | null = null
@@ -58,7 +65,7 @@ export class CutPipeline {
   tick(link: MirrorLink): void {
     const nowMs = this.#context.clock.monotonicMs()
     if (link.isPaused) this.#lastProgressMs = nowMs
-    else if (nowMs >= this.#nextCutMs) void this.#take(link)
+    else if (nowMs >= Math.max(this.#nextCutMs, this.#throttledUntilMs)) void this.#take(link)
     else void this.#store(link)
   }
 
@@ -67,22 +74,24 @@ export class CutPipeline {
   }
 
   async #take(link: MirrorLink): Promise<void> {
-    const { clock, image, groups, prng } = this.#context
+    const { clock, image, copier, groups, prng } = this.#context
     this.#nextCutMs = Infinity
     let heldMs = 0
     let intervalMs = CUT_INTERVAL_MS * (1 + this.#pending.length)
     try {
       const topics = topicsOf(image, link.name)
+      const mirroring = topics.filter(({ mirror }) => mirror.state === 'mirroring')
+      const backfilling = await backfillingTopics(mirroring, () => copier.progress(link.name))
       const cut = await readSourceCut({
         clock,
         source: this.#sourceOf(link),
-        topics: topics.filter(({ mirror }) => mirror.state === 'mirroring'),
+        topics: mirroring.filter(({ name }) => !backfilling.has(name)),
         withSchemas: link.schemaRegistry !== 'none',
         readGroups: () => groups.readSource(link),
         onHeld: ms => void (heldMs = ms)
       })
       if (this.#isStopped) return
-      await this.#prerequisites.require(link, topics, cut)
+      await this.#prerequisites.require(link, topics, cut, backfilling)
       // The oldest cuts stay, or a copy that always lags would never complete one.
       this.#pending = [...this.#pending.slice(0, PENDING_CUTS_MAX - 1), cut]
       void this.#store(link)
@@ -103,23 +112,11 @@ export class CutPipeline {
 
   async #store(link: MirrorLink): Promise<void> {
     if (this.#isStoring || this.#isStopped || this.#pending.length === 0) return
-    const { image, clock, isActiveController } = this.#context
     this.#isStoring = true
     try {
       const cut = await this.#newestCopiedCut(link)
-      if (cut === undefined) return
-      // A former controller must not overwrite its successor's cut.
-      const { errorCode, errorMessage } = await changeMetadata(this.#context, () =>
-        !this.#isStopped && isActiveController()
-          ? cutRecords(image, cut.topics)
-          : apiError('NOT_CONTROLLER', 'the active controller has changed')
-      )
-      // After a timeout the cut may be stored all the same, so no older cut may follow it.
-      this.#pending = this.#pending.filter(({ atMs }) => atMs > cut.atMs)
-      if (errorCode !== 0) throw new Error(`the metadata cannot be changed: ${errorMessage}`)
-      this.#storedCutMs = cut.atMs
-      this.#lastProgressMs = clock.monotonicMs()
-      this.#stallReason = null
+      // A backup's hold treats this like a transaction's commit, so the backup gets one cut with its group offsets.
+      if (cut !== undefined) await this.#context.coordinators.transactions.hold.run('', () => this.#commit(link, cut))
     } catch (error) {
       this.#stallReason = errorText(error)
     } finally {
@@ -127,11 +124,34 @@ export class CutPipeline {
     }
   }
 
+  /** Writes the cut to the metadata, and its group offsets to their coordinators. */
+  async #commit(link: MirrorLink, cut: SourceCut): Promise<void> {
+    const { image, clock, groups, isActiveController } = this.#context
+    let records: MetadataRecord[] = []
+    // A former controller must not overwrite its successor's cut.
+    const { errorCode, errorMessage } = await changeMetadata(this.#context, () =>
+      !this.#isStopped && isActiveController()
+        ? (records = cutRecords(image, cut.topics))
+        : apiError('NOT_CONTROLLER', 'the active controller has changed')
+    )
+    // After a timeout the cut may be stored all the same, so no older cut may follow it.
+    this.#pending = this.#pending.filter(({ atMs }) => atMs > cut.atMs)
+    if (errorCode !== 0) throw new Error(`the metadata cannot be changed: ${errorMessage}`)
+    this.#storedCutMs = cut.atMs
+    this.#lastProgressMs = clock.monotonicMs()
+    this.#stallReason = null
+    this.#throttledUntilMs =
+      cut.atMs + Math.min(JSON.stringify(records).length / METADATA_BYTES_PER_MS, THROTTLE_MS_MAX)
+    // An offline coordinator must not delay the next cut. It imports the offsets by itself when it returns.
+    if (records.some(record => record.type === 'mirror-cut' && record.cut?.groups.length !== 0))
+      await waitAtMost(clock, CUT_INTERVAL_MS, groups.importCut(link))
+  }
+
   async #newestCopiedCut(link: MirrorLink): Promise<SourceCut | undefined> {
     const { image, copier } = this.#context
-    const progress = new Map((await copier.progress(link.name)).map(each => [`${each.topicId}/${each.index}`, each]))
+    const progressOf = indexProgress(await copier.progress(link.name))
     for (const cut of this.#pending.toReversed()) {
-      const blocker = findBlocker(image, cut.topics, (topicId, index) => progress.get(`${topicId}/${index}`))
+      const blocker = findBlocker(image, cut.topics, progressOf)
       if (blocker === null) return cut
       this.#stallReason = blocker.reason
       if (!blocker.isPermanent) continue

@@ -27,14 +27,15 @@ export function findBlocker(
       const storedOffset = topic.cut?.endOffsets[index] ?? 0
       // An earlier cut has verified these records, so the partition may even be offline.
       if (endOffset === storedOffset) continue
-      const epochs = image.mirrors.sourceLogs.get(topic.id)?.get(index)?.epochs ?? []
+      const { epochs = [], missed } = image.mirrors.sourceLogs.get(topic.id)?.get(index) ?? {}
       const isRewritten = epochs.some(
         ({ epoch, offset }) => epoch > (leaderEpochs[index] as number) && offset < endOffset
       )
       if (isRewritten || endOffset < storedOffset)
         return { isPermanent: true, reason: `the source has truncated ${name}` }
       const { highWatermark = 0, consistentOffset = null } = progressOf(topic.id, index) ?? {}
-      if (consistentOffset !== null && consistentOffset > endOffset)
+      const hasSkipped = (missed?.untilOffset ?? 0) > Math.max(storedOffset, cut.startOffsets[index] ?? 0)
+      if (hasSkipped || (consistentOffset !== null && consistentOffset > endOffset))
         return { isPermanent: true, reason: `the source removed records of ${name} before they were copied` }
       if (consistentOffset === null || highWatermark < endOffset)
         blocker ??= { isPermanent: false, reason: `the copy of ${name} has not caught up` }
@@ -53,6 +54,11 @@ export function cutRecords(image: Image, cuts: readonly SourceTopicCut[]): Metad
     const cut = { ...source.cut, stableOffsets }
     return isDeepStrictEqual(cut, topic.cut) ? [] : [{ type: 'mirror-cut', topicId: topic.id, cut }]
   })
+}
+
+/** False until the first cut with this topic is stored. */
+export function isInCut({ cut }: TopicImage): boolean {
+  return cut !== undefined && cut.endOffsets.length > 0
 }
 
 /** A topic that has failed, or whose promotion has begun, keeps its stored cut. */

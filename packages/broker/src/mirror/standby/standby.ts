@@ -3,9 +3,11 @@
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import type { MirroredTopic, MirrorPart } from '../context.ts'
+import { type MirroredTopic, type MirrorPart, topicsOf } from '../context.ts'
+import { indexProgress } from '../promotion/checks.ts'
 import { rewindRecords } from '../reverse/rewind.ts'
 import { CutPipeline, type StandbyContext } from './cut-pipeline.ts'
+import { isInCut } from './cut-rules.ts'
 
 export class Standby implements MirrorPart {
   readonly #context: StandbyContext
@@ -42,6 +44,29 @@ export class Standby implements MirrorPart {
   /** The time since the stored cut was taken. Null unless this broker has stored it, as the active controller. */
   cutAgeMs(link: string): number | null {
     return this.#pipelines.get(link)?.cutAgeMs ?? null
+  }
+
+  /** Why a forced promotion of these topics, or with null of all, would not return to one whole cut. */
+  async failoverWarnings(link: string, names: readonly string[] | null): Promise<MirrorProblem[]> {
+    const topics = topicsOf(this.#context.image, link).filter(({ cut }) => cut !== undefined)
+    if (topics.length === 0) return []
+    const progressOf = indexProgress(await this.#context.copier.progress(link))
+    const isCopying = topics.some(({ mirror }) => mirror.state === 'mirroring')
+    return topics.flatMap(topic => {
+      const { id, name: subject, mirror, cut } = topic
+      const splits = (cause: string): MirrorProblem => {
+        return { kind: 'cut-incomplete', subject, message: `${cause}, so the failover may split its transactions` }
+      }
+      if (names?.includes(subject) === false) return splits('the topic is not promoted with the others')
+      if (!isInCut(topic)) {
+        const message = 'the topic is in no stored cut yet, so a forced promotion leaves it empty'
+        return { kind: 'no-cut', subject, message }
+      }
+      if (mirror.state === 'failed' && isCopying)
+        return splits('the topic has failed, and returns to an older cut than the others')
+      const isShort = cut?.endOffsets.some((offset, index) => (progressOf(id, index)?.logEndOffset ?? offset) < offset)
+      return isShort ? splits('the topic has lost records of the stored cut in this cluster') : []
+    })
   }
 
   /** The records that return topics to their stored cut, for the batch in which a forced promotion begins. */

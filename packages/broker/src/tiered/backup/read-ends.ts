@@ -10,7 +10,7 @@ import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
 import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
-import { partitionCut } from '../../replica/partition-cut.ts'
+import { partitionCut, standbyBrokerIds } from '../../replica/partition-cut.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { PartitionBackup } from './partition-backup.ts'
@@ -97,6 +97,7 @@ function cutRequests(
   }
   return {
     label: 'cut',
+    standbyBrokerIds: standbyBrokerIds(image),
     async hold(coordinators) {
       const commitsPerBroker = await Promise.all(
         Array.from(coordinators, ([id, expected]) => pauseCommits(options, id, expected))

@@ -45,3 +45,13 @@ test('the last stable offset never decreases, and an unchanged cut is not stored
   expect(cutRecords(imageOf(), cutAt(20, 5))).toMatchObject([{ cut: { endOffsets: [20], stableOffsets: [10] } }])
   expect(cutRecords(imageOf(), cutAt(10, 5))).toEqual([])
 })
+
+test('a cut is discarded if the copy has skipped records that the source still had at the cut', () => {
+  const image = imageOf()
+  const source = { epochs: [], safePoints: [], missed: { fromOffset: 15, untilOffset: 20 } }
+  image.mirrors.apply({ type: 'mirror-partition', topicId: 't', index: 0, source })
+  const progressOf = () => ({ highWatermark: 20, consistentOffset: 20 })
+  expect(findBlocker(image, cutAt(20), progressOf)?.isPermanent).toBe(true)
+  const afterDeletion = cutAt(20).map(each => ({ ...each, cut: { ...each.cut, startOffsets: [20] } }))
+  expect(findBlocker(image, afterDeletion, progressOf)).toBeNull()
+})
