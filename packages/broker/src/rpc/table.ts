@@ -8,7 +8,7 @@ import { partitionProgress, sourceLog } from './mirror/copy-shapes.ts'
 import { topicCut } from './mirror/cut-shapes.ts'
 import { importRequest, importResponse, movedGroup } from './mirror/group-shapes.ts'
 import { mirrorLink, topicMirror } from './mirror/link-shapes.ts'
-import { rewind } from './mirror/rewind-shapes.ts'
+import { rewind, truncation } from './mirror/rewind-shapes.ts'
 import { mirrorReport } from './mirror/status-shapes.ts'
 import {
   array,
@@ -516,6 +516,7 @@ export const RPCS = {
   awaitPacking: rpc('awaitPacking', [string], nullable(array(backup.packedRange)), { since: 3 }),
 
   // Served by any broker, for a mirror.
+  lowerGroupOffsets: rpc('lowerGroupOffsets', [array(number), array(truncation)], array(string), { since: 6 }),
   mirrorProgress: rpc('mirrorProgress', [string], array(partitionProgress), { ...IDEMPOTENT, since: 6 }),
   mirrorReport: rpc('mirrorReport', [string], mirrorReport, { ...IDEMPOTENT, since: 6 }),
   importMirrorOffsets: rpc('importMirrorOffsets', [importRequest], importResponse, { since: 6 }),

@@ -24,7 +24,13 @@ const STANDBY_TOPIC = fields(
   boolean('isForced'),
   int64('promotedMs'),
   // Where a promoted topic's copy ended, and the leader epoch of the last copied record in each cluster, or −1.
-  array('partitions', [int64('endOffset'), int32('leaderEpoch'), int32('sourceEpoch')])
+  array('partitions', [int64('endOffset'), int32('leaderEpoch'), int32('sourceEpoch')]),
+  // The group offsets of the cut to which a forced failover has returned.
+  array('groups', [
+    string('groupId'),
+    boolean('isShareGroup'),
+    array('offsets', [int32('index'), int64('offset'), string('metadata')])
+  ])
 )
 
 /** The broker's `Reverser` describes the actions. `definition` is that of the reverse mirror. */

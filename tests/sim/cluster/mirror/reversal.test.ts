@@ -1,11 +1,18 @@
 // `mirror switch` and `mirror rejoin` make a primary the standby of its former standby.
 import { Writable } from 'node:stream'
-import { coordinatorOf } from '@streambus/client'
-import { offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
+import { alterShareOffsets, commitOffsets, coordinatorOf, fetchCommitted, fetchShareOffsets } from '@streambus/client'
+import {
+  alterMirrorApi,
+  offsetCommitApi,
+  offsetFetchApi,
+  promoteMirrorApi,
+  shareGroupHeartbeatApi
+} from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { errorName, type PartitionRef, retrying } from '../../../safety/session.ts'
 import { createPartition, replicaOn, startServing, valuesOf } from '../partition-script.ts'
 import { mirrorRejoin, mirrorSwitch, Sink } from '../parts.ts'
+import { nextCut, restoreLastCut } from '../remote/backup-script.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'
 import { batchOf, beginTransaction, contents, mirrorOrders, produceOnce, promote } from './promotion-script.ts'
@@ -243,6 +250,7 @@ test('a rejoin renames the topics that no truncation can repair, and copies them
     for (const value of 'xy') await write(source, value)
     await write(target, 'b')
     await commit(target, 2)
+    await commitOffsets(source.session().client, 'late', [{ topic: 'orders', partition: 0, offset: 3 }])
     await source.admin.deleteRecords(trimmed, 2)
     await source.until(() => (source.image.remote.logOf(tiered.topic.id, 0)?.endOffset === 2 ? null : 'no upload'))
     await source.healed()
@@ -265,5 +273,86 @@ test('a rejoin renames the topics that no truncation can repair, and copies them
       expect(await contents(source, partitionOf(source, name))).toBe(await contents(target, partitionOf(target, name)))
     }
     await untilCommitted(source, 2)
+    const [late] = await fetchCommitted(source.session().client, ['late'])
+    expect(late?.offsets).toMatchObject([{ topic: expect.stringContaining('orders-saved-'), offset: 3 }])
   })
 })
+
+test('a rejoin of several partitions lowers the offsets of all groups, and the continuous backup follows it', () => {
+  const backup = { 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '2000' }
+  return withSimMirror({ ...SMALL, source: { settings: { ...settings, ...backup } } }, async sim => {
+    const { source, target } = sim
+    const topic = await source.admin.createTopic({
+      name: 'orders',
+      assignment: [
+        [1, 2],
+        [2, 3],
+        [3, 1]
+      ]
+    })
+    const write = async (cluster: SimCluster, ...texts: string[]): Promise<void> => {
+      for (const [index, text] of texts.entries())
+        if (text !== '') await cluster.produce({ ...partitionOf(cluster, 'orders'), index }, text.split(''))
+    }
+    await write(source, 'ab', '', 'ab')
+    await sim.createMirror({ ...STANDBY, groups: 'late|queue' })
+    await untilCut(sim, target)
+    await failOver(sim)
+    await write(source, 'xy', 'xy', '')
+    await write(target, 'cde', 'cde', 'c')
+    const { client } = source.session()
+    const offsets = [4, 2, 1].map((offset, partition) => ({ topic: 'orders', partition, offset }))
+    for (const groupId of ['late', 'unselected']) await commitOffsets(client, groupId, offsets)
+    await alterShareOffsets(client, 'queue', offsets)
+    await nextCut(source)
+    const coordinator = await coordinatorOf(client, 'queue')
+    const member = { groupId: 'queue', memberId: 'worker', subscribedTopicNames: ['orders'] }
+    await coordinator.send(shareGroupHeartbeatApi, { ...member, memberEpoch: 0 })
+    expect(await run(target, mirrorRejoin, { wait: 1_000 })).toMatch(/group queue.*has members/)
+    await coordinator.send(shareGroupHeartbeatApi, { ...member, memberEpoch: -1 })
+    expect(await run(target, mirrorRejoin)).toContain(DONE)
+    await untilCut(sim, source)
+    const groups = await fetchCommitted(client, ['late', 'unselected'])
+    expect(groups.map(group => group.offsets.map(({ offset }) => offset).join())).toEqual(['2,0,1', '2,0,1'])
+    expect((await fetchShareOffsets(client, ['queue'])).map(({ startOffset }) => startOffset)).toEqual([2, 0, 1])
+    await nextCut(source)
+    await restoreLastCut(source)
+    source.start(...source.ids)
+    await source.healed()
+    for (const [index, text] of ['abcde', 'cde', 'abc'].entries())
+      expect((await valuesOf(source, { topic, index })).join('')).toBe(text)
+  })
+})
+
+test('a second failover before the first cut of a rejoin returns to the cut of the first failover', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const { from } = await mirrorOrders(sim, STANDBY)
+    await commit(source, 1)
+    const end = await beginTransaction(source, from, 'undecided')
+    await untilCut(sim, target)
+    await failOver(sim)
+    await end()
+    await commit(source, 2)
+    const rejoined = run(target, mirrorRejoin)
+    let isCut = false
+    source.loop.afterEach(() => {
+      if (isCut || source.image.topicByName('orders')?.mirror?.state !== 'mirroring') return
+      isCut = true
+      sim.cutLink()
+    })
+    expect(await rejoined).toContain(DONE)
+    await source.send(promoteMirrorApi, { name: 'main', topics: null, isForced: true })
+    await source.produce(from, ['c'])
+    expect([await contents(source, from), await committed(source)]).toEqual(['0:a 1:b 4:c', 1])
+  }))
+
+test("a rejoin does not mistake the old primary's own mirror of the same name for the reverse mirror", () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    await mirrorOrders(sim, { ...STANDBY, topics: 'o.*' })
+    await source.send(alterMirrorApi, { name: 'main', bootstrap: target.bootstrap, topics: 'west.*' })
+    await failOver(sim)
+    expect(await run(target, mirrorRejoin)).toContain('also has a mirror named main')
+    expect(target.image.mirrors.links.size).toBe(1)
+  }))

@@ -1,18 +1,15 @@
 // Decides how each topic of the old primary continues as a copy, and builds the records for that.
 import { mark } from '@streambus/base'
 import type { ReverseMirrorResponse } from '@streambus/protocol'
-import { CLEANUP_PAUSE, UNTIL_REMOVED } from '../../config/cleanup-pause.ts'
 import type { ApiError } from '../../controller/command-queue.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import { unwrap } from '../../partition-access/partition-access.ts'
 import { discardedPath } from '../../replica/partition-files.ts'
 import { initialCut } from '../../rpc/mirror/cut-shapes.ts'
 import type { MirrorContext, MirroredTopic } from '../context.ts'
+import { savedTopicName, savedTopicRecords } from '../link/saved-topic.ts'
 import { newEpochRecords, rewindRecords } from './rewind.ts'
 import { epochBefore, type StandbyTopic } from './standby-topics.ts'
-
-/** Leaves space for the suffix within the 249 characters of a topic name. */
-const SAVED_NAME_PREFIX_MAX = 230
 
 export type TopicChange = ReverseMirrorResponse['changes'][number]
 
@@ -58,11 +55,7 @@ export function changeOf({ image }: MirrorContext, topic: TopicImage, comparison
   })
   const isTiered = saved.some(each => (image.remote.logOf(id, each.partition)?.endOffset ?? 0) > each.fromOffset)
   const reason = comparison.mismatch ?? (isTiered ? 'records that were not copied are in tiered storage' : null)
-  if (reason !== null) {
-    const suffix = Buffer.from(id, 'base64url').toString('hex', 0, 4)
-    const savedTopic = `${name.slice(0, SAVED_NAME_PREFIX_MAX)}-saved-${suffix}`
-    return { topic: name, outcome: 'renamed', reason, savedTopic, saved: [] }
-  }
+  if (reason !== null) return { topic: name, outcome: 'renamed', reason, savedTopic: savedTopicName(topic), saved: [] }
   if (saved.length === 0) return null
   return { topic: name, outcome: 'rewound', reason: 'it has records that were not copied', savedTopic: null, saved }
 }
@@ -71,17 +64,23 @@ export function changeOf({ image }: MirrorContext, topic: TopicImage, comparison
 export function continuationRecords(
   context: MirrorContext,
   topic: MirroredTopic,
-  { topicId: sourceTopicId, promotedMs, partitions }: StandbyTopic,
+  { topicId: sourceTopicId, promotedMs, partitions, groups: standbyGroups }: StandbyTopic,
   change: TopicChange | null
 ): MetadataRecord[] | ApiError {
-  if (change?.savedTopic != null) return renameRecords(context, topic, change.savedTopic)
+  if (change?.savedTopic != null) {
+    mark("an old primary's topic is renamed and copied again")
+    return savedTopicRecords(context, topic)
+  }
   const { id: topicId } = topic
   const endOffsets = partitions.map(({ endOffset }) => endOffset)
+  const groups = standbyGroups.map(({ groupId, isShareGroup, offsets }) => {
+    return { groupId, isShareGroup, offsets: offsets.map(each => ({ ...each, topicId })) }
+  })
   const retentionMs = context.settingsOf(topic).log.deleteRetentionMs
   return [
     ...(change === null ? newEpochRecords(topic) : rewindRecords(topic, endOffsets)),
     { type: 'mirror-topic', topicId, mirror: { ...topic.mirror, sourceTopicId, state: 'mirroring' } },
-    { type: 'mirror-cut', topicId, cut: initialCut(endOffsets) },
+    { type: 'mirror-cut', topicId, cut: { ...initialCut(endOffsets), groups } },
     ...partitions.map(({ endOffset, leaderEpoch }, index): MetadataRecord => {
       // With this epoch, the first fetch detects if the new primary has lost the end of the common records.
       const epochs = leaderEpoch < 0 ? [] : [{ epoch: leaderEpoch, offset: endOffset - 1, localEpoch: 0 }]
@@ -89,19 +88,4 @@ export function continuationRecords(
       return { type: 'mirror-partition', topicId, index, source }
     })
   ]
-}
-
-/** Deletes the topic and undeletes it as `name`, with retention and compaction paused. */
-function renameRecords(
-  { controller, clock }: MirrorContext,
-  old: TopicImage,
-  name: string
-): MetadataRecord[] | ApiError {
-  mark("an old primary's topic is renamed and copied again")
-  const nowMs = Math.floor(clock.wallMs())
-  const retention = { deletedMs: nowMs, expiresMs: nowMs }
-  const topic = { ...old, mirror: undefined, configs: new Map(old.configs).set(CLEANUP_PAUSE, UNTIL_REMOVED) }
-  const request = { name, replacedId: null, hasFiles: () => true }
-  const records = controller.planUndeletion({ ...retention, topic, outcomes: new Map() }, request)
-  return 'errorCode' in records ? records : [{ type: 'topic-removed', topicId: old.id, retention }, ...records]
 }

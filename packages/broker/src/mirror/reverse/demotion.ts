@@ -19,6 +19,21 @@ export function isReversing(image: MetadataImage, name: string): boolean {
   return image.mirrors.links.get(name)?.isPaused === true && !topicsOf(image, name).some(isCopy)
 }
 
+/** Whether the reverse mirror is running. A mirror of the same name that copies only other topics does not count. */
+export function isReversed(
+  image: MetadataImage,
+  name: string,
+  standbyClusterId: string,
+  standbyTopics: readonly StandbyTopic[]
+): boolean {
+  const link = image.mirrors.links.get(name)
+  if (link?.sourceClusterId !== standbyClusterId || link.isPromoted || isReversing(image, name)) return false
+  return standbyTopics.every(standby => {
+    const topic = image.topicByName(standby.name)
+    return topic?.id !== standby.sourceTopicId || topic.mirror?.link === name
+  })
+}
+
 /** Creates the paused reverse mirror, and demotes the topics whose names the standby has. */
 export function demotionRecords(
   image: MetadataImage,

@@ -4,6 +4,7 @@ import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queu
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { asOutcome } from '../../partition-access/partition-access.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
 import { changeMetadata, type MirrorContext, type MirrorPart, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
 import { unknownMirror } from '../link/definition.ts'
@@ -11,7 +12,8 @@ import type { Links } from '../link/links.ts'
 import { topicSelector } from '../link/topics.ts'
 import { indexProgress } from '../promotion/checks.ts'
 import { type Comparison, changeOf, compare, continuationRecords, type TopicChange } from './continuation.ts'
-import { demotedTopics, demotionRecords, isReversing, releaseRecord, unsettledReason } from './demotion.ts'
+import { demotedTopics, demotionRecords, isReversed, isReversing, releaseRecord, unsettledReason } from './demotion.ts'
+import { groupOffsetHandlers, lowerGroupOffsets } from './group-offsets.ts'
 import { describeTopics, type StandbyTopic } from './standby-topics.ts'
 
 type ReverserContext = MirrorContext & { readonly copier: Copier; readonly links: Links }
@@ -26,10 +28,12 @@ const PRIMARY_ACTIONS: ReadonlySet<string> = new Set(['check', 'demote', 'switch
  * - To the primary, after the promotion: `switch` starts the reverse mirror. `rejoin` first saves extra records.
  */
 export class Reverser implements MirrorPart {
+  readonly services: Partial<RpcHandlers>
   readonly #context: ReverserContext
 
   constructor(context: ReverserContext) {
     this.#context = context
+    this.services = groupOffsetHandlers(context)
   }
 
   tick(): void {}
@@ -57,13 +61,11 @@ export class Reverser implements MirrorPart {
     const { image, links, copier } = this.#context
     if (definition === null) return apiError('INVALID_REQUEST', 'the definition of the reverse mirror is missing')
     const isPromoted = topics.every(({ state }) => state === 'promoted' || state === '')
-    const current = image.mirrors.links.get(name)
-    const isReversed = current?.sourceClusterId === standbyClusterId && !current.isPromoted && !isReversing(image, name)
-    if (isReversed && isPromoted) return NO_ERROR
+    if (isPromoted && isReversed(image, name, standbyClusterId, topics)) return NO_ERROR
     if (!isPromoted && (action === 'switch' || action === 'rejoin'))
       return apiError('INVALID_REQUEST', 'the standby has not been promoted')
     const fields: Omit<typeof definition, symbol> = definition
-    const dryRun = { ...fields, name, isNew: current === undefined, validateOnly: true }
+    const dryRun = { ...fields, name, isNew: !image.mirrors.links.has(name), validateOnly: true }
     const link = await links.resolve(dryRun)
     if ('errorCode' in link) return { ...link, errorMessage: `the reverse mirror: ${link.errorMessage}` }
     if (link.sourceClusterId !== standbyClusterId)
@@ -92,7 +94,13 @@ export class Reverser implements MirrorPart {
   ): Promise<Outcome> {
     const context = this.#context
     const { name } = link
-    let changes: TopicChange[] = []
+    let changes = this.#changes(link, comparisons)
+    const rewoundNames = new Set(changes.filter(({ outcome }) => outcome === 'rewound').map(({ topic }) => topic))
+    const truncations = [...comparisons]
+      .filter(([, { standby }]) => maySave && rewoundNames.has(standby.name))
+      .map(([topicId, { standby }]) => ({ topicId, endOffsets: standby.partitions.map(each => each.endOffset) }))
+    const groupProblem = await lowerGroupOffsets(context, truncations)
+    if (groupProblem !== null) return waitFor(groupProblem)
     const result = await changeMetadata(context, () => {
       if (!isReversing(context.image, name) || unsettled() !== null)
         return apiError('REQUEST_TIMED_OUT', 'a partition leader or the mirror has changed meanwhile')

@@ -26,8 +26,8 @@ export async function describeTopics(context: MirrorContext, link: MirrorLink): 
         return { endOffset, leaderEpoch, sourceEpoch: sourceEpochAt(epochs, endOffset - 1, localEpoch) }
       })
     )
-    const { isForced = false, atMs = -1 } = promotion ?? {}
-    topics.push({ name, topicId, sourceTopicId, state, isForced, promotedMs: Math.floor(atMs), partitions })
+    const { isForced = false, atMs = -1, groups = [] } = promotion ?? {}
+    topics.push({ name, topicId, sourceTopicId, state, isForced, promotedMs: Math.floor(atMs), partitions, groups })
   }
   return topics
 }

@@ -1,5 +1,6 @@
 // What the metadata records about the promotion of a mirrored topic.
-import { array, boolean, number, struct, type ValueOf } from '../shape.ts'
+import { array, boolean, number, optional, struct, type ValueOf } from '../shape.ts'
+import { groupOffsets } from './group-shapes.ts'
 
 export const promotion = struct({
   atMs: number,
@@ -10,6 +11,8 @@ export const promotion = struct({
    * For each partition, the offset below which its records are the source's. Empty while a forced promotion is in
    * progress.
    */
-  endOffsets: array(number)
+  endOffsets: array(number),
+  /** The group offsets of the cut to which a forced failover has returned. A rejoin gives them to the old primary. */
+  groups: optional(array(groupOffsets))
 })
 export type Promotion = ValueOf<typeof promotion>

@@ -6,6 +6,7 @@ import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
 const RPC_SERVERS = [
   ['mirrorProgress', 'copier'],
   ['importMirrorOffsets', 'groups'],
+  ['lowerGroupOffsets', 'reverser'],
   ['mirrorReport', 'status']
 ] as const
 
