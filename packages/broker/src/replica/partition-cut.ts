@@ -22,6 +22,6 @@ export function partitionCut({ mirror, cut }: MirrorFields, index: number): Part
 
 /** The brokers that may store a standby's next cut, by becoming the active controller. Empty without a standby. */
 export function standbyBrokerIds({ mirrors, brokers }: MetadataImage): number[] {
-  if (!mirrors.links.values().some(({ isStandby, isPromoted }) => isStandby && !isPromoted)) return []
+  if (![...mirrors.links.values()].some(({ isStandby, isPromoted }) => isStandby && !isPromoted)) return []
   return [...brokers.values()].filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
 }

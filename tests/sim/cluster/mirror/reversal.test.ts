@@ -279,8 +279,8 @@ test('a rejoin renames the topics that no truncation can repair, and copies them
 })
 
 test('a rejoin of several partitions lowers the offsets of all groups, and the continuous backup follows it', () => {
-  const backup = { 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '2000' }
-  return withSimMirror({ ...SMALL, source: { settings: { ...settings, ...backup } } }, async sim => {
+  const withBackup = { ...settings, 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '2000' }
+  return withSimMirror({ ...SMALL, source: { settings: withBackup } }, async sim => {
     const { source, target } = sim
     const topic = await source.admin.createTopic({
       name: 'orders',
@@ -317,9 +317,12 @@ test('a rejoin of several partitions lowers the offsets of all groups, and the c
     expect((await fetchShareOffsets(client, ['queue'])).map(({ startOffset }) => startOffset)).toEqual([2, 0, 1])
     await nextCut(source)
     await restoreLastCut(source)
+    withBackup['remote.storage.url'] = `${STORE_URL}-restored`
     source.start(...source.ids)
     await source.healed()
-    for (const [index, text] of ['abcde', 'cde', 'abc'].entries())
+    await source.send(promoteMirrorApi, { name: 'main', topics: null, isForced: true })
+    expect(await source.produce({ topic, index: 0 }, ['f'])).toBe(5)
+    for (const [index, text] of ['abcdef', 'cde', 'abc'].entries())
       expect((await valuesOf(source, { topic, index })).join('')).toBe(text)
   })
 })

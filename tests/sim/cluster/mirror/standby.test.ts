@@ -50,6 +50,12 @@ async function failOver(sim: SimMirror): Promise<void> {
   await sim.target.healed()
 }
 
+async function delayed<T>(cluster: SimCluster, ms: number, response: Promise<T>): Promise<T> {
+  const result = await response
+  await cluster.sleep(ms)
+  return result
+}
+
 function requireSuccess(errorCode = -1): void {
   if (errorCode !== 0) throw new Error(errorName(errorCode))
 }
@@ -120,7 +126,7 @@ test('every cut, and a forced failover, has whole transactions and their group o
       // Without the hold, the application would commit between the reads of the group offsets and the end offsets.
       const { groups } = await target.machine(target.controllerId ?? 1).running!.mirrors.load()
       const readSource = groups.readSource.bind(groups)
-      vi.spyOn(groups, 'readSource').mockImplementation(link => readSource(link).finally(() => source.sleep(250)))
+      vi.spyOn(groups, 'readSource').mockImplementation(link => delayed(source, 250, readSource(link)))
       for (let count = 0; count < 3; count++) {
         await untilNextCut()
         // A committed transaction takes two offsets: its record and its marker.
@@ -381,7 +387,7 @@ test('a backup of a busy standby has the records and the group offsets of one cu
     const slow = new WireSource(target.session().client)
     const metadata = slow.metadata.bind(slow)
     vi.spyOn(slow, 'metadata').mockImplementation(withRecords =>
-      metadata(withRecords).finally(() => target.sleep(withRecords ? 4_000 : 0))
+      delayed(target, withRecords ? 4_000 : 0, metadata(withRecords))
     )
     expect((await backUp(target, slow))['output']).toBeGreaterThan(0)
     isOver = true
