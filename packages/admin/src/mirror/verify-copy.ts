@@ -1,11 +1,13 @@
 // Verifies a mirrored topic: chooses the offsets that both clusters must have, and reports what is outside them.
+
 import { check } from '@streambus/client'
 import type { MetadataResponse } from '@streambus/protocol'
-import { type ClusterClient, sleep } from '@streambus/wire-client'
+import { type ClusterClient, sleep, WireError } from '@streambus/wire-client'
 import { counted } from '../format.ts'
 import { ConfigResourceType, describeConfigs } from '../requests/configs.ts'
-import type { MirrorInventory } from '../requests/mirror-inventory.ts'
+import { type MirrorInventory, readMirrorInventory } from '../requests/mirror-inventory.ts'
 import type { MirrorProblem } from '../requests/mirror-status.ts'
+import { viaAnyBroker } from '../requests/sender.ts'
 import { commonStart, compareCopy, type Mismatch } from './compare-copy.ts'
 import { LiveLog } from './live-log.ts'
 
@@ -70,11 +72,22 @@ export async function verifyCopies(verification: Verification, topics: readonly 
     partitions.push(...((await partitionsOf(run, topic).catch(error => reportError(topic.name, error))) ?? []))
   const queue = partitions.values()
   const work = async (): Promise<void> => {
-    for (const each of queue) await verifyPartition(run, each).catch(error => reportError(each.subject, error))
+    for (const each of queue) await verifyWithRetry(run, each).catch(error => reportError(each.subject, error))
   }
   await Promise.all(Array.from({ length: CONCURRENT_PARTITIONS }, work))
+  if (report.differences.length > 0) await rejectPromotions(verification.target, topics)
   report.partitions.sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition)
   return report
+}
+
+/** The new records of a topic that was promoted meanwhile would be reported as differences. */
+async function rejectPromotions(target: ClusterClient, topics: readonly MirroredTopic[]): Promise<void> {
+  const copies = new Set(topics.filter(({ state }) => state === 'mirroring').map(({ name }) => name))
+  const inventory = await readMirrorInventory(viaAnyBroker(target))
+  const promoted = inventory?.topics.find(
+    ({ name, state }) => copies.has(name) && (state === 'promoting' || state === 'promoted')
+  )
+  if (promoted) throw new Error(`topic ${promoted.name} was promoted during the comparison; run the command again`)
 }
 
 async function partitionsOf({ source, target, onFetch, report }: Run, topic: MirroredTopic): Promise<Partition[]> {
@@ -108,6 +121,20 @@ async function describe(
   return {
     ...topic,
     isCompacted: configs.some(each => each.name === 'cleanup.policy' && each.value?.includes('compact'))
+  }
+}
+
+/** The client does not retry if a broker stops during the handshake, because that looks like a wrong port. */
+async function verifyWithRetry(run: Run, partition: Partition): Promise<void> {
+  try {
+    await verifyPartition(run, partition)
+  } catch (error) {
+    if (!(error instanceof WireError) || error.retriable) throw error
+    for (const list of [run.report.differences, run.report.unverified, run.report.skipped])
+      list.splice(0, list.length, ...list.filter(({ subject }) => subject !== partition.subject))
+    await sleep(run.target.clock, POLL_MS)
+    for (const cluster of [run.source, run.target]) cluster.forget()
+    await verifyPartition(run, partition)
   }
 }
 

@@ -1,8 +1,11 @@
 // The comparison of a mirror with its source, while both clusters change.
+
 import { readMirrorInventory, viaAnyBroker } from '@streambus/admin'
 import { type CopyReport, verifyCopies } from '@streambus/admin/mirror'
 import { deleteRecordsApi } from '@streambus/protocol'
+import { ClusterClient, Connection } from '@streambus/wire-client'
 import { expect, test, vi } from 'vitest'
+import { withWireErrors } from '../client.ts'
 import { createPartition } from '../partition-script.ts'
 import { beginTransaction, leaderOf, mirrorOrders, promote } from './promotion-script.ts'
 import { withSimMirror } from './scripted.ts'
@@ -17,7 +20,19 @@ const OPTIONS = { source: { settings }, target: { settings } }
 const EQUAL = { differences: [], unverified: [] }
 const onFetch = (): void => undefined
 
-async function verify(sim: SimMirror, target = sim.target.session().client): Promise<CopyReport> {
+/** A client that retries a refused connection, as the CLI's does. A session's own client does not. */
+async function targetClient(sim: SimMirror): Promise<ClusterClient> {
+  const { client, clock, dial } = sim.target.session()
+  return new ClusterClient({
+    bootstrap: (await client.metadata([])).brokers,
+    clock,
+    open: address =>
+      Connection.open({ address, clock, clientId: 'verify', dial: () => withWireErrors(dial, clock)(address) })
+  })
+}
+
+async function verify(sim: SimMirror, client?: ClusterClient): Promise<CopyReport> {
+  const target = client ?? (await targetClient(sim))
   const source = sim.source.session().client
   const topics = (await readMirrorInventory(viaAnyBroker(target)))?.topics.filter(({ name }) => name === 'orders')
   return verifyCopies({ source, target, waitMs: 30_000, onFetch }, topics ?? [])
@@ -53,6 +68,16 @@ test("ignores a promoted topic's own records, and continues after records that a
     })
     const partitions = [{ startOffset: 1, endOffset: 2, equalRecords: 1 }]
     expect(await verify(sim, client)).toMatchObject({ ...EQUAL, partitions, skipped: [{ kind: 'deleted-at-target' }] })
+  }))
+
+test('does not report the records written after a concurrent promotion as differences', () =>
+  withSimMirror(OPTIONS, async sim => {
+    const { to } = await mirrorOrders(sim)
+    const [source, target] = [sim.source.session().client, sim.target.session().client]
+    const topics = (await readMirrorInventory(viaAnyBroker(target)))?.topics ?? []
+    await promote(sim, { isForced: true })
+    await sim.target.produce(to, ['local'])
+    await expect(verifyCopies({ source, target, waitMs: 0, onFetch }, topics)).rejects.toThrow('promoted during')
   }))
 
 test.each([false, true])('accepts a compacted topic during writes and a failover (standby: %s)', isStandby =>
