@@ -44,10 +44,11 @@ test('a standby does not look complete while its source is unreachable', () =>
     await sim.createMirror({ isStandby: true })
     await target.sleep(5_000)
     sim.cutLink()
+    const outageStartMs = target.nowMs
     await target.sleep(45_000)
     const status = await statusOf(target)
     expect(status).toMatchObject({ offsetsLeft: null, bytesLeft: null, timeLeftMs: null })
-    expect(Math.min(status.lagMs!, status.cutAgeMs!)).toBeGreaterThan(44_000)
+    expect(Math.min(status.lagMs!, status.cutAgeMs!)).toBeGreaterThan(target.nowMs - outageStartMs - 1_000)
     expect(status.blockers).not.toEqual([])
 
     await target.stop('kill', target.controllerId!)

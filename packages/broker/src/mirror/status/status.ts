@@ -87,14 +87,16 @@ export class Status implements MirrorPart {
 
   async #read(name: string, includesBlockers: boolean): Promise<MirrorStatus | null> {
     const { image, copier } = this.#context
+    const checkedLink = includesBlockers ? image.mirrors.links.get(name) : undefined
+    // The checks can take seconds, so they come first. Otherwise the lag and the age of the cut would be too low.
+    const blockers = checkedLink === undefined ? null : await this.#blockers(checkedLink)
     const link = image.mirrors.links.get(name)
     if (link === undefined) return null
     const topics = topicsOf(image, name)
     const brokerIds = [...image.brokers].filter(([, broker]) => !broker.isFenced).map(([id]) => id)
-    const [progress, reports, blockers] = await Promise.all([
+    const [progress, reports] = await Promise.all([
       copier.progress(name),
-      Promise.all(brokerIds.map(id => this.#reportOf(id, name))),
-      includesBlockers ? this.#blockers(link) : null
+      Promise.all(brokerIds.map(id => this.#reportOf(id, name)))
     ])
     return summarize({
       link,

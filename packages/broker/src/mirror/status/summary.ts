@@ -29,7 +29,7 @@ export function summarize({ link, topics, progress, reports, ...rest }: Observat
   const statuses = sortedTopics.map(topic => topicStatus(topic, partitionsOf(topic)))
   const copying = statuses.filter(({ state }) => state === 'mirroring' || state === 'demoted')
   const hasState = (state: string): boolean => statuses.some(topic => topic.state === state)
-  const total = copying.length === 0 && hasState('failed') ? UNKNOWN : totalOf(copying)
+  const total = totalOf(copying.length === 0 ? statuses : copying)
   const measured = (key: 'catchUpRate' | 'cutAgeMs'): number | null =>
     reports.find(report => report[key] !== null)?.[key] ?? null
   const problems = [
@@ -50,8 +50,12 @@ export function summarize({ link, topics, progress, reports, ...rest }: Observat
   }
 }
 
-function topicStatus({ name, mirror: { state } }: MirroredTopic, partitions: Partitions): MirroredTopicStatus {
-  const isComplete = state === 'promoting' || state === 'promoted'
+function topicStatus(
+  { name, mirror: { state, promotion } }: MirroredTopic,
+  partitions: Partitions
+): MirroredTopicStatus {
+  // A forced promotion does not know what it has left at the source.
+  const isComplete = (state === 'promoting' || state === 'promoted') && promotion?.isForced !== true
   const progress = isComplete ? totalOf([]) : state === 'mirroring' ? totalOf(partitions.map(progressOf)) : UNKNOWN
   return { name, state, partitions: partitions.length, ...progress }
 }

@@ -10,8 +10,8 @@ import type { MirrorLink } from '../../../src/rpc/mirror/link-shapes.ts'
 const LINK = { name: 'old', replicationFactor: null, bytesPerSecond: 5 } as MirrorLink
 const REPORT = { problems: [], catchUpRate: 50, cutAgeMs: 1_500 }
 
-function topic(name: string, state = 'mirroring'): MirroredTopic {
-  const mirror = { state, failure: { message: 'the logs have diverged' } }
+function topic(name: string, state = 'mirroring', promotion: object | null = null): MirroredTopic {
+  const mirror = { state, promotion, failure: { message: 'the logs have diverged' } }
   return { name, id: name, mirror, partitions: [{ index: 0 }, { index: 1 }] } as unknown as MirroredTopic
 }
 
@@ -44,6 +44,14 @@ test('a mirror that copies more slowly than the source grows has no time to fini
 
 test('a mirror whose topics have all failed does not look complete', () => {
   expect(statusOf({ topics: [topic('a', 'failed')] })).toMatchObject({ bytesLeft: null, lagMs: null })
+})
+
+test.each([
+  [false, 0],
+  [true, null]
+])('after a promotion (forced: %s), the offsets left are %s', (isForced, offsetsLeft) => {
+  const status = statusOf({ topics: [topic('a', 'promoted', { isForced })] })
+  expect(status).toMatchObject({ offsetsLeft, topics: [{ offsetsLeft }] })
 })
 
 test('the gauges omit unknown values', async () => {
