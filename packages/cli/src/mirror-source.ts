@@ -18,6 +18,10 @@ export async function withSource<T>(
   run: (source: ClusterClient) => Promise<T>
 ): Promise<T> {
   const { options } = call
+  if (mirror?.definition.credentials != null && (options.sourceConfig ?? options.source) === undefined)
+    throw new UsageError(
+      "only the brokers have the mirror's credentials: pass a client.properties file with --source-config"
+    )
   const settings = await readClientSettings(options.sourceConfig, [])
   const bootstrap = options.source ?? settings.bootstrap ?? mirror?.definition.bootstrap.join()
   if (bootstrap === undefined) throw new UsageError('name the primary with --source')

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { type ResponseError, token, useToken } from './broker.ts'
 import { formatInteger } from './format.ts'
-import { html } from './html.ts'
+import { type Children, html } from './html.ts'
 import { updateQuery } from './route.ts'
 
 /** What a page shows until it has data. */
@@ -95,4 +95,11 @@ export function MatchCount({
   const truncationNote =
     shown < found ? ` Showing the first ${formatInteger(shown)}: narrow the search to see the others.` : ''
   return html`<p class="soft">${formatInteger(found)} of ${formatInteger(total)} match.${truncationNote}</p>`
+}
+
+/** Shows the commands that a text has in backticks as code. */
+export function withCode(text: string): Children {
+  return text
+    .split(/`(streambus [^`]*)`(?=[.,]?(?: |$))/)
+    .map((part, i) => (i % 2 === 0 ? part : html`<code>${part}</code>`))
 }

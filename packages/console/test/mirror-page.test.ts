@@ -19,5 +19,9 @@ test.skipIf(!HAS_CHROMIUM)('the Mirrors page shows topics, problems and blockers
   await tab.sees('Problems')
   await tab.sees('Promotion is blocked by')
   expect(await tab.page.getByRole('link', { name: 'orders' }).getAttribute('href')).toBe('#/topics/orders')
+
+  await cli(fixture.emptyBroker, ['mirror', 'delete', 'old', '--yes'])
+  await tab.page.reload()
+  await tab.sees('orders: read-only, because mirror old was deleted')
   expect(tab.complaints).toEqual([])
 })

@@ -1,7 +1,7 @@
 // The administrative changes that the console can request, their previews, and the progress of reassignments.
 
 import type { BalanceStatus } from '../cluster/balance-status.ts'
-import type { MirrorStatus } from '../requests/mirror-status.ts'
+import type { MirrorList } from '../requests/mirror-status.ts'
 
 /** An ACL before validation. The values are Kafka's enum names, such as `TOPIC`, `PREFIXED` or `DENY`. */
 export interface Acl {
@@ -190,7 +190,7 @@ export interface AdminTasks {
   /** Lists the reassignments in progress of one topic, or of all topics for null. */
   reassignments(topic: string | null): Promise<ReassignmentList>
   deletedTopics?(): Promise<DeletedTopicList>
-  mirrors?(): Promise<readonly MirrorStatus[]>
+  mirrors?(): Promise<MirrorList>
 }
 
 /** A change was rejected. The message is shown to the user. */

@@ -1,5 +1,5 @@
 export type { BalanceStatus, BrokerLoad } from '../cluster/balance-status.ts'
-export type { MirrorProblem, MirrorStatus } from '../requests/mirror-status.ts'
+export type { MirrorList, MirrorProblem, MirrorStatus } from '../requests/mirror-status.ts'
 export {
   type Acl,
   type AdminChange,

@@ -1,8 +1,11 @@
 // The facts that `doctor` collects about a cluster. A probe is one query for a fact, with a timeout.
+
 import type { Clock } from '@streambus/base'
 import type { Address } from '@streambus/wire-client'
 import type { AdminDiagnosis } from '../monitoring/diagnosis.ts'
 import type { ScrapeInterval } from '../monitoring/metrics.ts'
+import type { MirrorInventory } from '../requests/mirror-inventory.ts'
+import type { MirrorStatus } from '../requests/mirror-status.ts'
 
 // The input of the checks, as observed from the operator's machine.
 
@@ -21,6 +24,11 @@ export interface DoctorFacts {
   readonly file: FileFacts | null
 }
 
+export interface MirrorFacts {
+  readonly inventory: MirrorInventory
+  readonly statuses: readonly MirrorStatus[]
+}
+
 /** An address, and the result of connecting and sending ApiVersions. */
 export interface KafkaPort {
   readonly address: Address
@@ -36,6 +44,8 @@ export interface ClusterFacts {
   readonly partitions: readonly PartitionFacts[]
   /** Non-internal topics with setting overrides. */
   readonly topics: Attempt<readonly TopicFacts[]>
+  /** The value is null if the user lacks Describe on the cluster. */
+  readonly mirrors?: Attempt<MirrorFacts | null>
   /** The hidden topics of unfinished restores. Undefined if the broker did not list them. */
   readonly restoringTopics?: readonly string[] | undefined
 }

@@ -1,4 +1,5 @@
 // Collects facts for `doctor` through the Kafka protocol, from every broker at its advertised address.
+
 import tls from 'node:tls'
 import type { Clock } from '@streambus/base'
 import { check } from '@streambus/client'
@@ -6,6 +7,7 @@ import {
   CLEANUP_PAUSE,
   describeConfigsApi,
   describeLogDirsApi,
+  describeMirrorsApi,
   errorByCode,
   listTopicRestoresApi,
   metadataApi
@@ -13,6 +15,8 @@ import {
 import { type Address, type ClientSecurity, Connection, WireError, type WireFailure } from '@streambus/wire-client'
 import { readFencedBrokers } from '../cluster/cluster-state.ts'
 import { ConfigResourceType, isOverride } from '../requests/configs.ts'
+import { readMirrorInventory } from '../requests/mirror-inventory.ts'
+import { decodeMirrorStatus } from '../requests/mirror-status.ts'
 import {
   type Attempt,
   attempt,
@@ -21,6 +25,7 @@ import {
   type DoctorFacts,
   type KafkaPort,
   type LogDirectoryFacts,
+  type MirrorFacts,
   type Settings,
   type TopicFacts
 } from './facts.ts'
@@ -123,6 +128,7 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
       clock,
       limitMs
     }),
+    mirrors: await attempt('DescribeMirrors', () => mirrorsOf(connection), { clock, limitMs }),
     restoringTopics: await restoringTopicsOf(connection, clock, Math.min(limitMs, RESTORES_LIMIT_MS)),
     brokers: brokers.map(({ nodeId, host, port }) => {
       return { id: nodeId, address: { host, port }, isFenced: fencedIds.value?.includes(nodeId) === true }
@@ -136,6 +142,19 @@ async function clusterOf(connection: Connection, { clock, limitMs }: KafkaOption
       }))
     )
   }
+}
+
+async function mirrorsOf(connection: Connection): Promise<MirrorFacts | null> {
+  const inventory = await readMirrorInventory({
+    send: (api, body) => connection.send(api, body),
+    versionOf: async api => connection.versionOf(api)
+  })
+  if (inventory === null) return null
+  // A status request would make a broker without mirrors load their code.
+  if (inventory.mirrors.length === 0) return { inventory, statuses: [] }
+  const response = await connection.send(describeMirrorsApi, {})
+  check('describing mirrors', response)
+  return { inventory, statuses: response.mirrors.map(decodeMirrorStatus) }
 }
 
 async function restoringTopicsOf(connection: Connection, clock: Clock, limitMs: number): Promise<string[] | undefined> {

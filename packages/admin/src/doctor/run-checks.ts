@@ -1,4 +1,5 @@
 // Runs all checks of `doctor` on the gathered facts, in the order of the report, and counts the results.
+
 import { checkClients } from './check-clients.ts'
 import { checkClock } from './check-clock.ts'
 import { checkConfig, checkTopics } from './check-config.ts'
@@ -6,6 +7,7 @@ import { checkDiagnosis } from './check-diagnosis.ts'
 import { checkGroups } from './check-groups.ts'
 import { checkLimits } from './check-limits.ts'
 import { checkAdvertised } from './check-listeners.ts'
+import { checkMirrors } from './check-mirrors.ts'
 import { checkAdminIdentity, checkBootstrap, checkHealth, checkOpenPorts, checkScope } from './check-ports.ts'
 import { checkRequests, checkRuntime } from './check-runtime.ts'
 import { checkDisks, checkPartitions, checkRemote } from './check-storage.ts'
@@ -24,6 +26,7 @@ const CHECKS: readonly ((facts: DoctorFacts) => Finding[])[] = [
   checkDisks,
   checkRemote,
   checkVersioning,
+  checkMirrors,
   checkLimits,
   checkRuntime,
   checkRequests,

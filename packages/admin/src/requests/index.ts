@@ -1,8 +1,10 @@
+export { nameList, orphanedTopicFindings, readOnlyReason, stoppedTopicFindings } from './mirror-findings.ts'
 export {
   decodeMirrorStatus,
   encodeMirrorStatus,
   type MirrorDefinition,
   type MirroredTopicStatus,
+  type MirrorList,
   type MirrorProblem,
   type MirrorProgress,
   type MirrorStatus

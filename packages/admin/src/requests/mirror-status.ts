@@ -58,6 +58,12 @@ export interface MirrorStatus extends MirrorProgress {
   readonly missingBrokers: readonly number[]
 }
 
+export interface MirrorList {
+  readonly mirrors: readonly MirrorStatus[]
+  /** The read-only topics whose mirror does not exist in this cluster. */
+  readonly orphans: readonly Readonly<Record<'problem' | 'wayOut', string>>[]
+}
+
 /** Not derived from the message schema, because the browser imports these types and lacks those of Node. */
 type EncodedStatus = ReturnType<typeof mapNumbers<number>>
 

@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { formatBytes, printable, shellWord } from '@streambus/admin/format'
+import { nameList } from '@streambus/admin/requests'
 import {
   type BrokerManifest,
   type RestoredBroker,
@@ -16,7 +17,6 @@ import type { OwnCluster } from '@streambus/broker/copied-metadata'
 import { urlsOf } from '@streambus/broker/restored-metadata'
 import { ADMIN } from '@streambus/broker/secure'
 import type { Call, Io } from '../io.ts'
-import { nameList } from '../output/mirror-problems.ts'
 import { printJson } from '../output/table.ts'
 import type { ClusterPlan } from './broker-metadata.ts'
 import { excludedTopicsOf, printExcludedTopics } from './excluded-topics.ts'

@@ -1,4 +1,5 @@
 // `streambus cluster status`: shows the state of the brokers, with a remedy for each problem.
+
 import {
   type Balance,
   type BrokerState,
@@ -14,12 +15,15 @@ import {
   type ReplicaSizes,
   readBalance,
   readClusterState,
+  readMirrorInventory,
   readPendingUpgrade,
   readReplicaSizes,
   remainingText,
-  topicsOnOneBroker
+  topicsOnOneBroker,
+  viaAnyBroker
 } from '@streambus/admin'
 import { counted } from '@streambus/admin/format'
+import { stoppedTopicFindings } from '@streambus/admin/requests'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
@@ -49,6 +53,8 @@ interface Status {
   readonly remoteStorage: RemoteStatus | null
   /** Null if the cluster does not report it. */
   readonly balance: Balance | null
+  /** The names of the mirrors. Null if they could not be read. */
+  readonly mirrors: readonly string[] | null
 }
 
 const REASSIGNMENT_ROWS_MAX = 10
@@ -74,19 +80,25 @@ export async function clusterStatus(call: Call<WatchOptions & AdminOption>): Pro
 async function readStatus(cluster: ClusterClient, readRemote: RemoteStatusReader): Promise<Status> {
   const state = await readClusterState(cluster)
   const sizes: ReplicaSizes = state.moves.length === 0 ? () => 0 : await readReplicaSizes(cluster, state.brokers)
-  const [pendingUpgrade, remoteStorage, balance] = await Promise.all([
+  const [pendingUpgrade, remoteStorage, balance, inventory] = await Promise.all([
     readPendingUpgrade(cluster, clientSoftware(), state.brokers),
     readRemote(cluster, state),
     // The rest of the status must be shown even if the controller fails meanwhile.
-    readBalance(cluster, state).catch(() => null)
+    readBalance(cluster, state).catch(() => null),
+    readMirrorInventory(viaAnyBroker(cluster)).catch(() => null)
   ])
   return {
     state,
-    findings: [...diagnoseCluster(state), ...remoteFindings(remoteStorage)],
+    findings: [
+      ...diagnoseCluster(state),
+      ...remoteFindings(remoteStorage),
+      ...(inventory === null ? [] : stoppedTopicFindings(inventory))
+    ],
     sizes,
     pendingUpgrade,
     remoteStorage,
-    balance
+    balance,
+    mirrors: inventory?.mirrors.map(({ name }) => name) ?? null
   }
 }
 
@@ -120,7 +132,7 @@ function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage, balance
 }
 
 function printStatus(sink: Sink, status: Status): void {
-  const { state, findings } = status
+  const { state, findings, mirrors } = status
   const { clusterId, brokers, partitions } = state
   // Without an active controller, broker liveness is stale.
   const isStale = state.quorum !== null && state.quorum.leaderId < 0
@@ -130,6 +142,9 @@ function printStatus(sink: Sink, status: Status): void {
     ['cluster', clusterId],
     ['holds', `${counted(topics, 'topic')} with ${counted(partitions.length, 'partition')}`],
     ...remoteStatusFields(status.remoteStorage),
+    ...(mirrors?.length === 0
+      ? []
+      : [['mirrors', `${mirrors?.join(', ') ?? '?'}; \`streambus mirror status\` shows their health`] as const]),
     ['state', findings.length === 0 ? 'healthy' : `${counted(findings.length, 'problem')}, see below`]
   ])
   printTable(

@@ -1,22 +1,25 @@
-// `streambus mirror pause`, `resume`, `recopy`, `delete` and `move-group`.
+// `streambus mirror pause`, `resume`, `acknowledge`, `recopy`, `delete` and `move-group`.
 import { printable } from '@streambus/admin/format'
 import { controlMirror, describeMirror, moveMirrorGroup } from '@streambus/admin/mirror'
+import { nameList } from '@streambus/admin/requests'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { nameList } from '../output/mirror-problems.ts'
 import { printResult } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
 
-type ConfirmedCall = Call<{ readonly yes?: boolean }>
+type ConfirmedCall = Call<{ readonly yes?: boolean; readonly force?: boolean }>
 
 export const mirrorPause = (call: Call): Promise<number> => control(call, 'pause', 'is paused')
 export const mirrorResume = (call: Call): Promise<number> => control(call, 'resume', 'has resumed')
+export const mirrorAcknowledge = (call: Call): Promise<number> =>
+  control(call, 'acknowledge', 'no longer reports the records that it has missed so far')
 
 export async function mirrorRecopy(call: ConfirmedCall): Promise<number> {
   const topics = call.args.slice(1).join(', ')
-  const question = `delete ${topics} in this cluster, including records that the source no longer has, and copy again?`
-  return (await confirmChange(call, question)) ? control(call, 'recopy', `copies ${topics} again`) : ExitCode.failure
+  const question = `rename ${topics} to TOPIC-saved-ID, and copy again? This needs disk space for both copies.`
+  const outcome = `copies ${topics} again; each former copy stays as TOPIC-saved-ID until you delete it`
+  return (await confirmChange(call, question)) ? control(call, 'recopy', outcome) : ExitCode.failure
 }
 
 export async function mirrorDelete(call: ConfirmedCall): Promise<number> {
@@ -33,9 +36,9 @@ export async function mirrorMoveGroup(call: Call<{ readonly force?: boolean }>):
   return printResult(call, { name, groupId }, `group ${printable(groupId)} has moved to this cluster`)
 }
 
-async function control(call: Call, action: string, outcome: string): Promise<number> {
+async function control(call: ConfirmedCall, action: string, outcome: string): Promise<number> {
   const [name = '', ...topics] = call.args
   const request = { name, action, topics: topics.length === 0 ? null : topics }
-  await withCluster(call, cluster => controlMirror(cluster, request))
+  await withCluster(call, cluster => controlMirror(cluster, { ...request, isForced: call.options.force === true }))
   return printResult(call, request, `mirror ${name} ${outcome}`)
 }

@@ -39,7 +39,7 @@ export async function mirrorAlter(call: Call<DefinitionOptions>): Promise<number
     throw new UsageError('specify what to change, such as --topics or --throttle')
   return withCluster(call, async cluster => {
     const { name, definition } = await describeMirror(cluster, call.args[0] as string)
-    return define(call, cluster, { ...definition, ...fields, name, isNew: false })
+    return define(call, cluster, { ...definition, ...fields, name, isNew: false, changedFields: Object.keys(fields) })
   })
 }
 

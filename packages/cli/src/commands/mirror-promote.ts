@@ -1,18 +1,22 @@
 // `streambus mirror promote`: checks that mirrored topics are complete, and makes them writable.
-import { counted } from '@streambus/admin/format'
-import { describeMirror, promoteMirror } from '@streambus/admin/mirror'
+
+import { counted, formatDuration } from '@streambus/admin/format'
+import { describeMirror, describeMirrors, promoteMirror } from '@streambus/admin/mirror'
+import { type MirrorProblem, type MirrorStatus, nameList } from '@streambus/admin/requests'
 import { check } from '@streambus/client'
 import type { PromoteMirrorResponse } from '@streambus/protocol'
-import type { ClusterClient } from '@streambus/wire-client'
+import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { nameList, printProblems } from '../output/mirror-problems.ts'
+import { printProblems } from '../output/mirror-problems.ts'
 import { printJson } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
 
 const TOPIC_NAMES = /^[\w.-]+(,[\w.-]+)*$/
+/** The problems that leave a promoted topic incomplete. */
+const LOSS_KINDS: ReadonlySet<string> = new Set(['records-missed', 'cut-incomplete', 'topic-failed'])
 
 interface PromoteOptions {
   readonly topics?: string
@@ -27,8 +31,19 @@ export function mirrorPromote(call: Call<PromoteOptions>): Promise<number> {
   return withCluster(call, async cluster => {
     const topics = selection === undefined ? null : await selectTopics(cluster, name, selection)
     const request = { name, topics, isForced }
-    if (dryRun || !yes) {
-      const preview = await promoteMirror(cluster, { ...request, validateOnly: true })
+    const isPreviewed = dryRun || !yes
+    // With --force and --yes, nothing waits for the source, which may be down.
+    const status = await readStatus(cluster, name, isForced && isPreviewed)
+    const otherTopics = new Set(
+      status?.topics.map(topic => topic.name).filter(each => topics?.includes(each) === false)
+    )
+    const isChosen = ({ subject }: MirrorProblem): boolean => !otherTopics.has(subject)
+    const losses = status?.problems.filter(problem => LOSS_KINDS.has(problem.kind) && isChosen(problem)) ?? []
+    printProblems(call.io.stderr, 'Warning', losses)
+    if (isPreviewed || isForced) {
+      const response = await promoteMirror(cluster, { ...request, validateOnly: true })
+      const preview = { ...response, blockers: [...(status?.blockers?.filter(isChosen) ?? []), ...response.blockers] }
+      if (isForced) call.io.stderr.line(forcedLossText(status, preview))
       if (dryRun || (preview.blockers.length > 0 && !isForced)) return report(call, preview)
       printProblems(call.io.stderr, '--force ignores', preview.blockers)
       const question = `promote ${topicsText(preview)}? This cannot be undone.`
@@ -36,6 +51,28 @@ export function mirrorPromote(call: Call<PromoteOptions>): Promise<number> {
     }
     return report(call, await promoteMirror(cluster, request))
   })
+}
+
+/** Undefined for a deleted mirror, whose topics can still be promoted. */
+async function readStatus(
+  cluster: ClusterClient,
+  name: string,
+  includesBlockers: boolean
+): Promise<MirrorStatus | undefined> {
+  try {
+    return (await describeMirrors(cluster, { name, includesBlockers }))[0]
+  } catch (error) {
+    if (error instanceof BrokerError && error.errorName === 'RESOURCE_NOT_FOUND') return undefined
+    throw error
+  }
+}
+
+function forcedLossText(status: MirrorStatus | undefined, { blockers }: PromoteMirrorResponse): string {
+  if (!status?.definition.isStandby) return '--force leaves the records that have not been copied at the source'
+  const age = status.cutAgeMs === null ? 'whose age is unknown' : `taken ${formatDuration(status.cutAgeMs)} ago`
+  const emptyCount = blockers.filter(({ kind }) => kind === 'no-cut').length
+  const emptied = emptyCount === 0 ? '' : `, and EMPTIES ${counted(emptyCount, 'topic')} without a cut`
+  return `--force returns to the stored cut, ${age}${emptied}`
 }
 
 /** Plain names are not read as a regular expression, in which a dot could select another topic. */

@@ -1,35 +1,55 @@
 // `streambus mirror status`: the progress and problems of mirrors, and what blocks their promotion.
+import { NO_MIRRORS, readMirrorInventory, viaAnyBroker } from '@streambus/admin'
 import { counted, formatBytes, formatCount, formatDuration, partialNotice, UNKNOWN } from '@streambus/admin/format'
 import { describeMirrors } from '@streambus/admin/mirror'
-import type { MirrorStatus } from '@streambus/admin/requests'
+import { type MirrorList, type MirrorStatus, nameList, orphanedTopicFindings } from '@streambus/admin/requests'
+import type { ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { nameList, printProblems } from '../output/mirror-problems.ts'
-import { printFields, printJson, printTable } from '../output/table.ts'
+import { printProblems } from '../output/mirror-problems.ts'
+import { printFields, printIndented, printJson, printTable } from '../output/table.ts'
 import { isWatching, printedLines, type WatchOptions, watchCluster } from '../output/watch.ts'
 import type { Sink } from '../sink.ts'
 
 export async function mirrorStatus(call: Call<WatchOptions>): Promise<number> {
   const { io, args, options } = call
-  const request = { name: args[0] ?? null, includesBlockers: true }
+  const name = args[0] ?? null
   if (isWatching(call)) {
     return watchCluster(call, 'mirrors', async cluster => {
-      const current = await describeMirrors(cluster, request)
-      return printedLines(io.stdout, sink => printMirrors(sink, current))
+      const status = await readStatus(cluster, name)
+      return printedLines(io.stdout, sink => printStatus(sink, status))
     })
   }
-  const mirrors = await withCluster(call, cluster => describeMirrors(cluster, request))
-  if (options.json) printJson(io.stdout, request.name === null ? mirrors : mirrors[0])
-  else printMirrors(io.stdout, mirrors)
+  const { mirrors, orphans } = await withCluster(call, cluster => readStatus(cluster, name))
+  if (options.json) {
+    printJson(io.stdout, name === null ? mirrors : (mirrors[0] ?? null))
+    printOrphans(io.stderr, orphans)
+  } else printStatus(io.stdout, { mirrors, orphans })
   const isHealthy = mirrors.every(({ problems, missingBrokers }) => problems.length + missingBrokers.length === 0)
-  return isHealthy ? ExitCode.ok : ExitCode.failure
+  return isHealthy && orphans.length === 0 ? ExitCode.ok : ExitCode.failure
 }
 
-function printMirrors(sink: Sink, mirrors: readonly MirrorStatus[]): void {
-  if (mirrors.length === 0) sink.line('this cluster has no mirrors; `streambus mirror create` starts one')
+async function readStatus(cluster: ClusterClient, name: string | null): Promise<MirrorList> {
+  // If the ACL is missing, the status request reports that.
+  const orphans = orphanedTopicFindings((await readMirrorInventory(viaAnyBroker(cluster))) ?? NO_MIRRORS, name)
+  const isAbsent = name !== null && orphans.length > 0
+  return { orphans, mirrors: isAbsent ? [] : await describeMirrors(cluster, { name, includesBlockers: true }) }
+}
+
+function printOrphans(sink: Sink, orphans: MirrorList['orphans']): void {
+  for (const { problem, wayOut } of orphans) {
+    sink.line(problem)
+    printIndented(sink, wayOut)
+  }
+}
+
+function printStatus(sink: Sink, { mirrors, orphans }: MirrorList): void {
+  if (mirrors.length + orphans.length === 0)
+    sink.line('this cluster has no mirrors; `streambus mirror create` starts one')
+  printOrphans(sink, orphans)
   for (const [index, mirror] of mirrors.entries()) {
-    if (index > 0) sink.line('')
+    if (index + orphans.length > 0) sink.line('')
     printFields(sink, fieldsOf(mirror))
     for (const line of partialNotice(mirror.missingBrokers)) sink.line(line)
     printProblems(sink, 'Problems', mirror.problems)

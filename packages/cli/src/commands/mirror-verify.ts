@@ -12,7 +12,6 @@ import { printProblems } from '../output/mirror-problems.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson, printTable } from '../output/table.ts'
 import type { Sink } from '../sink.ts'
-import { UsageError } from '../usage-error.ts'
 import { selectTopics } from './mirror-promote.ts'
 
 const WAIT_MS = 30_000
@@ -37,10 +36,6 @@ export async function mirrorVerify(call: Call<VerifyOptions>): Promise<number> {
   })
   const report = await withCluster(call, async target => {
     const mirror = await describeMirror(target, name)
-    if (mirror.definition.credentials !== null && (options.sourceConfig ?? options.source) === undefined)
-      throw new UsageError(
-        "only the brokers have the mirror's credentials: pass a client.properties file with --source-config"
-      )
     const names = options.topics === undefined ? null : await selectTopics(target, name, options.topics)
     const waitMs = options.wait ?? (mirror.state === 'paused' ? 0 : WAIT_MS)
     return withSource(call, mirror, source => verify({ source, target, waitMs, onFetch }, mirror, names))

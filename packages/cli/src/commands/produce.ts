@@ -1,6 +1,8 @@
 // `streambus produce`: sends records from files or standard input to a topic.
+
 import { randomInt } from 'node:crypto'
 import { formatCount } from '@streambus/admin/format'
+import { readOnlyReason } from '@streambus/admin/requests'
 import { decodeText, TextError } from '@streambus/base'
 import { Producer } from '@streambus/client'
 import type { CodecName } from '@streambus/protocol/records'
@@ -113,6 +115,7 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
   const { options } = call
   const headers = parsePairs(options.header ?? [], '--header')
   const metadata = await cluster.retry(() => cluster.topic(topic, { createMissing: true }), CREATION_RETRY)
+  if (options.acks === '0') await rejectReadOnly(cluster, topic)
   return Producer.open(cluster, {
     topic,
     firstPartition: randomInt(metadata.partitions.length),
@@ -126,6 +129,13 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
     retryTimeoutMs: options.isTimeoutGiven === true ? options.timeout : RETRY_TIMEOUT_MS,
     onRetry: retryReporter(call, 'the broker rejects writes')
   })
+}
+
+/** With acks=0 the broker sends no response, so the command would report rejected records as sent. */
+async function rejectReadOnly(cluster: ClusterClient, topic: string): Promise<void> {
+  const { NO_MIRRORS, readMirrorInventory, viaAnyBroker } = await import('@streambus/admin')
+  const reason = readOnlyReason((await readMirrorInventory(viaAnyBroker(cluster))) ?? NO_MIRRORS, topic)
+  if (reason !== null) throw new Error(`topic ${topic} is read-only: ${reason}`)
 }
 
 function fixedPartition({ partition }: ProduceOptions, { partitions, name }: TopicMetadata): number | null {

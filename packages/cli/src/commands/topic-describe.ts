@@ -1,6 +1,8 @@
 // `streambus topic describe`: prints the partitions, offsets, settings and retention of topics.
-import { ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
+
+import { ConfigResourceType, describeConfigs, isOverride, readMirrorInventory, viaAnyBroker } from '@streambus/admin'
 import { formatBytes } from '@streambus/admin/format'
+import { readOnlyReason } from '@streambus/admin/requests'
 import { EARLIEST, LATEST, listOffsets } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
@@ -12,13 +14,19 @@ import { bold, printFields, printJson, printTable } from '../output/table.ts'
 import { type RemoteLog, readRemoteLogs, uploadLagText } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
 
-type Description = Awaited<ReturnType<typeof describe>>
+type Description = Awaited<ReturnType<typeof describe>> & { readonly readOnly?: string }
+
+const READ_ONLY_UNKNOWN = 'unknown: this cluster has mirrors, and listing their topics needs Describe on the cluster'
 
 export async function topicDescribe(call: Call<AdminOption>): Promise<number> {
   const { io, args, options } = call
   const descriptions = await withCluster(call, async cluster => {
     const results: Description[] = []
-    for (const name of args) results.push(await describe(call, cluster, name))
+    const inventory = await readMirrorInventory(viaAnyBroker(cluster))
+    for (const name of args) {
+      const readOnly = inventory === null ? READ_ONLY_UNKNOWN : readOnlyReason(inventory, name)
+      results.push({ ...(await describe(call, cluster, name)), ...(readOnly !== null && { readOnly }) })
+    }
     return results
   })
   if (options.json) printJson(io.stdout, descriptions)
@@ -72,12 +80,13 @@ function remoteLogsOf(
   })
 }
 
-function printTopic(sink: Sink, { name, id, configs, keeps, partitions }: Description): void {
+function printTopic(sink: Sink, { name, id, configs, keeps, partitions, readOnly }: Description): void {
   const settings = Object.entries(configs).map(([setting, value]) => `${setting}=${value ?? ''}`)
   sink.line(bold(sink, `Topic ${name}`))
   printFields(sink, [
     ['id', id],
     ['partitions', partitions.length],
+    ...(readOnly === undefined ? [] : [['read-only', readOnly] as const]),
     ['changed settings', settings.join(', ') || 'none'],
     ...(keeps === null ? [] : [['keeps', keeps] as const])
   ])

@@ -88,7 +88,8 @@ function defineStatus(definition: Definition, mirror: Command): void {
       'after',
       `${examples([['streambus mirror status old --watch', '']])}
 
-An unknown value is ?, or null with --json. The exit code is 1 if a mirror has a problem or a broker did not respond.`
+An unknown value is ?, or null with --json. The exit code is 1 if a mirror has a problem, a broker did not respond,
+or topics are read-only without a mirror.`
     )
 }
 
@@ -124,8 +125,14 @@ function defineControl(definition: Definition, mirror: Command): void {
     .action(lazy(definition, async () => (await import('../commands/mirror-control.ts')).mirrorResume))
     .addHelpText('after', examples([['streambus mirror resume old', '']]))
   mirror
+    .command('acknowledge <name>')
+    .description('stop reporting the records that the source has deleted before they were copied')
+    .action(lazy(definition, async () => (await import('../commands/mirror-control.ts')).mirrorAcknowledge))
+    .addHelpText('after', examples([['streambus mirror acknowledge old', 'clears the problem records-missed']]))
+  mirror
     .command('recopy <name> <topic...>')
-    .description('delete mirrored topics in this cluster, and copy them again')
+    .description('save mirrored topics as TOPIC-saved-ID, and copy them again')
+    .option('--force', 'also if groups that have moved to this cluster read the topics')
     .option(...YES_OPTION)
     .action(lazy(definition, async () => (await import('../commands/mirror-control.ts')).mirrorRecopy))
     .addHelpText('after', examples([['streambus mirror recopy old orders', 'after the topic has failed']]))

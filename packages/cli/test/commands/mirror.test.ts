@@ -1,7 +1,10 @@
 // Follows one migration between two brokers, so the tests depend on their order.
+
 import fs from 'node:fs'
 import path from 'node:path'
 import type { MirrorStatus } from '@streambus/admin/requests'
+import { withClient } from '@streambus/client'
+import { deleteRecordsApi } from '@streambus/protocol'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type RunOptions, run } from '../fake-io.ts'
@@ -22,6 +25,13 @@ const outcome = (exitCode: number, text: string) => ({ exitCode, text: expect.st
 const status = async () => JSON.parse((await mirror('status old --json')).text) as MirrorStatus
 const states = async () => (await status()).topics.map(({ state }) => state)
 const produce = (topic: string) => cli(source, `produce ${topic}`, { stdin: Buffer.from('a\nb\n') })
+
+async function doctor() {
+  const { checks } = JSON.parse(
+    (await cli(target, `doctor --json --interval 100 --admin ${target.adminUrl}`)).text
+  ) as { checks: { check: string }[] }
+  return checks.filter(({ check }) => check === 'mirrors')
+}
 
 beforeAll(async () => {
   source = await startBroker({ memory: true })
@@ -47,6 +57,11 @@ test('a dry run creates nothing, and fails if a topic cannot be copied', async (
   expect((await mirror('status')).text).toMatch(/promotion: +ready[^]*a\.b +mirroring/)
 })
 
+test('topic describe and produce with acks=0 say that a mirrored topic is read-only', async () => {
+  expect.soft((await cli(target, 'topic describe a.b')).text).toMatch(/read-only: +it is a copy/)
+  expect(await cli(target, 'produce a.b --acks 0', { stdin: Buffer.from('a\n') })).toEqual(outcome(1, 'is read-only'))
+})
+
 test('alter changes only what the command line names', async () => {
   const { definition } = await status()
   await mirror('alter old --throttle 5MB --replication-factor 1')
@@ -65,6 +80,7 @@ test.each([
   ['promote old --topics a.b,z -y', 1, 'has no topic z'],
   ['promote old', 2, '--yes'],
   ['recopy old a.b', 2, '--yes'],
+  ['switch old --cancel --dry-run', 2, 'cannot be used with'],
   ['delete old', 2, '--yes']
 ])('rejects mirror %s', async (line, exitCode, text) => {
   expect(await mirror(line)).toEqual(outcome(exitCode, text))
@@ -86,6 +102,9 @@ test('a failed topic is reported until it is copied again', async () => {
   await cli(source, 'topic create a-b')
   await expect.poll(states, POLL).toEqual(['failed', 'mirroring'])
   expect(await mirror('status old')).toEqual(outcome(1, 'mirror recopy'))
+  for (const line of ['topic describe a-b', 'cluster status'])
+    expect.soft(await cli(target, line)).toEqual(outcome(0, 'has failed and may differ'))
+  expect.soft(await doctor()).toMatchObject([{ state: 'failed', found: expect.stringContaining('topic-failed (a-b)') }])
   const response = await fetch(`${target.adminUrl}/api/v1/mirrors?blockers=1`)
   const problems = expect.arrayContaining([expect.objectContaining({ subject: 'a-b' })])
   expect(await response.json()).toMatchObject({
@@ -103,4 +122,41 @@ test('moves a group, promotes only the named topic, and audits the changes', asy
   expect(await mirror('delete old --yes')).toEqual(outcome(0, 'stay read-only: a-b)'))
   for (const change of ['created', 'recopy a-b', 'group billing moved by force', 'a.b promoted', 'delete'])
     await expect.poll(() => fs.readFileSync(auditFile, 'utf8'), POLL).toContain(`mirror old: ${change}`)
+})
+
+test("reports a deleted mirror's read-only topics until they are promoted", async () => {
+  const problem = 'a-b: read-only, because mirror old was deleted'
+  for (const line of ['status', 'status old', 'status --json'])
+    expect.soft(await mirror(line)).toEqual(outcome(1, problem))
+  expect.soft(await cli(target, 'cluster status')).toEqual(outcome(0, problem))
+  expect.soft(await doctor()).toMatchObject([{ state: 'warning', found: problem }])
+  expect((await cli(target, 'topic describe a.b')).text).not.toContain('read-only')
+  await mirror('promote old --force --yes')
+  expect(await mirror('status')).toEqual(outcome(0, 'no mirrors'))
+})
+
+test('a promotion warns of missed records until they are acknowledged', async () => {
+  await cli(source, 'topic create short --partitions 1')
+  await produce('short')
+  await mirror(`create old --from ${source.bootstrap} --topics short`)
+  await expect
+    .poll(status, POLL)
+    .toMatchObject({ topics: expect.arrayContaining([expect.objectContaining({ name: 'short', offsetsLeft: 0 })]) })
+  await mirror('pause old')
+  await produce('short')
+  const topics = [{ name: 'short', partitions: [{ partitionIndex: 0, offset: -1 }] }]
+  await withClient({ bootstrap: source.bootstrap, clientId: 'test' }, cluster =>
+    cluster.sendToAny(deleteRecordsApi, { topics, timeoutMs: 30_000 })
+  )
+  await mirror('resume old')
+  const dryRun = async () => (await mirror('promote old --topics short --dry-run')).text
+  await expect.poll(dryRun, POLL).toContain('Warning')
+  expect(await mirror('acknowledge old')).toEqual(outcome(0, 'no longer reports'))
+  await expect.poll(dryRun, POLL).not.toContain('Warning')
+})
+
+test('a forced failover says what it loses, also with --yes', async () => {
+  await cli(source, 'topic create critical')
+  await mirror(`create dr --standby --from ${source.bootstrap} --topics critical`)
+  expect(await mirror('promote dr --force --yes')).toEqual(outcome(0, 'returns to the stored cut'))
 })

@@ -8,7 +8,7 @@ import type { SeriesName } from '../../src/history.ts'
 import type { Home } from '../../src/home.ts'
 import type { Points } from '../../src/ring.ts'
 import { unavailableReason, usePolled } from '../broker.ts'
-import { MissingBrokers, Pending } from '../components.ts'
+import { MissingBrokers, Pending, withCode } from '../components.ts'
 import { bytes, counted, duration, formatCompact, formatInteger } from '../format.ts'
 import { Graph, ShortHistoryNotice, TimeRange } from '../graph.ts'
 import { type Children, html } from '../html.ts'
@@ -126,13 +126,6 @@ function FindingItem({ finding }: { readonly finding: Finding }): VNode {
     ${next !== '' && html`<p class="next">${withCode(next)}${link && html` <a href=${link}>Show the record</a>`}</p>`}
     ${consequences.length > 0 && html`<${Consequences} findings=${consequences} />`}
   </li>`
-}
-
-/** Shows the commands that a text has in backticks as code. */
-function withCode(text: string): Children {
-  return text
-    .split(/`(streambus [^`]*)`(?=[.,]?(?: |$))/)
-    .map((part, i) => (i % 2 === 0 ? part : html`<code>${part}</code>`))
 }
 
 function Consequences({ findings }: { readonly findings: readonly Finding[] }): VNode {

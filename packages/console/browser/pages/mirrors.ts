@@ -1,8 +1,8 @@
 // Shows each mirror's progress and problems, and what blocks its promotion.
-import type { MirrorProblem, MirrorStatus } from '@streambus/admin/changes'
+import type { MirrorList, MirrorProblem, MirrorStatus } from '@streambus/admin/changes'
 import type { VNode } from 'preact'
 import { usePolled } from '../broker.ts'
-import { Command, Filter, LabeledValue, MatchCount, MissingBrokers, Pending } from '../components.ts'
+import { Command, Filter, LabeledValue, MatchCount, MissingBrokers, Pending, withCode } from '../components.ts'
 import { bytes, duration, formatInteger, orUnknown } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl, route } from '../route.ts'
@@ -19,14 +19,15 @@ interface MirrorProps {
 
 export function MirrorsPage(): VNode {
   const find = route.value.query.get('find') ?? ''
-  const { data, problem } = usePolled<readonly MirrorStatus[]>('admin/mirrors', POLL_MS)
+  const { data, problem } = usePolled<MirrorList>('admin/mirrors', POLL_MS)
   return html`
     <div class="head">
       <h1>Mirrors</h1>
       <${Filter} label="Find a topic" find=${find} />
     </div>
-    ${data?.map(mirror => html`<${Mirror} key=${mirror.name} ...${{ mirror, find }} />`) ?? html`<${Pending} problem=${problem} />`}
-    ${data?.length === 0 ? html`<${NoMirrors} />` : null}
+    ${data?.orphans.map(each => html`<ul class="findings"><li class="warning"><h3>${each.problem}</h3><p>${withCode(each.wayOut)}</p></li></ul>`)}
+    ${data?.mirrors.map(mirror => html`<${Mirror} key=${mirror.name} ...${{ mirror, find }} />`) ?? html`<${Pending} problem=${problem} />`}
+    ${data?.mirrors.length === 0 ? html`<${NoMirrors} />` : null}
   `
 }
 
@@ -39,11 +40,13 @@ function NoMirrors(): VNode {
 
 function Mirror({ mirror, find }: MirrorProps): VNode {
   const { name, state, definition } = mirror
+  const hasFailedTopics = mirror.topics.some(topic => topic.state === 'failed')
   return html`<section aria-label=${name}>
     <h2>${name} <${State} state=${state} /></h2>
     <p class="soft">${definition.isStandby ? 'Standby' : 'Mirror'} of ${definition.bootstrap.join(', ')}</p>
     <${MissingBrokers} ids=${mirror.missingBrokers} />
     ${state === 'promoted' ? null : html`<${Progress} mirror=${mirror} />`}
+    ${hasFailedTopics ? html`<p class="soft">The totals omit failed topics.</p>` : null}
     <ul class="findings">
       <${Problems} title="Problems" severity="error" problems=${mirror.problems} />
       <${Problems} title="Promotion is blocked by" severity="warning" problems=${mirror.blockers ?? []} />
@@ -77,7 +80,7 @@ function Problems({ title, severity, problems }: ProblemsProps): VNode | null {
   const omitted = problems.length - PROBLEMS_MAX
   return html`<li class=${severity}>
     <h3>${title}</h3>
-    ${shown.map(({ subject, message }) => html`<p><b>${subject && `${subject}: `}</b>${message}</p>`)}
+    ${shown.map(({ subject, message }) => html`<p><b>${subject && `${subject}: `}</b>${withCode(message)}</p>`)}
     ${omitted > 0 ? html`<p class="soft"><code>streambus mirror status</code> lists ${formatInteger(omitted)} more.</p>` : null}
   </li>`
 }

@@ -42,7 +42,7 @@ export async function handleAdminRequest(request: AdminRequest, tasks: AdminTask
       case 'GET deleted-topics':
         return json(path, (await tasks.deletedTopics?.()) ?? null)
       case 'GET mirrors':
-        return json(path, (await tasks.mirrors?.()) ?? [])
+        return json(path, (await tasks.mirrors?.()) ?? { mirrors: [], orphans: [] })
       case 'POST preview':
         return await forTrusted(async () => json(path, await preview(request, tasks)))(request)
       case 'POST apply':

@@ -1,0 +1,34 @@
+// `doctor` check: the problems of mirrors, and read-only topics whose mirror no longer exists.
+import { counted } from '../format.ts'
+import { orphanedTopicFindings } from '../requests/mirror-findings.ts'
+import type { MirrorStatus } from '../requests/mirror-status.ts'
+import type { DoctorFacts } from './facts.ts'
+import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts'
+
+const CHECK = 'mirrors'
+/** The problems whose alerts are critical. */
+const CRITICAL_KINDS: ReadonlySet<string> = new Set(['topic-failed', 'late-write', 'records-missed'])
+
+export function checkMirrors({ metadata }: DoctorFacts): Finding[] {
+  const facts = metadata?.value?.mirrors
+  if (facts === undefined) return []
+  if (facts.error !== null) return [warning(CHECK, `unknown: ${facts.error.message}`, 'run `streambus mirror status`')]
+  if (facts.value === null) return [skipped(CHECK, 'requires Describe on the cluster')]
+  return [
+    ...facts.value.statuses.map(findingOf),
+    ...orphanedTopicFindings(facts.value.inventory).map(({ problem, wayOut }) => warning(CHECK, problem, wayOut))
+  ]
+}
+
+function findingOf({ name, state, topics, problems, missingBrokers }: MirrorStatus): Finding {
+  const found = `mirror ${name} has ${counted(topics.length, 'topic')} and is ${state}`
+  const causes = [
+    ...problems.map(({ kind, subject }) => (subject === '' ? kind : `${kind} (${subject})`)),
+    ...missingBrokers.map(id => `no response from broker ${id}`)
+  ]
+  if (causes.length > 0) {
+    const report = problems.some(({ kind }) => CRITICAL_KINDS.has(kind)) ? failed : warning
+    return report(CHECK, `${found}; problems: ${listed(causes)}`, `run \`streambus mirror status ${name}\``)
+  }
+  return state === 'paused' ? warning(CHECK, found, `run \`streambus mirror resume ${name}\``) : ok(CHECK, found)
+}
