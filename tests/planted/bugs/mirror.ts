@@ -12,7 +12,7 @@ export const MIRROR_BUGS: readonly Bug[] = [
     'mapProducerId(batches, position, position + sizeBytes)',
     ''
   ]),
-  bug('m2', 'a group moves while it has members at the source', 'mirror/groups/mover.ts', [
+  bug('m2', 'a group moves while it has members at the source', 'mirror/groups/blockers.ts', [
     "if (state === 'active') return",
     'if (false) return'
   ]),

@@ -19,7 +19,7 @@ function passes(seed: number, event: string, ...flags: string[]): () => void {
 test('planted: imported batches keep their producer ids', SLOW, standby)
 test('planted: a group moves while it has members at the source', SLOW, migration)
 test('planted: a re-created source topic does not fail its copy', SLOW, migration)
-test('planted: a promotion commits the open transactions', SLOW, standby)
+test('planted: a promotion commits the open transactions', SLOW, failover)
 test('planted: a standby serves records beyond its cut', SLOW, standby)
 test('planted: a rewind does not save the records', SLOW, standby)
 test('planted: a forced failover keeps the records beyond the cut', SLOW, failover)
