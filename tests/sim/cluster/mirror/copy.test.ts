@@ -3,6 +3,8 @@ import { coordinatorOf } from '@streambus/client'
 import {
   controlMirrorApi,
   DELETION_PROTECTION,
+  type DescribeConfigsResponse,
+  describeConfigsApi,
   describeMirrorsApi,
   endTxnApi,
   type FetchResponse,
@@ -78,8 +80,10 @@ afterEach(() => void vi.restoreAllMocks())
 
 /** Lets `edit` change or delay the responses to one API. */
 function intercept<Response>(api: unknown, edit: (response: Response) => unknown): void {
-  const send = Reflect.get(Connection.prototype, 'send')
-  vi.spyOn(Connection.prototype, 'send').mockImplementation(async function (this: Connection, ...args) {
+  const original = Reflect.get(Connection.prototype, 'send')
+  const spy = vi.spyOn(Connection.prototype, 'send')
+  const send = spy.getMockImplementation() ?? original
+  spy.mockImplementation(async function (this: Connection, ...args) {
     const response = await send.apply(this, args)
     if (args[0] === api) await edit(response as Response)
     return response
@@ -290,6 +294,11 @@ test.each(['Kafka', 'StreamBus'])('a tombstone that %s removes early during a pa
       await compact(sim, from)
       expect(await valuesOf(sim.source, from)).not.toContain(null)
       if (product === 'StreamBus') await sim.source.admin.setConfig(from.topic, 'delete.retention.ms', '86400000')
+      // The copy resumes before the topic's settings are synchronized.
+      intercept<DescribeConfigsResponse>(
+        describeConfigsApi,
+        ({ results }) => results.some(({ configs }) => configs.length > 1) && sim.target.sleep(2_000)
+      )
     })
     expect(await failureOf(sim)).toBe('missed-tombstone')
   })
