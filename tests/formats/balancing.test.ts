@@ -1,19 +1,14 @@
 // A cluster continues the drain and the round of balancing that format 9 has stored; see write-balancing.ts.
-import fs from 'node:fs'
-import { gunzipSync } from 'node:zlib'
+
 import { expect, test } from 'vitest'
 import type { TopicImage } from '../sim/broker-parts.ts'
 import { valuesOf } from '../sim/cluster/partition-script.ts'
 import { SimCluster } from '../sim/cluster/sim-cluster.ts'
+import { restoreDisks } from './sim-disks.ts'
 
 test('the balancer continues from the state that format 9 has stored', { timeout: 120_000 }, () => {
-  const fixture = gunzipSync(fs.readFileSync(new URL('balancing-9.json.gz', import.meta.url)))
-  const disks = JSON.parse(fixture.toString()) as [path: string, base64: string | null][][]
-  const cluster = new SimCluster({ brokers: disks.length, seed: 2 })
-  for (const [at, files] of disks.entries()) {
-    const copy = new Map(files.map(([path, base64]) => [path, base64 === null ? null : Buffer.from(base64, 'base64')]))
-    cluster.machine(at + 1).restoreDisk(copy)
-  }
+  const cluster = new SimCluster({ brokers: 3, seed: 2 })
+  restoreDisks('balancing-9.json.gz', cluster)
   const states = new Set<unknown>()
   cluster.loop.afterEach(() => cluster.metadataIndex >= 0 && states.add(cluster.image.balance))
   return cluster.run(async () => {

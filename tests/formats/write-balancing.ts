@@ -1,8 +1,8 @@
 // `npm run formats:write-balancing -- FILE`: saves the disks of three simulated brokers that shut down while the
-// balancer drains broker 1, with a round pending. FILE is gzipped JSON: per broker, each path with its base64 contents.
-import fs from 'node:fs'
-import { gzipSync } from 'node:zlib'
+// balancer drains broker 1, with a round pending.
+
 import { withSimCluster } from '../sim/cluster/scripted.ts'
+import { saveDisks } from './sim-disks.ts'
 
 const [, , target] = process.argv
 if (target === undefined) throw new Error('name the file to write to')
@@ -15,10 +15,5 @@ await withSimCluster({ brokers: 1, settings }, async cluster => {
   await cluster.admin.alterBalance({ leavingBrokers: [1] })
   await cluster.until(() => (cluster.image.balance.throttleFactor > 1 ? null : 'the throttle has not risen'))
   await cluster.stop('graceful', ...cluster.ids)
-  const disks = cluster.ids.map(id =>
-    [...cluster.machine(id).copyDisk()]
-      .filter(([path]) => !/lock|ballast/.test(path))
-      .map(([path, bytes]) => [path, bytes?.toString('base64') ?? null])
-  )
-  fs.writeFileSync(target, gzipSync(JSON.stringify(disks)))
+  saveDisks(target, cluster)
 })
