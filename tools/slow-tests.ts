@@ -20,7 +20,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/apply/test': 'mirrors second-apply',
   'packages/cli/test': 'cluster-lag',
   'packages/backup/test/network': 'cut',
-  'packages/cli/test/backup': 'backup cluster first-connection transactions',
+  'packages/cli/test/backup': 'backup cluster first-connection mirror transactions',
   'packages/cli/test/commands':
     'apply cluster cluster-balance cluster-describe cluster-leave data-loss mirror mirror-verify whole-cluster',
   'packages/cli/test/consume': 'group-consumer',

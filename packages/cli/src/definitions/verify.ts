@@ -87,6 +87,6 @@ export function defineVerifyMirror(definition: Definition): void {
 Reads both clusters with read_committed, and compares keys, values, headers, timestamps and order; in a compacted topic,
 the latest record of each key. The exit code is 1 if the target lacks a record or has a shorter retention, or if a group
 would skip records there. An offset that the target already has is never overwritten. The internal topics of brokers,
-MirrorMaker 2 and the schema registry are compared only if they are named. See docs/MIGRATION.md.`
+MirrorMaker 2 and the schema registry are compared only if they are named. See docs/MIRRORMAKER.md.`
     )
 }
