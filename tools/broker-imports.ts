@@ -48,7 +48,6 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'controller',
     'coordinator',
     'handlers',
-    'mirror',
     'metadata',
     'metrics',
     'net',
@@ -74,7 +73,6 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'controller',
     'coordinator',
     'handlers',
-    'mirror',
     'metadata',
     'metrics',
     'net',
@@ -111,7 +109,6 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   mirror: [
     'admin',
     'admin/acl',
-    'admin/format',
     'admin/monitoring',
     'schema-registry',
     'admin/requests',

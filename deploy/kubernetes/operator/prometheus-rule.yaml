@@ -799,6 +799,86 @@ spec:
             runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/RemoteObjectCorrupt"
             dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-remote?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-instance={{ $labels.instance | urlquery }}"
 
+    # The active controller has the series, so last_over_time bridges its failover.
+    - name: streambus-mirrors
+      interval: 30s
+      rules:
+        - alert: MirrorTopicFailed
+          expr: max without (instance, pod) (last_over_time(streambus_mirror_topics{state="failed"}[2m])) > 0
+          for: 0m
+          labels:
+            severity: critical
+            component: mirrors
+          annotations:
+            summary: "A mirror has stopped copying a topic"
+            description: "Mirror '{{ $labels.mirror }}' has stopped copying {{ $value }} of its topics, because they could differ from the source. First step: run `streambus mirror status {{ $labels.mirror }}` for the cause and the remedy."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MirrorTopicFailed"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-mirrors?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
+        - alert: MirrorLateWrite
+          expr: max without (instance, pod) (last_over_time(streambus_mirror_problems{kind="late-write"}[2m])) > 0
+          for: 0m
+          labels:
+            severity: critical
+            component: mirrors
+          annotations:
+            summary: "The source has records that a promoted topic lacks"
+            description: "The source of mirror '{{ $labels.mirror }}' has newer records in {{ $value }} of the promoted topics, and they are not copied. First step: run `streambus mirror status {{ $labels.mirror }}` for their offsets."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MirrorLateWrite"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-mirrors?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
+        - alert: MirrorRecordsMissed
+          expr: max without (instance, pod) (last_over_time(streambus_mirror_problems{kind="records-missed"}[2m])) > 0
+          for: 0m
+          labels:
+            severity: critical
+            component: mirrors
+          annotations:
+            summary: "The source has deleted records before they were copied"
+            description: "Mirror '{{ $labels.mirror }}' has skipped offsets that its source no longer has. First step: run `streambus mirror status {{ $labels.mirror }}` for the topics and offsets."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MirrorRecordsMissed"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-mirrors?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
+        - alert: MirrorProblem
+          expr: max without (instance, pod) (last_over_time(streambus_mirror_problems{kind!~"topic-failed|late-write|records-missed"}[2m])) > 0
+          for: 10m
+          labels:
+            severity: warning
+            component: mirrors
+          annotations:
+            summary: "A mirror has a persistent problem"
+            description: "Mirror '{{ $labels.mirror }}' has reported {{ $labels.kind }} for 10 minutes. First step: run `streambus mirror status {{ $labels.mirror }}` for the cause and the remedy."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MirrorProblem"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-mirrors?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
+        - alert: MirrorLagHigh
+          expr: >-
+            (max without (instance, pod) (last_over_time(streambus_mirror_lag_seconds[2m])) > 300
+            or max without (instance, pod) (last_over_time(streambus_mirror_cut_age_seconds[2m])) > 300)
+            unless min without (instance, pod) (streambus_mirror_remaining_seconds) > 0
+            unless ignoring (state) max without (instance, pod) (last_over_time(streambus_mirror_topics{state="paused"}[2m]))
+          for: 10m
+          labels:
+            severity: warning
+            component: mirrors
+          annotations:
+            summary: "A mirror is behind and is not catching up"
+            description: "Mirror '{{ $labels.mirror }}' is more than 5 minutes behind its source. First step: run `streambus mirror status {{ $labels.mirror }}`, and compare the rate with the throttle."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MirrorLagHigh"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-mirrors?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
+        - alert: MirrorPaused
+          expr: max without (instance, pod) (last_over_time(streambus_mirror_topics{state="paused"}[2m])) > 0
+          for: 1h
+          labels:
+            severity: warning
+            component: mirrors
+          annotations:
+            summary: "A mirror has been paused for an hour"
+            description: "Mirror '{{ $labels.mirror }}' copies nothing, while its source's retention continues. First step: run `streambus mirror resume {{ $labels.mirror }}`."
+            runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/MirrorPaused"
+            dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-mirrors?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
+
     - name: streambus-groups
       interval: 30s
       rules:

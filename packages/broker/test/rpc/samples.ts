@@ -2,6 +2,7 @@
 
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import type { RpcName, RpcRequest, RpcResponse } from '../../src/rpc/table.ts'
+import { MIRROR_RECORDS, MIRROR_RPCS } from './mirror-samples.ts'
 import { VIEW_SAMPLES } from './view-samples.ts'
 
 const endpoint = { host: 'h', port: 9092 }
@@ -41,6 +42,7 @@ export const RECORD_SAMPLES: { [Type in MetadataRecord['type']]: MetadataRecord 
   string,
   MetadataRecord
 > = {
+  ...MIRROR_RECORDS,
   cluster: { type: 'cluster', clusterId: 'c' },
   'protocol-version': { type: 'protocol-version', version: 1 },
   broker: { type: 'broker', ...broker, epoch: 5, maxVersion: 1 },
@@ -142,6 +144,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
   join: [['2-d', 'h:9093'], undefined],
   catchUp: [[], 9],
   commitIfUnchanged: [['alter_acls', 9, [RECORD_SAMPLES.acl]], true],
+  ...MIRROR_RPCS,
   wallClock: [[], 1_800_000_000_000],
   describeLogs: [
     [9, [place]],

@@ -4,6 +4,7 @@ import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
 import { yieldToEventLoop } from '../../completed.ts'
+import { MIRROR_RECORDS } from '../../rpc/mirror-samples.ts'
 import { RECORD_SAMPLES } from '../../rpc/samples.ts'
 import { dump } from '../harness.ts'
 
@@ -48,7 +49,8 @@ const SAMPLES: Record<
   balance: { type: 'balance', isPending: true, leavingIds: [1], moves: [], remaining: null, throttleFactor: 2 },
   'producer-ids': { type: 'producer-ids', next: 7 },
   'remote-store': { type: 'remote-store', storeId: 'S', lastCutMs: 2 ** 41 },
-  'remote-log': RECORD_SAMPLES['remote-log']
+  'remote-log': RECORD_SAMPLES['remote-log'],
+  ...MIRROR_RECORDS
 }
 
 function storeOf(records: readonly MetadataRecord[]): MetadataStore {

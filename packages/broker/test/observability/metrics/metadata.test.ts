@@ -78,7 +78,7 @@ test('controller commands report their queue time and processing time by type', 
   expect(controllerQueueSize.value).toBe(1)
   expect(controllerEventQueue.child('create_topics').sum).toBe(0.04)
   expect(controllerEventProcessing.child('create_topics').sum).toBe(0.01)
-  expect([controllerEventQueue.size, controllerEventProcessing.size]).toEqual([18, 18])
+  expect([controllerEventQueue.size, controllerEventProcessing.size]).toEqual([19, 19])
 })
 
 test('the metadata log reports to both the log metrics and the Raft metrics', () => {
