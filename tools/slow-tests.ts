@@ -17,7 +17,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/broker/test/tiered': 'remote-reader segment-transfer upload-thread',
   'packages/broker/test/replica/replication': 'compaction',
   'packages/broker/test/cluster-view/lag': 'health lag-rounds verdicts',
-  'packages/apply/test': 'mirrors second-apply',
+  'packages/apply/test': 'second-apply',
   'packages/cli/test': 'cluster-lag',
   'packages/backup/test/network': 'cut',
   'packages/cli/test/backup': 'backup cluster first-connection mirror transactions',

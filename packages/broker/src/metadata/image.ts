@@ -1,7 +1,7 @@
 // The current state of the cluster's metadata, built by applying the metadata records in order.
 
 import { RuleSet } from '@streambus/admin/acl'
-import { assert } from '@streambus/base'
+import { assert, unreachable } from '@streambus/base'
 import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
 import { type BalanceState, INITIAL_BALANCE, withoutBroker } from './balance-state.ts'
@@ -296,17 +296,10 @@ export class MetadataState implements MetadataImage {
       case 'config':
         return this.#setConfig(record)
       case 'acl':
-        this.acls.add(record.rule)
-        return null
       case 'acl-removed':
-        this.acls.delete(record.rule)
-        return null
       case 'scram-user':
-        this.scramUsers.set(record.user, record.mechanism, record.credential)
-        return null
       case 'quota':
-        this.quotas.set(record.entity, record.key, record.limit)
-        return null
+        return this.#applySecurityRecord(record)
       case 'producer-ids':
         assert(record.next > this.nextProducerId, 'producer ids only rise')
         this.nextProducerId = record.next
@@ -320,9 +313,26 @@ export class MetadataState implements MetadataImage {
         return this.#setRestoreId(record)
       case 'remote-log':
         return this.#setRemoteLog(record)
-      default:
+      case 'mirror-link':
+      case 'mirror-topic':
+      case 'mirror-partition':
+      case 'mirror-group':
+      case 'mirror-cut':
+      case 'topic-rewinds':
         return this.#applyMirrorRecord(record)
+      default:
+        return unreachable(record)
     }
+  }
+
+  #applySecurityRecord(
+    record: Extract<MetadataRecord, { type: 'acl' | 'acl-removed' | 'scram-user' | 'quota' }>
+  ): null {
+    if (record.type === 'scram-user') this.scramUsers.set(record.user, record.mechanism, record.credential)
+    else if (record.type === 'quota') this.quotas.set(record.entity, record.key, record.limit)
+    else if (record.type === 'acl') this.acls.add(record.rule)
+    else this.acls.delete(record.rule)
+    return null
   }
 
   #applyMirrorRecord(record: MirrorTableRecord | MirrorFieldRecord): string | null {

@@ -15,7 +15,7 @@ const clock = new ManualClock()
 /** Creates a reader on broker 1, which is a follower of broker 2. */
 function readerWith(isr: readonly number[]): ClusterReader {
   const image = { topicByName: () => ({ partitions: [{ leader: 2, leaderEpoch: 0, replicas: [1, 2], isr }] }) }
-  const replica = { sharedLogStart: 0, highWatermark: 7, lastStableOffset: 7 }
+  const replica = { sharedLogStart: 0, clientHighWatermark: 7, lastStableOffset: 7 }
   const options = {
     nodeId: 1,
     image,

@@ -81,7 +81,7 @@ function dataOf(value: string | Buffer | null): JobData {
 /** A `streambus/queue` on the clock and network of a simulated process. */
 export function queueOf({ ids, trace }: SimCluster, process: ClientProcess, { id, topic }: Group): Queue<JobData> {
   const options = {
-    bootstrap: ids.map(id => addressOf(id)),
+    bootstrap: ids.map(nodeId => addressOf(nodeId)),
     group: id,
     onError: (error: Error) => trace.add(`${process.name}: ${error.message}`),
     [RUNTIME]: { clock: process.clock, prng: process.random, dial: dialOf(process) }
