@@ -1,0 +1,2 @@
+// `@streambus/backup/source`: reads a running cluster's metadata and offsets, for the cuts of a standby.
+export { type ClusterMetadata, type OffsetKind, type SourcePartition, WireSource } from './wire-source.ts'
