@@ -32,5 +32,9 @@ export const MIRROR_BUGS: readonly Bug[] = [
   bug('m7', 'a forced failover keeps the records beyond the cut', 'mirror/standby/standby.ts', [
     'rewindRecords(topic, topic.cut.endOffsets)',
     '[]'
+  ]),
+  bug('m8', 'a rejoin keeps group offsets beyond its truncation', 'mirror/reverse/group-offsets.ts', [
+    'consumedOffset > endOffset ?',
+    'false ?'
   ])
 ]

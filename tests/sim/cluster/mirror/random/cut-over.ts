@@ -1,4 +1,5 @@
 // The ways in which the secondary cluster becomes the primary, each under faults.
+import { commitOffsets, fetchCommitted } from '@streambus/client'
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
 import { builderOf, initProducerId, produce } from '../../../../safety/producers.ts'
 import { retrying } from '../../../../safety/session.ts'
@@ -111,9 +112,11 @@ export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<
   model.count('rejoins')
   sim.restoreLink()
   secondary.start(...secondary.ids)
+  const checkGroup = model.has('groups') && tails[0] ? await commitBeyond(secondary, tails[0]) : null
   await underFaults(model, [primary, secondary], () => reverse(model, mirrorRejoin, primary))
   model.isMirroring = true
   await settle(model)
+  await checkGroup?.()
   await model.eventually('NOT_SAVED', () => {
     const saved = savedRecords(secondary)
     const [lost] = tails.flatMap(({ ledger, fromOffset }) =>
@@ -123,6 +126,29 @@ export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<
     )
     return lost === undefined ? null : `the old primary has not saved ${lost.id} of offset ${lost.offset}`
   })
+}
+
+/**
+ * A group that only the old primary has consumes a lost record, if there is one. Returns the check that the rejoin has
+ * lowered its offset, which would otherwise skip the new primary's records.
+ */
+async function commitBeyond(
+  cluster: SimCluster,
+  { ledger, fromOffset }: LostTail
+): Promise<(() => Promise<void>) | null> {
+  if (ledger.isUnchecked || ledger.required().every(({ offset }) => offset < fromOffset)) return null
+  const session = cluster.session()
+  const groupId = `forgotten ${session.name}`
+  const commit = { topic: ledger.topic.name, partition: ledger.index, offset: fromOffset + 1 }
+  await retrying(session, async () => {
+    const [failure] = await commitOffsets(session.client, groupId, [commit])
+    if (failure !== undefined) throw failure.error
+  })
+  return async () => {
+    const [group] = await retrying(session, () => fetchCommitted(session.client, [groupId]))
+    const { offset = 0 } = group?.offsets.find(({ topic }) => topic === commit.topic) ?? {}
+    holds(offset <= fromOffset, 'GROUP_SKIPS', () => `group ${groupId} keeps offset ${offset} after the rejoin`)
+  }
 }
 
 function savedRecords(cluster: SimCluster): Buffer {
