@@ -16,7 +16,10 @@ export function readOnlyReason(inventory: MirrorInventory, name: string): string
 }
 
 /** The read-only topics that no mirror is copying, with one finding for each mirror and cause. */
-export function stoppedTopicFindings(inventory: MirrorInventory, topics = inventory.topics): ClusterFinding[] {
+export function stoppedTopicFindings(
+  inventory: MirrorInventory,
+  topics: readonly Topic[] = inventory.topics
+): ClusterFinding[] {
   const stopped = topics.flatMap(topic => {
     const cause = stopCause(inventory, topic)
     return cause === null ? [] : { ...cause, name: topic.name }
