@@ -145,11 +145,13 @@ async function forEachBatch(
 export async function groupProblem(model: Model, session: ClientProcess): Promise<string | null> {
   for (const { id, commits } of model.groups) {
     const [group] = await retrying(session, () => fetchCommitted(session.client, [id]))
-    const index = Number(group?.offsets[0]?.metadata ?? -1)
+    // A topic that a rejoin has saved under a new name keeps its former offsets.
+    const stored = group?.offsets.find(({ topic }) => topic === model.topics[0]?.name)
+    const index = Number(stored?.metadata ?? -1)
     const last = commits.findLastIndex(({ transaction }) => transaction.outcome === 'committed')
     const commit = commits[index]
     if (index < last || commit?.transaction.outcome === 'aborted') return `group ${id} has commit ${index}, not ${last}`
-    holds(commit?.offset === group?.offsets[0]?.offset, 'GROUP_SKIPS', () => `the mirror has ${JSON.stringify(group)}`)
+    holds(commit?.offset === stored?.offset, 'GROUP_SKIPS', () => `the mirror has ${JSON.stringify(group)}`)
     if (commit !== undefined) model.served.add(commit)
   }
   return null
