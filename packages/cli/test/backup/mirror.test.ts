@@ -35,9 +35,10 @@ test('a restored standby has no mirror, and has whole transactions once it is pr
   for (const backup of ['files', 'cluster', 'promoted']) {
     const output = await cli(['restore', `${root}/${backup}`, '--log-dirs', `${root}/${backup}-restored`])
     const { broker, run } = await start(`${backup}-restored`)
-    expect(await run('mirror status')).toContain('no mirrors')
+    if (backup !== 'promoted') await expect(run('mirror status')).rejects.toThrow('read-only, because mirror dr')
     expect(output.includes('mirror promote dr --force')).toBe(backup !== 'promoted')
     if (backup !== 'promoted') expect(await run('mirror promote dr --force --yes')).toContain('credit')
+    expect(await run('mirror status')).toContain('no mirrors')
     await expectAtomic(broker.bootstrap, {
       id: 'app',
       acknowledged: [0],
