@@ -17,7 +17,8 @@ export const requestMetrics = ownedBy('requests', {
   requestPhaseTime: counter(
     'streambus_request_phase_time_seconds_total',
     'Request time by phase: queue (behind an earlier request on the connection), local (processing), commit (fsync and replication), remote (long poll or rebalance), response_queue (behind earlier responses), send (writing to the socket).',
-    { labels: ['api', 'phase'] }
+    // Every API has a series for each of the six phases, which exceeds the default limit.
+    { labels: ['api', 'phase'], childrenMax: 1000 }
   ),
   requestsInFlight: gauge(
     'streambus_requests_in_flight',
