@@ -1,4 +1,5 @@
 // Handles PromoteMirror. On the active controller, resumes interrupted promotions and watches for late writes.
+
 import { Errors, type Input, type PromoteMirrorRequest, type PromoteMirrorResponse } from '@streambus/protocol'
 import { pauseMs, type RetryPolicy, sleep } from '@streambus/wire-client'
 import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
@@ -6,6 +7,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import type { MirrorPart } from '../context.ts'
 import { type ControllerTask, ControllerTasks } from '../controller-tasks.ts'
+import { unknownMirror } from '../link/definition.ts'
 import { LateWrites } from './late-writes.ts'
 import {
   advance,
@@ -67,7 +69,7 @@ export class Promoter implements MirrorPart {
     const { image, peers } = this.#context
     if (!(await peers.isUpToDate())) return apiError('REQUEST_TIMED_OUT', 'the active controller is unreachable')
     if (!image.mirrors.links.has(name) && selectedTopics(this.#context, { name, topics: null }).length === 0)
-      return apiError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`)
+      return unknownMirror(name)
     if (topics?.length === 0) return apiError('INVALID_REQUEST', 'the list of topics is empty')
     const unknownTopic = topics?.find(topic => image.topicByName(topic)?.mirror?.link !== name)
     return unknownTopic === undefined

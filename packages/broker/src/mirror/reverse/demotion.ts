@@ -13,7 +13,7 @@ export function demotedTopics(image: MetadataImage, name: string): MirroredTopic
   return topicsOf(image, name).filter(({ mirror }) => mirror.state === 'demoted')
 }
 
-/** Whether the mirror is the placeholder of a reversal: it is paused, and has copied no topic. */
+/** Whether the mirror waits for a reversal to complete: it is paused, and has copied no topic. */
 export function isReversing(image: MetadataImage, name: string): boolean {
   const isCopy = (topic: MirroredTopic): boolean => isReadOnly(topic) && topic.mirror.state !== 'demoted'
   return image.mirrors.links.get(name)?.isPaused === true && !topicsOf(image, name).some(isCopy)

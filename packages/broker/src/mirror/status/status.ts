@@ -1,5 +1,7 @@
 // Gathers the progress and the problems of mirrors from all brokers.
+
 import { encodeMirrorStatus, type MirrorStatus } from '@streambus/admin/requests'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { DescribeMirrorsRequest, DescribeMirrorsResponse, Input } from '@streambus/protocol'
 import { apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
@@ -7,6 +9,7 @@ import type { MirrorProblem, MirrorReport } from '../../rpc/mirror/status-shapes
 import type { RpcHandlers } from '../../rpc/table.ts'
 import { type MirrorContext, type MirrorPart, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
+import { unknownMirror } from '../link/definition.ts'
 import type { Promoter } from '../promotion/promoter.ts'
 import type { Standby } from '../standby/standby.ts'
 import { Monitor } from './monitor.ts'
@@ -67,7 +70,7 @@ export class Status implements MirrorPart {
     const mirrors = (await this.list(name, includesBlockers)).map(encodeMirrorStatus)
     const isMissing = name !== null && mirrors.length === 0
     return {
-      ...(isMissing ? apiError('RESOURCE_NOT_FOUND', `mirror ${name} does not exist`) : NO_ERROR),
+      ...(isMissing ? unknownMirror(name) : NO_ERROR),
       mirrors,
       inventory: null
     }
@@ -123,7 +126,7 @@ export class Status implements MirrorPart {
     }
   }
 
-  #blockers(link: MirrorLink): Promise<Problems> {
+  async #blockers(link: MirrorLink): Promise<Problems> {
     const { clock, promoter } = this.#context
     const unchecked = (cause: string): Problems => [
       { kind: 'unchecked', subject: '', message: `the checks did not complete: ${cause}` }
@@ -135,12 +138,7 @@ export class Status implements MirrorPart {
         .catch((error: Error) => unchecked(error.message))
         .finally(() => this.#checks.delete(link.name))
     this.#checks.set(link.name, check)
-    const timeout = Promise.withResolvers<Problems>()
-    const timer = clock.after(BLOCKERS_TIMEOUT_MS, () =>
-      timeout.resolve(
-        unchecked('the source or a broker is slow or unreachable; `mirror promote --dry-run` waits longer')
-      )
-    )
-    return Promise.race([check, timeout.promise]).finally(() => timer.cancel())
+    const cause = 'the source or a broker is slow or unreachable; `mirror promote --dry-run` waits longer'
+    return (await waitAtMost(clock, BLOCKERS_TIMEOUT_MS, check)) ?? unchecked(cause)
   }
 }
