@@ -11,13 +11,14 @@ import { runTests, TEST_GROUPS } from './test-stage.ts'
 
 const USAGE = `usage: npm run test:long mutants -- [options]
 
-A mutant is one changed condition in the broker. A seed of cluster-sim or a test kills it by failing.
+A mutant is one changed condition in the broker. A seed of cluster-sim or mirror-sim, or a test, kills it by failing.
 The run fails unless seeds kill every named mutant and 80 % of the generated ones, and seeds and other tests
 together kill 95 % of the generated ones.
 
   --sample N   the named mutants and N generated ones, always the same (default 200)
   --all        the named mutants and all generated ones
   --named      only the named mutants
+  --mirror     only the named mutants of mirror-sim
   --only X     the mutants with the ids X,X,…, or those whose description contains X
   --list       prints the selected mutants, and runs nothing
   --seed S     the first seed (default 1)
@@ -35,6 +36,7 @@ const { values } = parseOptions(USAGE, {
     sample: text,
     all: flag,
     named: flag,
+    mirror: flag,
     only: text,
     list: flag,
     seed: text,
@@ -55,7 +57,9 @@ function integer(name: 'sample' | 'seed' | 'seeds' | 'tries' | 'jobs', fallback:
 
 function select(): readonly Mutant[] {
   const { only, named: isNamedOnly, all: isAll } = values
-  const mutants = allMutants().filter(({ name }) => !isNamedOnly || name !== undefined)
+  const mutants = allMutants()
+    .filter(({ name }) => !isNamedOnly || name !== undefined)
+    .filter(({ mirror }) => !values.mirror || mirror !== undefined)
   if (only === undefined) {
     const generated = mutants.filter(({ name }) => name === undefined)
     const named = mutants.filter(({ name }) => name !== undefined)
@@ -73,7 +77,7 @@ async function replay([mutant, ...others]: readonly Mutant[], simulator: Simulat
     exitWithUsage(USAGE, '--trace needs --seed, and --only with one mutant')
   }
   const seed = integer('seed', 1)
-  const { failure, lines } = await simulator.run({ seed, mutantId: mutant.id, isTraced: true })
+  const { failure, lines } = await simulator.run({ seed, mutantId: mutant.id, mirror: mutant.mirror, isTraced: true })
   const verdict = failure === null ? 'passes' : `fails with ${failure}`
   console.log(`${lines.join('\n')}\n${mutant.id} ${describeMutant(mutant)}\nseed ${seed} ${verdict}`)
   return failure !== null

@@ -1,4 +1,5 @@
 // A mutant is one small change to a source file, which some test should notice.
+import type { Feature } from '../sim/cluster/mirror/random/plan.ts'
 
 export type Change =
   /** The condition is still evaluated, but its result is `value`. */
@@ -25,9 +26,11 @@ export interface Mutant {
   readonly name?: string
   /** Why the mutant changes no behavior. */
   readonly equivalent?: string
+  /** The mutant runs on seeds of mirror-sim that have only these features, instead of on cluster-sim. */
+  readonly mirror?: readonly Feature[]
 }
 
-export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent'> {
+export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent' | 'mirror'> {
   readonly name: string
   /** One whole expression or statement, on one line, that occurs once in the function. */
   readonly text: string

@@ -1,10 +1,14 @@
 // The named mutants: known faults that random seeds must find. Those named r and f each revert a fix.
 import type { Mutant, NamedMutant } from './mutant.ts'
+import { MIRROR_RECORD_MUTANTS } from './named-mirror-records.ts'
+import { MIRROR_RESOURCE_MUTANTS } from './named-mirror-resources.ts'
 import { RECOVERY_MUTANTS } from './named-recovery.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
   ...RECOVERY_MUTANTS,
+  ...MIRROR_RECORD_MUTANTS,
+  ...MIRROR_RESOURCE_MUTANTS,
   {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',

@@ -29,9 +29,10 @@ export class Scoreboard {
   }
 
   /** Records a seed that fails without a mutant. It kills no mutant, and fails the run. */
-  failedBaseline(seed: number, invariant: string): void {
+  failedBaseline(seed: number, invariant: string, mirror?: Mutant['mirror']): void {
     this.#hasFailedSeed = true
-    const replay = `npm run test:long cluster-sim -- --seed ${seed} --trace`
+    const command = mirror === undefined ? 'cluster-sim --' : `mirror-sim -- --only ${mirror.join()}`
+    const replay = `npm run test:long ${command} --seed ${seed} --trace`
     this.#print(`FAIL: seed ${seed} fails with ${invariant} without a mutant (${replay})`)
   }
 

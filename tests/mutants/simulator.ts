@@ -1,10 +1,12 @@
 // A process that runs seeds of the cluster simulator with a mutant.
 import { SeedProcess } from '../sim/kit/seed-process.ts'
+import type { Mutant } from './mutant.ts'
 
 export interface SeedRequest {
   readonly seed: number
   /** Null for a baseline run, which has no active mutant. */
   readonly mutantId: string | null
+  readonly mirror?: Mutant['mirror']
   readonly isTraced?: boolean
 }
 

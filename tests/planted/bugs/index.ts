@@ -4,7 +4,6 @@ import { CLUSTER_BUGS } from './cluster.ts'
 import { CUTTING_BUGS } from './cutting.ts'
 import { DURABILITY_BUGS } from './durability.ts'
 import { ELECTION_BUGS } from './elections.ts'
-import { MIRROR_BUGS } from './mirror.ts'
 import { QUEUE_BUGS } from './queues.ts'
 import { RAFT_BUGS } from './raft.ts'
 import { RECOVERY_BUGS } from './recovery.ts'
@@ -20,6 +19,5 @@ export const BUGS: readonly Bug[] = [
   ...REPLICATION_BUGS,
   ...CLUSTER_BUGS,
   ...ELECTION_BUGS,
-  ...QUEUE_BUGS,
-  ...MIRROR_BUGS
+  ...QUEUE_BUGS
 ]

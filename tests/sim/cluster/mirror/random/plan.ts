@@ -4,6 +4,9 @@ import type { SimClusterOptions } from '../../sim-cluster.ts'
 
 /** The probability that a seed has each feature. */
 const CHANCES = {
+  /** The cluster has three or five brokers instead of one, which is much slower to simulate. */
+  'source-cluster': 0.6,
+  'target-cluster': 0.7,
   crashes: 0.6,
   'power-loss': 0.5,
   network: 0.5,
@@ -57,16 +60,17 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   const random = new Random(seed).fork('plan')
   const drawn = MIRROR_FEATURES.filter(feature => random.fork(feature).chance(CHANCES[feature]))
   const wanted = [...(choice.only ?? drawn), ...(choice.with ?? [])]
-  const drawCluster = (): SimClusterOptions => ({
-    brokers: random.pick([1, 3, 3, 3, 5, 5]),
+  const features = MIRROR_FEATURES.filter(each => wanted.includes(each) && choice.without?.includes(each) !== true)
+  const drawCluster = (feature: Feature): SimClusterOptions => ({
+    brokers: features.includes(feature) ? random.pick([3, 3, 3, 5, 5]) : 1,
     delayMsMax: random.pick([1, 3, 20]),
     diskMsMax: random.pick([1, 5, 30]),
     settings: SETTINGS
   })
   return {
-    features: MIRROR_FEATURES.filter(feature => wanted.includes(feature) && choice.without?.includes(feature) !== true),
-    source: drawCluster(),
-    target: drawCluster(),
+    features,
+    source: drawCluster('source-cluster'),
+    target: drawCluster('target-cluster'),
     reversals: random.between(1, 3)
   }
 }
