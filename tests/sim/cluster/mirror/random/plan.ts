@@ -1,6 +1,7 @@
 // Picks a seed's two clusters and its features.
 import { Random } from '../../../kit/random.ts'
 import type { SimClusterOptions } from '../../sim-cluster.ts'
+import { RESOURCE_CHANCES, resourceSettings } from './resources/features.ts'
 
 /** The probability that a seed has each feature. */
 const CHANCES = {
@@ -24,6 +25,7 @@ const CHANCES = {
   'unclean-copy': 0.2,
   recreate: 0.2,
   groups: 0.7,
+  ...RESOURCE_CHANCES,
   pause: 0.2,
   /** The operator deletes the mirror and creates it again. */
   redefine: 0.15,
@@ -65,7 +67,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     brokers: features.includes(feature) ? random.pick([3, 3, 3, 5, 5]) : 1,
     delayMsMax: random.pick([1, 3, 20]),
     diskMsMax: random.pick([1, 5, 30]),
-    settings: SETTINGS
+    settings: { ...SETTINGS, ...resourceSettings(features, feature === 'target-cluster') }
   })
   return {
     features,

@@ -9,6 +9,7 @@ import { addTopic, brokerFaults, changes, type Event, linkFaults, losses, runEve
 import { Model } from './model.ts'
 import { TOPIC_PATTERN } from './operator.ts'
 import { drawPlan, type FeatureChoice } from './plan.ts'
+import { Workloads } from './resources/workloads.ts'
 import { settle, watchTopics } from './settle.ts'
 
 const LOAD_MS_MAX = 7_000
@@ -29,28 +30,31 @@ export async function simulateMirror(
 
 async function script(model: Model, reversals: number): Promise<void> {
   const { random } = model
-  await setUp(model)
-  await (await load(model, true)).stop()
+  const workloads = new Workloads(model)
+  await setUp(model, workloads)
+  await (await load(model, workloads, true)).stop()
   await settle(model)
+  await workloads.check()
   const reverses = model.has('standby') && model.has('reversal')
   const rounds = reverses ? reversals : 1
   for (let round = 0; round < rounds; round++) {
     const isForced = model.has('forced') && (round === 0 || random.chance(0.5))
     // The model cannot tell which version of a diverged topic a forced promotion keeps.
-    const clients = await load(model, !isForced)
+    const clients = await load(model, workloads, !isForced)
     if (isForced) {
-      const tails = await promoteForced(model, clients)
+      const tails = await workloads.cutOver(true, () => promoteForced(model, clients))
       if (!reverses) break
-      await (await load(model, false)).stop()
+      await (await load(model, workloads, false)).stop()
       await rejoin(model, tails)
-    } else await (reverses ? switchRoles : promotePlanned)(model, clients)
+    } else await workloads.cutOver(false, () => (reverses ? switchRoles : promotePlanned)(model, clients))
   }
-  await (await load(model, false)).stop()
+  await (await load(model, workloads, false)).stop()
   await settle(model)
+  await workloads.check()
 }
 
 /** The source has records and groups before the mirror exists. Each cluster also has a topic of its own. */
-async function setUp(model: Model): Promise<void> {
+async function setUp(model: Model, workloads: Workloads): Promise<void> {
   const { sim, random } = model
   for (const [index, cluster] of [sim.source, sim.target].entries()) {
     watchTopics(model, cluster)
@@ -67,6 +71,7 @@ async function setUp(model: Model): Promise<void> {
     ...(model.has('transactions') ? ['transactional' as const] : [])
   ] as const
   if (model.has('groups')) model.groups = ids.map(id => ({ id, commits: [], home: sim.source }))
+  await workloads.setUp()
   const clients = new Clients(model)
   await model.pause(3_000)
   await sim.createMirror({
@@ -80,13 +85,14 @@ async function setUp(model: Model): Promise<void> {
 }
 
 /** Runs clients under random events, and returns them still running. */
-async function load(model: Model, mayDiverge: boolean): Promise<Clients> {
+async function load(model: Model, workloads: Workloads, mayDiverge: boolean): Promise<Clients> {
   const clients = new Clients(model)
   const faultsOf = (cluster: SimCluster): Event[] => [
     ...brokerFaults(model, cluster),
     ...(mayDiverge ? losses(model, cluster) : [])
   ]
   const others = model.isMirroring ? [faultsOf(model.secondary), linkFaults(model), changes(model)] : []
-  await runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, [faultsOf(model.primary), ...others])
+  const lists = [faultsOf(model.primary), ...others, ...workloads.eventLists]
+  await runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, lists)
   return clients
 }

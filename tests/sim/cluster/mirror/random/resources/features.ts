@@ -1,0 +1,40 @@
+// The features of a seed that cover what a mirror copies besides records, and their broker settings.
+
+/** The probability that a seed has each feature. */
+export const RESOURCE_CHANCES = {
+  queues: 0,
+  schemas: 0,
+  /** ACLs and quotas change, and the mirror's user has only the documented ACLs. */
+  authorizer: 0,
+  /** With `authorizer`, the mirror's user loses one of its ACLs at times. */
+  denials: 0,
+  'later-topic': 0,
+  'many-offsets': 0,
+  'offset-expiry': 0,
+  'dead-members': 0
+}
+
+const QUEUES = {
+  'group.share.delivery.count.limit': '10',
+  'group.share.min.record.lock.duration.ms': '5000',
+  'group.share.record.lock.duration.ms': '5000'
+}
+const AUTHORIZER = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:ANONYMOUS'
+}
+const EXPIRY = { 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '1000' }
+
+export function resourceSettings(features: readonly string[], isTarget: boolean): Record<string, string> {
+  const has = (feature: string): boolean => features.includes(feature)
+  return {
+    ...(has('queues') && QUEUES),
+    ...(has('authorizer') && AUTHORIZER),
+    ...(isTarget && expiresOffsets(has) && EXPIRY)
+  }
+}
+
+/** A short retention would also expire the offsets of other features' groups, once these run at the target. */
+export function expiresOffsets(has: (feature: 'offset-expiry' | 'groups' | 'dead-members') => boolean): boolean {
+  return has('offset-expiry') && !has('groups') && !has('dead-members')
+}

@@ -1,0 +1,109 @@
+// Gives the mirror's user only the documented ACLs, and denies one of them at times. The mirror must then wait or
+// report the denial, so the checks of all other workloads still hold.
+import { createAcls, deleteAcls } from '@streambus/admin'
+import { type AclRule, Authorizer, CLUSTER_NAME } from '@streambus/admin/acl'
+import type { Event } from '../events.ts'
+import type { Model } from '../model.ts'
+import { expectStatus } from '../operator.ts'
+import { aclOf, changeAcls, type Right } from './acls.ts'
+import { IdleGroup } from './idle-groups.ts'
+import { inputOf, mayMoveGroups, type Workload } from './workload.ts'
+
+const USER = 'mirror'
+const DENIED_MS_MAX = 6_000
+const RIGHTS: readonly Right[] = [
+  ['READ', 'TOPIC', 'app.'],
+  ['DESCRIBE_CONFIGS', 'TOPIC', 'app.'],
+  ['READ', 'TOPIC', '_schemas'],
+  ['DESCRIBE', 'GROUP', '*'],
+  ['DESCRIBE_CONFIGS', 'GROUP', '*'],
+  ['DESCRIBE', 'CLUSTER', CLUSTER_NAME],
+  ['DESCRIBE_CONFIGS', 'CLUSTER', CLUSTER_NAME]
+]
+
+// The simulated listener has no SASL, so the host identifies the brokers of the other cluster.
+// oxlint-disable-next-line typescript/unbound-method -- it is called with its instance
+const { decide } = Authorizer.prototype
+Authorizer.prototype.decide = function (this: Authorizer, origin, operation, resource) {
+  const principal = origin.host.startsWith('remote ') ? `User:${USER}` : origin.principal
+  return decide.call(this, { host: origin.host, principal }, operation, resource)
+}
+
+export class MirrorUserWorkload implements Workload {
+  readonly events: readonly Event[] = [['denials', () => this.#denyAny(async () => {})]]
+  readonly #model: Model
+  readonly #rights: readonly Right[]
+  readonly #denials: AclRule[] = []
+
+  constructor(model: Model) {
+    this.#model = model
+    this.#rights = model.has('standby') ? [...RIGHTS, ['CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME]] : RIGHTS
+  }
+
+  async setUp(): Promise<void> {
+    const { source, target } = this.#model.sim
+    const rules = this.#rights.map(right => aclOf(USER, right))
+    for (const cluster of [source, target]) await changeAcls(cluster, createAcls, rules)
+  }
+
+  async check(): Promise<void> {
+    const model = this.#model
+    if (!this.#mayDeny || model.primary !== model.sim.source) return
+    await (mayMoveGroups(model) && model.random.chance(0.5) ? this.#denyTopic() : this.#denyGroup())
+  }
+
+  async cutOver(isForced: boolean, run: () => Promise<void>): Promise<void> {
+    await (isForced ? run() : this.#denyAny(run))
+    // A copied denial would stop the reverse mirror.
+    if (this.#denials.length > 0) await changeAcls(this.#model.primary, deleteAcls, this.#denials)
+  }
+
+  /** A mirror that is created again would keep the denials that its predecessor has copied. */
+  get #mayDeny(): boolean {
+    return this.#model.has('denials') && this.#model.isMirroring && !this.#model.has('redefine')
+  }
+
+  /** A denied group is reported, and delays no other group. */
+  async #denyGroup(): Promise<void> {
+    const model = this.#model
+    const [denied, allowed] = [new IdleGroup(model, 'denied'), new IdleGroup(model, 'allowed')]
+    await denied.commit(model.primary)
+    const restore = await this.#deny(['DESCRIBE', 'GROUP', denied.id])
+    await allowed.commit(model.primary)
+    await allowed.imported()
+    await expectStatus(model, model.secondary, 'the denied group', ({ problems }) =>
+      problems.some(({ kind, subject }) => kind === 'group-denied' && subject === denied.id)
+    )
+    await restore()
+  }
+
+  /** The source omits the offsets of a denied topic without an error. The group must not move without them. */
+  async #denyTopic(): Promise<void> {
+    const model = this.#model
+    const group = new IdleGroup(model, 'hidden')
+    const restore = await this.#deny(['ALL', 'TOPIC', inputOf(model).topic.name])
+    await group.commit(model.primary)
+    await Promise.all([group.resume(model.secondary), model.pause(DENIED_MS_MAX).then(restore)])
+  }
+
+  /** Starts `run` while a random right is denied. */
+  async #denyAny(run: () => Promise<void>): Promise<void> {
+    const model = this.#model
+    if (!this.#mayDeny) return run()
+    // A standby's cuts omit a denied group, so a failover would not keep its offsets.
+    const rights = this.#rights.filter(([, type]) => type !== 'GROUP' || !model.has('standby'))
+    const [operation, type, name] = model.random.pick(rights)
+    const restore = await this.#deny([model.random.pick([operation, 'ALL', 'ALL'] as const), type, name])
+    await Promise.all([run(), model.pause(DENIED_MS_MAX).then(restore)])
+  }
+
+  /** Resolves with a function that ends the denial. */
+  async #deny(right: Right): Promise<() => Promise<void>> {
+    const { primary } = this.#model
+    const rule = aclOf(USER, right, 'DENY')
+    this.#model.count('denials', right.join(' '))
+    this.#denials.push(rule)
+    await changeAcls(primary, createAcls, [rule])
+    return () => changeAcls(primary, deleteAcls, [rule])
+  }
+}

@@ -1,0 +1,171 @@
+// A share group whose jobs are the records of the input partition. No job may be lost, and only a forced promotion may
+// repeat a completed one.
+import { alterSchedule, alterShareOffsets, type Delivery, fetchShareOffsets, ShareConsumer } from '@streambus/client'
+import { holds, Violation } from '../../../../kit/violation.ts'
+import type { SimCluster } from '../../../sim-cluster.ts'
+import type { Event } from '../events.ts'
+import type { Model } from '../model.ts'
+import { inputOf, mayMoveGroups, request, type Workload } from './workload.ts'
+
+const GROUP = 'queue'
+const WORK_MS_MAX = 1_500
+/** How long the operator takes to remove a blocker. A move or a promotion that ignores it usually finishes sooner. */
+const BLOCKED_MS_MAX = 8_000
+const YEARLY = { cron: '0 0 1 6 *', timeZone: 'UTC', key: null, value: Buffer.from('job'), headers: [] }
+
+interface Worker {
+  close(): Promise<void>
+  kill(): void
+}
+
+export class QueueWorkload implements Workload {
+  readonly events: readonly Event[] = [
+    ['queues', () => this.#work()],
+    ['queues', () => this.#work()],
+    ['queues', () => this.#move()]
+  ]
+  readonly #model: Model
+  /** The ids of the jobs that a worker has processed. */
+  readonly #processed = new Set<string>()
+  /** The offsets of the jobs whose acknowledgements were confirmed, by id. */
+  readonly #completed = new Map<string, number>()
+  /** The last start offset that the secondary cluster has reported. A forced promotion must keep it. */
+  #importedOffset = 0
+  /** The cluster in which the workers run. */
+  #home: SimCluster
+
+  constructor(model: Model) {
+    this.#model = model
+    this.#home = model.primary
+  }
+
+  async setUp(): Promise<void> {
+    const offsets = [{ topic: this.#topic, partition: 0, offset: 0 }]
+    await request(this.#home, client => alterShareOffsets(client, GROUP, offsets, { ifUnset: true }))
+  }
+
+  async check(): Promise<void> {
+    const model = this.#model
+    await this.#drain(this.#home)
+    if (!model.isMirroring || this.#home !== model.primary) return
+    await model.eventually('GROUP_DIFFERS', async () => {
+      const wanted = await this.#startOffset(model.primary)
+      this.#importedOffset = await this.#startOffset(model.secondary)
+      return wanted === this.#importedOffset ? null : `the queue starts at ${this.#importedOffset}, not ${wanted}`
+    })
+  }
+
+  async cutOver(isForced: boolean, run: () => Promise<void>): Promise<void> {
+    const { primary, secondary, random } = this.#model
+    const hasMoved = this.#home === secondary
+    if (isForced) await (hasMoved ? run() : this.#failOver(run))
+    else if (hasMoved) await this.#withSchedule(run, false)
+    else if (random.chance(0.5)) await this.#withSchedule(run, true)
+    else {
+      await this.#work(true)
+      await Promise.all([run(), this.#finishLater(primary)])
+    }
+    this.#home = secondary
+  }
+
+  get #topic(): string {
+    return inputOf(this.#model).topic.name
+  }
+
+  /** A worker of the old primary keeps running, and may complete jobs that the promotion loses. */
+  async #failOver(run: () => Promise<void>): Promise<void> {
+    const worker = this.#startWorker(this.#home, this.#model.random.chance(0.3))
+    await run()
+    worker.kill()
+    for (const [id, offset] of this.#completed) if (offset >= this.#importedOffset) this.#completed.delete(id)
+  }
+
+  /** Schedules are not copied, so the promotion must wait until the operator has removed this one. */
+  async #withSchedule(run: () => Promise<void>, isQueueAtSource: boolean): Promise<void> {
+    const model = this.#model
+    const { primary, secondary } = model
+    // The second group has never had a worker.
+    const queue = { groupId: model.random.pick([GROUP, 'scheduled']), topic: this.#topic }
+    if (isQueueAtSource) await this.#drain(primary)
+    await request(primary, client => alterSchedule(client, queue, 'yearly', YEARLY))
+    model.count('schedules', queue.groupId)
+    const remove = async (): Promise<void> => {
+      await model.pause(BLOCKED_MS_MAX)
+      const isPromoted = secondary.image.topicByName(queue.topic)?.mirror?.state === 'promoted'
+      holds(!isPromoted, 'SCHEDULE_LOST', () => `the promotion ignores a schedule of group ${queue.groupId}`)
+      await request(primary, client => alterSchedule(client, queue, 'yearly', null))
+    }
+    await Promise.all([run(), remove()])
+  }
+
+  /** Starts a worker at the target, often while the source has completed jobs after an unfinished one. */
+  async #move(): Promise<void> {
+    const model = this.#model
+    const { primary, secondary } = model
+    if (!mayMoveGroups(model) || this.#home === secondary) return
+    await this.#work(model.random.chance(0.7))
+    model.count('queue moves')
+    this.#home = secondary
+    await Promise.all([this.#drain(secondary), this.#finishLater(primary)])
+  }
+
+  /** The remedy for `group-unfinished`. Without that blocker the queue may have moved, and must not run here. */
+  async #finishLater(source: SimCluster): Promise<void> {
+    const lastOffset = Math.max(-1, ...this.#completed.values())
+    await this.#model.pause(BLOCKED_MS_MAX)
+    if ((await this.#startOffset(source)) > lastOffset) return
+    this.#model.count('unfinished queues')
+    await this.#drain(source)
+  }
+
+  async #work(skipsJob = false): Promise<void> {
+    // Afterwards, no job with an unconfirmed acknowledgement can block a move.
+    if (skipsJob) await this.#drain(this.#home)
+    const worker = this.#startWorker(this.#home, skipsJob)
+    await this.#model.pause(WORK_MS_MAX)
+    await worker.close()
+  }
+
+  /** Runs a worker until the start offset has passed all jobs that exist now. */
+  async #drain(cluster: SimCluster): Promise<void> {
+    const jobs = inputOf(this.#model).required()
+    const worker = this.#startWorker(cluster, false)
+    await this.#model.eventually('QUEUE_HANGS', async () => {
+      const lastOffset = Math.max(-1, ...jobs.map(({ offset }) => offset), ...this.#completed.values())
+      const startOffset = await this.#startOffset(cluster)
+      return startOffset > lastOffset ? null : `the queue is at offset ${startOffset}, not beyond ${lastOffset}`
+    })
+    await worker.close()
+    const lost = jobs.find(({ id }) => !this.#processed.has(id))
+    holds(lost === undefined, 'JOB_LOST', () => `no worker has received the job at offset ${lost?.offset}`)
+  }
+
+  /** With `skipsJob`, the worker leaves its first job unfinished. */
+  #startWorker(cluster: SimCluster, skipsJob: boolean): Worker {
+    const { client, random, end } = cluster.session()
+    let jobCount = 0
+    const consumer = new ShareConsumer({
+      cluster: client,
+      prng: random,
+      groupId: GROUP,
+      topic: this.#topic,
+      capacity: () => 50,
+      onDelivery: job => void (skipsJob && jobCount++ === 0 ? null : this.#process(job)),
+      onFatal: error => cluster.loop.fail(new Violation('REJECTED', `a worker stops: ${String(error)}`))
+    })
+    return { close: () => consumer.close().then(() => end('kill')), kill: () => end('kill') }
+  }
+
+  async #process(job: Delivery): Promise<void> {
+    const id = String(job.headers[0]?.value)
+    holds(!this.#completed.has(id), 'JOB_REPEATS', () => `the completed job ${id} is delivered again`)
+    this.#processed.add(id)
+    const { isConfirmed } = await job.acknowledge('accept')
+    if (isConfirmed && job.partition === 0) this.#completed.set(id, job.offset)
+  }
+
+  async #startOffset(cluster: SimCluster): Promise<number> {
+    const offsets = await request(cluster, client => fetchShareOffsets(client, [GROUP]))
+    return offsets.find(({ topic, partition }) => topic === this.#topic && partition === 0)?.startOffset ?? -1
+  }
+}

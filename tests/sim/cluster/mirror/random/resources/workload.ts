@@ -1,0 +1,33 @@
+// A workload uses and checks one kind of resource that a mirror copies besides records.
+import type { PartitionLedger } from '../../../../../safety/ledger.ts'
+import { retrying } from '../../../../../safety/session.ts'
+import type { ClientProcess, SimCluster } from '../../../sim-cluster.ts'
+import type { Event } from '../events.ts'
+import type { Model } from '../model.ts'
+
+export interface Workload {
+  /** Runs before the mirror is created. */
+  setUp?(): Promise<void>
+  /** The workload's events in each period of load. */
+  readonly events?: readonly Event[]
+  /** Runs when the faults have ended and the mirror, if there is one, has copied all records. */
+  check?(): Promise<void>
+  /** Must call `run`, which makes the secondary cluster the primary. */
+  cutOver?(isForced: boolean, run: () => Promise<void>): Promise<void>
+}
+
+/** The partition that groups read. A forced promotion replaces its ledger. */
+export function inputOf({ topics }: Model): PartitionLedger {
+  return topics[0]?.ledgers[0] as PartitionLedger
+}
+
+/** Repeats `attempt` with a new client of `cluster` until it resolves. */
+export function request<T>(cluster: SimCluster, attempt: (client: ClientProcess['client']) => Promise<T>): Promise<T> {
+  const session = cluster.session()
+  return retrying(session, () => attempt(session.client)).finally(() => session.end('kill'))
+}
+
+/** A standby's groups move at the failover. While a mirror is deleted, nothing makes a group wait for its offsets. */
+export function mayMoveGroups(model: Model): boolean {
+  return model.isMirroring && !model.has('standby') && !model.has('redefine')
+}
