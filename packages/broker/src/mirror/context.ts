@@ -12,7 +12,6 @@ import type { MetadataRecord } from '../metadata/records.ts'
 import type { DataAccess } from '../partition-access/cluster-access.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { MirrorLink, TopicMirror } from '../rpc/mirror/link-shapes.ts'
-import type { MirrorProblem } from '../rpc/mirror/status-shapes.ts'
 import type { OtherBrokers } from '../rpc/other-brokers.ts'
 
 export interface MirrorContext {
@@ -38,14 +37,6 @@ export interface MirrorContext {
   readonly sourceRegistry: (link: MirrorLink) => Promise<Registry>
   /** This cluster's schema registry. */
   readonly registry: Registry
-  /** Replaces the problems that the part named `reporter` has with a mirror on this broker. */
-  readonly report: (link: string, reporter: string, problems: readonly MirrorProblem[]) => void
-}
-
-export interface MirrorPart {
-  /** Called after each metadata change, and a few times a second. */
-  tick(): void
-  stop(): void
 }
 
 export type MirroredTopic = TopicImage & { readonly mirror: TopicMirror }

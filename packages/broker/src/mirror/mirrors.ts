@@ -7,6 +7,7 @@ import { Promoter } from './promotion/promoter.ts'
 import { Reverser } from './reverse/reverser.ts'
 import { Standby } from './standby/standby.ts'
 import { Status } from './status/status.ts'
+import type { Workers } from './workers.ts'
 
 export type Mirrors = {
   readonly copier: Copier
@@ -16,16 +17,17 @@ export type Mirrors = {
   readonly promoter: Promoter
   readonly reverser: Reverser
   readonly status: Status
+  readonly workers: readonly Workers[]
 }
 
-export function createMirrors(options: Omit<MirrorContext, 'report'>): Mirrors {
-  const context: MirrorContext = { ...options, report: (...args) => status.report(...args) }
+export function createMirrors(context: MirrorContext): Mirrors {
   const copier = new Copier(context)
   const links = new Links(context)
   const groups = new Groups({ ...context, copier })
   const standby = new Standby({ ...context, copier, links, groups })
   const promoter = new Promoter({ ...context, copier, links, groups, standby })
   const reverser = new Reverser({ ...context, copier, links })
-  const status = new Status({ ...context, copier, standby, promoter })
-  return { copier, links, groups, standby, promoter, reverser, status }
+  const workers = [copier, links, groups, standby, promoter].map(part => part.workers)
+  const status = new Status({ ...context, copier, standby, promoter, workers })
+  return { copier, links, groups, standby, promoter, reverser, status, workers: [...workers, status.workers] }
 }

@@ -1,30 +1,18 @@
 // Copies the mirrored partitions that this broker leads.
 import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
-import type { MirrorContext, MirrorPart } from '../context.ts'
+import type { MirrorContext } from '../context.ts'
+import { Workers } from '../workers.ts'
 import { LinkCopy } from './link-copy.ts'
 
-export class Copier implements MirrorPart {
+export class Copier {
   readonly services: Partial<RpcHandlers> = { mirrorProgress: async link => this.localProgress(link) }
+  readonly workers: Workers<LinkCopy>
   readonly #context: MirrorContext
-  readonly #links = new Map<string, LinkCopy>()
 
   constructor(context: MirrorContext) {
     this.#context = context
-  }
-
-  tick(): void {
-    const { links } = this.#context.image.mirrors
-    for (const [name, copy] of this.#links) {
-      if (links.has(name)) continue
-      copy.stop()
-      this.#links.delete(name)
-    }
-    for (const link of links.values()) this.#copyOf(link.name)?.tick(link)
-  }
-
-  stop(): void {
-    for (const copy of this.#links.values()) copy.stop()
+    this.workers = new Workers(context, link => new LinkCopy(context, link))
   }
 
   /** Reads the progress of a mirror's partitions, in any state, from their leaders. Omits those without a response. */
@@ -39,7 +27,6 @@ export class Copier implements MirrorPart {
 
   #copyOf(name: string): LinkCopy | undefined {
     const link = this.#context.image.mirrors.links.get(name)
-    if (link !== undefined && !this.#links.has(name)) this.#links.set(name, new LinkCopy(this.#context, link))
-    return this.#links.get(name)
+    return link && this.workers.of(link)
   }
 }

@@ -3,7 +3,9 @@ import { sleep } from '@streambus/wire-client'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { failTopics, type MirrorContext, topicsOf } from '../context.ts'
+import { paced } from '../workers.ts'
 import { applyFetched, fetchFrom } from './fetch-round.ts'
 import { followLogStarts } from './log-starts.ts'
 import { missedRecordProblems } from './missed-records.ts'
@@ -16,7 +18,8 @@ const FETCH_WAIT_MS = 500
 const CONGESTED_WAIT_MS = 5
 /** A loop that has caught up pauses between requests, so that it does not fetch and fsync each batch by itself. */
 const LINGER = { belowBytes: 256 * 1024, ms: 10, msPerPartition: 0.05 }
-const TASK_INTERVAL_MS = { route: 200, fail: 200, delete: 200, share: 2_000 }
+const TASK_INTERVAL_MS = 200
+const THROTTLE_INTERVAL_MS = 2_000
 const OVERDUE_MS = 2_000
 
 export class LinkCopy {
@@ -26,7 +29,7 @@ export class LinkCopy {
   readonly #copies = new Map<Leadership, PartitionCopy>()
   /** The source's brokers that have a fetch loop, each with the time at which its current request began. */
   readonly #loops = new Map<number, number>()
-  readonly #taskDueMs = new Map<string, number>()
+  readonly #startIfDue: Record<'route' | 'fail' | 'delete' | 'share', ReturnType<typeof paced>>
   readonly #leaders: SourceLeaders
   #link: MirrorLink
   /** The other brokers that lead partitions of this mirror. */
@@ -36,6 +39,8 @@ export class LinkCopy {
   constructor(context: MirrorContext, link: MirrorLink) {
     this.#context = context
     this.#link = link
+    const task = (intervalMs = TASK_INTERVAL_MS): ReturnType<typeof paced> => paced(context.clock, intervalMs)
+    this.#startIfDue = { route: task(), fail: task(), delete: task(), share: task(THROTTLE_INTERVAL_MS) }
     this.#throttle = new CopyThrottle(context.clock)
     this.#leaders = new SourceLeaders(context.clock, () => context.source(this.#link))
   }
@@ -50,12 +55,15 @@ export class LinkCopy {
     for (const copy of this.#copies.values()) if (!copy.isActive) copy.route = null
     const copies = this.#activeCopies()
     const unrouted = copies.filter(copy => this.#needsLookUp(copy))
-    if (unrouted.length > 0) this.#run('route', () => this.#lookUp(unrouted))
-    if (link.bytesPerSecond !== null && copies.length > 0) this.#run('share', () => this.#readOtherLeaders())
-    this.#run('delete', () => followLogStarts(this.#context, copies))
-    this.#run('fail', () => this.#storeFailures())
-    this.#context.report(link.name, 'copy', missedRecordProblems(this.#context, link.name))
+    if (unrouted.length > 0) this.#startIfDue.route(() => this.#lookUp(unrouted))
+    if (link.bytesPerSecond !== null && copies.length > 0) this.#startIfDue.share(() => this.#readOtherLeaders())
+    this.#startIfDue.delete(() => followLogStarts(this.#context, copies))
+    this.#startIfDue.fail(() => this.#storeFailures())
     this.#startLoops()
+  }
+
+  problems({ name }: MirrorLink): readonly MirrorProblem[] {
+    return missedRecordProblems(this.#context, name)
   }
 
   stop(): void {
@@ -110,14 +118,6 @@ export class LinkCopy {
 
   #activeCopies(): PartitionCopy[] {
     return [...this.#copies.values()].filter(copy => copy.isActive)
-  }
-
-  /** Starts a task, unless it is running or has just run. */
-  #run(name: keyof typeof TASK_INTERVAL_MS, task: () => Promise<unknown>): void {
-    const { clock } = this.#context
-    if (clock.monotonicMs() < (this.#taskDueMs.get(name) ?? 0)) return
-    this.#taskDueMs.set(name, Number.POSITIVE_INFINITY)
-    void task().finally(() => this.#taskDueMs.set(name, clock.monotonicMs() + TASK_INTERVAL_MS[name]))
   }
 
   /** A broker that does not respond may have lost its leaderships. */

@@ -3,6 +3,7 @@ import type { ImportRequest, MovedGroup } from '../../rpc/mirror/group-shapes.ts
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { errorText } from '../link/finding.ts'
+import { repeating, type Task } from '../workers.ts'
 import { denial, scheduleBlockers } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
 import { type GroupsContext, Importer, type Snapshot } from './importer.ts'
@@ -13,40 +14,37 @@ import type { GroupName, SourceGroup } from './source-groups.ts'
 
 const SOURCE_INTERVAL_MS = 5_000
 const CUT_INTERVAL_MS = 1_000
-/** Shorter failures, such as a failover, need no operator. */
-const REPORTED_FAILURE_MS = 30_000
 /** How long a move is remembered although this cluster does not have the group. */
 const UNUSED_MOVE_MS = 120_000
-
-interface Task {
-  readonly intervalMs: number
-  readonly run: (link: MirrorLink) => Promise<MirrorProblem[]>
-  dueMs?: number
-  failingSinceMs?: number | undefined
-  problems?: MirrorProblem[]
-}
 
 export class GroupSync {
   readonly mover: Mover
   readonly #context: GroupsContext
   readonly #importer: Importer
-  /** Separate tasks, so that an unreachable source does not delay the import of a cut. */
-  readonly #tasks: readonly Task[] = [
-    { intervalMs: SOURCE_INTERVAL_MS, run: link => this.#followSource(link) },
-    { intervalMs: CUT_INTERVAL_MS, run: link => this.#importer.importCut(link, id => this.#coordinates(link, id)) }
-  ]
+  readonly #tasks: ReturnType<typeof repeating>
 
   constructor(context: GroupsContext) {
     this.#context = context
     this.#importer = new Importer(context)
     this.mover = new Mover(context, this.#importer)
+    const task = (intervalMs: number, run: Task['run']): Task => ({
+      intervalMs,
+      run: async link => (followsGroups(context.image, link) ? run(link) : []),
+      failure: error => [unknownGroups(error)]
+    })
+    // Separate tasks, so that an unreachable source does not delay the import of a cut.
+    this.#tasks = repeating(context.clock, [
+      task(SOURCE_INTERVAL_MS, link => this.#followSource(link)),
+      task(CUT_INTERVAL_MS, link => this.#importer.importCut(link, id => this.#coordinates(link, id)))
+    ])
   }
 
-  /** Starts the tasks that are due, and returns the current problems. */
-  tick(link: MirrorLink): MirrorProblem[] {
-    const nowMs = this.#context.clock.monotonicMs()
-    for (const task of this.#tasks) if (nowMs >= (task.dueMs ?? nowMs)) void this.#run(link, task)
-    return [...this.#tasks.flatMap(({ problems }) => problems ?? []), ...this.mover.longWaits(link)]
+  tick(link: MirrorLink): void {
+    this.#tasks.tick(link)
+  }
+
+  problems(link: MirrorLink): MirrorProblem[] {
+    return [...this.#tasks.problems(link), ...this.mover.longWaits(link)]
   }
 
   /** Resolves with what blocks the move or the promotion. */
@@ -78,20 +76,6 @@ export class GroupSync {
     return (
       await Promise.all(groups.flatMap(group => [blockersOf(group), scheduleBlockers(source(link), group)]))
     ).flat()
-  }
-
-  async #run(link: MirrorLink, task: Task): Promise<void> {
-    const { clock, image } = this.#context
-    const startedMs = clock.monotonicMs()
-    task.dueMs = Number.POSITIVE_INFINITY
-    try {
-      task.problems = followsGroups(image, link) ? await task.run(link) : []
-      task.failingSinceMs = undefined
-    } catch (error) {
-      task.failingSinceMs ??= startedMs
-      if (clock.monotonicMs() - task.failingSinceMs >= REPORTED_FAILURE_MS) task.problems = [unknownGroups(error)]
-    }
-    task.dueMs = clock.monotonicMs() + task.intervalMs
   }
 
   async #followSource(link: MirrorLink): Promise<MirrorProblem[]> {

@@ -11,8 +11,9 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { servicesOf } from '../../rpc/other-brokers.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
-import { type MirroredTopic, type MirrorPart, topicsOf } from '../context.ts'
+import { type MirroredTopic, topicsOf } from '../context.ts'
 import { unknownMirror } from '../link/definition.ts'
+import { Workers } from '../workers.ts'
 import { ensureCoordinators, GroupSync, unknownGroups } from './group-sync.ts'
 import type { GroupsContext } from './importer.ts'
 import { isImported } from './local-groups.ts'
@@ -24,30 +25,20 @@ const COORDINATOR_TIMEOUT_MS = 12_000
 const CATCH_UP_MS = 3_000
 const CATCH_UP_RETRY_MS = 200
 
-export class Groups implements MirrorPart {
+export class Groups {
   readonly services: Partial<RpcHandlers> = { importMirrorOffsets: request => this.#handle(request) }
+  readonly workers: Workers<GroupSync>
   readonly #context: GroupsContext
-  /** By mirror name. */
-  readonly #syncs = new Map<string, GroupSync>()
 
   constructor(context: GroupsContext) {
     this.#context = context
-  }
-
-  tick(): void {
-    const { image, report } = this.#context
-    for (const name of this.#syncs.keys()) if (!image.mirrors.links.has(name)) this.#syncs.delete(name)
-    for (const link of image.mirrors.links.values()) report(link.name, 'groups', this.#syncOf(link).tick(link))
-  }
-
-  stop(): void {
-    this.#syncs.clear()
+    this.workers = new Workers(context, () => new GroupSync(context))
   }
 
   /** See `GroupGate.admit`. */
   async admit(use: GroupUse): Promise<void> {
     for (const link of this.#context.image.mirrors.links.values())
-      if (selectorOf(link).hasGroup(use.groupId)) await this.#syncOf(link).mover.admit(link, use)
+      if (selectorOf(link).hasGroup(use.groupId)) await this.workers.of(link).mover.admit(link, use)
   }
 
   async move({ name, groupId, isForced }: MoveMirrorGroupRequest): Promise<Input<MoveMirrorGroupResponse>> {
@@ -150,14 +141,9 @@ export class Groups implements MirrorPart {
     const link = image.mirrors.links.get(request.link)
     if (!isUpToDate || link === undefined || request.partitions.some(index => !active.includes(index)))
       throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'a group coordinator of this cluster is not ready')
-    return this.#syncOf(link)
+    return this.workers
+      .of(link)
       .handle(link, request)
       .catch((error: unknown) => [unknownGroups(error)])
-  }
-
-  #syncOf({ name }: MirrorLink): GroupSync {
-    const sync = this.#syncs.get(name) ?? new GroupSync(this.#context)
-    this.#syncs.set(name, sync)
-    return sync
   }
 }

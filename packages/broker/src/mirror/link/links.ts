@@ -12,8 +12,8 @@ import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queu
 import { isActive } from '../../metadata/mirror-table.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import { changeMetadata, type MirrorContext, type MirrorPart } from '../context.ts'
-import { type ControllerTask, ControllerTasks } from '../controller-tasks.ts'
+import { changeMetadata, type MirrorContext } from '../context.ts'
+import { repeating, Workers } from '../workers.ts'
 import { copyAcls, copyQuotas } from './access.ts'
 import { checkCuts, checkGroups } from './checks.ts'
 import { controlRecords } from './control.ts'
@@ -23,8 +23,6 @@ import { saveCopies } from './recopy.ts'
 import { SchemaCopier } from './schemas.ts'
 import { copySettings, copyTopics } from './topics.ts'
 
-/** A failure of a whole task, such as a failover of either cluster, is reported once it has lasted this long. */
-const FAILURE_GRACE_MS = 30_000
 /** How long a change waits for its findings. A mirror must be alterable while its source is unreachable. */
 const FINDINGS_TIMEOUT_MS = 4_000
 /** Shorter than the timeout of a forwarded registry request. */
@@ -46,7 +44,8 @@ const CHECKS: readonly Step[] = [
   { resource: 'cut', run: checkCuts }
 ]
 
-export class Links implements MirrorPart {
+export class Links {
+  readonly workers: Workers
   readonly #context: MirrorContext
   readonly #schemaCopier = new SchemaCopier()
   readonly #schemas: Task = { resource: 'schema', intervalMs: 5_000, run: pass => this.#schemaCopier.copy(pass) }
@@ -57,19 +56,16 @@ export class Links implements MirrorPart {
     { resource: 'quota', intervalMs: 15_000, run: copyQuotas },
     this.#schemas
   ]
-  readonly #scheduler: ControllerTasks
 
   constructor(context: MirrorContext) {
     this.#context = context
-    this.#scheduler = new ControllerTasks(context, isActive, () => this.#tasks.map(task => this.#periodic(task)))
-  }
-
-  tick(): void {
-    this.#scheduler.tick()
-  }
-
-  stop(): void {
-    this.#scheduler.stop()
+    const tasks = this.#tasks.map(({ resource, intervalMs, run }) => ({
+      intervalMs,
+      run: (link: MirrorLink) => run({ ...context, link, isDryRun: false }).then(problemsOf),
+      failure: (error: unknown) => problemsOf([failureOf(resource, error)])
+    }))
+    const isNeeded = (link: MirrorLink): boolean => context.isActiveController() && isActive(link)
+    this.workers = new Workers(context, () => repeating(context.clock, tasks), isNeeded)
   }
 
   /** Creates a mirror or replaces its definition. The findings are those of a dry run before the change. */
@@ -161,26 +157,6 @@ export class Links implements MirrorPart {
     const result = await saveCopies({ ...this.#context, link, isDryRun: false }, request).catch(sourceError)
     if (result.errorCode === 0) await this.discover(link)
     return result
-  }
-
-  #periodic({ resource, intervalMs, run }: Task): ControllerTask {
-    const { clock } = this.#context
-    let findings: readonly Finding[] = []
-    let failingSinceMs: number | null = null
-    return {
-      reporter: `link-${resource}`,
-      intervalMs,
-      run: async link => {
-        try {
-          findings = await run({ ...this.#context, link, isDryRun: false })
-          failingSinceMs = null
-        } catch (error) {
-          failingSinceMs ??= clock.monotonicMs()
-          if (clock.monotonicMs() - failingSinceMs >= FAILURE_GRACE_MS) findings = [failureOf(resource, error)]
-        }
-        return problemsOf(findings)
-      }
-    }
   }
 
   /** A dry run of all steps. With `timeoutMs`, a step that takes longer is reported as not checked. */

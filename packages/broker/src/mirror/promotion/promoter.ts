@@ -5,9 +5,9 @@ import { pauseMs, type RetryPolicy, sleep } from '@streambus/wire-client'
 import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import type { MirrorPart } from '../context.ts'
-import { type ControllerTask, ControllerTasks } from '../controller-tasks.ts'
 import { unknownMirror } from '../link/definition.ts'
+import { errorText } from '../link/finding.ts'
+import { repeating, type Task, Workers } from '../workers.ts'
 import { LateWrites } from './late-writes.ts'
 import {
   advance,
@@ -27,27 +27,18 @@ const LATE_WRITE_INTERVAL_MS = 5_000
 
 type Outcome = ApiError & { readonly blockers?: readonly MirrorProblem[] }
 
-export class Promoter implements MirrorPart {
+export class Promoter {
+  readonly workers: Workers
   readonly #context: PromotionContext
-  readonly #tasks: ControllerTasks
   #isStopped = false
 
   constructor(context: PromotionContext) {
     this.#context = context
-    this.#tasks = new ControllerTasks(
-      context,
-      () => true,
-      () => this.#createTasks()
-    )
-  }
-
-  tick(): void {
-    this.#tasks.tick()
+    this.workers = new Workers(context, () => repeating(context.clock, this.#createTasks()), context.isActiveController)
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#tasks.stop()
   }
 
   /** Repeating a request is harmless: it skips promoted topics, and waits for those that are being promoted. */
@@ -116,11 +107,14 @@ export class Promoter implements MirrorPart {
     }
   }
 
-  #createTasks(): ControllerTask[] {
+  #createTasks(): Task[] {
     const lateWrites = new LateWrites(this.#context)
+    const failure = (error: unknown): MirrorProblem[] => [
+      { kind: 'unchecked', subject: '', message: `the promoted topics cannot be checked: ${errorText(error)}` }
+    ]
     return [
-      { reporter: 'promotion', intervalMs: RESUME_INTERVAL_MS, run: link => this.#resume(link) },
-      { reporter: 'late-writes', intervalMs: LATE_WRITE_INTERVAL_MS, run: link => lateWrites.check(link) }
+      { intervalMs: RESUME_INTERVAL_MS, run: link => this.#resume(link), failure },
+      { intervalMs: LATE_WRITE_INTERVAL_MS, run: link => lateWrites.check(link), failure }
     ]
   }
 

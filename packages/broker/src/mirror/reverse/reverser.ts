@@ -5,7 +5,7 @@ import type { MetadataRecord } from '../../metadata/records.ts'
 import { asOutcome } from '../../partition-access/partition-access.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
-import { changeMetadata, type MirrorContext, type MirrorPart, topicsOf } from '../context.ts'
+import { changeMetadata, type MirrorContext, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
 import { unknownMirror } from '../link/definition.ts'
 import type { Links } from '../link/links.ts'
@@ -27,7 +27,7 @@ const PRIMARY_ACTIONS: ReadonlySet<string> = new Set(['check', 'demote', 'switch
  * - To the primary: `check` is a dry run, `demote` makes its topics read-only, and `cancel` undoes that.
  * - To the primary, after the promotion: `switch` starts the reverse mirror. `rejoin` first saves extra records.
  */
-export class Reverser implements MirrorPart {
+export class Reverser {
   readonly services: Partial<RpcHandlers>
   readonly #context: ReverserContext
 
@@ -35,10 +35,6 @@ export class Reverser implements MirrorPart {
     this.#context = context
     this.services = groupOffsetHandlers(context)
   }
-
-  tick(): void {}
-
-  stop(): void {}
 
   async reverse(request: ReverseMirrorRequest): Promise<Input<ReverseMirrorResponse>> {
     const outcome = await this.#run(request).catch((error: unknown) => waitFor(asOutcome(error).message))

@@ -54,7 +54,7 @@ export class CutPipeline {
     return this.#storedCutMs === null ? null : this.#context.clock.monotonicMs() - this.#storedCutMs
   }
 
-  get problems(): readonly MirrorProblem[] {
+  problems(): readonly MirrorProblem[] {
     const { problems } = this.#prerequisites
     if (this.#context.clock.monotonicMs() - this.#lastProgressMs < STALL_MS) return problems
     const reason = this.#stallReason ?? 'the source does not respond'

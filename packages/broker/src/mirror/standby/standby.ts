@@ -3,47 +3,26 @@
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import { type MirroredTopic, type MirrorPart, topicsOf } from '../context.ts'
+import { type MirroredTopic, topicsOf } from '../context.ts'
 import { indexProgress } from '../promotion/checks.ts'
 import { rewindRecords } from '../reverse/rewind.ts'
+import { Workers } from '../workers.ts'
 import { CutPipeline, type StandbyContext } from './cut-pipeline.ts'
 import { isInCut } from './cut-rules.ts'
 
-export class Standby implements MirrorPart {
+export class Standby {
+  readonly workers: Workers<CutPipeline>
   readonly #context: StandbyContext
-  /** By mirror name. Empty unless this broker is the active controller. */
-  readonly #pipelines = new Map<string, CutPipeline>()
 
   constructor(context: StandbyContext) {
     this.#context = context
-  }
-
-  tick(): void {
-    const { image, isActiveController, report } = this.#context
-    const links = [...image.mirrors.links.values()].filter(
-      link => link.isStandby && !link.isPromoted && isActiveController()
-    )
-    for (const [name, pipeline] of this.#pipelines) {
-      if (links.some(link => link.name === name)) continue
-      pipeline.stop()
-      this.#pipelines.delete(name)
-      report(name, 'standby', [])
-    }
-    for (const link of links) {
-      const pipeline = this.#pipelines.get(link.name) ?? new CutPipeline(this.#context)
-      this.#pipelines.set(link.name, pipeline)
-      pipeline.tick(link)
-      report(link.name, 'standby', pipeline.problems)
-    }
-  }
-
-  stop(): void {
-    for (const pipeline of this.#pipelines.values()) pipeline.stop()
+    const isNeeded = (link: MirrorLink): boolean => link.isStandby && !link.isPromoted && context.isActiveController()
+    this.workers = new Workers(context, () => new CutPipeline(context), isNeeded)
   }
 
   /** The time since the stored cut was taken. Null unless this broker has stored it, as the active controller. */
   cutAgeMs(link: string): number | null {
-    return this.#pipelines.get(link)?.cutAgeMs ?? null
+    return this.workers.byName.get(link)?.cutAgeMs ?? null
   }
 
   /** Why a forced promotion of these topics, or with null of all, would not return to one whole cut. */

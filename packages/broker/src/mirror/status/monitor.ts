@@ -1,6 +1,7 @@
 // Samples the status of one mirror on the active controller, for the metrics, the log and the time to finish.
 import type { MirrorProblem, MirrorStatus } from '@streambus/admin/requests'
 import type { MirrorContext } from '../context.ts'
+import { paced } from '../workers.ts'
 
 const SAMPLE_INTERVAL_MS = 5_000
 /** The checks of a promotion read the source, so they run less often. */
@@ -16,12 +17,13 @@ export class Monitor {
   /** Null until the first sample. */
   status: MirrorStatus | null = null
   readonly #options: MonitorOptions
+  readonly #startIfDue: ReturnType<typeof paced>
   #samples: readonly Record<'atMs' | 'bytesLeft' | 'topicCount', number>[] = []
-  #sampleDueMs = 0
   #blockersDueMs: number
 
   constructor(options: MonitorOptions) {
     this.#options = options
+    this.#startIfDue = paced(options.clock, SAMPLE_INTERVAL_MS)
     // The first sample does not wait for the source, so that a controller failover leaves no gap in the metrics.
     this.#blockersDueMs = options.clock.monotonicMs() + SAMPLE_INTERVAL_MS
   }
@@ -33,15 +35,16 @@ export class Monitor {
     return ((first.bytesLeft - last.bytesLeft) / (last.atMs - first.atMs)) * 1000
   }
 
-  async sampleIfDue(): Promise<void> {
+  tick(): void {
+    this.#startIfDue(() => this.#sample())
+  }
+
+  async #sample(): Promise<void> {
     const { clock, read } = this.#options
     const atMs = clock.monotonicMs()
-    if (atMs < this.#sampleDueMs) return
-    this.#sampleDueMs = Number.POSITIVE_INFINITY
     const includesBlockers = atMs >= this.#blockersDueMs
     if (includesBlockers) this.#blockersDueMs = atMs + BLOCKERS_INTERVAL_MS
     const status = await read(includesBlockers)
-    this.#sampleDueMs = atMs + SAMPLE_INTERVAL_MS
     if (status === null) return
     const { bytesLeft, topics } = status
     // A topic that starts or stops being copied changes the bytes left at once, so the measurement restarts.

@@ -7,11 +7,12 @@ import { apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem, MirrorReport } from '../../rpc/mirror/status-shapes.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
-import { type MirrorContext, type MirrorPart, topicsOf } from '../context.ts'
+import { type MirrorContext, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
 import { unknownMirror } from '../link/definition.ts'
 import type { Promoter } from '../promotion/promoter.ts'
 import type { Standby } from '../standby/standby.ts'
+import { Workers } from '../workers.ts'
 import { Monitor } from './monitor.ts'
 import { summarize } from './summary.ts'
 
@@ -22,45 +23,29 @@ interface StatusContext extends MirrorContext {
   readonly copier: Copier
   readonly standby: Standby
   readonly promoter: Promoter
+  /** The workers whose problems this broker reports. */
+  readonly workers: readonly Workers[]
 }
 
 type Problems = readonly MirrorProblem[]
 
-export class Status implements MirrorPart {
+export class Status {
   readonly services: Partial<RpcHandlers> = { mirrorReport: async link => this.#localReport(link) }
+  readonly workers: Workers<Monitor>
   readonly #context: StatusContext
-  /** By mirror name and reporter. */
-  readonly #problems = new Map<string, Map<string, Problems>>()
-  readonly #monitors = new Map<string, Monitor>()
   /** The promotion checks in progress. Concurrent requests share one, so that polling cannot overload the source. */
   readonly #checks = new Map<string, Promise<Problems>>()
 
   constructor(context: StatusContext) {
     this.#context = context
+    const create = ({ name }: MirrorLink): Monitor =>
+      new Monitor({ ...context, read: includesBlockers => this.#read(name, includesBlockers) })
+    this.workers = new Workers(context, create, context.isActiveController)
   }
 
   /** The last sampled status of each mirror. Empty unless this broker is the active controller. */
   get sampled(): MirrorStatus[] {
-    return [...this.#monitors.values()].flatMap(({ status }) => status ?? [])
-  }
-
-  tick(): void {
-    const { image, clock, log, isActiveController } = this.#context
-    const { links } = image.mirrors
-    for (const table of [this.#problems, this.#monitors])
-      for (const name of table.keys()) if (!links.has(name)) table.delete(name)
-    if (!isActiveController()) return this.stop()
-    for (const name of links.keys()) {
-      const monitor =
-        this.#monitors.get(name) ??
-        new Monitor({ clock, log, read: includesBlockers => this.#read(name, includesBlockers) })
-      this.#monitors.set(name, monitor)
-      void monitor.sampleIfDue()
-    }
-  }
-
-  stop(): void {
-    this.#monitors.clear()
+    return [...this.workers.byName.values()].flatMap(({ status }) => status ?? [])
   }
 
   async describe({ name, includesBlockers }: DescribeMirrorsRequest): Promise<Input<DescribeMirrorsResponse>> {
@@ -81,11 +66,6 @@ export class Status implements MirrorPart {
     const names = name === null ? [...this.#context.image.mirrors.links.keys()].toSorted() : [name]
     const statuses = await Promise.all(names.map(each => this.#read(each, includesBlockers)))
     return statuses.filter(status => status !== null)
-  }
-
-  /** See `MirrorContext.report`. */
-  report(link: string, reporter: string, problems: Problems): void {
-    this.#problems.set(link, (this.#problems.get(link) ?? new Map<string, Problems>()).set(reporter, problems))
   }
 
   async #read(name: string, includesBlockers: boolean): Promise<MirrorStatus | null> {
@@ -118,11 +98,13 @@ export class Status implements MirrorPart {
     return (peers.call(brokerId, 'mirrorReport', [link]) as Promise<MirrorReport>).catch(() => null)
   }
 
-  #localReport(link: string): MirrorReport {
+  #localReport(name: string): MirrorReport {
+    const { image, workers, standby } = this.#context
+    const link = image.mirrors.links.get(name)
     return {
-      problems: [...(this.#problems.get(link)?.values() ?? [])].flat(),
-      catchUpRate: this.#monitors.get(link)?.catchUpRate ?? null,
-      cutAgeMs: this.#context.standby.cutAgeMs(link)
+      problems: link === undefined ? [] : workers.flatMap(({ byName }) => byName.get(name)?.problems?.(link) ?? []),
+      catchUpRate: this.workers.byName.get(name)?.catchUpRate ?? null,
+      cutAgeMs: standby.cutAgeMs(name)
     }
   }
 

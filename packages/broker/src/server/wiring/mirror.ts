@@ -28,7 +28,7 @@ export function startMirrors(options: MirrorOptions): RunningMirrors {
     sourceRegistry: link => sources.registryOf(link),
     registry: inProcessRegistry(request => options.schemas.route.handle(request))
   })
-  const parts = [...Object.values(mirrors), sources]
+  const parts = [...mirrors.workers, sources]
   const tick = (): void => {
     timer = clock.after(TICK_MS, tick)
     for (const part of parts) part.tick()
@@ -42,7 +42,7 @@ export function startMirrors(options: MirrorOptions): RunningMirrors {
     },
     stop() {
       timer.cancel()
-      for (const part of parts) part.stop()
+      for (const part of [...parts, mirrors.promoter]) part.stop()
     }
   }
 }
