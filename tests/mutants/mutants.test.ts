@@ -1,3 +1,4 @@
+import { globSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
@@ -7,6 +8,7 @@ import { instrument, MutantSwitch, SWITCH_NAME } from './instrument.ts'
 import { describeMutant, type Mutant } from './mutant.ts'
 import { locateMutant, NAMED_MUTANTS } from './named.ts'
 import { nodesOf } from './syntax.ts'
+import { TEST_GROUPS } from './test-stage.ts'
 
 const sourceOf = (body: string): string =>
   `// −1 is not ASCII.\nfunction f(a: number, b: number, c: unknown) {\n${body}\n}`
@@ -149,4 +151,8 @@ describe("the broker's sources", () => {
     const ids = allMutants().map(({ id }) => id)
     expect(new Set(ids).size).toBe(ids.length)
   })
+})
+
+test.each(TEST_GROUPS)('%s matches test files', pattern => {
+  expect(globSync(pattern)).not.toEqual([])
 })

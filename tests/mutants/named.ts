@@ -472,6 +472,22 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     within: 'requireNotRejoined',
     text: 'rejoined === undefined',
     replacement: 'true'
+  },
+  {
+    id: 'f23',
+    name: 'a rolled-back, emptied log without a leader epoch wins an election',
+    file: 'controller/log-election.ts',
+    within: 'doubtAbout',
+    text: "'contested'",
+    replacement: 'undefined'
+  },
+  {
+    id: 'f24',
+    name: 'a log that was offline at a clean shutdown is not recovered',
+    file: 'replica/replica-opener.ts',
+    within: 'open',
+    text: '(undeleted ?? checkpoint).recoveryPoint !== undefined',
+    replacement: 'true'
   }
 ]
 

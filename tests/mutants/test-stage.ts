@@ -12,7 +12,8 @@ const ROOT = path.resolve(import.meta.dirname, '../..')
 
 /** The cheapest first. A group is not run at all once every mutant is killed. */
 export const TEST_GROUPS: readonly string[] = [
-  'packages/broker/test/{controller,replica}/**/*.test.ts',
+  'packages/broker/test/controller/**/*.test.ts',
+  'packages/broker/test/replica/**/*.test.ts',
   'packages/broker/test/cluster/*.test.ts',
   'tests/sim/cluster/*.test.ts'
 ]

@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { setImmediate } from 'node:timers/promises'
 
-/** A seed takes well under a second. The margin is for a cold process on a busy machine. */
+/** The largest seeds, of the mirror, take half a minute. The margin is for a cold process on a busy machine. */
 const WATCHDOG_MS = 180_000
 /** A large initial heap avoids a major GC every few seeds. The limit stops an endless loop that allocates. */
 const HEAP_FLAGS = ['--initial-old-space-size=800', '--max-old-space-size=3072']
