@@ -80,6 +80,8 @@ export class Machine {
   isHanging = false
   /** Whether the current process has had disk errors, which allow it to exit. */
   hasDiskErrors = false
+  /** Whether compaction makes no progress, as if the log cleaner were busy with other logs. */
+  isCleanerStalled = false
   #openFault: { readonly fault: OpenFault; end: () => void } | null = null
   #registering: RunningSubsystems | null = null
 
@@ -135,7 +137,7 @@ export class Machine {
         log,
         logControl: LOG_CONTROL,
         version: '0.0.0-sim',
-        compaction: inlineRunner(this.#disk, life),
+        compaction: this.#compactionRunner(life),
         openStore: async (url, options) => this.#options.store.open(url, options, life),
         dialSource: withWireErrors(dialerOf(this.id, world.socketsOf(remoteNameOf(this.id), life)), life),
         onFatal: error => this.#exit(life, `exits: ${error.message}`),
@@ -152,6 +154,12 @@ export class Machine {
     } catch (error) {
       this.#exit(life, `cannot start: ${(error as Error).message}`)
     }
+  }
+
+  #compactionRunner(life: ProcessClock): ReturnType<typeof inlineRunner> {
+    const runner = inlineRunner(this.#disk, life)
+    const stopped = { outcome: 'stopped' } as Awaited<ReturnType<typeof runner.run>>
+    return { ...runner, run: job => (this.isCleanerStalled ? Promise.resolve(stopped) : runner.run(job)) }
   }
 
   /** Restarts a broker that exits after a disk error, as a service manager would. Any other exit is a bug. */

@@ -43,6 +43,7 @@ export {
   committedOffsets
 } from '../../../packages/broker/src/http/console/coordinator-requests.ts'
 export { ConsoleLogs } from '../../../packages/broker/src/http/console/record-store.ts'
+export { MetadataState } from '../../../packages/broker/src/metadata/image.ts'
 export type { MetadataRecord } from '../../../packages/broker/src/metadata/records.ts'
 export { RecordCodec } from '../../../packages/broker/src/metadata/records.ts'
 export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.ts'

@@ -111,6 +111,11 @@ export class SimCluster {
     return this.tcp.network
   }
 
+  /** The settings with which each broker starts. */
+  get settings(): SimClusterOptions['settings'] {
+    return this.#options.settings
+  }
+
   get ids(): number[] {
     return [...this.machines.keys()]
   }

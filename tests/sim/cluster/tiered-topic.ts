@@ -3,10 +3,12 @@
 import { segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
 import { expect } from 'vitest'
 import type { PartitionRef } from '../../safety/session.ts'
+import { STORE_URL } from '../kit/sim-store.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
-export const STORE_URL = 's3://bucket/a'
+export { STORE_URL }
+
 /** The size of a batch that `write` produces. */
 export const BATCH_BYTES = 470
 

@@ -21,6 +21,7 @@ export interface SimRequest {
   readonly path: string
 }
 
+export const STORE_URL = 's3://bucket/a'
 const LATE_MS = 45_000
 
 /** An object store that outlives the brokers. It accepts any URL, and treats it as a key prefix. */

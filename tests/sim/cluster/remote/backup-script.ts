@@ -1,9 +1,9 @@
 // Helpers for scripts with the continuous backup.
 import { leasedCutKey } from '@streambus/tiered-storage'
 import type { PartitionRef } from '../../../safety/session.ts'
+import { STORE_URL } from '../../kit/sim-store.ts'
 import { planClusterRestore, restoreBrokers, restorePlanner, savedCut } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
-import { STORE_URL } from '../tiered-topic.ts'
 import { StoredCut } from './stored-cuts.ts'
 
 export function keysOf(cluster: SimCluster, prefix: string): string[] {

@@ -85,7 +85,11 @@ export class StoredCut {
   }
 
   /** The offsets that a topic restore would give the group. */
-  async groupOffsets({ id, name }: TopicRef, groupId: string): Promise<number[]> {
+  async groupOffsets(topic: TopicRef, groupId: string): Promise<number[]> {
+    return (await this.savedOffsets(topic)).filter(each => each.groupId === groupId).map(({ offset }) => offset)
+  }
+
+  savedOffsets({ id, name }: TopicRef): ReturnType<typeof readGroupOffsets> {
     const logs = this.partitions
       .filter(({ topic }) => topic.name === OFFSETS_TOPIC)
       .map(ref => {
@@ -96,8 +100,7 @@ export class StoredCut {
         return { ...(this.partition(ref) as CutPartition), bytes: 0, read }
       })
     const { offsetOwners } = topicCatalog(this.cut.metadata)
-    const offsets = await readGroupOffsets({ logsOf: async () => logs }, new Map([[id, name]]), offsetOwners)
-    return offsets.filter(each => each.groupId === groupId).map(({ offset }) => offset)
+    return readGroupOffsets({ logsOf: async () => logs }, new Map([[id, name]]), offsetOwners)
   }
 
   #remoteBatches({ topic, index }: PartitionRef): Buffer[] {
@@ -134,13 +137,13 @@ export class StoredCut {
   }
 }
 
-function batchesIn(bytes: Buffer): Buffer[] {
+export function batchesIn(bytes: Buffer): Buffer[] {
   const batches: Buffer[] = []
   walkBatches(bytes, (at, sizeBytes) => void batches.push(bytes.subarray(at, at + sizeBytes)))
   return batches
 }
 
-function committedIn(batches: readonly Buffer[], unmarkedProducerIds: readonly number[] = []): ReadRecord[] {
+export function committedIn(batches: readonly Buffer[], unmarkedProducerIds: readonly number[] = []): ReadRecord[] {
   const committed: ReadRecord[] = []
   const open = new Map<number, ReadRecord[]>()
   const textOf = (bytes: Buffer | null = null): string | null => bytes?.toString('latin1') ?? null

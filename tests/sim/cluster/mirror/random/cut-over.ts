@@ -1,4 +1,5 @@
 // The ways in which the secondary cluster becomes the primary, each under faults.
+
 import { commitOffsets, fetchCommitted } from '@streambus/client'
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
 import { builderOf, initProducerId, produce } from '../../../../safety/producers.ts'
@@ -12,9 +13,14 @@ import { Clients } from './clients.ts'
 import { brokerFaults, changes, linkFaults, runEvents } from './events.ts'
 import { failOver, type LostTail } from './failover.ts'
 import { type Model, partitionIn } from './model.ts'
-import { expectStatus, promote } from './operator.ts'
+import { control, expectStatus, promote } from './operator.ts'
+import { withoutSpaceToSave } from './records/disk-faults.ts'
+import { divergedRecords, expectFailoverWarnings } from './records/divergence.ts'
+import { barelyCatchUp } from './records/lag.ts'
+import { sendSecondBatch } from './records/pipelining.ts'
 import { checkPrimary, isJustified, settle } from './settle.ts'
 
+const SLOW_DISK_MS = 500
 const FAULTS_MS_MAX = 2_000
 /** A promotion watches the source's end offsets for at least this long. */
 const PROMOTION_CHECKS_MS = 500
@@ -24,12 +30,14 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
   const { primary: source, secondary: target, topics, random } = model
   await clients.stop()
   if (mayHaveFailures(model)) await settle(model)
+  else if (model.has('lag')) await barelyCatchUp(model, false)
   const startsEarly = !model.has('standby') && topics.every(({ name }) => target.image.topicByName(name) !== undefined)
   model.isMirroring = false
   model.count('planned promotions')
   if (startsEarly) swapRoles(model)
   const waiting = startsEarly ? new Clients(model) : null
   const forgotten = random.pick(topics).ledgers[0] as PartitionLedger
+  const secondBatch = sendSecondBatch(model, target, forgotten)
   let lateWrite = Promise.resolve(-1)
   await underFaults(model, [source, target], async () => {
     lateWrite = writeLate(model, source, forgotten)
@@ -37,6 +45,7 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
     await promote(model, target, false)
   })
   if (!startsEarly) swapRoles(model)
+  await secondBatch
   await waiting?.stop()
   const { name } = forgotten.topic
   const isCopied = (await lateWrite) < (target.image.topicByName(name)?.mirror?.promotion?.endOffsets[0] ?? 0)
@@ -56,8 +65,19 @@ async function writeLate(model: Model, source: SimCluster, ledger: PartitionLedg
   const delay = source.sleep(PROMOTION_CHECKS_MS + random.between(0, random.pick([30, 300, 3_000])))
   const producer = { ...(await initProducerId(session, null)), baseSequence: 0 }
   const request = { records: builderOf([entry], session.clock.wallMs()).build(producer), transactionalId: null }
-  await delay
+  await (random.chance(0.3) ? slowMetadataCommit(model.sim.other(source)) : delay)
   return (await retrying(session, () => produce(session, partitionIn(source, ledger), request))).baseOffset
+}
+
+/** Slows the disks, and resolves during the next metadata commit, which is usually the first step of the promotion. */
+async function slowMetadataCommit(cluster: SimCluster): Promise<void> {
+  await cluster.sleep(PROMOTION_CHECKS_MS)
+  const untilMs = cluster.nowMs + FAULTS_MS_MAX
+  const { diskMsMax } = cluster
+  if (diskMsMax >= SLOW_DISK_MS) return
+  cluster.diskMsMax = SLOW_DISK_MS
+  while (cluster.isQuorumSettled && cluster.nowMs < untilMs) await cluster.sleep(5)
+  cluster.diskMsMax = diskMsMax
 }
 
 /** The old primary's clients keep writing for as long as that cluster runs. */
@@ -65,11 +85,18 @@ export async function promoteForced(model: Model, clients: Clients): Promise<Los
   const { sim, primary, secondary, random } = model
   const disaster = random.pick(['power loss', 'cut link', 'none'])
   await clients.stopGroups(secondary)
-  if (random.chance(0.6)) await fallBehind(model)
+  if (model.has('lag') && random.chance(0.5)) {
+    await clients.stop()
+    await barelyCatchUp(model, true)
+    await control(model, 'pause')
+  } else if (random.chance(0.6)) await fallBehind(model)
   model.count('forced promotions', `after: ${disaster}`)
   if (disaster === 'power loss') await primary.stop('power', ...primary.ids)
   if (disaster === 'cut link') sim.cutLink()
-  await underFaults(model, [secondary], () => promote(model, secondary, true))
+  await expectFailoverWarnings(model)
+  await withoutSpaceToSave(model, secondary, () =>
+    underFaults(model, [secondary], () => promote(model, secondary, true))
+  )
   clients.kill()
   const tails = failOver(model)
   model.isMirroring = false
@@ -113,10 +140,14 @@ export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<
   sim.restoreLink()
   secondary.start(...secondary.ids)
   const checkGroup = model.has('groups') && tails[0] ? await commitBeyond(secondary, tails[0]) : null
-  await underFaults(model, [primary, secondary], () => reverse(model, mirrorRejoin, primary))
+  const checkDiverged = await divergedRecords(model)
+  await withoutSpaceToSave(model, secondary, () =>
+    underFaults(model, [primary, secondary], () => reverse(model, mirrorRejoin, primary))
+  )
   model.isMirroring = true
   await settle(model)
   await checkGroup?.()
+  checkDiverged(savedRecords(secondary))
   await model.eventually('NOT_SAVED', () => {
     const saved = savedRecords(secondary)
     const [lost] = tails.flatMap(({ ledger, fromOffset }) =>
@@ -158,7 +189,12 @@ function savedRecords(cluster: SimCluster): Buffer {
       .filter(({ path, isDirectory }) => !isDirectory && /stray|-saved-/.test(path))
       .map(({ path }) => cluster.machine(id).readFile(path))
   )
-  return Buffer.concat(files)
+  const segments = [...cluster.image.topics()].flatMap(({ id, name }) =>
+    [...cluster.store.objects].flatMap(([path, bytes]) =>
+      name.includes('-saved-') && path.includes(Buffer.from(id, 'base64url').toString('hex')) ? [bytes] : []
+    )
+  )
+  return Buffer.concat([...files, ...segments])
 }
 
 /** Runs the command until the mirror has left `cluster`. The first run is sometimes killed. */
@@ -197,6 +233,7 @@ function swapRoles(model: Model): void {
   const primary = model.secondary
   model.primary = primary
   model.served.clear()
+  model.missed.skippingCopies.clear()
   for (const group of model.groups) group.home = primary
   for (const topic of model.topics) {
     const image = primary.image.topicByName(topic.name)

@@ -1,11 +1,13 @@
 // The random events of a period of load: faults of both clusters and of the link, and changes at the primary cluster.
 
 import type { Configs } from '../../../../safety/admin.ts'
+import type { PartitionLedger } from '../../../../safety/ledger.ts'
 import { labelOf, retrying } from '../../../../safety/session.ts'
 import { shuffled } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
 import { Faults } from '../../queues/faults.ts'
 import type { BrokerFault } from '../../queues/plan.ts'
+import { drawTiering } from '../../safety/store-faults.ts'
 import { Tasks } from '../../safety/tasks.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
@@ -86,7 +88,7 @@ export function changes(model: Model): Event[] {
           String(random.between(500_000, 900_000))
         ))
     ],
-    ['delete-records', () => deleteRecords(model)],
+    ['delete-records', () => deleteRandomRecords(model)],
     ['groups', () => moveGroup(model)],
     ['redefine', () => redefine(model)],
     ['pause', () => pauseMirror(model)]
@@ -119,13 +121,14 @@ async function createTopic(
     'segment.bytes': random.pick(['1024', '4096']),
     ...(kind === 'unstable' && { 'min.insync.replicas': '1' }),
     ...(kind === 'compacted' && {
-      'cleanup.policy': 'compact',
+      'cleanup.policy': model.has('delete-records') ? 'compact,delete' : 'compact',
       'min.cleanable.dirty.ratio': '0.01',
       'segment.ms': '400'
     }),
+    ...(kind === 'plain' && model.has('tiering') && drawTiering(random)),
     ...(losesTombstones && { 'delete.retention.ms': '3000' })
   }
-  const replicas = kind === 'unstable' ? 2 : random.pick([1, 2, 3, 3, 3, 5])
+  const replicas = kind === 'unstable' ? 2 : random.pick(model.needsReplicas ? [3] : [1, 2, 3, 3, 3, 5])
   const assignment = Array.from({ length: kind === 'unstable' ? 1 : random.between(1, 2) }, () =>
     shuffled(random, primary.ids).slice(0, replicas)
   )
@@ -146,11 +149,16 @@ async function addPartition(model: Model, topic: TopicModel): Promise<void> {
   model.count('added partitions', labelOf(addLedger(topic)))
 }
 
-async function deleteRecords(model: Model): Promise<void> {
-  const { random, primary } = model
+function deleteRandomRecords(model: Model): Promise<void> {
+  const { random } = model
   const topic = random.pick(model.topics.filter(({ kind }) => kind === 'plain'))
   const ledger = random.pick(topic.ledgers)
-  const offset = random.pick([ledger.endOffset, random.between(0, ledger.endOffset)])
+  return deleteRecords(model, ledger, random.pick([ledger.endOffset, random.between(0, ledger.endOffset)]))
+}
+
+export async function deleteRecords(model: Model, ledger: PartitionLedger, offset: number): Promise<void> {
+  const { primary } = model
+  model.missed.beforeDeletion(ledger, offset)
   ledger.deletableBefore = Math.max(ledger.deletableBefore, offset)
   model.count('DeleteRecords', `${labelOf(ledger)} ${offset}`)
   if (await primary.admin.deleteRecords(ledger, offset)) ledger.deletedBefore = Math.max(ledger.deletedBefore, offset)
@@ -172,7 +180,11 @@ async function pauseMirror(model: Model): Promise<void> {
 }
 
 /** Elects a follower that was down while the leader accepted records. */
-async function electUnclean(model: Model, cluster: SimCluster): Promise<void> {
+export async function electUnclean(
+  model: Model,
+  cluster: SimCluster,
+  whileDown = (): Promise<void> => model.pause(3_000)
+): Promise<void> {
   const topic = unstableTopic(model)
   const partition = partitionIn(cluster, { topic, index: 0 })
   if (cluster.ids.length === 1 || cluster.partition(partition) === undefined) return
@@ -183,7 +195,7 @@ async function electUnclean(model: Model, cluster: SimCluster): Promise<void> {
   if (replicas.length !== 2) return
   const follower = replicas.find(id => id !== leader) as number
   await cluster.stop('graceful', follower)
-  await model.pause(3_000)
+  await whileDown()
   model.count(`unclean elections of ${cluster === model.primary ? 'a source' : 'a copy'}`, topic.name)
   if (cluster === model.primary) {
     topic.causes.add('unclean')

@@ -1,4 +1,5 @@
 // The state of a seed: the roles of the two clusters, and what clients have written and committed.
+
 import { type Entry, PartitionLedger, type Transaction } from '../../../../safety/ledger.ts'
 import type { PartitionRef } from '../../../../safety/session.ts'
 import { Random } from '../../../kit/random.ts'
@@ -6,13 +7,14 @@ import { holds } from '../../../kit/violation.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import type { SimMirror } from '../sim-mirror.ts'
 import type { Feature, Plan } from './plan.ts'
+import { MissedRecords } from './records/missed-records.ts'
 
 /** After a network fault, TCP's backoff and a request timeout can both delay the mirror. */
 export const PROGRESS_MS_MAX = 90_000
 const RETRY_MS = 300
 
 /** An event that allows the mirror to fail a topic. */
-export type Cause = 'unclean' | 'recreate' | 'tombstones'
+export type Cause = 'unclean' | 'recreate' | 'tombstones' | 'restore'
 
 export interface TopicModel {
   readonly name: string
@@ -54,6 +56,7 @@ export class Model {
   groups: GroupModel[] = []
   /** The records and commits that the secondary cluster has served, and that a failover must therefore keep. */
   readonly served = new Set<Entry | Commit>()
+  readonly missed: MissedRecords = new MissedRecords(this)
 
   constructor(sim: SimMirror, plan: Plan) {
     this.sim = sim
@@ -68,6 +71,11 @@ export class Model {
 
   has(feature: Feature): boolean {
     return this.#plan.features.includes(feature)
+  }
+
+  /** A disk fault that loses data or lasts long needs other replicas. */
+  get needsReplicas(): boolean {
+    return this.has('damage') || this.has('full-disk')
   }
 
   count(what: string, detail = ''): void {

@@ -1,5 +1,6 @@
 // The operator's requests to a mirror. Each goes to a random broker, and is repeated until it succeeds.
 import {
+  type AlterMirrorRequest,
   type ApiSchema,
   alterMirrorApi,
   controlMirrorApi,
@@ -14,6 +15,7 @@ import { MIRROR } from '../sim-mirror.ts'
 import type { Model } from './model.ts'
 
 export const TOPIC_PATTERN = 'app\\..*'
+const THROTTLED_BYTES_PER_SECOND = 30_000
 
 interface Result {
   readonly errorCode: number
@@ -22,12 +24,32 @@ interface Result {
 
 export function control(
   model: Model,
-  action: 'pause' | 'resume' | 'recopy',
+  action: 'pause' | 'resume' | 'recopy' | 'acknowledge',
   topics: string[] | null = null
 ): Promise<void> {
   return model.eventually('CONTROL_FAILS', () =>
     attempt(model.secondary, controlMirrorApi, { name: MIRROR, action, topics })
   )
+}
+
+export function alter(model: Model, change: Partial<Input<AlterMirrorRequest>>): Promise<void> {
+  const {
+    bootstrap = [],
+    credentials = null,
+    isStandby = false
+  } = model.secondary.image.mirrors.links.get(MIRROR) ?? {}
+  const definition = { name: MIRROR, bootstrap, credentials, isStandby, topics: TOPIC_PATTERN, ...change }
+  const request = { ...definition, isNew: false, changedFields: Object.keys(change) }
+  return model.eventually('CONTROL_FAILS', () => attempt(model.secondary, alterMirrorApi, request))
+}
+
+/** Null restores the seed's own throttle. */
+export function throttle(model: Model, bytesPerSecond: number | null): Promise<void> {
+  return alter(model, { bytesPerSecond: bytesPerSecond ?? throttleOf(model) })
+}
+
+export function throttleOf(model: Model): number {
+  return model.has('throttle') ? THROTTLED_BYTES_PER_SECOND : -1
 }
 
 export function promote(

@@ -1,5 +1,8 @@
 // Picks a seed's two clusters and its features.
+
 import { Random } from '../../../kit/random.ts'
+import { STORE_URL } from '../../../kit/sim-store.ts'
+import { STORE_SETTINGS } from '../../safety/store-faults.ts'
 import type { SimClusterOptions } from '../../sim-cluster.ts'
 import { RESOURCE_CHANCES, resourceSettings } from './resources/features.ts'
 
@@ -30,6 +33,18 @@ const CHANCES = {
   /** The operator deletes the mirror and creates it again. */
   redefine: 0.15,
   throttle: 0.15,
+  /** The copy stalls while the source compacts, deletes or loses records. */
+  lag: 0.25,
+  /** The source removes tombstones during the first copy of an added topic. */
+  'first-copy': 0.1,
+  'large-topic': 0.06,
+  'full-disk': 0.2,
+  /** A replica is corrupted, or a disk is rolled back. */
+  damage: 0.2,
+  tiering: 0.15,
+  backup: 0.15,
+  /** With `backup`, the secondary cluster is restored from its bucket instead of the last promotion. */
+  restore: 0.4,
   standby: 0.5,
   /** The first promotion is forced. */
   forced: 0.5,
@@ -67,7 +82,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     brokers: features.includes(feature) ? random.pick([3, 3, 3, 5, 5]) : 1,
     delayMsMax: random.pick([1, 3, 20]),
     diskMsMax: random.pick([1, 5, 30]),
-    settings: { ...SETTINGS, ...resourceSettings(features, feature === 'target-cluster') }
+    settings: { ...SETTINGS, ...storeSettings(features), ...resourceSettings(features, feature === 'target-cluster') }
   })
   return {
     features,
@@ -75,4 +90,10 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     target: drawCluster('target-cluster'),
     reversals: random.between(1, 3)
   }
+}
+
+function storeSettings(features: readonly Feature[]): Record<string, string> {
+  const settings = { ...STORE_SETTINGS, 'remote.storage.url': STORE_URL }
+  if (features.includes('backup')) return settings
+  return features.includes('tiering') ? { ...settings, 'remote.backup.interval.ms': '0' } : {}
 }

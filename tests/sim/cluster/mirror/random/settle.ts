@@ -8,6 +8,7 @@ import { control, expectStatus } from './operator.ts'
 /** The failure reasons that each event justifies. */
 const REASONS: Readonly<Record<Cause, readonly string[]>> = {
   unclean: ['diverged', 'truncated'],
+  restore: ['restored'],
   recreate: ['recreated'],
   tombstones: ['missed-tombstone', 'missed-marker']
 }
@@ -64,13 +65,34 @@ export async function settle(model: Model): Promise<void> {
     ({ offsetsLeft, bytesLeft, lagMs, problems }) =>
       offsetsLeft === 0 && bytesLeft === 0 && lagMs >= 0 && problems.every(problem => isJustified(model, problem))
   )
+  await acknowledgeMissedRecords(model)
   for (const { causes } of model.topics) for (const cause of causes) if (cause !== 'tombstones') causes.delete(cause)
   for (const session of [primary, secondary]) session.end('kill')
 }
 
 /** The mirror reports records that DeleteRecords removed before they were copied, and continues. */
-export function isJustified(model: Model, { kind }: { readonly kind: string }): boolean {
-  return kind === 'records-missed' && model.has('delete-records')
+export function isJustified(
+  model: Model,
+  { kind, subject }: { readonly kind: string; readonly subject: string }
+): boolean {
+  return kind === 'records-missed' && model.missed.possibleTopics.has(subject)
+}
+
+async function acknowledgeMissedRecords(model: Model): Promise<void> {
+  const { secondary, missed } = model
+  const names = [...secondary.image.topics()].flatMap(({ id, name, mirror }) =>
+    mirror && missed.skippingCopies.has(id) ? name : []
+  )
+  if (names.length === 0) return
+  model.count('reports of missed records')
+  await expectStatus(model, secondary, `the missed records of ${names.join()}`, ({ problems }) =>
+    names.every(name => problems.some(({ kind, subject }) => kind === 'records-missed' && subject === name))
+  )
+  await control(model, 'acknowledge')
+  missed.skippingCopies.clear()
+  await expectStatus(model, secondary, 'the acknowledgement', ({ problems }) =>
+    problems.every(({ kind }) => kind !== 'records-missed')
+  )
 }
 
 async function copyProblem(

@@ -1,4 +1,5 @@
 // One seed: a loaded cluster is mirrored under faults, and its applications then move to the other cluster.
+
 import { collectMarks } from '../../../kit/points.ts'
 import { type ClusterOutcome, outcomeOf } from '../../outcome.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
@@ -7,13 +8,24 @@ import { Clients } from './clients.ts'
 import { promoteForced, promotePlanned, rejoin, switchRoles } from './cut-over.ts'
 import { addTopic, brokerFaults, changes, type Event, linkFaults, losses, runEvents } from './events.ts'
 import { Model } from './model.ts'
-import { TOPIC_PATTERN } from './operator.ts'
+import { TOPIC_PATTERN, throttleOf } from './operator.ts'
 import { drawPlan, type FeatureChoice } from './plan.ts'
+import { backUpWithoutFaults, restoreSecondary, watchBackups } from './records/backups.ts'
+import { CutWatcher } from './records/cuts.ts'
+import { diskFaults } from './records/disk-faults.ts'
+import { addLargeTopic, purgeDuringFirstCopy } from './records/first-copy.ts'
+import { lagBehind } from './records/lag.ts'
 import { Workloads } from './resources/workloads.ts'
 import { settle, watchTopics } from './settle.ts'
 
 const LOAD_MS_MAX = 7_000
-const THROTTLED_BYTES_PER_SECOND = 30_000
+/** Periods without broker faults that follow the first load, each with its feature. */
+const PHASES = [
+  ['backup', backUpWithoutFaults],
+  ['lag', lagBehind],
+  ['first-copy', purgeDuringFirstCopy],
+  ['large-topic', addLargeTopic]
+] as const
 
 export async function simulateMirror(
   options: FeatureChoice & { seed: number; linesMax: number }
@@ -35,12 +47,13 @@ async function script(model: Model, reversals: number): Promise<void> {
   await (await load(model, workloads, true)).stop()
   await settle(model)
   await workloads.check()
+  for (const [feature, phase] of PHASES) if (model.has(feature)) await phase(model).then(() => settle(model))
   const reverses = model.has('standby') && model.has('reversal')
   const rounds = reverses ? reversals : 1
   for (let round = 0; round < rounds; round++) {
     const isForced = model.has('forced') && (round === 0 || random.chance(0.5))
-    // The model cannot tell which version of a diverged topic a forced promotion keeps.
-    const clients = await load(model, workloads, !isForced)
+    const clients = await load(model, workloads, true)
+    if (model.has('backup') && model.has('restore') && round === rounds - 1) return restoreSecondary(model, clients)
     if (isForced) {
       const tails = await workloads.cutOver(true, () => promoteForced(model, clients))
       if (!reverses) break
@@ -58,8 +71,14 @@ async function setUp(model: Model, workloads: Workloads): Promise<void> {
   const { sim, random } = model
   for (const [index, cluster] of [sim.source, sim.target].entries()) {
     watchTopics(model, cluster)
-    await cluster.admin.createTopic({ name: `local-${index}`, assignment: [[1]] })
+    await cluster.admin.createTopic({
+      name: `local-${index}`,
+      assignment: [cluster.ids.slice(0, model.needsReplicas ? 3 : 1)]
+    })
   }
+  const cuts = new CutWatcher(model)
+  if (model.has('standby')) sim.world.loop.afterEach(() => cuts.afterEvent())
+  if (model.has('delete-records')) sim.world.loop.afterEach(() => model.missed.afterEvent())
   await addTopic(model, 'input')
   await addTopic(model, 'plain')
   if (model.has('compaction') || model.has('tombstones')) await addTopic(model, 'compacted')
@@ -77,8 +96,8 @@ async function setUp(model: Model, workloads: Workloads): Promise<void> {
   await sim.createMirror({
     topics: TOPIC_PATTERN,
     isStandby: model.has('standby'),
-    replicationFactor: random.pick([-1, -1, random.between(1, sim.target.ids.length)]),
-    bytesPerSecond: model.has('throttle') ? THROTTLED_BYTES_PER_SECOND : -1
+    replicationFactor: model.needsReplicas ? -1 : random.pick([-1, -1, random.between(1, sim.target.ids.length)]),
+    bytesPerSecond: throttleOf(model)
   })
   await clients.stop()
   model.isMirroring = true
@@ -89,10 +108,11 @@ async function load(model: Model, workloads: Workloads, mayDiverge: boolean): Pr
   const clients = new Clients(model)
   const faultsOf = (cluster: SimCluster): Event[] => [
     ...brokerFaults(model, cluster),
+    ...diskFaults(model, cluster),
     ...(mayDiverge ? losses(model, cluster) : [])
   ]
   const others = model.isMirroring ? [faultsOf(model.secondary), linkFaults(model), changes(model)] : []
   const lists = [faultsOf(model.primary), ...others, ...workloads.eventLists]
-  await runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, lists)
+  await watchBackups(model, runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, lists))
   return clients
 }

@@ -1,0 +1,49 @@
+// Checks failovers by comparing the two clusters, which also works for a topic whose source has lost records.
+import { promoteMirrorApi } from '@streambus/protocol'
+import type { PartitionLedger } from '../../../../../safety/ledger.ts'
+import { holds } from '../../../../kit/violation.ts'
+import { committedIn } from '../../../remote/stored-cuts.ts'
+import type { SimCluster } from '../../../sim-cluster.ts'
+import { MIRROR } from '../../sim-mirror.ts'
+import type { Model } from '../model.ts'
+import { batchesOf, leaderOf } from './logs.ts'
+
+/** The dry run of a standby's forced promotion must name each failed topic, which returns to an older cut. */
+export async function expectFailoverWarnings(model: Model): Promise<void> {
+  const { secondary } = model
+  const failed = model.topics.filter(({ name }) => secondary.image.topicByName(name)?.mirror?.state === 'failed')
+  if (failed.length > 0) model.count('failovers with a failed topic')
+  if (failed.length === 0 || !model.has('standby')) return
+  const dryRun = { name: MIRROR, topics: null, isForced: true, validateOnly: true }
+  await model.eventually('WRONG_STATUS', async () => {
+    const { blockers = [] } = (await secondary.send(promoteMirrorApi, dryRun).catch(() => null)) ?? {}
+    const omitted = failed.find(({ name }) => !blockers.some(({ subject }) => subject === name))
+    return omitted === undefined ? null : `the dry run does not warn of ${omitted.name}`
+  })
+}
+
+/**
+ * Call it before a rejoin. Returns the check that the old primary has saved those records of its unstable topic that
+ * the new primary lacks.
+ */
+export async function divergedRecords(model: Model): Promise<(saved: Buffer) => void> {
+  const ledger = model.topics.find(({ kind }) => kind === 'unstable')?.ledgers[0]
+  if (ledger === undefined) return () => {}
+  const kept = new Set(await recordIds(model, model.primary, ledger))
+  const extra = (await recordIds(model, model.secondary, ledger)).filter(id => !kept.has(id))
+  return saved => {
+    for (const id of extra) holds(saved.includes(id), 'NOT_SAVED', () => `the old primary has not saved ${id}`)
+  }
+}
+
+async function recordIds(model: Model, cluster: SimCluster, ledger: PartitionLedger): Promise<string[]> {
+  let ids: string[] = []
+  await model.eventually('NOT_HEALED', () => {
+    const replica = leaderOf(cluster, ledger)
+    const batches = replica && batchesOf(replica)
+    if (!replica || !batches) return `${ledger.topic.name} has no leader`
+    ids = committedIn(batches).flatMap(({ id, offset }) => (id !== null && offset < replica.highWatermark ? id : []))
+    return null
+  })
+  return ids
+}

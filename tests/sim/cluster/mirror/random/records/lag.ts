@@ -1,0 +1,72 @@
+// Stalls the copy while the source changes its logs. No other client runs, so a partition can also be idle.
+import { IdempotentProducer, TransactionalProducer } from '../../../../../safety/producers.ts'
+import { deleteRecords, electUnclean } from '../events.ts'
+import type { Model, TopicModel } from '../model.ts'
+import { throttle } from '../operator.ts'
+import { leaderOf } from './logs.ts'
+
+/** At this rate, each Fetch response has about one batch. */
+export const TRICKLE_BYTES_PER_SECOND = 1_000
+const TOPICS_PER_RUN = 3
+/** Longer than the time between two cuts. */
+const CUT_WAIT_MS = 2_500
+
+/** A standby keeps taking cuts meanwhile, which the source's changes make impossible to copy. */
+export async function lagBehind(model: Model): Promise<void> {
+  for (const topic of model.topics.slice(1, 1 + TOPICS_PER_RUN)) {
+    await changeDuringStall(model, topic)
+    await throttle(model, model.random.pick([TRICKLE_BYTES_PER_SECOND, null]))
+    await model.primary.sleep(CUT_WAIT_MS)
+  }
+  await throttle(model, null)
+}
+
+/** Ends as soon as the copy has caught up, and a standby has stored that. The secondary has not cleaned up yet. */
+export async function barelyCatchUp(model: Model, untilCut: boolean): Promise<void> {
+  const { secondary, sim } = model
+  const topic = model.topics.findLast(({ kind }) => kind === 'compacted') ?? (model.topics[1] as TopicModel)
+  await changeDuringStall(model, topic)
+  await throttle(model, null)
+  const isBehind = (): boolean => {
+    const { cut, mirror } = secondary.image.topicByName(topic.name) ?? {}
+    if (mirror?.state !== 'mirroring') return false
+    if (!untilCut || cut === undefined) return sim.lagProblem(topic.name, secondary) !== null
+    return topic.ledgers.some(({ index, endOffset }) => (cut.endOffsets[index] ?? 0) < endOffset)
+  }
+  await secondary.until(() => (isBehind() ? `${topic.name} does not catch up` : null), 90_000)
+}
+
+async function changeDuringStall(model: Model, topic: TopicModel): Promise<void> {
+  const { primary, random } = model
+  const ledger = random.pick(topic.ledgers)
+  const session = primary.session()
+  const producer = new IdempotentProducer(session, ledger)
+  const write = async (): Promise<void> => {
+    for (let left = random.between(3, 6); left > 0; left--) await producer.write(random.between(1, 4))
+    await model.pause(CUT_WAIT_MS)
+  }
+  const deleteAllBut = (count: number): Promise<void> =>
+    deleteRecords(model, ledger, Math.max(0, (leaderOf(primary, ledger)?.highWatermark ?? 0) - count))
+  const transactional = new TransactionalProducer(session, 'lagging')
+  const hasTransaction = model.has('transactions') && topic.kind !== 'unstable'
+  if (hasTransaction)
+    for (const each of [ledger, ...(model.topics[0]?.ledgers ?? [])]) await transactional.write(each, 2)
+  model.count('stalled copies', topic.name)
+  await throttle(model, 1)
+  await write()
+  await transactional.end(random.pick(['commit', 'commit', 'abort']))
+  const loseTail = async (): Promise<void> => {
+    await write()
+    if (!model.has('delete-records') || random.chance(0.5)) return
+    // The copy then ends with skipped offsets, which have no leader epoch.
+    await deleteAllBut(0)
+    await throttle(model, null)
+    await primary.sleep(CUT_WAIT_MS)
+  }
+  if (topic.kind === 'unstable' && model.has('unclean'))
+    await electUnclean(model, primary, loseTail).then(() => model.pause(1_000))
+  if (topic.kind !== 'plain') for (let left = 2; left > 0; left--) await write()
+  if (topic.kind !== 'unstable' && model.has('delete-records') && random.chance(0.8))
+    await deleteAllBut(random.pick([0, 1, 3]))
+  session.end('kill')
+}
