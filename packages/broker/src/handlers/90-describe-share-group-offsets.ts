@@ -11,7 +11,7 @@ import { encodeSliced, mapConcurrently } from './time-slicing.ts'
 const LAG_VERSION = 1
 /** After this time without a response from a partition's leader, its lag is unknown. */
 const LEADER_TIMEOUT_MS = 2_000
-const UNKNOWN_OFFSETS = { startOffset: -1, leaderEpoch: -1, lag: -1 }
+const UNKNOWN_OFFSETS = { startOffset: -1, leaderEpoch: -1, lag: -1, completedCount: 0 }
 
 type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number]
 type RequestedTopic = NonNullable<RequestedGroup['topics']>[number]
@@ -91,5 +91,5 @@ function offsetsOf(progress: ShareProgress | undefined, endOffset: number | unde
   if (progress === undefined) return UNKNOWN_OFFSETS
   const { startOffset, nextOffset, unfinishedCount, leaderEpoch } = progress
   const lag = endOffset === undefined ? -1 : Math.max(0, endOffset - nextOffset) + unfinishedCount
-  return { startOffset, leaderEpoch, lag }
+  return { startOffset, leaderEpoch, lag, completedCount: nextOffset - startOffset - unfinishedCount }
 }

@@ -41,7 +41,9 @@ const describeShareGroupOffsetsResponse = responseTo(describeShareGroupOffsetsRe
         int32('leaderEpoch'),
         int64('lag', { since: 1, fallback: -1, ignorable: true }),
         int16('errorCode'),
-        string('errorMessage', { nullable: '0+', fallback: null })
+        string('errorMessage', { nullable: '0+', fallback: null }),
+        // A StreamBus extension: how many records above the start offset the group has completed.
+        int64('completedCount', { tag: 10_000, fallback: 0 })
       ])
     ]),
     int16('errorCode'),

@@ -1,9 +1,9 @@
 // Finds what the operator must change at the source before a group can move, or its topics can be promoted.
-import { listSchedules } from '@streambus/client'
-import { listSchedulesApi } from '@streambus/protocol'
+import { fromCoordinators, listSchedules } from '@streambus/client'
+import { Errors, listSchedulesApi, metadataApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import { missingAcl } from '../link/finding.ts'
+import { isDenied, missingAcl } from '../link/finding.ts'
 import { completedCount } from './share-offsets.ts'
 import type { SourceGroup } from './source-groups.ts'
 
@@ -13,6 +13,24 @@ export function blocker(kind: string, groupId: string, reason: string): MirrorPr
 
 export function denial({ groupId }: SourceGroup): MirrorProblem {
   return blocker('group-denied', groupId, `${missingAcl('Describe', 'the group')}; grant it, or narrow --groups`)
+}
+
+/** The group's coordinator omits, without an error, its offsets in a topic that the mirror's user may not describe. */
+export async function topicDenial(
+  source: ClusterClient,
+  groupId: string,
+  topics: readonly { readonly name: string }[]
+): Promise<MirrorProblem | null> {
+  const request = { topics: topics.map(({ name }) => ({ name })), allowAutoTopicCreation: false }
+  const [denied] = await fromCoordinators(source, [groupId], async connection => {
+    const response = await connection.send(metadataApi, request)
+    return response.topics.filter(({ errorCode }) => errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code)
+  }).catch((error: unknown) => {
+    // `sourceBlocker` reports a denied group.
+    if (isDenied(error)) return []
+    throw error
+  })
+  return denied ? blocker('group-denied', groupId, missingAcl('Read', `topic ${denied.name}`)) : null
 }
 
 /** Why the group's offsets are unknown, can still change, or do not describe all of its progress. */

@@ -32,8 +32,15 @@ export function followedTopics(
   groupId: string
 ): (topic: string) => boolean {
   if (!runsHere(image, link, shard, groupId)) return () => true
-  const laterTopics = new Set(moveOf(image, link, groupId)?.laterTopics)
+  const moved = moveOf(image, link, groupId)
+  // The members may be the crashed consumers of a former primary, whose offsets do not match the cut's records.
+  if (moved === undefined) return topic => isFailingOver(image.topicByName(topic))
+  const laterTopics = new Set(moved.laterTopics)
   return topic => laterTopics.has(topic)
+}
+
+function isFailingOver(topic: TopicImage | undefined): boolean {
+  return topic?.cut !== undefined && topic.mirror?.promotion?.isForced === true
 }
 
 /** The topics in which the group has committed offsets or share state. */

@@ -12,7 +12,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, topicsOf } from '../context.ts'
 import { errorText } from '../link/finding.ts'
-import { blocker } from './blockers.ts'
+import { blocker, topicDenial } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
 import type { GroupsContext, Importer } from './importer.ts'
 import { isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
@@ -131,7 +131,10 @@ export class Mover {
   }
 
   async #importFinal(link: MirrorLink, groupId: string, isShareGroup: boolean): Promise<FinalImport> {
-    const { image, coordinators } = this.#context
+    const { image, coordinators, source } = this.#context
+    const topics = topicsOf(image, link.name).filter(topic => isImported(link, topic))
+    // The check runs before and after the read, because an ACL can change during it.
+    const earlierDenial = await topicDenial(source(link), groupId, topics)
     const snapshot = await this.#importer.read(link, {
       includes: id => id === groupId,
       known: [{ groupId, isShareGroup }],
@@ -139,6 +142,9 @@ export class Mover {
     })
     const group = snapshot.groups[0] as SourceGroup
     const problem = await this.#importer.importFinal(snapshot, group)
+    const denial =
+      group.state === 'absent' ? null : (earlierDenial ?? (await topicDenial(source(link), groupId, topics)))
+    if (denial !== null) return { problem: denial }
     const shard = coordinators.groups.runtime.shardOf(groupId)
     if (problem === null && group.state !== 'absent' && !runsHere(image, link, shard, groupId))
       await copyGroupSettings(this.#context, link, [groupId])

@@ -6,7 +6,7 @@ import type { ClusterClient } from '@streambus/wire-client'
 
 interface StartOffsets {
   readonly groupId: string
-  readonly offsets: readonly PartitionOffset[]
+  readonly offsets: readonly (PartitionOffset & { readonly completedCount?: number })[]
 }
 
 /**
@@ -28,7 +28,7 @@ export async function startOffsets(source: ClusterClient, groupIds: readonly str
 }
 
 /**
- * A lower bound of the records above the start offsets that the group has completed, and would receive again here.
+ * The number of records above the start offsets that the group has completed, and would receive again here.
  * Always 0 for Kafka, whose trailing start offset would keep every group with a lag from moving.
  */
 export async function completedCount(source: ClusterClient, group: StartOffsets): Promise<number> {
@@ -37,7 +37,8 @@ export async function completedCount(source: ClusterClient, group: StartOffsets)
   return group.offsets.reduce((sum, each) => {
     const { end, lag } = backlogOf(group.groupId, each)
     if (end === null || lag === null) throw new Error(`partition ${each.partition} of ${each.topic} is offline`)
-    return sum + Math.max(0, end - each.offset - lag)
+    // An earlier release reports no count. The lag gives only a lower bound, because each new record raises it.
+    return sum + Math.max(each.completedCount ?? 0, end - each.offset - lag)
   }, 0)
 }
 
@@ -70,7 +71,8 @@ function storedOffsets(source: ClusterClient, groupIds: readonly string[]): Prom
       const offsets = topics.flatMap(({ topicName: topic, partitions }) =>
         partitions.flatMap(each => {
           check(`share group ${groupId}, topic ${topic}`, each)
-          return each.startOffset < 0 ? [] : [{ topic, partition: each.partitionIndex, offset: each.startOffset }]
+          const { partitionIndex: partition, startOffset: offset } = each
+          return offset < 0 ? [] : [{ topic, partition, offset, completedCount: each.completedCount }]
         })
       )
       return { groupId, offsets }
