@@ -1,4 +1,5 @@
 // Handles ReverseMirror, whose actions turn a primary into the standby of its former standby.
+import { readMirrorInventory, viaAnyBroker } from '@streambus/admin'
 import type { Input, ReverseMirrorRequest, ReverseMirrorResponse } from '@streambus/protocol'
 import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
@@ -8,6 +9,7 @@ import type { RpcHandlers } from '../../rpc/table.ts'
 import { changeMetadata, type MirrorContext, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
 import { unknownMirror } from '../link/definition.ts'
+import { errorText } from '../link/finding.ts'
 import type { Links } from '../link/links.ts'
 import { topicSelector } from '../link/topics.ts'
 import { indexProgress } from '../promotion/checks.ts'
@@ -78,7 +80,19 @@ export class Reverser {
     const progressOf = indexProgress(await copier.progress(name))
     const unsettled = (): string | null => unsettledReason(demotedTopics(image, name), progressOf)
     if (action === 'demote' || unsettled() !== null) return waitFor(unsettled())
-    return this.#follow(link, await this.#compare(topics), unsettled, action === 'rejoin')
+    const inheriting = await this.#withInheritedCopies(link).catch(errorText)
+    if (typeof inheriting === 'string') return waitFor(`the new primary's mirror cannot be read: ${inheriting}`)
+    return this.#follow(inheriting, await this.#compare(topics), unsettled, action === 'rejoin')
+  }
+
+  /**
+   * The ACLs and quotas that the standby had copied count as copies here. Otherwise one that the new primary has
+   * deleted since its promotion would stay, and be in force again after the next failover.
+   */
+  async #withInheritedCopies(link: MirrorLink): Promise<MirrorLink> {
+    const inventory = await readMirrorInventory(viaAnyBroker(this.#context.source(link)))
+    const { aclDigests = [], quotaDigests = [] } = inventory?.mirrors.find(({ name }) => name === link.name) ?? {}
+    return { ...link, aclDigests, quotaDigests }
   }
 
   /** Starts the reverse mirror for all topics in one metadata batch. */
