@@ -24,6 +24,8 @@ export function authorize({ method, path }: RegistryRoute, call: RouteRequest, s
     // Also check the subject after alias resolution, because that is the subject that the route uses.
     const target = subjectOf(call, state)
     requirePermission(operation, target)
+    // An import overrides the subject's mode.
+    if (isRegistration && call.flag('import')) requirePermission('ALTER_CONFIGS', target)
     // Check the references too, because the response may include a referenced schema.
     if (method === 'POST')
       authorizeReferences({ subject: target, references: referencesOf(call.body()['references']) }, call, state)

@@ -100,7 +100,12 @@ class SubjectRoutes {
     const { registry, probe } = this.#context
     const request = schemaRequest(call.body())
     if (!isValidSubject(call.param(0), false)) throw errors.invalidSubject(call.param(0))
-    const options = { isNormalized: call.flag('normalize'), isForced: call.flag('force'), hashesIds: call.hashesIds }
+    const options = {
+      isNormalized: call.flag('normalize'),
+      isForced: call.flag('force'),
+      isImport: call.flag('import'),
+      hashesIds: call.hashesIds
+    }
     let level = ''
     try {
       const registeredSchema = await registry.write(state => {

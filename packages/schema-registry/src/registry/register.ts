@@ -18,6 +18,8 @@ export interface RegisterOptions {
   readonly isForced: boolean
   /** See `RegistryRequest.hashesIds`. */
   readonly hashesIds?: boolean
+  /** Registers as in IMPORT mode, whatever the subject's mode is. */
+  readonly isImport?: boolean
 }
 
 export interface RegistrationResult extends SchemaRequest {
@@ -41,7 +43,7 @@ export class Registration {
 
   /** Plans the records that register a schema. Throws RegistryError if the schema is rejected. */
   register(subject: string, clientRequest: SchemaRequest, options: RegisterOptions): WritePlan<RegistrationResult> {
-    const mode = effectiveMode(this.#state, subject)
+    const mode = options.isImport === true ? 'IMPORT' : effectiveMode(this.#state, subject)
     const isImport = mode === 'IMPORT'
     const versions = this.#state.versions(subject)
     const next = (versions.at(-1)?.version ?? 0) + 1
@@ -53,10 +55,10 @@ export class Registration {
         )
     const exactMatch = this.#ifIdAndVersionMatch(this.#lookup.findByExactText(request, subject, options), request)
     if (exactMatch !== null) return { records: [], result: resultForExisting(exactMatch) }
-    const candidate = this.candidate(request, subject, options.isNormalized)
+    const candidate = (isImport ? this.#lookup : this).candidate(request, subject, options.isNormalized)
     const existingVersion = this.#ifIdAndVersionMatch(this.#lookup.match(candidate, subject, false), request)
     if (existingVersion !== null) return { records: [], result: resultForExisting(existingVersion) }
-    this.#validateNew(request, subject)
+    if (!isImport) this.#validateNew(request, subject)
     const isChecked = !isImport && !options.isForced
     const proposal: ProposedVersion = {
       ...this.#idFor(candidate.request, subject, options),

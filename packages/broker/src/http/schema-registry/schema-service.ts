@@ -91,7 +91,7 @@ export class SchemaService {
         handleWithMirrors(
           request,
           each => handleAsLeader(this.#topic.local, api, each),
-          running()?.controller.image.mirrors,
+          running()?.controller.image,
           this.refreshMirrored
         )
     })

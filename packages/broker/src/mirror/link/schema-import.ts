@@ -56,7 +56,7 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
       conflictKeys.add(keyOf(version))
     } else if (copy === undefined || (copy.deleted && !version.deleted)) {
       changedSubjects.add(subject)
-      await change(subject, () => registerVersion(target, subject, version))
+      await change(subject, () => importVersion(target, version))
     }
   }
   for (const version of deletionsOf(versions, existing)) {
@@ -91,6 +91,15 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
       )
     }))
   ]
+}
+
+/** Uses one request, so that no failover can leave the subject in IMPORT mode, which rejects producers' schemas. */
+async function importVersion(target: Registry, version: Version): Promise<void> {
+  const body = { ...contentOf(version), id: version.id, version: version.version }
+  const response = await target('POST', `${registryPath('subjects', version.subject)}/versions?import=true`, body)
+  // The leader of `_schemas` may run an earlier release, which ignores the parameter and rejects the id.
+  if (response.status === 422) await registerVersion(target, version.subject, version)
+  else registryBody(response)
 }
 
 /**
@@ -132,7 +141,7 @@ async function conflictOf(target: Registry, version: Version, local: Version | u
 }
 
 async function copyConfig({ source, target }: SchemaImport, scope: string): Promise<void> {
-  // An interrupted import leaves its subject in IMPORT mode, which rejects the schemas of producers.
+  // An interrupted `registerVersion` leaves its subject in IMPORT mode.
   const modePath = registryPath('mode', scope)
   if (
     scope !== contextOf(scope) &&

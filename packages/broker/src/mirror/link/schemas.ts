@@ -26,7 +26,7 @@ export class SchemaCopier {
   readonly #lastImports = new Map<string, Promise<unknown>>()
   readonly #waitingImports = new Map<string, Promise<Finding[]>>()
 
-  /** Imports run one at a time, because they switch subjects' modes. A caller gets one that starts after its call. */
+  /** Imports run one at a time, because each compares before it writes. A caller gets one that starts after its call. */
   copy(pass: Pass): Promise<Finding[]> {
     if (pass.isDryRun) return this.#copy(pass)
     const { name } = pass.link
@@ -42,9 +42,10 @@ export class SchemaCopier {
   }
 
   async #copy(pass: Pass): Promise<Finding[]> {
-    const { link, image, clock } = pass
+    const { link, image, clock, isDryRun } = pass
     if (link.schemaRegistry === 'none') return []
-    const isDryRun = pass.isDryRun || !isActive(image.mirrors.links.get(link.name))
+    // A result without failures would tell a lookup or a cut that all schemas are here.
+    if (!isDryRun && !isActive(image.mirrors.links.get(link.name))) throw new Error('the mirror is not running')
     const last = this.#comparisons.get(link)
     const isFullDue = last === undefined || clock.monotonicMs() - last.atMs >= FULL_COMPARISON_MS
     const compare = async (source: Registry, position: string, isFull: boolean): Promise<Finding[]> => {
@@ -55,9 +56,8 @@ export class SchemaCopier {
     const hasFailed = last?.findings.some(({ outcome }) => outcome === 'failed') === true
     if (link.schemaRegistry !== null) return compare(await pass.sourceRegistry(link), '', isFullDue || hasFailed)
     const remedy = 'name its registry with --schema-registry-from URL'
-    let position: string | null = null
     try {
-      position = await positionOf(pass.source(link))
+      const position = await positionOf(pass.source(link))
       if (position === null)
         return [
           finding('schema', '', 'skipped', `the source has no topic ${SCHEMAS_TOPIC}; if it has schemas, ${remedy}`)
@@ -66,11 +66,9 @@ export class SchemaCopier {
       return await compare(await registryOfTopic(pass.source(link)), position, true)
     } catch (error) {
       if (!isDenied(error)) throw error
-      // Without Describe, it is unknown whether the topic exists. The source of a standby always has a registry.
-      const message = `${missingAcl('Read', `topic ${SCHEMAS_TOPIC}`)}; or ${remedy}`
-      return [
-        finding('schema', '', link.isStandby || last !== undefined || position !== null ? 'denied' : 'skipped', message)
-      ]
+      // Without Describe, it is unknown whether the topic exists.
+      const message = `${missingAcl('Read', `topic ${SCHEMAS_TOPIC}`)}; or ${remedy}, or none if it has no schemas`
+      return [finding('schema', '', 'denied', message)]
     }
   }
 }
