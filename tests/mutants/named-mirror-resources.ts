@@ -19,5 +19,158 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     text: 'consumedOffset > endOffset',
     replacement: 'false',
     mirror: ['standby', 'forced', 'reversal', 'groups']
+  },
+  {
+    id: 'mg3',
+    name: 'a denied group stops all imports',
+    file: 'mirror/groups/source-groups.ts',
+    within: 'readGroups',
+    text: '!isDenied(error)',
+    replacement: 'true',
+    mirror: ['authorizer', 'denials', 'standby']
+  },
+  {
+    id: 'mg4',
+    name: 'a group moves without its offsets in a denied topic',
+    file: 'mirror/groups/mover.ts',
+    within: '#importFinal',
+    text: 'denial !== null',
+    replacement: 'false',
+    mirror: ['authorizer', 'denials']
+  },
+  {
+    id: 'mg5',
+    name: 'a moved group gets no offsets in a topic that is mirrored later',
+    file: 'mirror/groups/mover.ts',
+    within: 'sourceState',
+    text: 'image.topicByName(name)?.mirror?.link !== link.name',
+    replacement: 'false',
+    mirror: ['later-topic']
+  },
+  {
+    id: 'mg6',
+    name: 'an unchanged imported offset expires',
+    file: 'mirror/groups/local-groups.ts',
+    within: 'isStored',
+    text: 'stored.commitMs >= sinceMs',
+    replacement: 'true',
+    mirror: ['offset-expiry']
+  },
+  {
+    id: 'mg7',
+    name: 'only the first batch of deferred offsets is imported',
+    file: 'mirror/groups/importer.ts',
+    within: 'import',
+    text: 'earlier ??= last?.deferred',
+    replacement: 'earlier = last?.deferred',
+    mirror: ['many-offsets']
+  },
+  {
+    id: 'mg8',
+    name: 'a queue moves although completed jobs would run again',
+    file: 'mirror/groups/blockers.ts',
+    within: 'sourceBlocker',
+    text: 'count === 0',
+    replacement: 'true',
+    mirror: ['queues']
+  },
+  {
+    id: 'mg9',
+    name: "new jobs hide a queue's completed jobs",
+    file: 'mirror/groups/share-offsets.ts',
+    within: 'completedCount',
+    text: 'each.completedCount ?? 0',
+    replacement: '0',
+    mirror: ['queues', 'transactions']
+  },
+  {
+    id: 'mg10',
+    name: 'a schedule blocks no promotion',
+    file: 'mirror/groups/blockers.ts',
+    within: 'scheduleBlockers',
+    text: 'schedules.length === 0',
+    replacement: 'true',
+    mirror: ['queues']
+  },
+  {
+    id: 'mg11',
+    name: "a failover keeps the offsets of a group with a former primary's members",
+    file: 'mirror/groups/local-groups.ts',
+    within: 'followedTopics',
+    text: 'isFailingOver(image.topicByName(topic))',
+    replacement: 'false',
+    mirror: ['standby', 'forced', 'reversal', 'dead-members']
+  },
+  {
+    id: 'mg12',
+    name: "a local schema takes the source's next id",
+    file: 'http/schema-registry/mirrored-schemas.ts',
+    within: 'handleWithMirrors',
+    text: 'links.length > 0',
+    replacement: 'false',
+    mirror: ['schemas']
+  },
+  {
+    id: 'mg13',
+    name: "a new primary assigns the old primary's last schema ids",
+    file: 'http/schema-registry/mirrored-schemas.ts',
+    within: 'handleWithMirrors',
+    text: 'isFormerStandby(image)',
+    replacement: 'false',
+    mirror: ['standby', 'reversal', 'schemas']
+  },
+  {
+    id: 'mg14',
+    name: 'the lookup of an unknown schema id imports nothing',
+    file: 'http/schema-registry/mirrored-schemas.ts',
+    within: 'handleWithMirrors',
+    text: 'copying.length === 0',
+    replacement: 'true',
+    mirror: ['schemas']
+  },
+  {
+    id: 'mg15',
+    name: 'a paused mirror reports an uncopied schema as not found',
+    file: 'http/schema-registry/mirrored-schemas.ts',
+    within: 'handleWithMirrors',
+    text: '!link.isPromoted',
+    replacement: '!link.isPromoted && !link.isPaused',
+    mirror: ['schemas', 'pause']
+  },
+  {
+    id: 'mg16',
+    name: 'denied schemas count as skipped',
+    file: 'mirror/link/schemas.ts',
+    within: '#copy',
+    text: "'denied'",
+    replacement: "'skipped'",
+    mirror: ['schemas', 'authorizer', 'denials']
+  },
+  {
+    id: 'mg17',
+    name: 'an interrupted import leaves its subject in IMPORT mode',
+    file: 'mirror/link/schema-import.ts',
+    within: 'importSchemas',
+    text: 'await change(subject, () => importVersion(target, version))',
+    replacement: 'await change(subject, () => registerVersion(target, subject, version))',
+    mirror: ['schemas', 'forced', 'crashes']
+  },
+  {
+    id: 'mg18',
+    name: "a copied ACL grants access to the target's own topic",
+    file: 'mirror/link/access.ts',
+    within: 'copyAcls',
+    text: 'exposed !== undefined',
+    replacement: 'false',
+    mirror: ['authorizer']
+  },
+  {
+    id: 'mg19',
+    name: 'a revocation after a failover does not reach the old primary',
+    file: 'mirror/reverse/reverser.ts',
+    within: '#withInheritedCopies',
+    text: 'name === link.name',
+    replacement: 'false',
+    mirror: ['standby', 'forced', 'reversal', 'authorizer']
   }
 ]

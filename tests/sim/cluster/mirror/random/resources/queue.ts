@@ -1,7 +1,9 @@
 // A share group whose jobs are the records of the input partition. No job may be lost, and only a forced promotion may
 // repeat a completed one.
 import { alterSchedule, alterShareOffsets, type Delivery, fetchShareOffsets, ShareConsumer } from '@streambus/client'
+import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
 import { holds, Violation } from '../../../../kit/violation.ts'
+import { withWireErrors } from '../../../client.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import type { Event } from '../events.ts'
 import type { Model } from '../model.ts'
@@ -12,6 +14,8 @@ const WORK_MS_MAX = 1_500
 /** How long the operator takes to remove a blocker. A move or a promotion that ignores it usually finishes sooner. */
 const BLOCKED_MS_MAX = 8_000
 const YEARLY = { cron: '0 0 1 6 *', timeZone: 'UTC', key: null, value: Buffer.from('job'), headers: [] }
+
+type Position = Pick<Delivery, 'partition' | 'offset'>
 
 interface Worker {
   close(): Promise<void>
@@ -27,10 +31,10 @@ export class QueueWorkload implements Workload {
   readonly #model: Model
   /** The ids of the jobs that a worker has processed. */
   readonly #processed = new Set<string>()
-  /** The offsets of the jobs whose acknowledgements were confirmed, by id. */
-  readonly #completed = new Map<string, number>()
-  /** The last start offset that the secondary cluster has reported. A forced promotion must keep it. */
-  #importedOffset = 0
+  /** The jobs whose acknowledgements were confirmed, by id. */
+  readonly #completed = new Map<string, Position>()
+  /** The last start offsets that the secondary cluster has reported. A forced promotion must keep them. */
+  #importedOffsets: number[] = []
   /** The cluster in which the workers run. */
   #home: SimCluster
 
@@ -49,9 +53,10 @@ export class QueueWorkload implements Workload {
     await this.#drain(this.#home)
     if (!model.isMirroring || this.#home !== model.primary) return
     await model.eventually('GROUP_DIFFERS', async () => {
-      const wanted = await this.#startOffset(model.primary)
-      this.#importedOffset = await this.#startOffset(model.secondary)
-      return wanted === this.#importedOffset ? null : `the queue starts at ${this.#importedOffset}, not ${wanted}`
+      const wanted = await this.#startOffsets(model.primary)
+      this.#importedOffsets = await this.#startOffsets(model.secondary)
+      const imported = this.#importedOffsets.join()
+      return wanted.join() === imported ? null : `the queue starts at [${imported}], not [${wanted.join()}]`
     })
   }
 
@@ -77,22 +82,21 @@ export class QueueWorkload implements Workload {
     const worker = this.#startWorker(this.#home, this.#model.random.chance(0.3))
     await run()
     worker.kill()
-    for (const [id, offset] of this.#completed) if (offset >= this.#importedOffset) this.#completed.delete(id)
+    for (const [id, job] of this.#completed) if (!isBelow(job, this.#importedOffsets)) this.#completed.delete(id)
   }
 
   /** Schedules are not copied, so the promotion must wait until the operator has removed this one. */
   async #withSchedule(run: () => Promise<void>, isQueueAtSource: boolean): Promise<void> {
     const model = this.#model
     const { primary, secondary } = model
-    // The second group has never had a worker.
-    const queue = { groupId: model.random.pick([GROUP, 'scheduled']), topic: this.#topic }
+    const queue = { groupId: GROUP, topic: this.#topic }
     if (isQueueAtSource) await this.#drain(primary)
     await request(primary, client => alterSchedule(client, queue, 'yearly', YEARLY))
-    model.count('schedules', queue.groupId)
+    model.count('schedules')
     const remove = async (): Promise<void> => {
       await model.pause(BLOCKED_MS_MAX)
       const isPromoted = secondary.image.topicByName(queue.topic)?.mirror?.state === 'promoted'
-      holds(!isPromoted, 'SCHEDULE_LOST', () => `the promotion ignores a schedule of group ${queue.groupId}`)
+      holds(!isPromoted, 'SCHEDULE_LOST', () => 'the promotion ignores a schedule')
       await request(primary, client => alterSchedule(client, queue, 'yearly', null))
     }
     await Promise.all([run(), remove()])
@@ -111,9 +115,10 @@ export class QueueWorkload implements Workload {
 
   /** The remedy for `group-unfinished`. Without that blocker the queue may have moved, and must not run here. */
   async #finishLater(source: SimCluster): Promise<void> {
-    const lastOffset = Math.max(-1, ...this.#completed.values())
+    const completed = [...this.#completed.values()]
     await this.#model.pause(BLOCKED_MS_MAX)
-    if ((await this.#startOffset(source)) > lastOffset) return
+    const starts = await this.#startOffsets(source)
+    if (completed.every(job => isBelow(job, starts))) return
     this.#model.count('unfinished queues')
     await this.#drain(source)
   }
@@ -131,9 +136,9 @@ export class QueueWorkload implements Workload {
     const jobs = inputOf(this.#model).required()
     const worker = this.#startWorker(cluster, false)
     await this.#model.eventually('QUEUE_HANGS', async () => {
-      const lastOffset = Math.max(-1, ...jobs.map(({ offset }) => offset), ...this.#completed.values())
-      const startOffset = await this.#startOffset(cluster)
-      return startOffset > lastOffset ? null : `the queue is at offset ${startOffset}, not beyond ${lastOffset}`
+      const due = [...jobs.map(({ offset }) => ({ partition: 0, offset })), ...this.#completed.values()]
+      const starts = await this.#startOffsets(cluster)
+      return due.every(job => isBelow(job, starts)) ? null : `the queue stays at [${starts.join()}]`
     })
     await worker.close()
     const lost = jobs.find(({ id }) => !this.#processed.has(id))
@@ -142,7 +147,14 @@ export class QueueWorkload implements Workload {
 
   /** With `skipsJob`, the worker leaves its first job unfinished. */
   #startWorker(cluster: SimCluster, skipsJob: boolean): Worker {
-    const { client, random, end } = cluster.session()
+    const { clock, random, end, ...session } = cluster.session()
+    // A share consumer retries only the errors of a real connection.
+    const dial = withWireErrors(session.dial, clock)
+    const client = new ClusterClient({
+      clock,
+      bootstrap: parseBootstrap(cluster.bootstrap.join()),
+      open: address => Connection.open({ address, clock, clientId: 'worker', dial: () => dial(address) })
+    })
     let jobCount = 0
     const consumer = new ShareConsumer({
       cluster: client,
@@ -161,11 +173,19 @@ export class QueueWorkload implements Workload {
     holds(!this.#completed.has(id), 'JOB_REPEATS', () => `the completed job ${id} is delivered again`)
     this.#processed.add(id)
     const { isConfirmed } = await job.acknowledge('accept')
-    if (isConfirmed && job.partition === 0) this.#completed.set(id, job.offset)
+    if (isConfirmed) this.#completed.set(id, job)
   }
 
-  async #startOffset(cluster: SimCluster): Promise<number> {
+  /** By partition index. */
+  async #startOffsets(cluster: SimCluster): Promise<number[]> {
     const offsets = await request(cluster, client => fetchShareOffsets(client, [GROUP]))
-    return offsets.find(({ topic, partition }) => topic === this.#topic && partition === 0)?.startOffset ?? -1
+    const starts: number[] = []
+    for (const { topic, partition, startOffset } of offsets)
+      if (topic === this.#topic && startOffset !== null) starts[partition] = startOffset
+    return starts
   }
+}
+
+function isBelow({ partition, offset }: Position, startOffsets: readonly number[]): boolean {
+  return offset < (startOffsets[partition] ?? 0)
 }

@@ -2,12 +2,15 @@
 // primary had acknowledged before, so a cluster that serves the record must resolve their ids.
 import { readReplica } from '../../../../../safety/read-replica.ts'
 import { holds } from '../../../../kit/violation.ts'
-import { callRegistry, type RegistryResponse } from '../../../registry/client.ts'
+import { callRegistry, type RegistryResponse, schemasLeader } from '../../../registry/client.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import { MIRROR } from '../../sim-mirror.ts'
 import type { Event } from '../events.ts'
 import { type Model, partitionIn } from '../model.ts'
 import { inputOf, type Workload } from './workload.ts'
+
+/** Longer than the interval of the periodic import. */
+const IMPORT_MS = 6_000
 
 interface Schema {
   readonly id: number
@@ -54,6 +57,7 @@ export class SchemaWorkload implements Workload {
     const model = this.#model
     const { primary, secondary } = model
     await this.#registerAtPrimary(primary)
+    if (isForced && model.has('crashes') && model.random.chance(0.5)) await this.#interruptImport()
     const earlier = isForced ? [] : [...this.#schemas]
     const keepRegistering = async (): Promise<void> => {
       for (let left = 15; left > 0 && model.primary === primary; left--) {
@@ -67,6 +71,21 @@ export class SchemaWorkload implements Workload {
     const { body } = await this.#call(secondary, `GET /mode/${this.#subject}`)
     holds(!('mode' in body), 'REJECTED', () => `${this.#subject} rejects new versions: ${JSON.stringify(body)}`)
     this.#subject = `app-${this.#schemaCount}`
+  }
+
+  /** Cuts the link, and restarts the importing broker right after its first write. */
+  async #interruptImport(): Promise<void> {
+    const { sim, secondary } = this.#model
+    const endOffset = (): number | undefined =>
+      secondary.machines.get(schemasLeader(secondary))?.running?.partitions.find('_schemas', 0)?.highWatermark
+    const [earlierEnd, untilMs] = [endOffset(), secondary.nowMs + IMPORT_MS]
+    while (endOffset() === earlierEnd && secondary.nowMs < untilMs) await secondary.sleep(5)
+    const id = secondary.controllerId
+    if (id === null) return
+    this.#model.count('interrupted schema imports')
+    sim.cutLink()
+    await secondary.stop('kill', id)
+    secondary.start(id)
   }
 
   async #registerAndRead(): Promise<void> {
