@@ -81,7 +81,7 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     within: 'completedCount',
     text: 'each.completedCount ?? 0',
     replacement: '0',
-    mirror: ['queues', 'transactions']
+    mirror: ['queues']
   },
   {
     id: 'mg10',
@@ -115,9 +115,9 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     name: "a new primary assigns the old primary's last schema ids",
     file: 'http/schema-registry/mirrored-schemas.ts',
     within: 'handleWithMirrors',
-    text: 'isFormerStandby(image)',
+    text: 'hasFailedOver(image)',
     replacement: 'false',
-    mirror: ['standby', 'reversal', 'schemas']
+    mirror: ['standby', 'forced', 'reversal', 'schemas']
   },
   {
     id: 'mg14',

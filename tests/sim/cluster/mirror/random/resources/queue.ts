@@ -1,10 +1,13 @@
 // A share group whose jobs are the records of the input partition. No job may be lost, and only a forced promotion may
 // repeat a completed one.
 import { alterSchedule, alterShareOffsets, type Delivery, fetchShareOffsets, ShareConsumer } from '@streambus/client'
+import { moveMirrorGroupApi } from '@streambus/protocol'
 import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
+import { IdempotentProducer } from '../../../../../safety/producers.ts'
 import { holds, Violation } from '../../../../kit/violation.ts'
 import { withWireErrors } from '../../../client.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
+import { MIRROR } from '../../sim-mirror.ts'
 import type { Event } from '../events.ts'
 import type { Model } from '../model.ts'
 import { inputOf, mayMoveGroups, request, type Workload } from './workload.ts'
@@ -13,6 +16,7 @@ const GROUP = 'queue'
 const WORK_MS_MAX = 1_500
 /** How long the operator takes to remove a blocker. A move or a promotion that ignores it usually finishes sooner. */
 const BLOCKED_MS_MAX = 8_000
+const BURST = { batches: 40, records: 6 }
 const YEARLY = { cron: '0 0 1 6 *', timeZone: 'UTC', key: null, value: Buffer.from('job'), headers: [] }
 
 type Position = Pick<Delivery, 'partition' | 'offset'>
@@ -110,7 +114,22 @@ export class QueueWorkload implements Workload {
     await this.#work(model.random.chance(0.7))
     model.count('queue moves')
     this.#home = secondary
+    if (model.random.chance(0.5)) await this.#moveDuringBurst()
     await Promise.all([this.#drain(secondary), this.#finishLater(primary)])
+  }
+
+  /** Tries `move-group` once, while jobs arrive between the mirror's requests to the source. */
+  async #moveDuringBurst(): Promise<void> {
+    const { primary, secondary } = this.#model
+    const session = primary.session()
+    const producer = new IdempotentProducer(session, inputOf(this.#model))
+    await producer.write(1)
+    const move = { isDone: false }
+    void Promise.allSettled([secondary.send(moveMirrorGroupApi, { name: MIRROR, groupId: GROUP })]).then(() => {
+      move.isDone = true
+    })
+    for (let left = BURST.batches; left > 0 && !move.isDone; left--) await producer.write(BURST.records)
+    session.end('kill')
   }
 
   /** The remedy for `group-unfinished`. Without that blocker the queue may have moved, and must not run here. */

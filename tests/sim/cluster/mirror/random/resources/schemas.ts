@@ -33,9 +33,12 @@ export class SchemaWorkload implements Workload {
   #schemaCount = 0
   /** Changes with the primary. A version number that both clusters assign is a conflict, which needs an operator. */
   #subject = 'app-0'
+  /** Whether a cluster with a mirror gets registrations. Their large ids would hide a collision of sequential ones. */
+  readonly #registersAtMirror: boolean
 
   constructor(model: Model) {
     this.#model = model
+    this.#registersAtMirror = model.random.chance(0.5)
   }
 
   async setUp(): Promise<void> {
@@ -128,8 +131,9 @@ export class SchemaWorkload implements Workload {
       await this.#register(model.secondary, `local-${this.#schemaCount}`)
   }
 
-  /** Null if the result is unknown. */
+  /** Null unless the registration is acknowledged. */
   async #register(cluster: SimCluster, subject: string): Promise<Schema | null> {
+    if (!this.#registersAtMirror && cluster.image.mirrors.links.has(MIRROR)) return null
     const fields = [{ name: `field${this.#schemaCount++}`, type: 'int', default: 0 }]
     const text = JSON.stringify({ type: 'record', name: 'Event', fields })
     const { status, body } = await this.#call(cluster, `POST /subjects/${subject}/versions`, text)
