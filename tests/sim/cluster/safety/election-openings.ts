@@ -27,6 +27,7 @@ export async function playOpening(scene: Scene, disks: DiskFaults): Promise<void
     if (has('damage') && random.chance(0.6)) await electMissingLog(opening)
   } else if (canReturnEmptiedLog(opening)) await returnEmptiedLog(opening)
   else if (has('damage') && random.chance(0.2)) await shortenAfterShutdown(opening)
+  else if (has('open-errors') && cluster.nowMs < scene.plan.checkpointMs / 20) await shutDownWithOfflineLog(opening)
 }
 
 /** The other replicas must be able to delete records without `first`, and the metadata quorum must not need them. */
@@ -91,6 +92,29 @@ async function shortenAfterShutdown(opening: Opening): Promise<void> {
   await processes.stop([first], 'graceful')
   await processes.startAndWait(first)
   await cluster.sleep(SETTLE_MS)
+}
+
+/** A replica crashes before its first checkpoint, cannot open its log, and then shuts down cleanly. */
+async function shutDownWithOfflineLog(opening: Opening): Promise<void> {
+  const { cluster, processes, operator, topic, ledger, first, others, has, count } = opening
+  const leader = cluster.partition(ledger)?.leader ?? -1
+  const id = first === leader ? (others[0] as number) : first
+  if (leader < 0) return
+  count('shutdown with an offline log')
+  // A new segment or a deletion creates the epoch file, which then lacks the next leader's epoch.
+  await write(opening, 14)
+  if (has('delete-records')) operator.deleteRecords(topic, ledger)
+  await cluster.sleep(SETTLE_MS)
+  await processes.stop([leader], 'graceful')
+  await processes.startAndWait(leader)
+  await write(opening, 1)
+  await processes.stop([id], 'kill')
+  // The broker would not start if its journal could not open the segments.
+  cluster.machine(id).failOpen({ code: 'EIO', path: `${ledger.topic.name}-${ledger.index}/partition.metadata` })
+  await processes.startAndWait(id)
+  await processes.stop([id], 'graceful')
+  cluster.machine(id).failOpen(null)
+  await processes.startAndWait(id)
 }
 
 /** Without a comparison of logs, replica `first` is elected although its log is missing. It must then resign. */

@@ -95,7 +95,17 @@ export class ReplicaState {
     this.formerHighWatermark = this.highWatermark
     Object.assign(this, { replica, highWatermark, leaderEpoch, startOffset: logStartOffset, endOffset: logEndOffset })
     this.#checkAvailability(replica)
+    if (!isSameReplica && !this.isSuspect) this.#checkEpochs(replica)
     return true
+  }
+
+  /** A reopened log must know the leader epoch of each record, or its follower cannot detect a divergence. */
+  #checkEpochs({ log, topic, index }: Replica): void {
+    for (const { offset, epoch } of this.#recordsBetween(this.startOffset, this.endOffset)) {
+      const what = (): string =>
+        `${topic}-${index} on broker ${this.id} has epoch ${log.epochOf(offset)} at offset ${offset}, not ${epoch}`
+      holds(log.epochOf(offset) === epoch, 'LEADER_EPOCHS', what)
+    }
   }
 
   /** A replica withholds committed records only for a transaction, or for corruption that is still in its log. */
