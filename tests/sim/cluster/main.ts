@@ -35,8 +35,8 @@ ${MIRROR_FEATURES.join(', ')}`
 const LINES_SHOWN = 60
 /** The number of seeds that the summary lists for each kind of violation. */
 const SEEDS_SHOWN = 12
-/** A run of cluster-sim with at least this many seeds fails unless it reaches every coverage mark. */
-const SEEDS_FOR_MARKS = 10_000
+/** By scenario: a run with at least this many seeds fails unless it reaches every coverage mark. */
+const SEEDS_FOR_MARKS: Readonly<Record<string, number>> = { safety: 10_000, mirror: 1_000 }
 /** Up to this many seeds run without child processes, which are slow until the JIT has warmed up. */
 const SEEDS_IN_PROCESS_MAX = 200
 const SEEDS_PER_PROGRESS_LINE = 1_000
@@ -112,10 +112,9 @@ async function run(seeds: readonly number[]): Promise<number> {
   const what = [...totals].toSorted(([a], [b]) => a.localeCompare(b)).map(([name, times]) => `${times} ${name}`)
   console.log(`${seeds.length} seeds, ${events} events, ${failedCount} with a violation (${what.join(', ')})`)
   for (const [kind, its] of failed) console.log(`${kind}: ${its.length}, seeds ${its.slice(0, SEEDS_SHOWN).join()}`)
-  const isCampaign =
-    (scenario === SCENARIOS.safety || scenario === SCENARIOS.mirror) && chosen.length === 0 && seeds.length > 1
-  const isCovered =
-    !isCampaign || printMarks(reached) || seeds.length < SEEDS_FOR_MARKS || scenario === SCENARIOS.mirror
+  const seedsForMarks = SEEDS_FOR_MARKS[scenarioName]
+  const isCampaign = seedsForMarks !== undefined && chosen.length === 0 && seeds.length > 1
+  const isCovered = !isCampaign || printMarks(reached) || seeds.length < seedsForMarks
   console.log(`${Math.round((1_000 * process.uptime()) / seeds.length)} ms for each seed`)
   return failedCount === 0 && isCovered ? 0 : 1
 }
