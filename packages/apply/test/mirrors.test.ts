@@ -1,5 +1,6 @@
 // Follows one mirror from its creation to its deletion, so the tests depend on their order.
 import { readAcls, readQuotas } from '@streambus/admin'
+import { RECORD_SETTINGS } from '@streambus/broker/config'
 import { createClient } from '@streambus/client'
 import { controlMirrorApi, promoteMirrorApi } from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
@@ -92,6 +93,7 @@ quotas: [{ user: alice, eachClient: true, limits: { producer_byte_rate: 5 } }]`)
 
 test('exports the mirror without the copied ACLs and quotas', async () => {
   const { yaml } = await exportCluster(target)
+  for (const setting of RECORD_SETTINGS) expect(yaml).toContain(`${setting}:`)
   expect(specOf(yaml)).toMatchObject({ mirrors: [{ definition: { bytesPerSecond: 5e6 } }], acls: [], quotas: [] })
   expect((await apply(yaml)).changes).toBe('')
 })

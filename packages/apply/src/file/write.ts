@@ -1,23 +1,11 @@
 // Converts a cluster's resources into the entries of a resource file, in a stable order.
 import { type Configs, type Subject, THROTTLE_CONFIG, type Topic } from '@streambus/admin'
 import { type AclRule, lower, WILDCARD } from '@streambus/admin/acl'
-import { CLEANUP_PAUSE } from '@streambus/broker/config'
+import { CLEANUP_PAUSE, RECORD_SETTINGS } from '@streambus/broker/config'
 import { Document, isScalar, Scalar, visit } from 'yaml'
 import type { QuotaSpec } from '../spec.ts'
 import { ENTITY_KEYS, RESOURCE_KEYS } from './parse-access.ts'
 
-/** These configs decide which records a topic accepts and retains, so even their defaults are exported. */
-const DATA_SETTINGS: ReadonlySet<string> = new Set([
-  'cleanup.policy',
-  'delete.retention.ms',
-  'max.message.bytes',
-  'message.timestamp.after.max.ms',
-  'message.timestamp.before.max.ms',
-  'message.timestamp.type',
-  'min.compaction.lag.ms',
-  'retention.bytes',
-  'retention.ms'
-])
 /** Characters that YAML forbids, or that some parsers read as a line break or byte-order mark. */
 const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g
 
@@ -67,7 +55,7 @@ export function settingsEntry(configs: Configs): Map<string, unknown> | undefine
 export function topicEntries(topics: ReadonlyMap<string, Topic>, configs: ReadonlyMap<string, Configs>): object {
   const inheritedOf = (topic: string): (readonly [string, string])[] =>
     [...(configs.get(topic) ?? [])].flatMap(([name, { isOwn, isBuiltIn, value }]) =>
-      !isOwn && value !== null && (!isBuiltIn || DATA_SETTINGS.has(name)) ? [[name, value] as const] : []
+      !isOwn && value !== null && (!isBuiltIn || RECORD_SETTINGS.has(name)) ? [[name, value] as const] : []
     )
   const candidates = new Map([...topics.keys()].flatMap(inheritedOf))
   const topicConfigs = [...topics.keys()].map(topic => configs.get(topic))

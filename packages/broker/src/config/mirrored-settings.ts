@@ -1,8 +1,8 @@
 // Says which topic settings a mirror copies from its source.
 import type { TopicSettingName } from './topic-schema.ts'
 
-/** They decide which records a topic accepts and keeps, so they are copied even if the source's topic inherits them. */
-export const RECORD_SETTINGS: readonly TopicSettingName[] = [
+/** They decide which records a topic accepts and keeps, so a mirror and an export include even their defaults. */
+export const RECORD_SETTINGS: ReadonlySet<string> = new Set<TopicSettingName>([
   'cleanup.policy',
   'compression.type',
   'delete.retention.ms',
@@ -14,7 +14,7 @@ export const RECORD_SETTINGS: readonly TopicSettingName[] = [
   'min.compaction.lag.ms',
   'retention.bytes',
   'retention.ms'
-]
+])
 
 export const TIERING_SETTING = /^(remote|local)\./
 const OPERATIONAL_SETTING = /^(min\.insync|unclean|flush|(leader|follower)\.replication|streambus\.(backup|deletion))\./

@@ -197,6 +197,9 @@ function isOverridden(name: string, configs: ReadonlyMap<string, string>): boole
   return text !== undefined && topicConfigProblem(name, text) === null
 }
 
+export const LEGACY_TIMESTAMP_LIMIT = 'message.timestamp.difference.max.ms'
+export const TIMESTAMP_LIMITS = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']
+
 /** Checks the constraints between settings, like Kafka's LogConfig.validate. */
 function checkCombinations(configs: ReadonlyMap<string, string>, problems: TopicConfigProblem[]): void {
   const numericValue = (name: string): number => Number(configs.get(name) ?? Number.NaN)
@@ -206,9 +209,8 @@ function checkCombinations(configs: ReadonlyMap<string, string>, problems: Topic
     problems.push({ name: 'min.compaction.lag.ms', message })
   }
   // Ignoring this legacy limit would accept records that Kafka rejects, unless both of its replacements are set.
-  const legacyName = 'message.timestamp.difference.max.ms'
-  const replacements = ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']
-  if (numericValue(legacyName) < LONG_MAX && !replacements.every(name => configs.has(name))) {
-    problems.push({ name: legacyName, message: `${legacyName} is not enforced: set ${replacements.join(' and ')}` })
+  if (numericValue(LEGACY_TIMESTAMP_LIMIT) < LONG_MAX && !TIMESTAMP_LIMITS.every(name => configs.has(name))) {
+    const message = `${LEGACY_TIMESTAMP_LIMIT} is not enforced: set ${TIMESTAMP_LIMITS.join(' and ')}`
+    problems.push({ name: LEGACY_TIMESTAMP_LIMIT, message })
   }
 }

@@ -3,7 +3,14 @@ import { type Configs, THROTTLE_CONFIG } from '@streambus/admin'
 import { canonicalValue } from '../../config/canonical.ts'
 import { followsSource, RECORD_SETTINGS, TIERING_SETTING } from '../../config/mirrored-settings.ts'
 import type { ConfigValues } from '../../config/schema.ts'
-import { topicConfigProblem, topicValues, validateTopicConfigs } from '../../config/topic.ts'
+import { LONG_MAX } from '../../config/setting.ts'
+import {
+  LEGACY_TIMESTAMP_LIMIT,
+  TIMESTAMP_LIMITS,
+  topicConfigProblem,
+  topicValues,
+  validateTopicConfigs
+} from '../../config/topic.ts'
 import { inheritedValue, isTopicSettingName, TOPIC_SETTINGS } from '../../config/topic-schema.ts'
 import { tieringProblem } from '../../config/topic-tiering.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
@@ -17,14 +24,13 @@ export interface CopiedSettings {
 export function copiedSettings(source: Configs, broker: ConfigValues): CopiedSettings {
   const configs = new Map<string, string>()
   const skipped: string[] = []
-  for (const [name, { value, isOwn }] of source) {
+  for (const [name, { value, isOwn }] of withoutLegacyLimit(source)) {
     if (value === null || THROTTLE_CONFIG.test(name)) continue
-    const recordSetting = RECORD_SETTINGS.find(each => each === name)
-    if (recordSetting !== undefined) {
+    if (isTopicSettingName(name) && RECORD_SETTINGS.has(name)) {
       // An invalid value is kept, and rejects the topic: this cluster's default could delete records.
-      const parsed = TOPIC_SETTINGS[recordSetting].setting.parse(value)
+      const parsed = TOPIC_SETTINGS[name].setting.parse(value)
       const isDefault =
-        'value' in parsed && JSON.stringify(parsed.value) === JSON.stringify(inheritedValue(recordSetting, broker))
+        'value' in parsed && JSON.stringify(parsed.value) === JSON.stringify(inheritedValue(name, broker))
       if (isOwn || !isDefault) configs.set(name, canonicalValue(name, value))
     } else if (isOwn) {
       const reason = skipReason(name, value, broker)
@@ -33,6 +39,17 @@ export function copiedSettings(source: Configs, broker: ConfigValues): CopiedSet
     }
   }
   return { configs, skipped }
+}
+
+/** Before Kafka 4.0, the legacy timestamp limit applies in each direction that has no limit of its own. */
+function withoutLegacyLimit(source: Configs): Configs {
+  const legacy = source.get(LEGACY_TIMESTAMP_LIMIT)
+  if (legacy === undefined) return source
+  const result = new Map(source)
+  result.delete(LEGACY_TIMESTAMP_LIMIT)
+  for (const name of TIMESTAMP_LIMITS)
+    if (Number(source.get(name)?.value ?? LONG_MAX) >= LONG_MAX && !source.get(name)?.isOwn) result.set(name, legacy)
+  return result
 }
 
 function skipReason(name: string, value: string, broker: ConfigValues): string | null {
