@@ -3,9 +3,9 @@ import type { Clock } from '@streambus/base'
 import { sleep } from '@streambus/base/scheduling'
 import { TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import { DEFAULT_RETRY, pauseMs } from '@streambus/wire-client'
-import { type CutRequests, nameOf, RetriableCutError, requireLoaded, takeCut } from '../cut/protocol.ts'
+import { type CutRequests, RetriableCutError, requireLoaded, takeCut } from '../cut/protocol.ts'
 import { Copier, type CopierOptions, type CopyTarget, mapConcurrently } from './copier.ts'
-import { type ClusterMetadata, cutOffsetOf, type SourcePartition } from './source.ts'
+import { type ClusterMetadata, requireStoredCut, type SourcePartition } from './source.ts'
 
 /** A failed attempt that copied data and ran longer than this counts as progress. */
 const LONG_ATTEMPT_MS = 60_000
@@ -91,17 +91,10 @@ async function attemptCut({ source, clock }: CutOptions, copier: Copier): Promis
     currentTopics: async () => (await source.metadata(false)).topics
   }
   const { metadata, ends: targets } = await takeCut(requests, partitionsOf(initialMetadata))
-  for (const target of targets) requireStoredCut(target)
+  for (const { partition, copy, endOffset } of targets) requireStoredCut(partition, copy.startOffset, endOffset)
   await copier.finish(uncompactedTargets)
   copier.keepOnly(targets)
   return { metadata, atMs, targets }
-}
-
-/** Each leader of a standby applies a new cut at its own time, and the backup must not mix two cuts. */
-function requireStoredCut({ partition, copy, endOffset }: CopyTarget): void {
-  const cutOffset = cutOffsetOf(partition)
-  if (cutOffset >= 0 && endOffset !== Math.max(cutOffset, copy.startOffset))
-    throw new RetriableCutError(`${nameOf(partition)} does not end at the standby's stored cut`)
 }
 
 /** Omits the offline partitions of excluded topics, which must not prevent a backup. */

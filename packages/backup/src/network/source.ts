@@ -1,6 +1,6 @@
 // What a cluster backup needs from the cluster.
 import type { ExportMetadataResponse } from '@streambus/protocol'
-import type { CoordinatorShard, PartitionLeader } from '../cut/protocol.ts'
+import { type CoordinatorShard, nameOf, type PartitionLeader, RetriableCutError } from '../cut/protocol.ts'
 
 export type ClusterMetadata = Pick<
   ExportMetadataResponse,
@@ -14,6 +14,13 @@ export type SourcePartition = PartitionLeader<TopicInfo>
 /** The partition's end offset in the stored cut of a standby, or −1 if no cut limits it. */
 export function cutOffsetOf({ topic, index }: SourcePartition): number {
   return topic.partitions[index]?.cutOffset ?? -1
+}
+
+/** Each leader of a standby applies a new cut at its own time, and a copy of the standby must not mix two cuts. */
+export function requireStoredCut(partition: SourcePartition, startOffset: number, endOffset: number): void {
+  const cutOffset = cutOffsetOf(partition)
+  if (cutOffset >= 0 && endOffset !== Math.max(cutOffset, startOffset))
+    throw new RetriableCutError(`${nameOf(partition)} does not end at the standby's stored cut`)
 }
 
 export interface Bounds {

@@ -1,6 +1,8 @@
 // A standby shows and keeps only what its stored cut contains, and a forced failover returns to that cut.
+import { createRequire } from 'node:module'
 import { commitOffsets, coordinatorOf } from '@streambus/client'
 import {
+  alterMirrorApi,
   endTxnApi,
   holdCommitsApi,
   listOffsetsApi,
@@ -22,6 +24,7 @@ import { STORE_URL } from '../tiered-topic.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
 
+const Cluster: typeof SimCluster = createRequire(import.meta.url)('../sim-cluster.ts').SimCluster
 const settings = { 'transaction.state.log.num.partitions': '3', 'offsets.topic.num.partitions': '3' }
 const CLEANUP = { ...settings, 'log.cleaner.backoff.ms': '500', 'log.retention.check.interval.ms': '500' }
 const SMALL = { source: { settings }, target: { settings } }
@@ -435,4 +438,44 @@ test('large cuts are stored less often', () =>
     await source.produce(orders, ['a'])
     await untilCut(sim, 'orders', 1)
     expect(target.nowMs - startMs).toBeGreaterThan(3_000)
+  }))
+
+test('a standby of a standby has the records and the group offsets of one cut', () =>
+  withSimMirror({ source: { settings, delayMsMax: 20 }, target: { settings } }, async sim => {
+    const { source, target } = sim
+    const third = new Cluster({ brokers: 1, seed: 1, name: 'third', settings }, sim.world)
+    third.start(1)
+    await third.healed()
+    await source.produce(await createPartition(source, 'input', [1]), Array(1_000).fill('x'))
+    const output = await createPartition(source, 'output', [2])
+    await sim.createMirror({ isStandby: true })
+    const { groups } = await third.machine(1).running!.mirrors.load()
+    const readSource = groups.readSource.bind(groups)
+    vi.spyOn(groups, 'readSource').mockImplementation(link => delayed(source, 1_500, readSource(link)))
+    let isOver = false
+    const application = runApplication(source, [output], () => isOver)
+    await target.sleep(5_000)
+    await third.send(alterMirrorApi, { name: 'chain', bootstrap: target.bootstrap, topics: '.*', isStandby: true })
+    const cutOf = (name: string) => third.image.topicByName(name)?.cut
+    const groupOffset = () => cutOf('input')?.groups[0]?.offsets[0]?.offset ?? 0
+    for (let count = 0; count < 3; count++) {
+      const last = groupOffset()
+      await third.until(() => (groupOffset() > last ? null : 'no new cut'))
+      expect((cutOf('output')?.endOffsets[0] ?? 0) >> 1).toBe(groupOffset())
+    }
+    isOver = true
+    await application
+
+    // A leader that has not applied its cluster's latest cut reports a lower end offset.
+    const listOffsets = Reflect.get(WireSource.prototype, 'listOffsets')
+    const spy = vi.spyOn(WireSource.prototype, 'listOffsets').mockImplementation(async function (
+      this: WireSource,
+      ...args
+    ) {
+      const offsets = await listOffsets.apply(this, args)
+      return args[2] === 'end' ? offsets.map(offset => offset - 1) : offsets
+    })
+    await third.sleep(60_000)
+    await logged(third, "does not end at the standby's stored cut")
+    spy.mockRestore()
   }))

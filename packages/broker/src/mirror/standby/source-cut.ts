@@ -1,6 +1,13 @@
 // Reads one cut of a standby's source, with the protocol that backups use (backup/src/cut/protocol.ts).
 import { type CutRequests, groupByLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
-import type { ClusterMetadata, OffsetKind, SourcePartition, WireSource } from '@streambus/backup/source'
+import {
+  type ClusterMetadata,
+  cutOffsetOf,
+  type OffsetKind,
+  requireStoredCut,
+  type SourcePartition,
+  type WireSource
+} from '@streambus/backup/source'
 import type { Clock } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
@@ -46,14 +53,19 @@ type PartitionOffset = SourcePartition & { readonly offset: number }
 export async function readSourceCut(options: SourceCutOptions): Promise<SourceCut> {
   const { clock, source, withSchemas } = options
   const sourceIds = new Set(options.topics.map(({ mirror }) => mirror.sourceTopicId))
-  let { topics: sourceTopics } = await source.metadata(false)
-  const partitions = sourceTopics
-    .filter(
-      ({ name, topicId }) => sourceIds.has(topicId) || [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC].includes(name)
-    )
-    .flatMap(topic => topic.partitions.map((leader, index) => ({ topic, topicId: topic.topicId, index, ...leader })))
-  // Lower bounds suffice for these offsets. Reading them first also avoids a hold while a leader is unreachable.
+  const metadata = await source.metadata(false)
+  let sourceTopics = metadata.topics
+  const partitionsOf = ({ topics }: ClusterMetadata): SourcePartition[] =>
+    topics
+      .filter(
+        ({ name, topicId }) =>
+          sourceIds.has(topicId) || [OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SCHEMAS_TOPIC].includes(name)
+      )
+      .flatMap(topic => topic.partitions.map((leader, index) => ({ topic, topicId: topic.topicId, index, ...leader })))
+  const partitions = partitionsOf(metadata)
   const copied = partitions.filter(({ topicId }) => sourceIds.has(topicId))
+  const isSourceStandby = copied.some(partition => cutOffsetOf(partition) >= 0)
+  // Lower bounds suffice for these offsets. Reading them first also avoids a hold while a leader is unreachable.
   const [starts, stables] = await Promise.all([
     readOffsets(source, copied, 'start'),
     readOffsets(source, copied, 'stable')
@@ -63,18 +75,24 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
   let schemasEndOffset: number | null = 0
   const requests: CutRequests<SourcePartition, PartitionOffset, null> = {
     label: 'cut',
+    standbyBrokerIds: isSourceStandby ? metadata.standbyBrokerIds : [],
     ...holdRequests(options),
     async readEnds(stepPartitions, step) {
       if (step === 'offsets') groups = await options.readGroups()
       if (step === 'schemas' && withSchemas) schemasEndOffset = await readSchemasEnd(source, stepPartitions)
       return step === 'data' ? readOffsets(source, stepPartitions, 'end') : []
     },
-    // This saves a round trip during the hold. The caller finds new topics and partitions in `sourceTopics`.
-    readMetadata: async () => ({ metadata: null, partitions }),
+    // Only a standby's stored cut needs this round trip. The caller finds new topics and partitions in `sourceTopics`.
+    readMetadata: async () => ({
+      metadata: null,
+      partitions: isSourceStandby ? partitionsOf(await source.metadata(false)) : partitions
+    }),
     currentTopics: async () => (sourceTopics = (await source.metadata(false)).topics)
   }
   const { ends } = await takeCut(requests, partitions)
   const [startsById, stablesById, endsById] = [byTopic(starts), byTopic(stables), byTopic(ends)]
+  if (ends.length !== copied.length) throw new Error("the source's partitions changed during the cut")
+  for (const end of ends) requireStoredCut(end, startsById.get(end.topicId)?.[end.index]?.offset ?? 0, end.offset)
   const groupsById = groupsByTopic(groups)
   const topics = options.topics.flatMap(({ id: topicId, mirror: { sourceTopicId } }) => {
     const offsetsIn = (byId: typeof endsById): number[] => byId.get(sourceTopicId)?.map(each => each.offset) ?? []
