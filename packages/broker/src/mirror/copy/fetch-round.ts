@@ -2,7 +2,7 @@
 import { ConfigResourceType } from '@streambus/admin'
 import { mark } from '@streambus/base'
 import { check } from '@streambus/client'
-import { describeConfigsApi, Errors, fetchApi, listOffsetsApi } from '@streambus/protocol'
+import { describeConfigsApi, Errors, fetchApi, listOffsetsApi, metadataApi } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { changeMetadata, type MirrorContext } from '../context.ts'
@@ -49,12 +49,22 @@ export async function fetchFrom(
   const options = { maxWaitMs, minBytes: 1, maxBytes, includePurgedOffset: true }
   const result = await connection.send(fetchApi, { ...options, topics, forgottenTopicsData: [] })
   check('the source', result)
+  if (version < TOPIC_ID_SINCE) await checkTopicIds(connection, copies)
   return result.responses.flatMap(topic =>
     topic.partitions.flatMap(response => {
       const request = requested.get(keyOf(topic, response.partitionIndex))
       return request === undefined ? [] : [{ ...request, response }]
     })
   )
+}
+
+/** Before Kafka 3.1, Fetch identifies topics by name, so a response may have the records of a re-created topic. */
+async function checkTopicIds(connection: Connection, copies: readonly PartitionCopy[]): Promise<void> {
+  const topics = Array.from(new Set(copies.map(({ replica }) => replica.topic)), name => ({ name }))
+  const response = await connection.send(metadataApi, { topics, allowAutoTopicCreation: false })
+  const topicIds = new Set(response.topics.map(({ topicId }) => topicId))
+  for (const copy of copies)
+    if (!topicIds.has(copy.sourceTopicId)) copy.interrupt(new Error('the source no longer has the id of the topic'))
 }
 
 /** Checks and appends the responses. Resolves with the number of bytes appended. */
@@ -162,9 +172,11 @@ async function listOffsets(
     }))
   }))
   const response = await connection.send(listOffsetsApi, { replicaId: -1, topics })
-  const byTopic = new Map(response.topics.map(({ name, partitions }) => [name, partitions]))
+  const results = new Map(
+    response.topics.flatMap(({ name, partitions }) => partitions.map(each => [`${name} ${each.partitionIndex}`, each]))
+  )
   return ({ replica }) => {
-    const result = byTopic.get(replica.topic)?.find(({ partitionIndex }) => partitionIndex === replica.index)
+    const result = results.get(`${replica.topic} ${replica.index}`)
     check('the source', result)
     if (result.offset < 0) throw new Error("the source does not report the partition's offsets")
     return result.offset

@@ -8,6 +8,10 @@ import { CopyFailure, type PartitionCopy, type Route } from './partition-copy.ts
 /** Metadata that contradicts the copy for less time than this may just be stale. */
 const STALE_METADATA_MS = { recreated: 10_000, diverged: 300_000 }
 
+interface IndexedTopic extends Omit<TopicMetadata, 'partitions'> {
+  readonly partitions: ReadonlyMap<number, TopicMetadata['partitions'][number]>
+}
+
 export class SourceLeaders {
   readonly #clock: Clock
   readonly #client: () => ClusterClient
@@ -36,7 +40,7 @@ export class SourceLeaders {
   }
 
   /** Uses the brokers and the bootstrap servers in rotation, because a broker may hang or have stale metadata. */
-  async #readTopics(names: readonly string[]): Promise<ReadonlyMap<string | null, TopicMetadata>> {
+  async #readTopics(names: readonly string[]): Promise<ReadonlyMap<string | null, IndexedTopic>> {
     const client = this.#client()
     const brokerId = this.#brokerIds[this.#requestCount++ % (this.#brokerIds.length + 1)]
     const request = { topics: names.map(name => ({ name })), allowAutoTopicCreation: false }
@@ -45,14 +49,19 @@ export class SourceLeaders {
         ? await client.metadata(names)
         : await (await client.node(brokerId)).send(metadataApi, request)
     this.#brokerIds = brokers.map(({ nodeId }) => nodeId)
-    return new Map(topics.map(topic => [topic.name, topic]))
+    return new Map(
+      topics.map(topic => [
+        topic.name,
+        { ...topic, partitions: new Map(topic.partitions.map(each => [each.partitionIndex, each])) }
+      ])
+    )
   }
 
-  #routeOf(copy: PartitionCopy, topic: TopicMetadata | undefined): Route {
+  #routeOf(copy: PartitionCopy, topic: IndexedTopic | undefined): Route {
     check('the source topic', topic)
     if (topic.topicId !== copy.sourceTopicId)
       throw this.#onceConfirmed(copy, 'recreated', 'the source topic was deleted and created again')
-    const partition = topic.partitions.find(({ partitionIndex }) => partitionIndex === copy.replica.index)
+    const partition = topic.partitions.get(copy.replica.index)
     if (partition === undefined || partition.leaderId < 0) throw new Error('the partition has no leader at the source')
     const { leaderId, leaderEpoch } = partition
     if (leaderEpoch >= 0 && leaderEpoch < copy.lastSourceEpoch) {
