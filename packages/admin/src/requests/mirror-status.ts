@@ -52,6 +52,8 @@ export interface MirrorStatus extends MirrorProgress {
   readonly topics: readonly MirroredTopicStatus[]
   readonly movedGroups: readonly string[]
   readonly problems: readonly MirrorProblem[]
+  /** What to know before a promotion. Unlike a problem, a warning raises no alert. */
+  readonly warnings: readonly MirrorProblem[]
   /** What prevents the promotion of all topics. Null if that was not requested. */
   readonly blockers: readonly MirrorProblem[] | null
   /** The brokers that did not respond, and whose problems are therefore missing. */

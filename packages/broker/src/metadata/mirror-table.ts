@@ -58,6 +58,19 @@ export function* mirrorFieldRecords(
   if (rewinds !== undefined) yield { type: 'topic-rewinds', topicId, rewinds }
 }
 
+/** A read-only topic whose mirror does not exist in this cluster. */
+export type OrphanedTopic = Readonly<Record<'name' | 'mirror', string>>
+
+export function orphanedTopics(image: {
+  readonly mirrors: MirrorTable
+  topics(): Iterable<MirrorFields & { readonly name: string }>
+}): OrphanedTopic[] {
+  return [...image.topics()]
+    .filter(isReadOnly)
+    .map(({ name, mirror }) => ({ name, mirror: mirror?.link ?? '' }))
+    .filter(({ mirror }) => !image.mirrors.links.has(mirror))
+}
+
 export class MirrorTable {
   readonly links = new Map<string, MirrorLink>()
   /** By mirror name and group id. */

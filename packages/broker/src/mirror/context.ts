@@ -33,6 +33,8 @@ export interface MirrorContext {
   readonly peers: OtherBrokers & { isUpToDate(): Promise<boolean> }
   /** The mirror's shared client of the source. Call it for each use, and do not close the client. */
   readonly source: (link: MirrorLink) => ClusterClient
+  /** The SASL user with which that client has last connected, if any. */
+  readonly sourceUser: (link: MirrorLink) => string | undefined
   /** The REST API at the mirror's `schemaRegistry` URL. */
   readonly sourceRegistry: (link: MirrorLink) => Promise<Registry>
   /** This cluster's schema registry. */

@@ -41,6 +41,7 @@ export class Sources {
   readonly #options: SourceOptions
   /** By `keyOf`. */
   readonly #clients = new Map<string, { readonly client: ClusterClient; readonly usedMs: number }>()
+  readonly #logins = new WeakMap<ClusterClient, ClientSecurity['login']>()
   #isStopped = false
 
   constructor(options: SourceOptions) {
@@ -53,6 +54,11 @@ export class Sources {
     const client = this.#clients.get(key)?.client ?? this.#createClient(link)
     this.#clients.set(key, { client, usedMs: this.#options.clock.monotonicMs() })
     return client
+  }
+
+  userOf(link: MirrorLink): string | undefined {
+    const login = this.#logins.get(this.clientOf(link))
+    return login?.mechanism === 'OAUTHBEARER' ? undefined : login?.username
   }
 
   async registryOf(link: MirrorLink): Promise<Registry> {
@@ -88,6 +94,7 @@ export class Sources {
           security: await this.#credentialsOf(link).forBrokers(link.bootstrap),
           expiresMs: nowMs + CREDENTIALS_CACHE_MS
         }
+      this.#logins.set(client, cached.security?.login ?? null)
       try {
         return await this.#open(link, address, cached.security)
       } catch (error) {

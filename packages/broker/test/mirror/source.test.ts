@@ -26,12 +26,14 @@ beforeAll(async () => {
   const own = makeCertificate({ commonName: 'broker', authority, hosts: ['localhost', '127.0.0.1'], ...validity })
   write('ca.pem', authority.certificate)
   write('broker.pem', own.key + own.certificate)
+  write('users', ['hiddenuser', 'ann'].map(name => `SCRAM-SHA-256=[name=${name},password=hiddenword]\n`).join(''))
   source = await startBroker({
     memory: true,
     topics: ['orders'],
     config: {
       listeners: 'SASL_SSL://127.0.0.1:0',
       'ssl.keystore.location': path.join(directory.path, 'broker.pem'),
+      'scram.users.file': path.join(directory.path, 'users'),
       'sasl.enabled.mechanisms': 'PLAIN',
       'sasl.jaas.config':
         'org.apache.kafka.common.security.plain.PlainLoginModule required user_hiddenuser="hiddenword";'
@@ -64,6 +66,13 @@ async function startTarget() {
   const create = (fields: Partial<MirrorChange> = {}) => alterMirror(client, { ...definition, ...fields })
   return { target, client, lines, create }
 }
+
+test("the mirror's own user is not reported as missing", async () => {
+  const { create } = await startTarget()
+  writeLogin()
+  const { findings } = await create({ validateOnly: true })
+  expect(findings.filter(({ resource }) => resource === 'user')).toMatchObject([{ name: 'ann' }])
+})
 
 test.each(['topic', 'REST API'])('schemas come from the %s, and no log or backup has the login', async origin => {
   const { target, client, lines, create } = await startTarget()

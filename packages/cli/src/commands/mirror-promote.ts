@@ -9,7 +9,7 @@ import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { printProblems } from '../output/mirror-problems.ts'
+import { clientWarnings, printProblems } from '../output/mirror-problems.ts'
 import { printJson } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
@@ -39,7 +39,7 @@ export function mirrorPromote(call: Call<PromoteOptions>): Promise<number> {
     )
     const isChosen = ({ subject }: MirrorProblem): boolean => !otherTopics.has(subject)
     const losses = status?.problems.filter(problem => LOSS_KINDS.has(problem.kind) && isChosen(problem)) ?? []
-    printProblems(call.io.stderr, 'Warning', losses)
+    printProblems(call.io.stderr, 'Warning', status === undefined ? [] : [...losses, ...clientWarnings(status)])
     if (isPreviewed || isForced) {
       const response = await promoteMirror(cluster, { ...request, validateOnly: true })
       const preview = { ...response, blockers: [...(status?.blockers?.filter(isChosen) ?? []), ...response.blockers] }
@@ -72,7 +72,7 @@ function forcedLossText(status: MirrorStatus | undefined, { blockers }: PromoteM
   const age = status.cutAgeMs === null ? 'whose age is unknown' : `taken ${formatDuration(status.cutAgeMs)} ago`
   const emptyCount = blockers.filter(({ kind }) => kind === 'no-cut').length
   const emptied = emptyCount === 0 ? '' : `, and EMPTIES ${counted(emptyCount, 'topic')} without a cut`
-  return `--force returns to the stored cut, ${age}${emptied}`
+  return `--force returns to the stored cut, ${age}${emptied}. Schedules are not copied; declare them again`
 }
 
 /** Plain names are not read as a regular expression, in which a dot could select another topic. */

@@ -17,6 +17,7 @@ import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { type SourceOptions, withSource } from '../mirror-source.ts'
+import { clientWarnings, printProblems } from '../output/mirror-problems.ts'
 import { printResult } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
@@ -42,8 +43,9 @@ export async function mirrorSwitch(call: ReversalCall): Promise<number> {
   const { cancel: isCancellation, force, dryRun = false } = call.options
   if (isCancellation) return cancel(call)
   if (force) throw new UsageError('--force needs --cancel; to fail over, run `streambus mirror promote --force`')
-  return withReversal(call, async reversal => {
+  return withReversal(call, async (reversal, mirror) => {
     const { name } = reversal
+    printProblems(call.io.stderr, 'Warning', clientWarnings(mirror))
     await checkSwitch(reversal)
     if (dryRun) return printResult(call, { name, dryRun, changes: [] }, 'all checks pass; nothing was changed')
     const question = `make the source of mirror ${name} read-only, and this cluster the primary?`

@@ -53,6 +53,7 @@ function printStatus(sink: Sink, { mirrors, orphans }: MirrorList): void {
     printFields(sink, fieldsOf(mirror))
     for (const line of partialNotice(mirror.missingBrokers)) sink.line(line)
     printProblems(sink, 'Problems', mirror.problems)
+    printProblems(sink, 'Warnings', mirror.warnings)
     printProblems(sink, 'Promotion is blocked by', mirror.blockers ?? [])
     sink.line('')
     printTable(sink, mirror.topics, [

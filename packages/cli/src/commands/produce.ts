@@ -115,12 +115,11 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
   const { options } = call
   const headers = parsePairs(options.header ?? [], '--header')
   const metadata = await cluster.retry(() => cluster.topic(topic, { createMissing: true }), CREATION_RETRY)
-  if (options.acks === '0') await rejectReadOnly(cluster, topic)
   return Producer.open(cluster, {
     topic,
     firstPartition: randomInt(metadata.partitions.length),
     partition: fixedPartition(options, metadata),
-    acks: options.acks === 'all' ? -1 : options.acks === '1' ? 1 : 0,
+    acks: options.acks === 'all' ? -1 : options.acks === '1' ? 1 : await lowestAcks(cluster, topic),
     codec: options.compression,
     headers: headers.map(({ name, value }) => ({ key: name, value: Buffer.from(value) })),
     batchBytes: options.batchBytes,
@@ -131,11 +130,17 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
   })
 }
 
-/** With acks=0 the broker sends no response, so the command would report rejected records as sent. */
-async function rejectReadOnly(cluster: ClusterClient, topic: string): Promise<void> {
-  const { NO_MIRRORS, readMirrorInventory, viaAnyBroker } = await import('@streambus/admin')
-  const reason = readOnlyReason((await readMirrorInventory(viaAnyBroker(cluster))) ?? NO_MIRRORS, topic)
+/**
+ * With acks=0 the broker sends no response, so the command would report the rejected records of a read-only topic as
+ * sent. Rejects for such a topic, and resolves with 1 if the cluster has mirrors that the user may not describe.
+ */
+async function lowestAcks(cluster: ClusterClient, topic: string): Promise<0 | 1> {
+  const { readMirrorInventory, viaAnyBroker } = await import('@streambus/admin')
+  const inventory = await readMirrorInventory(viaAnyBroker(cluster))
+  if (inventory === null) return 1
+  const reason = readOnlyReason(inventory, topic)
   if (reason !== null) throw new Error(`topic ${topic} is read-only: ${reason}`)
+  return 0
 }
 
 function fixedPartition({ partition }: ProduceOptions, { partitions, name }: TopicMetadata): number | null {

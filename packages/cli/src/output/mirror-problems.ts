@@ -1,5 +1,5 @@
 // Prints the problems of a mirror, or what blocks its promotion.
-import { type MirrorProblem, nameList } from '@streambus/admin/requests'
+import { type MirrorProblem, type MirrorStatus, nameList } from '@streambus/admin/requests'
 import type { Sink } from '../sink.ts'
 import { bold, printIndented } from './table.ts'
 
@@ -12,4 +12,9 @@ export function printProblems(sink: Sink, title: string, problems: readonly Mirr
     const subjects = group.map(({ subject }) => subject).filter(subject => subject !== '')
     printIndented(sink, subjects.length === 0 ? message : `${nameList(subjects)}: ${message}`)
   }
+}
+
+/** What the operator must know before clients move to this cluster. */
+export function clientWarnings({ problems, warnings }: MirrorStatus): MirrorProblem[] {
+  return [...problems.filter(({ kind }) => kind === 'user-missing'), ...warnings]
 }

@@ -6,7 +6,7 @@ import type { MirrorStatus } from '@streambus/admin/requests'
 import { withClient } from '@streambus/client'
 import { deleteRecordsApi } from '@streambus/protocol'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type RunOptions, run } from '../fake-io.ts'
 
 const POLL = { timeout: 60_000 }
@@ -130,6 +130,8 @@ test("reports a deleted mirror's read-only topics until they are promoted", asyn
     expect.soft(await mirror(line)).toEqual(outcome(1, problem))
   expect.soft(await cli(target, 'cluster status')).toEqual(outcome(0, problem))
   expect.soft(await doctor()).toMatchObject([{ state: 'warning', found: problem }])
+  const response = await fetch(`${target.adminUrl}/api/v1/mirrors`)
+  expect.soft(await response.json()).toEqual({ mirrors: [], orphaned_topics: [{ name: 'a-b', mirror: 'old' }] })
   expect((await cli(target, 'topic describe a.b')).text).not.toContain('read-only')
   await mirror('promote old --force --yes')
   expect(await mirror('status')).toEqual(outcome(0, 'no mirrors'))
@@ -157,6 +159,29 @@ test('a promotion warns of missed records until they are acknowledged', async ()
 
 test('a forced failover says what it loses, also with --yes', async () => {
   await cli(source, 'topic create critical')
+  await cli(source, 'user add ann', { stdin: Buffer.from('a long password\n') })
   await mirror(`create dr --standby --from ${source.bootstrap} --topics critical`)
-  expect(await mirror('promote dr --force --yes')).toEqual(outcome(0, 'returns to the stored cut'))
+  const missingUser = 'ann: the SCRAM user'
+  await expect.poll(() => mirror('status dr'), POLL).toEqual(outcome(1, missingUser))
+  expect(await mirror('switch dr --dry-run')).toEqual(outcome(0, missingUser))
+  const result = await mirror('promote dr --force --yes')
+  for (const text of ['returns to the stored cut', missingUser, 'Schedules']) expect(result).toEqual(outcome(0, text))
+})
+
+test('produce with acks=0 reports a read-only topic to a user who may not describe the cluster', async () => {
+  const file = path.join(directory.path, 'resources.yaml')
+  fs.writeFileSync(file, 'acls: [{ principal: ANONYMOUS, cluster: true, allow: alter, deny: describe }]')
+  const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+  const config = {
+    'authorizer.class.name': authorizer,
+    'allow.everyone.if.no.acl.found': 'true',
+    'super.users': 'User:admin'
+  }
+  const secured = await startBroker({ memory: true, topics: ['own'], config })
+  onTestFinished(() => secured.stop())
+  await cli(secured, `mirror create old --from ${source.bootstrap} --topics critical`)
+  expect(await cli(secured, `apply -f ${file}`)).toMatchObject({ exitCode: 0 })
+  const stdin = Buffer.from('a\n')
+  expect(await cli(secured, 'produce critical --acks 0 --timeout 3000', { stdin })).toEqual(outcome(1, 'read-only'))
+  expect(await cli(secured, 'produce own --acks 0', { stdin })).toEqual(outcome(0, '1 records'))
 })

@@ -49,6 +49,7 @@ function Mirror({ mirror, find }: MirrorProps): VNode {
     ${hasFailedTopics ? html`<p class="soft">The totals omit failed topics.</p>` : null}
     <ul class="findings">
       <${Problems} title="Problems" severity="error" problems=${mirror.problems} />
+      <${Problems} title="Warnings" severity="warning" problems=${mirror.warnings} />
       <${Problems} title="Promotion is blocked by" severity="warning" problems=${mirror.blockers ?? []} />
     </ul>
     <${Topics} ...${{ mirror, find }} />

@@ -70,7 +70,8 @@ const describeMirrorsResponse = responseTo(describeMirrorsRequest, [
     array('movedGroups', 'string'),
     array('problems', PROBLEM),
     array('blockers', PROBLEM, { nullable: '0+' }),
-    array('missingBrokers', 'int32')
+    array('missingBrokers', 'int32'),
+    array('warnings', PROBLEM, { tag: 0 })
   ]),
   struct('inventory', INVENTORY, { nullable: '0+' })
 ])

@@ -10,7 +10,8 @@ import {
   type FetchResponse,
   fetchApi,
   type ListOffsetsResponse,
-  listOffsetsApi
+  listOffsetsApi,
+  metadataApi
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { fillerFor } from '@streambus/storage-log'
@@ -554,3 +555,43 @@ test.each([1, 3])('the throttle limits the whole cluster if %i of three leaders 
     expect(sum('bytesLeft')).toBe((150 - sum('highWatermark')) * 1_000)
   })
 )
+
+/** Makes all brokers support an API only up to `version`, like an older Apache Kafka. */
+function limitVersion({ key }: { readonly key: number }, version: number): void {
+  const versionOf = Reflect.get(Connection.prototype, 'versionOf')
+  vi.spyOn(Connection.prototype, 'versionOf').mockImplementation(function (this: Connection, api) {
+    return api.key === key ? version : versionOf.call(this, api)
+  })
+}
+
+test('a source older than Kafka 2.8 is rejected', () =>
+  withSimMirror(SINGLE, async sim => {
+    limitVersion(metadataApi, 9)
+    await expect(sim.createMirror()).rejects.toThrow('older than Kafka 2.8')
+  }))
+
+test('a topic that is re-created between two fetches without topic ids is not appended to the copy', () =>
+  withSimMirror(SINGLE, async sim => {
+    const from = await createOrders(sim)
+    limitVersion(fetchApi, 12)
+    // The throttle delays the second fetch.
+    await write(sim, from, ['a'.repeat(5_000)])
+    await sim.createMirror({ bytesPerSecond: 1_000 })
+    const to = { topic: await sim.caughtUp('orders'), index: 0 }
+    await sim.source.admin.deleteTopic(from.topic)
+    await write(sim, await createOrders(sim), 'xyz')
+    await sim.target.sleep(10_000)
+    expect(await valuesOf(sim.target, to)).toHaveLength(1)
+    expect(await failureOf(sim)).toBe('recreated')
+  }))
+
+test('a burst of metadata changes does not scan a large mirror once per change', () =>
+  withSimMirror(SINGLE, async sim => {
+    const { source, target } = sim
+    await source.admin.createTopic({ name: 'orders', assignment: Array.from({ length: 1_000 }, () => [1]) })
+    const own = await target.admin.createTopic({ name: 'own', assignment: [[1]] })
+    await startCopy(sim)
+    const tick = vi.spyOn((await target.machine(1).running!.mirrors.load()).copier.workers, 'tick')
+    for (let count = 1; count <= 100; count++) await target.admin.setConfig(own, 'retention.ms', `${count}`)
+    expect(tick.mock.calls.length).toBeLessThan(30)
+  }))

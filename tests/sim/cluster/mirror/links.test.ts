@@ -12,7 +12,7 @@ import {
   moveMirrorGroupApi,
   promoteMirrorApi
 } from '@streambus/protocol'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { undelete } from '../../../safety/deleted-topics.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { withSimMirror } from './scripted.ts'
@@ -371,3 +371,10 @@ test('a cluster below metadata.version 31 rejects a mirror and loads none of its
     expect(source.ids.map(id => source.machine(id).running?.mirrors.loaded)).toEqual([null, null, null])
   })
 })
+
+test('the creation of a mirror does not time out while its topics are being created', () =>
+  withSimMirror(SINGLE, async sim => {
+    const { links } = await sim.target.machine(1).running!.mirrors.load()
+    vi.spyOn(links, 'discover').mockImplementation(() => sim.target.sleep(60_000).then(() => []))
+    expect(await alter(sim, {})).toMatchObject({ errorCode: 0 })
+  }))

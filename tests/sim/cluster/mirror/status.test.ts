@@ -1,11 +1,13 @@
 // What five brokers report about a mirror during its first copy, an outage of the source and a controller failover.
 import { describeMirrors } from '@streambus/admin/mirror'
-import { promoteMirrorApi } from '@streambus/protocol'
+import { alterSchedule } from '@streambus/client'
+import { alterMirrorApi, alterUserScramCredentialsApi, controlMirrorApi, promoteMirrorApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import type { SimCluster } from '../sim-cluster.ts'
 import { withSimMirror } from './scripted.ts'
 
 const OPTIONS = { target: { brokers: 5, settings: { 'metrics.enabled': 'true' } } }
+const SINGLE = { source: { brokers: 1 }, target: { brokers: 1 } }
 const ORDERS = { name: 'orders', assignment: [[1, 2, 3]] }
 
 const statusOf = async (cluster: SimCluster) =>
@@ -70,4 +72,74 @@ test('a write to the source after the promotion sets the series of the alert Mir
     await source.produce({ topic, index: 0 }, ['late'])
     await target.sleep(15_000)
     expect(await samplesOf(target, 'problems.*"late-write"')).toEqual([1])
+  }))
+
+test.each([
+  { isStandby: true, field: 'problems' },
+  { isStandby: false, field: 'warnings' }
+] as const)(
+  "the $field name the source's users that this cluster lacks, also during an outage",
+  ({ isStandby, field }) =>
+    withSimMirror(SINGLE, async sim => {
+      const { source, target } = sim
+      const addUser = (cluster: SimCluster, name: string, mechanism: 1 | 2) => {
+        const credential = { iterations: 4096, salt: Buffer.alloc(16), saltedPassword: Buffer.alloc(32 * mechanism) }
+        return cluster.send(alterUserScramCredentialsApi, {
+          deletions: [],
+          upsertions: [{ name, mechanism, ...credential }]
+        })
+      }
+      const missing = async () => {
+        await target.sleep(60_000)
+        return (await statusOf(target))[field]
+          .filter(({ kind }) => kind === 'user-missing')
+          .map(({ subject }) => subject)
+      }
+      for (const name of ['ann', 'bob', 'eve']) await addUser(source, name, 1)
+      await addUser(target, 'ann', 1)
+      await addUser(target, 'bob', 2)
+      const { findings } = await target.send(alterMirrorApi, {
+        name: 'main',
+        bootstrap: source.bootstrap,
+        topics: '.*',
+        isStandby
+      })
+      expect(findings.filter(({ resource }) => resource === 'user')).toMatchObject([{ name: 'bob' }, { name: 'eve' }])
+      expect(await missing()).toEqual(['bob', 'eve'])
+      expect((await statusOf(target)).blockers).toEqual([])
+      sim.cutLink()
+      await addUser(target, 'bob', 1)
+      expect(await missing()).toEqual(['eve'])
+      await target.stop('kill', 1)
+      target.start(1)
+      await target.sleep(60_000)
+      expect((await statusOf(target)).warnings).toMatchObject([{ kind: 'users-unknown' }])
+    })
+)
+
+test("a standby's status names the primary's schedules, even if their queue has never had a worker", () =>
+  withSimMirror(SINGLE, async sim => {
+    await sim.source.admin.createTopic({ name: 'jobs', assignment: [[1]] })
+    const schedule = { cron: '0 0 1 6 *', timeZone: 'UTC', key: null, value: Buffer.from('x'), headers: [] }
+    await alterSchedule(sim.source.session().client, { groupId: 'app', topic: 'jobs' }, 'yearly', schedule)
+    await sim.createMirror({ isStandby: true })
+    await sim.target.sleep(5_000)
+    expect((await statusOf(sim.target)).blockers).toMatchObject([
+      { kind: 'schedules', message: expect.stringContaining('yearly') }
+    ])
+  }))
+
+test("a deleted mirror's read-only topics set the series of the alert MirrorProblem, also after a restart", () =>
+  withSimMirror(OPTIONS, async sim => {
+    const { source, target } = sim
+    await source.admin.createTopic(ORDERS)
+    await sim.createMirror()
+    await target.send(controlMirrorApi, { name: 'main', action: 'delete', topics: null })
+    await target.stop('kill', ...target.ids)
+    target.start(...target.ids)
+    await target.healed()
+    expect(await samplesOf(target, 'problems.*"topic-orphaned"')).toEqual([1])
+    await target.send(promoteMirrorApi, { name: 'main', topics: null, isForced: true })
+    await target.sleep(15_000)
+    expect(await samplesOf(target, 'problems')).toEqual([])
   }))

@@ -1,20 +1,23 @@
 // GET /api/v1/mirrors: the progress and problems of every mirror.
 import type { MirrorProgress, MirrorStatus } from '@streambus/admin/requests'
+import type { OrphanedTopic } from '../../metadata/mirror-table.ts'
 import { failure, isFlagSet, json, type Route } from '../route.ts'
 
 /** Resolves with null if this broker's metadata may be stale. */
-export type MirrorReader = (includesBlockers: boolean) => Promise<readonly MirrorStatus[] | null>
+export type MirrorReader = (
+  includesBlockers: boolean
+) => Promise<{ readonly mirrors: readonly MirrorStatus[]; readonly orphans: readonly OrphanedTopic[] } | null>
 
-export function mirrorsRoute(read: MirrorReader = async () => []): Route {
+export function mirrorsRoute(read: MirrorReader = async () => ({ mirrors: [], orphans: [] })): Route {
   return {
     method: 'GET',
     path: '/api/v1/mirrors',
     summary: 'the progress and problems of mirrors; ?blockers=1 also checks what blocks a promotion',
     clusterOperation: 'DESCRIBE',
     async handle({ query }) {
-      const mirrors = await read(isFlagSet(query.get('blockers')))
-      if (mirrors === null) return failure(503, 'no_controller', 'this broker cannot reach the active controller')
-      return json(200, { mirrors: mirrors.map(summarize) })
+      const result = await read(isFlagSet(query.get('blockers')))
+      if (result === null) return failure(503, 'no_controller', 'this broker cannot reach the active controller')
+      return json(200, { mirrors: result.mirrors.map(summarize), orphaned_topics: result.orphans })
     }
   }
 }
@@ -34,6 +37,7 @@ function summarize(mirror: MirrorStatus): object {
     }),
     moved_groups: mirror.movedGroups,
     problems: mirror.problems,
+    warnings: mirror.warnings,
     blockers: mirror.blockers,
     missing_brokers: mirror.missingBrokers
   }

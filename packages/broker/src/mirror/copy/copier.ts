@@ -15,6 +15,11 @@ export class Copier {
     this.workers = new Workers(context, link => new LinkCopy(context, link))
   }
 
+  /** The mirrored partitions of the whole cluster. */
+  get partitionCount(): number {
+    return [...this.workers.byName.values()].reduce((sum, copy) => sum + copy.partitionCount, 0)
+  }
+
   /** Reads the progress of a mirror's partitions, in any state, from their leaders. Omits those without a response. */
   async progress(link: string): Promise<readonly PartitionProgress[]> {
     return (await this.#copyOf(link)?.progress()) ?? []

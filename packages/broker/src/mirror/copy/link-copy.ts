@@ -23,6 +23,8 @@ const THROTTLE_INTERVAL_MS = 2_000
 const OVERDUE_MS = 2_000
 
 export class LinkCopy {
+  /** Includes the partitions that other brokers lead. */
+  partitionCount = 0
   readonly #context: MirrorContext
   readonly #throttle: CopyThrottle
   /** In fetch order: a partition that has received records moves to the end. */
@@ -52,8 +54,11 @@ export class LinkCopy {
       link.bytesPerSecond,
       this.#otherLeaders.map(id => this.#otherProgress.get(id) ?? null)
     )
-    for (const copy of this.#copies.values()) if (!copy.isActive) copy.route = null
-    const copies = this.#activeCopies()
+    const copies: PartitionCopy[] = []
+    for (const copy of this.#copies.values()) {
+      if (copy.isActive) copies.push(copy)
+      else copy.route = null
+    }
     const unrouted = copies.filter(copy => this.#needsLookUp(copy))
     if (unrouted.length > 0) this.#startIfDue.route(() => this.#lookUp(unrouted))
     if (link.bytesPerSecond !== null && copies.length > 0) this.#startIfDue.share(() => this.#readOtherLeaders())
@@ -102,7 +107,9 @@ export class LinkCopy {
     const { image, partitions, nodeId } = this.#context
     const ended = new Set(this.#copies.keys())
     const otherLeaders = new Set<number>()
+    this.partitionCount = 0
     for (const topic of topicsOf(image, this.#link.name)) {
+      this.partitionCount += topic.partitions.length
       for (const { index, leader: leaderId } of topic.partitions) {
         if (leaderId >= 0 && leaderId !== nodeId) otherLeaders.add(leaderId)
         const leader = partitions.leaderById(topic.id, index)
@@ -114,10 +121,6 @@ export class LinkCopy {
     }
     for (const leader of ended) this.#copies.delete(leader)
     this.#otherLeaders = [...otherLeaders]
-  }
-
-  #activeCopies(): PartitionCopy[] {
-    return [...this.#copies.values()].filter(copy => copy.isActive)
   }
 
   /** A broker that does not respond may have lost its leaderships. */
@@ -132,14 +135,17 @@ export class LinkCopy {
   }
 
   #startLoops(): void {
-    for (const { route, writeProblem } of this.#activeCopies())
-      if (route !== null && writeProblem === null && !this.#loops.has(route.leaderId)) void this.#loop(route.leaderId)
+    for (const copy of this.#copies.values())
+      if (copy.route !== null && !this.#loops.has(copy.route.leaderId) && copy.isActive && copy.writeProblem === null)
+        void this.#loop(copy.route.leaderId)
   }
 
   async #loop(brokerId: number): Promise<void> {
     for (;;) {
       this.#loops.set(brokerId, this.#context.clock.monotonicMs())
-      const copies = this.#activeCopies().filter(copy => copy.route?.leaderId === brokerId && !copy.writeProblem)
+      const copies = [...this.#copies.values()].filter(
+        copy => copy.route?.leaderId === brokerId && copy.isActive && !copy.writeProblem
+      )
       if (copies.length === 0) break
       try {
         const pauseMs = Math.min(this.#throttle.delayMs, FETCH_WAIT_MS) || (await this.#fetch(brokerId, copies))

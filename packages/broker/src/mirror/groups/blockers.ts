@@ -51,10 +51,16 @@ export async function sourceBlocker(source: ClusterClient, group: SourceGroup): 
 }
 
 /** Schedules are not copied, and would keep adding jobs at the source after the promotion. */
-export async function scheduleBlockers(source: ClusterClient, group: SourceGroup): Promise<MirrorProblem[]> {
-  const { groupId, isShareGroup, offsets } = group
-  if (!isShareGroup || (await source.any()).versionOf(listSchedulesApi) === null) return []
-  const results = Array.from(new Set(offsets.map(({ topic }) => topic)), async topic => {
+export async function scheduleBlockers(
+  source: ClusterClient,
+  { groupId, isShareGroup, state, offsets }: SourceGroup,
+  topics: ReadonlySet<string>
+): Promise<MirrorProblem[]> {
+  if (!isShareGroup || state === 'denied' || (await source.any()).versionOf(listSchedulesApi) === null) return []
+  // A queue has no offsets until its first worker starts, so its topic is unknown.
+  const queues =
+    offsets.length === 0 ? topics : new Set(offsets.map(({ topic }) => topic).filter(name => topics.has(name)))
+  const results = Array.from(queues, async topic => {
     const schedules = await source
       .retry(() => listSchedules(source, { groupId, topic }))
       .catch((error: unknown) => {

@@ -60,7 +60,7 @@ export class GroupSync {
     if (action === 'import-cut') return this.#importer.importCut(link, includes).then(() => [])
     const known = this.#importedGroups(link, includes)
     const snapshot = await this.#importer.read(link, { includes, known, requiresAll: true, pendingIn: 'committed' })
-    const names = new Set(subjects.map(topicId => image.topicById(topicId)?.name))
+    const names = new Set(subjects.flatMap(topicId => image.topicById(topicId)?.name ?? []))
     const groups = snapshot.groups.map(group => ({
       ...group,
       offsets: group.offsets.filter(({ topic }) => names.has(topic))
@@ -73,9 +73,8 @@ export class GroupSync {
         return (await this.#importer.importFinal(snapshot, group, isDryRun)) ?? []
       return moveOf(image, link, group.groupId) === undefined ? this.#problemsOf(link, group) : []
     }
-    return (
-      await Promise.all(groups.flatMap(group => [blockersOf(group), scheduleBlockers(source(link), group)]))
-    ).flat()
+    const schedules = snapshot.groups.map(group => scheduleBlockers(source(link), group, names))
+    return (await Promise.all([...groups.map(blockersOf), ...schedules])).flat()
   }
 
   async #followSource(link: MirrorLink): Promise<MirrorProblem[]> {

@@ -6,6 +6,7 @@ import {
   type ControlMirrorRequest,
   type ControlMirrorResponse,
   type Input,
+  metadataApi,
   reverseMirrorApi
 } from '@streambus/protocol'
 import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
@@ -22,11 +23,16 @@ import { errorText, type Finding, finding, type Pass, problemsOf } from './findi
 import { saveCopies } from './recopy.ts'
 import { SchemaCopier } from './schemas.ts'
 import { copySettings, copyTopics } from './topics.ts'
+import { checkUsers } from './users.ts'
 
 /** How long a change waits for its findings. A mirror must be alterable while its source is unreachable. */
 const FINDINGS_TIMEOUT_MS = 4_000
 /** Shorter than the timeout of a forwarded registry request. */
 const REFRESH_TIMEOUT_MS = 3_000
+/** Thousands of topics take longer to create than a client waits, so the rest is created after the response. */
+const DISCOVERY_TIMEOUT_MS = 10_000
+/** The first version of Metadata with topic ids. */
+const TOPIC_ID_SINCE = 10
 
 interface Step {
   readonly resource: Finding['resource']
@@ -38,9 +44,10 @@ interface Task extends Step {
 }
 
 const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
-/** These steps check the source's ACLs for other parts of the mirror. */
+/** These steps copy nothing, and block no promotion. */
 const CHECKS: readonly Step[] = [
   { resource: 'group', run: checkGroups },
+  { resource: 'user', run: checkUsers },
   { resource: 'cut', run: checkCuts }
 ]
 
@@ -86,7 +93,8 @@ export class Links {
     }
     const result = await changeMetadata(context, () => definitionRecords(context.image, link, request))
     // A client could otherwise auto-create a selected topic right after the response.
-    if (result.errorCode === 0 && request.isNew) await this.discover(link)
+    if (result.errorCode === 0 && request.isNew)
+      await waitAtMost(context.clock, DISCOVERY_TIMEOUT_MS, this.discover(link))
     return { ...result, ...response }
   }
 
@@ -101,13 +109,19 @@ export class Links {
       return { ...link, sourceClusterId: current.sourceClusterId }
     try {
       const { clusterId: sourceClusterId } = await source(link).retry(() => source(link).metadata([]))
+      const sender = viaAnyBroker(source(link))
+      if (((await sender.versionOf(metadataApi)) ?? 0) < TOPIC_ID_SINCE)
+        return apiError(
+          'INVALID_REQUEST',
+          'the source is older than Kafka 2.8, so it has no topic ids: upgrade it, or use MirrorMaker 2'
+        )
       if (!sourceClusterId) return apiError('INVALID_REQUEST', 'the source has no cluster id')
       if (sourceClusterId === image.clusterId)
         return apiError(
           'INVALID_REQUEST',
           `the source has this cluster's id, ${sourceClusterId}: a mirror needs another cluster`
         )
-      if (link.isStandby && (await viaAnyBroker(source(link)).versionOf(reverseMirrorApi)) === null)
+      if (link.isStandby && (await sender.versionOf(reverseMirrorApi)) === null)
         return apiError(
           'INVALID_REQUEST',
           'the source of a standby must be a StreamBus cluster of a release with mirrors'

@@ -183,7 +183,12 @@ async function readSettings(
 
 function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: SourceTopic): Finding | null {
   if (topicId === ZERO_UUID)
-    return finding('topic', name, 'failed', `${name} has no topic id: upgrade the source to Kafka 2.8 or newer`)
+    return finding(
+      'topic',
+      name,
+      'failed',
+      `${name} has no topic id: set the source's inter.broker.protocol.version to 2.8 or newer`
+    )
   const missing = [
     ...(isAuthorized(operations, 'READ') ? [] : ['Read']),
     ...(isAuthorized(operations, 'DESCRIBE_CONFIGS') ? [] : ['DescribeConfigs'])

@@ -4,6 +4,7 @@ import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem, MirrorReport } from '../../rpc/mirror/status-shapes.ts'
 import type { MirroredTopic } from '../context.ts'
+import { isWarning } from '../link/users.ts'
 
 const UNKNOWN: MirrorProgress = { offsetsLeft: null, bytesLeft: null, bytesPerSecond: null, lagMs: null }
 
@@ -36,6 +37,7 @@ export function summarize({ link, topics, progress, reports, ...rest }: Observat
     ...sortedTopics.flatMap(topic => topicProblems(topic, isPaused ? [] : partitionsOf(topic))),
     ...reports.flatMap(report => report.problems)
   ]
+  const distinct = [...new Map(problems.map(each => [`${each.kind} ${each.subject} ${each.message}`, each])).values()]
   return {
     name,
     state: hasState('promoting') ? 'promoting' : isPromoted ? 'promoted' : isPaused ? 'paused' : 'mirroring',
@@ -45,7 +47,8 @@ export function summarize({ link, topics, progress, reports, ...rest }: Observat
     timeLeftMs: isPaused ? null : timeLeftMs(total, measured('catchUpRate')),
     cutAgeMs: measured('cutAgeMs'),
     topics: statuses.map(topic => (isPaused && topic.state === 'mirroring' ? { ...topic, state: 'paused' } : topic)),
-    problems: [...new Map(problems.map(each => [`${each.kind} ${each.subject} ${each.message}`, each])).values()],
+    problems: distinct.filter(each => !isWarning(link, each)),
+    warnings: distinct.filter(each => isWarning(link, each)),
     ...rest
   }
 }

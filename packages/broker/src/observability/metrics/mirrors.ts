@@ -1,6 +1,7 @@
 // The gauges of mirrors.
 import type { MirrorStatus } from '@streambus/admin/requests'
 import type { BrokerMetrics } from '@streambus/metrics'
+import type { OrphanedTopic } from '../../metadata/mirror-table.ts'
 
 const VALUE_GAUGES = [
   { key: 'mirrorBytesLeft', field: 'bytesLeft', divisor: 1 },
@@ -16,11 +17,16 @@ const COUNT_GAUGES = [
   { key: 'mirrorBlockers', labelsOf: ({ blockers }: MirrorStatus) => blockers?.map(({ kind }) => kind) ?? [] }
 ] as const
 
-export function bindMirrors(metrics: BrokerMetrics, mirrors: () => readonly MirrorStatus[]): void {
+export function bindMirrors(
+  metrics: BrokerMetrics,
+  read: () => { readonly mirrors: readonly MirrorStatus[]; readonly orphans: readonly OrphanedTopic[] }
+): void {
   const { cells } = metrics
   metrics.beforeRender(() => {
     for (const { key } of [...VALUE_GAUGES, ...COUNT_GAUGES]) cells[key].clear()
-    for (const mirror of mirrors()) {
+    const { mirrors, orphans } = read()
+    for (const { mirror } of orphans) cells.mirrorProblems.child(mirror, 'topic-orphaned').add(1)
+    for (const mirror of mirrors) {
       for (const { key, field, divisor } of VALUE_GAUGES) {
         const value = mirror[field]
         if (value !== null) cells[key].child(mirror.name).set(value / divisor)

@@ -11,6 +11,7 @@ import type { SchemaService } from '../../http/schema-registry/schema-service.ts
 import { httpSecurity, httpsOf, warnOfOpenAddress } from '../../http/security.ts'
 import { AdminServer } from '../../http/server.ts'
 import { isOpenPath } from '../../http/users.ts'
+import { orphanedTopics } from '../../metadata/mirror-table.ts'
 import { WebConsole } from './console.ts'
 import type { BrokerContext } from './context.ts'
 
@@ -40,7 +41,9 @@ function mirrorReader({ running }: BrokerContext): MirrorReader {
   return async includesBlockers => {
     const broker = running()
     if (broker === null || !(await broker.peers.isUpToDate())) return null
-    if (broker.controller.image.mirrors.links.size === 0) return []
-    return (await broker.mirrors.load()).status.list(null, includesBlockers)
+    const { image } = broker.controller
+    const orphans = orphanedTopics(image)
+    if (image.mirrors.links.size === 0) return { mirrors: [], orphans }
+    return { mirrors: await (await broker.mirrors.load()).status.list(null, includesBlockers), orphans }
   }
 }

@@ -15,6 +15,7 @@ import { DiskProbe } from '../../http/disk-probe.ts'
 import { createHealth } from '../../http/health-checks.ts'
 import { HistoryArchive } from '../../http/history/history-archive.ts'
 import { levelBackend } from '../../http/history/level-backend.ts'
+import { orphanedTopics } from '../../metadata/mirror-table.ts'
 import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
 import { countDescriptors } from '../../net/descriptor-limit.ts'
 import { connectInstruments } from '../../observability/instruments.ts'
@@ -61,7 +62,11 @@ export function withMonitoring(
   const health = createHealth(healthSources)
   const hasShareGroups = (): boolean => (parts()?.controller.image.protocolVersion ?? 0) >= SHARE_GROUP_VERSION
   const instruments = connectInstruments({ ...context, view, listeners, image: () => parts()?.controller.image })
-  bindMirrors(metrics, () => parts()?.mirrors.loaded?.status.sampled ?? [])
+  bindMirrors(metrics, () => {
+    const broker = parts()
+    const orphans = broker?.isActiveController() === true ? orphanedTopics(broker.controller.image) : []
+    return { mirrors: broker?.mirrors.loaded?.status.sampled ?? [], orphans }
+  })
   const { clients } = instruments
   const clusterView = createClusterView({
     view,

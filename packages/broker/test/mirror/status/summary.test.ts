@@ -58,7 +58,7 @@ test('the gauges omit unknown values', async () => {
   const blockers = ['a', 'b'].map(subject => ({ kind: 'behind', subject, message: '' }))
   let status = statusOf({ topics: [topic('a'), topic('b', 'failed')], blockers })
   const metrics = createBrokerMetrics(null, true)
-  bindMirrors(metrics, () => [status])
+  bindMirrors(metrics, () => ({ mirrors: [status], orphans: [] }))
   const series = async () => (await metrics.render()).match(/^streambus_mirror_.*/gm)
   expect(await series()).toEqual([
     'streambus_mirror_topics{mirror="old",state="mirroring"} 1',
