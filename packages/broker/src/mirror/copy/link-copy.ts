@@ -62,7 +62,7 @@ export class LinkCopy {
     const unrouted = copies.filter(copy => this.#needsLookUp(copy))
     if (unrouted.length > 0) this.#startIfDue.route(() => this.#lookUp(unrouted))
     if (link.bytesPerSecond !== null && copies.length > 0) this.#startIfDue.share(() => this.#readOtherLeaders())
-    this.#startIfDue.delete(() => followLogStarts(this.#context, copies))
+    this.#startIfDue.delete(() => followLogStarts(this.#context, this.#copies.values()))
     this.#startIfDue.fail(() => this.#storeFailures())
     this.#startLoops()
   }

@@ -17,17 +17,32 @@ export function deletionLimit(image: MetadataImage, { topicId, index, settings }
   return partitionCut(topic ?? {}, index)?.startOffset ?? Number.POSITIVE_INFINITY
 }
 
+/**
+ * The offset below which a standby must delete its records, even without contact to the source: the copy has skipped
+ * later offsets, which may have had their tombstones or commit markers.
+ */
+export function requiredLogStart(image: MetadataImage, replica: Replica): number {
+  const { topicId, index, highWatermark } = replica
+  const topic = image.topicById(topicId)
+  const limit = deletionLimit(image, replica)
+  if (limit === null || partitionCut(topic ?? {}, index) === null) return 0
+  const skippedOffset = image.mirrors.sourceLogs.get(topicId)?.get(index)?.missed?.untilOffset ?? 0
+  // A checked promotion keeps the records beyond the stored cut.
+  return Math.min(skippedOffset, highWatermark, topic?.mirror?.promotion?.isForced === false ? Infinity : limit)
+}
+
 /** Takes one step towards the source's log starts. The caller repeats it, so errors are ignored. */
 export async function followLogStarts(
   { image, controller, clock }: MirrorContext,
-  copies: readonly { readonly leader: Leadership; readonly sourceStartOffset: number }[]
+  copies: Iterable<{ readonly leader: Leadership; readonly sourceStartOffset: number; readonly isActive: boolean }>
 ): Promise<void> {
   const trims: RemoteChange[] = []
   const deletions: DiskWork[] = []
-  for (const { leader, sourceStartOffset } of copies) {
+  for (const { leader, sourceStartOffset, isActive } of copies) {
     const { replica, epoch: leaderEpoch } = leader
     const { topicId, index } = replica
-    const offset = Math.min(sourceStartOffset, replica.highWatermark, deletionLimit(image, replica) ?? 0)
+    const followedOffset = Math.min(sourceStartOffset, replica.highWatermark, deletionLimit(image, replica) ?? 0)
+    const offset = Math.max(isActive ? followedOffset : 0, requiredLogStart(image, replica))
     if (offset <= replica.clientLogStart) continue
     // Each replica of a tiered partition follows the start of the remote log by itself.
     if (needsTrim(replica, offset)) trims.push({ kind: 'trim', topicId, index, leaderEpoch, offset })

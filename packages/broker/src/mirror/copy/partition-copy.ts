@@ -9,7 +9,7 @@ import type { PartitionProgress, SafePoint, SourceLog } from '../../rpc/mirror/c
 import type { MirrorContext } from '../context.ts'
 import { gapRisk } from './compaction-gaps.ts'
 import { CopyMeter } from './copy-meter.ts'
-import { deletionLimit } from './log-starts.ts'
+import { deletionLimit, requiredLogStart } from './log-starts.ts'
 import { withSkippedOffsets } from './missed-records.ts'
 import {
   fillerBefore,
@@ -228,7 +228,7 @@ export class PartitionCopy {
   progress(): PartitionProgress {
     const { topicId, index, log, highWatermark } = this.replica
     const nowMs = this.#context.clock.wallMs()
-    const problem = this.isActive || this.failure !== null ? (this.writeProblem ?? this.#error) : null
+    const problem = this.#problem
     const sourceEndOffset = this.isActive && problem === null ? this.#meter.sourceEndOffset : null
     return {
       topicId,
@@ -244,6 +244,14 @@ export class PartitionCopy {
       lagMs: this.#meter.lagMs(highWatermark, nowMs),
       problem
     }
+  }
+
+  get #problem(): string | null {
+    const { replica } = this
+    if (replica.readOnlyMirror?.state !== 'promoting')
+      return this.isActive || this.failure !== null ? (this.writeProblem ?? this.#error) : null
+    const isDeleting = replica.clientLogStart < requiredLogStart(this.#context.image, replica)
+    return isDeleting ? 'records that the source has deleted are not deleted here yet' : null
   }
 
   #bytesBelow(endOffset: number): number | null {

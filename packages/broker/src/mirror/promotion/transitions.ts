@@ -25,11 +25,11 @@ export function orphanRecords(topic: MirroredTopic): MetadataRecord[] {
   return promotedRecords(topic, null)
 }
 
-/** The end offset of each partition, or null until its current leader has committed its whole log. */
+/** The end offset of each partition, or null until its current leader has committed its log and has no problem. */
 export function finalEnds({ id, partitions }: PromotingTopic, progressOf: ProgressOf): (number | null)[] {
   return partitions.map(({ index, leader, leaderEpoch }) => {
     const progress = progressOf(id, index)
-    if (leader < 0 || progress?.leaderEpoch !== leaderEpoch) return null
+    if (leader < 0 || progress?.leaderEpoch !== leaderEpoch || progress.problem !== null) return null
     return progress.highWatermark === progress.logEndOffset ? progress.logEndOffset : null
   })
 }
