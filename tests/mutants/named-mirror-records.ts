@@ -55,5 +55,194 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: 'topic.cut === undefined',
     replacement: 'true',
     mirror: ['standby', 'forced', 'transactions', 'groups']
+  },
+  {
+    id: 'mr7',
+    name: 'a cut is stored although the copy has skipped its records',
+    file: 'mirror/standby/cut-rules.ts',
+    within: 'findBlocker',
+    text: '(missed?.untilOffset ?? 0) > Math.max(storedOffset, cut.startOffsets[index] ?? 0)',
+    replacement: 'false',
+    mirror: ['standby', 'lag', 'delete-records']
+  },
+  {
+    id: 'mr8',
+    name: 'a cut is stored although the source compacted its records before they were copied',
+    file: 'mirror/standby/cut-rules.ts',
+    within: 'findBlocker',
+    text: 'consistentOffset > endOffset',
+    replacement: 'false',
+    mirror: ['standby', 'lag', 'compaction']
+  },
+  {
+    id: 'mr9',
+    name: 'a cut is stored before it is copied',
+    file: 'mirror/standby/cut-rules.ts',
+    within: 'findBlocker',
+    text: 'highWatermark < endOffset',
+    replacement: 'false',
+    mirror: ['standby', 'lag']
+  },
+  {
+    id: 'mr10',
+    name: 'a cut is stored although an unclean election has replaced its records',
+    file: 'mirror/standby/cut-rules.ts',
+    within: 'findBlocker',
+    text: 'offset < endOffset',
+    replacement: 'false',
+    mirror: ['standby', 'lag', 'unclean', 'source-cluster']
+  },
+  {
+    id: 'mr11',
+    name: 'a cut follows a truncated source backwards',
+    file: 'mirror/standby/cut-rules.ts',
+    within: 'findBlocker',
+    text: 'endOffset < storedOffset',
+    replacement: 'false',
+    mirror: ['standby', 'lag', 'unclean', 'source-cluster']
+  },
+  {
+    id: 'mr12',
+    name: 'a cut does not wait for a new topic or partition',
+    file: 'mirror/standby/prerequisites.ts',
+    within: 'require',
+    text: 'awaited === undefined',
+    replacement: 'true',
+    mirror: ['standby', 'growth', 'transactions']
+  },
+  {
+    id: 'mr13',
+    name: 'a large added topic stalls the cuts',
+    file: 'mirror/standby/prerequisites.ts',
+    within: 'backfillingTopics',
+    text: 'lagMs > PREREQUISITE_WAIT_MS',
+    replacement: 'false',
+    mirror: ['standby', 'large-topic']
+  },
+  {
+    id: 'mr14',
+    name: 'a standby deletes records that its stored cut has',
+    file: 'mirror/copy/log-starts.ts',
+    within: 'deletionLimit',
+    text: 'partitionCut(topic ?? {}, index)?.startOffset',
+    replacement: 'undefined',
+    mirror: ['standby', 'lag', 'delete-records']
+  },
+  {
+    id: 'mr15',
+    name: 'a promotion keeps records whose tombstones the copy has skipped',
+    file: 'mirror/copy/log-starts.ts',
+    within: 'requiredLogStart',
+    text: 'limit === null',
+    replacement: 'true',
+    mirror: ['standby', 'forced', 'lag', 'compaction', 'delete-records']
+  },
+  {
+    id: 'mr16',
+    name: 'missed records are not stored',
+    file: 'mirror/copy/partition-copy.ts',
+    within: 'sourceLogFor',
+    text: 'missed === stored.missed',
+    replacement: 'true',
+    mirror: ['lag', 'delete-records']
+  },
+  {
+    id: 'mr17',
+    name: "the source's initial log start is reported as missed records",
+    file: 'mirror/copy/missed-records.ts',
+    within: 'withSkippedOffsets',
+    text: 'logEndOffset === 0',
+    replacement: 'false',
+    mirror: ['large-topic']
+  },
+  {
+    id: 'mr18',
+    name: 'a lowered delete.retention.ms is ignored',
+    file: 'mirror/copy/compaction-gaps.ts',
+    within: 'gapRisk',
+    text: 'Math.min(gap.retentionMs, point?.retentionMs ?? gap.retentionMs)',
+    replacement: 'point?.retentionMs ?? gap.retentionMs',
+    mirror: ['first-copy']
+  },
+  {
+    id: 'mr19',
+    name: 'a first copy continues from a replica that has removed tombstones',
+    file: 'mirror/copy/compaction-gaps.ts',
+    within: 'gapRisk',
+    text: 'firstCopy.logId !== gap.logId',
+    replacement: 'false',
+    mirror: ['first-copy', 'source-cluster']
+  },
+  {
+    id: 'mr20',
+    name: "a standby's backup ends beyond the stored cut",
+    file: 'tiered/backup/read-ends.ts',
+    within: 'withEnd',
+    text: 'partitionCut(partition.topic, partition.index)?.endOffset',
+    replacement: 'undefined',
+    mirror: ['standby', 'backup', 'transactions', 'groups']
+  },
+  {
+    id: 'mr21',
+    name: "a standby's backup has older group offsets than records",
+    file: 'mirror/standby/cut-pipeline.ts',
+    within: '#commit',
+    text: 'record.cut?.groups.length !== 0',
+    replacement: 'false',
+    mirror: ['standby', 'backup', 'transactions', 'groups']
+  },
+  {
+    id: 'mr22',
+    name: 'a restore resumes a mirror',
+    file: 'controller/quorum/restored-mirrors.ts',
+    within: 'removeMirrors',
+    text: 'state.mirrors.links.clear()',
+    replacement: 'return []',
+    mirror: ['backup', 'restore']
+  },
+  {
+    id: 'mr23',
+    name: 'a leader that cannot save its rewound records stays the leader',
+    file: 'replica/hosted-partition.ts',
+    within: 'offlineRewoundLeaders',
+    text: 'isr.length > 1',
+    replacement: 'false',
+    mirror: ['standby', 'forced', 'full-disk', 'target-cluster']
+  },
+  {
+    id: 'mr24',
+    name: 'a broker with an offline follower reports no leader',
+    file: 'handlers/03-metadata.ts',
+    within: 'describe',
+    text: 'partition.leader === nodeId',
+    replacement: 'true',
+    mirror: ['standby', 'forced', 'full-disk', 'target-cluster']
+  },
+  {
+    id: 'mr25',
+    name: 'a batch overtakes one that was rejected before the promotion',
+    file: 'replica/read-only.ts',
+    within: 'mirrorRejection',
+    text: 'promotedAtMs === null',
+    replacement: 'true',
+    mirror: ['growth']
+  },
+  {
+    id: 'mr26',
+    name: 'a rejoin continues a topic that has diverged',
+    file: 'mirror/reverse/continuation.ts',
+    within: 'compare',
+    text: 'isEqual ? null : `partition ${index} may have diverged from its copy`',
+    replacement: 'null',
+    mirror: ['standby', 'forced', 'reversal', 'unclean', 'source-cluster']
+  },
+  {
+    id: 'mr27',
+    name: 'a forced promotion does not warn of a failed topic',
+    file: 'mirror/standby/standby.ts',
+    within: 'failoverWarnings',
+    text: "mirror.state === 'failed'",
+    replacement: 'false',
+    mirror: ['standby', 'forced', 'unclean', 'source-cluster']
   }
 ]

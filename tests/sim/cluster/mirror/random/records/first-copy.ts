@@ -87,6 +87,8 @@ export async function addLargeTopic(model: Model): Promise<void> {
     await write(session, ledger, 'first', '')
   }
   await deleteRecords(model, ledger, ledger.endOffset)
+  // Records that were deleted before the copy began are not missed.
+  model.missed.possibleTopics.delete(topic.name)
   for (let left = 50; left > 0; left--) await write(session, ledger, 'large', 'x'.repeat(2_000), DAY_MS)
   await beginCopy(model, topic, ledger)
   if (model.has('standby')) {
