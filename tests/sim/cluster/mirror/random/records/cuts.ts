@@ -9,6 +9,8 @@ import type { Model, TopicModel } from '../model.ts'
 import { batchesOf, leaderOf } from './logs.ts'
 import { checkSnapshot, EMPTY_PART, type Part } from './snapshot.ts'
 
+const POLL_MS = 100
+
 type TopicCut = NonNullable<TopicImage['cut']>
 
 /** Whether a topic may be older than the others in a cut, because it has failed or is being copied again. */
@@ -24,6 +26,7 @@ export class CutWatcher {
   /** The last checked cut of each topic, as JSON, by the id of the copy. */
   readonly #checkedCuts = new Map<string, string>()
   #checkedIndex = -1
+  #nextPollMs = 0
   #hasSwapped = false
 
   constructor(model: Model) {
@@ -32,7 +35,7 @@ export class CutWatcher {
 
   afterEvent(): void {
     const { secondary, sim, topics, isMirroring } = this.#model
-    if (secondary.metadataIndex === this.#checkedIndex) return
+    if (secondary.metadataIndex === this.#checkedIndex) return this.#checkLogStarts()
     this.#checkedIndex = secondary.metadataIndex
     this.#hasSwapped ||= secondary !== sim.target
     const copies = topics.flatMap(({ name }) => secondary.image.topicByName(name) ?? [])
@@ -48,6 +51,19 @@ export class CutWatcher {
       this.#checkedCuts.set(id, JSON.stringify(cut))
     }
     if (changed.length > 0) this.#check(changed)
+  }
+
+  /** The records of the stored cut must stay until the next cut, even if the source deletes them. */
+  #checkLogStarts(): void {
+    const { secondary, topics } = this.#model
+    if (this.#hasSwapped || secondary.nowMs < this.#nextPollMs) return
+    this.#nextPollMs = secondary.nowMs + POLL_MS
+    for (const ledger of topics.flatMap(({ ledgers, causes }) => (causes.size > 0 ? [] : ledgers))) {
+      const replica = leaderOf(secondary, ledger)
+      if (replica?.readOnlyMirror?.state !== 'mirroring' || !this.#model.isMirroring) continue
+      const isKept = replica.clientLogStart <= (this.#startOffsets.get(ledger) ?? Infinity)
+      holds(isKept, 'LOST', () => `${labelOf(ledger)} starts at ${replica.clientLogStart}, beyond its cut's start`)
+    }
   }
 
   #check(changed: readonly TopicImage[]): void {

@@ -66,6 +66,8 @@ async function changeDuringStall(model: Model, topic: TopicModel): Promise<void>
   if (topic.kind === 'unstable' && model.has('unclean'))
     await electUnclean(model, primary, loseTail).then(() => model.pause(1_000))
   if (topic.kind !== 'plain') for (let left = 2; left > 0; left--) await write()
+  // A cut may then have the partition's final end offset.
+  if (model.has('standby') && random.chance(0.6)) await primary.sleep(CUT_WAIT_MS)
   if (topic.kind !== 'unstable' && model.has('delete-records') && random.chance(0.8))
     await deleteAllBut(random.pick([0, 1, 3]))
   session.end('kill')
