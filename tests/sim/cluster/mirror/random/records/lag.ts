@@ -15,8 +15,10 @@ const CUT_WAIT_MS = 2_500
 export async function lagBehind(model: Model): Promise<void> {
   for (const topic of model.topics.slice(1, 1 + TOPICS_PER_RUN)) {
     await changeDuringStall(model, topic)
-    await throttle(model, model.random.pick([TRICKLE_BYTES_PER_SECOND, null]))
-    await model.primary.sleep(CUT_WAIT_MS)
+    // A slow copy completes the waiting cuts one by one.
+    const isSlow = topic.kind === 'unstable' || model.random.chance(0.5)
+    await throttle(model, isSlow ? TRICKLE_BYTES_PER_SECOND : null)
+    await model.primary.sleep(topic.kind === 'unstable' ? 3 * CUT_WAIT_MS : CUT_WAIT_MS)
   }
   await throttle(model, null)
 }
