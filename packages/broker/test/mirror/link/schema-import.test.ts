@@ -55,6 +55,14 @@ test('after any changes and interrupted imports, an import makes the registries 
   )
 })
 
+test('schemas are imported into a registry of an earlier release, which ignores the parameter import', async () => {
+  const [source, target] = [newRegistry(), newRegistry()]
+  await register(source, 'a', 'x')
+  const earlier: Registry = (method, path, body) => target(method, path.replace('?import=true', ''), body)
+  expect(await failuresOf(source, earlier)).toEqual([])
+  expect(await contentOf(target)).toEqual(await contentOf(source))
+})
+
 test('references are imported first, from a registry without paging, contexts or deletion flags', async () => {
   const [source, target] = [newRegistry(), newRegistry()]
   for (const field of ['x', 'y']) await register(source, 'z', field)

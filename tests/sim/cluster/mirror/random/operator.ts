@@ -27,8 +27,10 @@ export function control(
   action: 'pause' | 'resume' | 'recopy' | 'acknowledge',
   topics: string[] | null = null
 ): Promise<void> {
+  // A recopy cannot tell which topics a moved share group reads.
+  const isForced = action === 'recopy' && model.has('queues')
   return model.eventually('CONTROL_FAILS', () =>
-    attempt(model.secondary, controlMirrorApi, { name: MIRROR, action, topics })
+    attempt(model.secondary, controlMirrorApi, { name: MIRROR, action, topics, isForced })
   )
 }
 

@@ -2,16 +2,16 @@
 
 /** The probability that a seed has each feature. */
 export const RESOURCE_CHANCES = {
-  queues: 0,
-  schemas: 0,
+  queues: 0.3,
+  schemas: 0.3,
   /** ACLs and quotas change, and the mirror's user has only the documented ACLs. */
-  authorizer: 0,
+  authorizer: 0.3,
   /** With `authorizer`, the mirror's user loses one of its ACLs at times. */
-  denials: 0,
-  'later-topic': 0,
-  'many-offsets': 0,
-  'offset-expiry': 0,
-  'dead-members': 0
+  denials: 0.5,
+  'later-topic': 0.15,
+  'many-offsets': 0.03,
+  'offset-expiry': 0.1,
+  'dead-members': 0.3
 }
 
 const QUEUES = {

@@ -16,7 +16,7 @@ const GROUP = 'queue'
 const WORK_MS_MAX = 1_500
 /** How long the operator takes to remove a blocker. A move or a promotion that ignores it usually finishes sooner. */
 const BLOCKED_MS_MAX = 8_000
-const BURST = { batches: 40, records: 6 }
+const BURST = { batches: 40, records: 4 }
 const YEARLY = { cron: '0 0 1 6 *', timeZone: 'UTC', key: null, value: Buffer.from('job'), headers: [] }
 
 type Position = Pick<Delivery, 'partition' | 'offset'>
