@@ -94,10 +94,10 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   },
   {
     id: 'mr11',
-    name: 'a cut follows a truncated source backwards',
+    name: 'a truncated source has its cut stored on a copy that has diverged',
     file: 'mirror/standby/cut-rules.ts',
     within: 'findBlocker',
-    text: 'endOffset < storedOffset',
+    text: 'highWatermark > endOffset',
     replacement: 'false',
     mirror: ['standby', 'lag', 'unclean', 'source-cluster']
   },

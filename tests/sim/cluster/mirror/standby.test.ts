@@ -425,6 +425,21 @@ test('the first copy of an added topic does not stall the cuts, and a failover w
     await untilCut(sim, 'large', 200)
   }))
 
+test('a failover warns of split transactions if all topics have failed, each at another cut', () =>
+  withSimMirror({ source: { brokers: 1 }, target: { brokers: 1 } }, async sim => {
+    const { source, target } = sim
+    const partitions = [await createPartition(source, 'a', [1]), await createPartition(source, 'b', [1])]
+    await sim.createMirror({ isStandby: true })
+    for (const { topic } of partitions) {
+      await untilCut(sim, topic.name, 0)
+      await source.admin.deleteTopic(topic)
+      await createPartition(source, topic.name, [1])
+      await target.until(() => (target.image.topicByName(topic.name)?.mirror?.failure ? null : 'it has not failed'))
+    }
+    const dryRun = { name: 'main', topics: null, isForced: true, validateOnly: true }
+    expect((await target.send(promoteMirrorApi, dryRun)).blockers).toMatchObject([{ subject: 'a' }, { subject: 'b' }])
+  }))
+
 test('large cuts are stored less often', () =>
   withSimMirror({ source: { brokers: 1, settings }, target: { brokers: 1, settings } }, async sim => {
     const { source, target } = sim

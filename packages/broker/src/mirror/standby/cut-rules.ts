@@ -28,12 +28,13 @@ export function findBlocker(
       // An earlier cut has verified these records, so the partition may even be offline.
       if (endOffset === storedOffset) continue
       const { epochs = [], missed } = image.mirrors.sourceLogs.get(topic.id)?.get(index) ?? {}
-      const isRewritten = epochs.some(
-        ({ epoch, offset }) => epoch > (leaderEpochs[index] as number) && offset < endOffset
-      )
-      if (isRewritten || endOffset < storedOffset)
-        return { isPermanent: true, reason: `the source has truncated ${name}` }
       const { highWatermark = 0, consistentOffset = null } = progressOf(topic.id, index) ?? {}
+      const cutEpoch = leaderEpochs[index] as number
+      const isRewritten = epochs.some(({ epoch, offset }) => epoch > cutEpoch && offset < endOffset)
+      // The copy has records of an earlier leader that the cut's leader lacks, and has not detected that yet.
+      const isDiverged = highWatermark > endOffset && (epochs.at(-1)?.epoch ?? cutEpoch) < cutEpoch
+      if (isRewritten || isDiverged || endOffset < storedOffset)
+        return { isPermanent: true, reason: `the source has truncated ${name}` }
       const hasSkipped = (missed?.untilOffset ?? 0) > Math.max(storedOffset, cut.startOffsets[index] ?? 0)
       if (hasSkipped || (consistentOffset !== null && consistentOffset > endOffset))
         return { isPermanent: true, reason: `the source removed records of ${name} before they were copied` }

@@ -30,7 +30,8 @@ export class Standby {
     const topics = topicsOf(this.#context.image, link).filter(({ cut }) => cut !== undefined)
     if (topics.length === 0) return []
     const progressOf = indexProgress(await this.#context.copier.progress(link))
-    const isCopying = topics.some(({ mirror }) => mirror.state === 'mirroring')
+    // A restore fails all topics at the same cut.
+    const isOneCut = topics.length === 1 || topics.every(({ mirror }) => mirror.failure?.reason === 'restored')
     return topics.flatMap(topic => {
       const { id, name: subject, mirror, cut } = topic
       const splits = (cause: string): MirrorProblem => {
@@ -41,7 +42,7 @@ export class Standby {
         const message = 'the topic is in no stored cut yet, so a forced promotion leaves it empty'
         return { kind: 'no-cut', subject, message }
       }
-      if (mirror.state === 'failed' && isCopying)
+      if (mirror.state === 'failed' && !isOneCut)
         return splits('the topic has failed, and returns to an older cut than the others')
       const isShort = cut?.endOffsets.some((offset, index) => (progressOf(id, index)?.logEndOffset ?? offset) < offset)
       return isShort ? splits('the topic has lost records of the stored cut in this cluster') : []

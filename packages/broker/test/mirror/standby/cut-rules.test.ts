@@ -55,3 +55,9 @@ test('a cut is discarded if the copy has skipped records that the source still h
   const afterDeletion = cutAt(20).map(each => ({ ...each, cut: { ...each.cut, startOffsets: [20] } }))
   expect(findBlocker(image, afterDeletion, progressOf)).toBeNull()
 })
+
+test("a new leader's cut is discarded if the copy has later records of an earlier leader", () => {
+  const cut = cutAt(35).map(each => ({ ...each, leaderEpochs: [5] }))
+  expect(findBlocker(imageOf(), cut, () => ({ highWatermark: 36, consistentOffset: 0 }))?.isPermanent).toBe(true)
+  expect(findBlocker(imageOf(), cut, () => ({ highWatermark: 35, consistentOffset: 0 }))).toBeNull()
+})

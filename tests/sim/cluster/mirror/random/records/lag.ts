@@ -1,4 +1,5 @@
 // Stalls the copy while the source changes its logs. No other client runs, so a partition can also be idle.
+import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { IdempotentProducer, TransactionalProducer } from '../../../../../safety/producers.ts'
 import { deleteRecords, electUnclean } from '../events.ts'
 import type { Model, TopicModel } from '../model.ts'
@@ -45,32 +46,38 @@ async function changeDuringStall(model: Model, topic: TopicModel): Promise<void>
   const producer = new IdempotentProducer(session, ledger)
   const write = async (): Promise<void> => {
     for (let left = random.between(3, 6); left > 0; left--) await producer.write(random.between(1, 4))
-    await model.pause(CUT_WAIT_MS)
   }
-  const deleteAllBut = (count: number): Promise<void> =>
-    deleteRecords(model, ledger, Math.max(0, (leaderOf(primary, ledger)?.highWatermark ?? 0) - count))
   const transactional = new TransactionalProducer(session, 'lagging')
-  const hasTransaction = model.has('transactions') && topic.kind !== 'unstable'
-  if (hasTransaction)
+  if (model.has('transactions') && topic.kind !== 'unstable')
     for (const each of [ledger, ...(model.topics[0]?.ledgers ?? [])]) await transactional.write(each, 2)
   model.count('stalled copies', topic.name)
   await throttle(model, 1)
-  await write()
+  await write().then(() => model.pause(CUT_WAIT_MS))
   await transactional.end(random.pick(['commit', 'commit', 'abort']))
-  const loseTail = async (): Promise<void> => {
-    await write()
-    if (!model.has('delete-records') || random.chance(0.5)) return
-    // The copy then ends with skipped offsets, which have no leader epoch.
-    await deleteAllBut(0)
-    await throttle(model, null)
-    await primary.sleep(CUT_WAIT_MS)
-  }
   if (topic.kind === 'unstable' && model.has('unclean'))
-    await electUnclean(model, primary, loseTail).then(() => model.pause(1_000))
-  if (topic.kind !== 'plain') for (let left = 2; left > 0; left--) await write()
+    await electUnclean(model, primary, () => writeLostTail(model, ledger, write))
+  if (topic.kind !== 'plain') for (let left = 2; left > 0; left--) await write().then(() => model.pause(CUT_WAIT_MS))
   // A cut may then have the partition's final end offset.
   if (model.has('standby') && random.chance(0.6)) await primary.sleep(CUT_WAIT_MS)
   if (topic.kind !== 'unstable' && model.has('delete-records') && random.chance(0.8))
-    await deleteAllBut(random.pick([0, 1, 3]))
+    await deleteAllBut(model, ledger, random.pick([0, 1, 3]))
   session.end('kill')
+}
+
+/** Writes the records that an unclean election will lose. They are in a waiting cut, are copied, or are skipped. */
+async function writeLostTail(model: Model, ledger: PartitionLedger, write: () => Promise<void>): Promise<void> {
+  const { primary, random } = model
+  const fate = random.pick(['cut', 'copied', ...(model.has('delete-records') ? ['skipped'] : [])])
+  await write()
+  if (fate === 'cut') return primary.sleep(2 * CUT_WAIT_MS)
+  await write().then(write)
+  if (fate === 'skipped') await deleteAllBut(model, ledger, 0)
+  await throttle(model, null)
+  await primary.sleep(1_000)
+  // The mirror then notices the divergence only after more cuts.
+  if (fate === 'copied') await throttle(model, 1).then(write)
+}
+
+function deleteAllBut(model: Model, ledger: PartitionLedger, count: number): Promise<void> {
+  return deleteRecords(model, ledger, Math.max(0, (leaderOf(model.primary, ledger)?.highWatermark ?? 0) - count))
 }
