@@ -9,7 +9,7 @@ const FAILURE_GRACE_MS = 30_000
 
 /** Does one kind of work for one mirror on this broker. */
 export interface Worker {
-  /** Called soon after a metadata change, and a few times a second. */
+  /** Called soon after a metadata change, and at least once a second. */
   tick(link: MirrorLink): void
   problems?(link: MirrorLink): readonly MirrorProblem[]
   stop?(): void

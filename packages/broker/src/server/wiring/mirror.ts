@@ -7,8 +7,8 @@ import type { RunningMirrors } from './mirror-loader.ts'
 import type { MetadataParts } from './running.ts'
 
 const TICK_MS = 250
-/** A tick visits every mirrored partition, so a large mirror handles several metadata changes in one tick. */
-const TICK_GAP_MS_PER_PARTITION = 0.05
+/** A tick visits every mirrored partition, so a large mirror pauses between ticks, even if the metadata changes. */
+const TICK_PAUSE = { msPerPartition: 0.15, msMax: 1_000 }
 
 type MirrorOptions = Omit<
   ContextWith<'peers' | 'partitions' | 'coordinators' | 'data' | 'configs' | 'connector'>,
@@ -34,10 +34,10 @@ export function startMirrors(options: MirrorOptions): RunningMirrors {
   const parts = [...mirrors.workers, sources]
   let earliestTickMs = 0
   const tick = (): void => {
-    timer = clock.after(TICK_MS, tick)
+    const pauseMs = Math.min(TICK_PAUSE.msMax, Math.floor(mirrors.copier.partitionCount * TICK_PAUSE.msPerPartition))
+    timer = clock.after(Math.max(TICK_MS, pauseMs), tick)
+    earliestTickMs = clock.monotonicMs() + pauseMs
     for (const part of parts) part.tick()
-    const gapMs = Math.floor(mirrors.copier.partitionCount * TICK_GAP_MS_PER_PARTITION)
-    earliestTickMs = clock.monotonicMs() + Math.min(TICK_MS, gapMs)
   }
   let timer = clock.after(0, tick)
   return {
