@@ -40,7 +40,6 @@ export async function followLogStarts(
   const deletions: DiskWork[] = []
   for (const { leader, sourceStartOffset, isActive } of copies) {
     const { replica, epoch: leaderEpoch } = leader
-    if (sourceStartOffset <= replica.clientLogStart) continue
     const { topicId, index } = replica
     const followedOffset = Math.min(sourceStartOffset, replica.highWatermark, deletionLimit(image, replica) ?? 0)
     const offset = Math.max(isActive ? followedOffset : 0, requiredLogStart(image, replica))
