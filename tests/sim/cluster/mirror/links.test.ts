@@ -99,7 +99,8 @@ test('a dry run names what is copied, what is not, and the missing ACLs; the sta
         'denied topic secret',
         'failed topic taken',
         'skipped group',
-        'skipped schema'
+        'skipped schema',
+        'skipped user'
       ])
       expect(findings.find(({ name }) => name === 'secret')?.message).toContain('Read and DescribeConfigs')
       expect(target.image.records()).toEqual(before)
