@@ -73,7 +73,8 @@ export class AccessWorkload implements Workload {
     const user = `user-${this.#userCount++}`
     const right = random.pick<Right>([
       ['READ', 'TOPIC', inputOf(model).topic.name],
-      ['WRITE', 'TOPIC', 'app.'],
+      // A shorter prefix would apply to the topics that a recopy has saved, and so block the promotion.
+      ['WRITE', 'TOPIC', 'app.input.'],
       ['READ', 'GROUP', 'classic'],
       ['WRITE', 'TRANSACTIONAL_ID', '*']
     ])

@@ -76,7 +76,7 @@ export class SchemaWorkload implements Workload {
     this.#subject = `app-${this.#schemaCount}`
   }
 
-  /** Cuts the link, and restarts the importing broker right after its first write. */
+  /** Cuts the link for a while, and restarts the importing broker right after its first write. */
   async #interruptImport(): Promise<void> {
     const { sim, secondary } = this.#model
     const endOffset = (): number | undefined =>
@@ -89,6 +89,7 @@ export class SchemaWorkload implements Workload {
     sim.cutLink()
     await secondary.stop('kill', id)
     secondary.start(id)
+    void secondary.sleep(IMPORT_MS).then(() => sim.restoreLink())
   }
 
   async #registerAndRead(): Promise<void> {
