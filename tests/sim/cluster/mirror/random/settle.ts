@@ -17,7 +17,8 @@ const REASONS: Readonly<Record<Cause, readonly string[]>> = {
 export function watchTopics(model: Model, cluster: SimCluster): void {
   let checkedIndex = -1
   cluster.loop.afterEach(() => {
-    if (checkedIndex === cluster.metadataIndex) return
+    // A restored cluster has no metadata until its brokers have formed a quorum.
+    if (checkedIndex === cluster.metadataIndex || cluster.metadataIndex < 0) return
     checkedIndex = cluster.metadataIndex
     for (const { name, mirror } of cluster.image.topics()) {
       holds(mirror === undefined || name.startsWith('app.'), 'NOT_SELECTED', () => `${name} is mirrored`)
@@ -118,5 +119,8 @@ async function recopyIfFailed(model: Model, name: string): Promise<void> {
   await expectStatus(model, model.secondary, `the failure of ${name}`, ({ problems }) =>
     problems.some(({ subject }) => subject === name)
   )
+  // As the failure's message advises.
+  if (mirror.failure?.reason === 'missed-tombstone')
+    await model.primary.admin.setConfig({ name, id: mirror.sourceTopicId }, 'delete.retention.ms', '10000')
   await control(model, 'recopy', [name])
 }

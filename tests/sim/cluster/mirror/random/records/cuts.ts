@@ -35,11 +35,12 @@ export class CutWatcher {
 
   afterEvent(): void {
     const { secondary, sim, topics, isMirroring } = this.#model
+    this.#hasSwapped ||= secondary !== sim.target
+    if (!isMirroring) return
     if (secondary.metadataIndex === this.#checkedIndex) return this.#checkLogStarts()
     this.#checkedIndex = secondary.metadataIndex
-    this.#hasSwapped ||= secondary !== sim.target
     const copies = topics.flatMap(({ name }) => secondary.image.topicByName(name) ?? [])
-    if (!isMirroring || copies.some(({ mirror }) => mirror?.promotion !== null)) return
+    if (copies.some(({ mirror }) => mirror?.promotion !== null)) return
     // The initial cut of a new or reversed topic has no start offsets.
     const changed = copies.filter(
       ({ id, cut }) => cut?.startOffsets.length && this.#checkedCuts.get(id) !== JSON.stringify(cut)
@@ -60,7 +61,7 @@ export class CutWatcher {
     this.#nextPollMs = secondary.nowMs + POLL_MS
     for (const ledger of topics.flatMap(({ ledgers, causes }) => (causes.size > 0 ? [] : ledgers))) {
       const replica = leaderOf(secondary, ledger)
-      if (replica?.readOnlyMirror?.state !== 'mirroring' || !this.#model.isMirroring) continue
+      if (replica?.readOnlyMirror?.state !== 'mirroring') continue
       const isKept = replica.clientLogStart <= (this.#startOffsets.get(ledger) ?? Infinity)
       holds(isKept, 'LOST', () => `${labelOf(ledger)} starts at ${replica.clientLogStart}, beyond its cut's start`)
     }

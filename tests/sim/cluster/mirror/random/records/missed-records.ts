@@ -37,6 +37,7 @@ export class MissedRecords {
 
   /** Reads a copy as soon as it has passed a deletion, before it deletes those offsets too. */
   afterEvent(): void {
+    if (!this.#model.isMirroring) return this.#pending.clear()
     for (const deletion of this.#pending) {
       const { ledger, offset, copyId } = deletion
       const replica = leaderOf(this.#model.secondary, ledger)
