@@ -244,5 +244,14 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: "mirror.state === 'failed'",
     replacement: 'false',
     mirror: ['standby', 'forced', 'unclean', 'source-cluster']
+  },
+  {
+    id: 'mr28',
+    name: 'a promotion does not wait for the deletion of records before skipped offsets',
+    file: 'mirror/promotion/transitions.ts',
+    within: 'finalEnds',
+    text: 'progress.problem !== null',
+    replacement: 'false',
+    mirror: ['standby', 'lag', 'compaction', 'delete-records']
   }
 ]

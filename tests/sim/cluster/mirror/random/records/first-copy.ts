@@ -1,6 +1,6 @@
 // Adds topics that already have records to a running mirror, whose throttle makes their first copy slow.
 import { fillerFor } from '@streambus/storage-log'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
+import type { Entry, PartitionLedger } from '../../../../../safety/ledger.ts'
 import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../safety/producers.ts'
 import { retrying } from '../../../../../safety/session.ts'
 import { shuffled } from '../../../../kit/random.ts'
@@ -52,13 +52,14 @@ export async function purgeDuringFirstCopy(model: Model): Promise<void> {
   const setRetention = (ms: number): Promise<unknown> => primary.admin.setConfig(topic, 'delete.retention.ms', `${ms}`)
   const purge = async (): Promise<void> => {
     await setRetention(100)
-    for (let left = 5; left > 0; left--) await primary.sleep(600).then(() => write(session, ledger, `${left}`, 'roll'))
+    for (let left = 5; left > 0; left--)
+      await primary.sleep(600).then(() => write(session, ledger, { key: `${left}`, value: 'roll' }))
   }
   model.count('purges during a first copy', failsOver ? 'on a follower' : 'on the leader')
   topic.causes.add('tombstones')
   leader.isCleanerStalled = true
-  for (const key of 'abcdef') await write(session, ledger, key, key.repeat(600))
-  await write(session, ledger, 'a', null)
+  for (const key of 'abcdef') await write(session, ledger, { key, value: key.repeat(600) })
+  await write(session, ledger, { key: 'a', value: null })
   if (failsOver) await purge().then(() => setRetention(DAY_MS))
   await beginCopy(model, topic, ledger)
   await control(model, 'pause')
@@ -77,19 +78,19 @@ export async function addLargeTopic(model: Model): Promise<void> {
   const [topic, ledger] = await createExcluded(model, 'plain', {})
   const session = primary.session()
   model.count('large added topics')
-  await write(session, ledger, 'first', '')
+  await write(session, ledger, { key: 'first', value: '' })
   for (let left = 2; left > 0; left--) {
     const { leader = -1 } = primary.partition(ledger) ?? {}
     const leadership = primary.machine(leader).running?.partitions.leaderById(topic.id, 0)
     if (typeof leadership !== 'object') break
     const endOffset = leadership.replica.log.logEndOffset + GAP_OFFSETS
     leadership.appendImported(fillerFor(endOffset - 1, endOffset, leadership.epoch))
-    await write(session, ledger, 'first', '')
+    await write(session, ledger, { key: 'first', value: '' })
   }
   await deleteRecords(model, ledger, ledger.endOffset)
   // Records that were deleted before the copy began are not missed.
   model.missed.possibleTopics.delete(topic.name)
-  for (let left = 50; left > 0; left--) await write(session, ledger, 'large', 'x'.repeat(2_000), DAY_MS)
+  for (let left = 50; left > 0; left--) await write(session, ledger, { key: 'large', value: 'x'.repeat(2_000) }, DAY_MS)
   await beginCopy(model, topic, ledger)
   if (model.has('standby')) {
     const other = model.topics[0]?.ledgers[0] as PartitionLedger
@@ -108,8 +109,7 @@ export async function addLargeTopic(model: Model): Promise<void> {
 async function write(
   session: ClientProcess,
   ledger: PartitionLedger,
-  key: string,
-  value: string | null,
+  { key, value }: Pick<Entry, 'key' | 'value'>,
   ageMs = 0
 ): Promise<void> {
   const entry = { id: `<${ledger.topic.id} ${ledger.endOffset}>`, key, value, transaction: null, offset: -1 }

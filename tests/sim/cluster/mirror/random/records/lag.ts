@@ -27,7 +27,7 @@ export async function lagBehind(model: Model): Promise<void> {
 /** Ends as soon as the copy has caught up, and a standby has stored that. The secondary has not cleaned up yet. */
 export async function barelyCatchUp(model: Model, untilCut: boolean): Promise<void> {
   const { secondary, sim } = model
-  const topic = model.topics.findLast(({ kind }) => kind === 'compacted') ?? (model.topics[1] as TopicModel)
+  const topic = (model.topics.findLast(({ kind }) => kind === 'compacted') ?? model.topics[1]) as TopicModel
   await changeDuringStall(model, topic)
   await throttle(model, null)
   const isBehind = (): boolean => {
