@@ -1,7 +1,15 @@
 // A share group whose jobs are the records of the input partition. No job may be lost, and only a forced promotion may
 // repeat a completed one.
-import { alterSchedule, alterShareOffsets, type Delivery, fetchShareOffsets, ShareConsumer } from '@streambus/client'
-import { moveMirrorGroupApi } from '@streambus/protocol'
+import {
+  alterSchedule,
+  alterShareOffsets,
+  check,
+  coordinatorOf,
+  type Delivery,
+  fetchShareOffsets,
+  ShareConsumer
+} from '@streambus/client'
+import { describeShareGroupOffsetsApi, moveMirrorGroupApi } from '@streambus/protocol'
 import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
 import { IdempotentProducer } from '../../../../../safety/producers.ts'
 import { holds, Violation } from '../../../../kit/violation.ts'
@@ -94,7 +102,7 @@ export class QueueWorkload implements Workload {
     const model = this.#model
     const { primary, secondary } = model
     const queue = { groupId: GROUP, topic: this.#topic }
-    if (isQueueAtSource) await this.#drain(primary)
+    if (isQueueAtSource) await this.#finish(primary)
     await request(primary, client => alterSchedule(client, queue, 'yearly', YEARLY))
     model.count('schedules')
     const remove = async (): Promise<void> => {
@@ -134,16 +142,28 @@ export class QueueWorkload implements Workload {
 
   /** The remedy for `group-unfinished`. Without that blocker the queue may have moved, and must not run here. */
   async #finishLater(source: SimCluster): Promise<void> {
-    const completed = [...this.#completed.values()]
     await this.#model.pause(BLOCKED_MS_MAX)
-    const starts = await this.#startOffsets(source)
-    if (completed.every(job => isBelow(job, starts))) return
-    this.#model.count('unfinished queues')
-    await this.#drain(source)
+    await this.#finish(source)
+  }
+
+  /** Only the source knows of the completed records that are transaction markers, or whose responses were lost. */
+  #finish(source: SimCluster): Promise<void> {
+    const body = { groups: [{ groupId: GROUP, topics: null }] }
+    return this.#model.eventually('QUEUE_HANGS', async () => {
+      const partitions = await request(source, async client => {
+        const [group] = (await (await coordinatorOf(client, GROUP)).send(describeShareGroupOffsetsApi, body)).groups
+        check(GROUP, group)
+        return group.topics.flatMap(topic => topic.partitions)
+      })
+      if (partitions.every(({ completedCount }) => completedCount === 0)) return null
+      this.#model.count('unfinished queues')
+      await this.#drain(source)
+      return 'the queue has completed jobs after an unfinished one'
+    })
   }
 
   async #work(skipsJob = false): Promise<void> {
-    // Afterwards, no job with an unconfirmed acknowledgement can block a move.
+    // The skipped job then has only a few completed ones after it, which is harder to detect.
     if (skipsJob) await this.#drain(this.#home)
     const worker = this.#startWorker(this.#home, skipsJob)
     await this.#model.pause(WORK_MS_MAX)
