@@ -119,7 +119,7 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
     topic,
     firstPartition: randomInt(metadata.partitions.length),
     partition: fixedPartition(options, metadata),
-    acks: options.acks === 'all' ? -1 : options.acks === '1' ? 1 : await lowestAcks(cluster, topic),
+    acks: options.acks === 'all' ? -1 : options.acks === '1' ? 1 : await lowestAcks(call, cluster, topic),
     codec: options.compression,
     headers: headers.map(({ name, value }) => ({ key: name, value: Buffer.from(value) })),
     batchBytes: options.batchBytes,
@@ -134,10 +134,13 @@ async function openProducer(call: Call<ProduceOptions>, cluster: ClusterClient, 
  * With acks=0 the broker sends no response, so the command would report the rejected records of a read-only topic as
  * sent. Rejects for such a topic, and resolves with 1 if the cluster has mirrors that the user may not describe.
  */
-async function lowestAcks(cluster: ClusterClient, topic: string): Promise<0 | 1> {
+async function lowestAcks({ io }: Call<ProduceOptions>, cluster: ClusterClient, topic: string): Promise<0 | 1> {
   const { readMirrorInventory, viaAnyBroker } = await import('@streambus/admin')
   const inventory = await readMirrorInventory(viaAnyBroker(cluster))
-  if (inventory === null) return 1
+  if (inventory === null) {
+    io.stderr.line('using --acks 1: without Describe on the cluster, it is unknown whether the topic is read-only')
+    return 1
+  }
   const reason = readOnlyReason(inventory, topic)
   if (reason !== null) throw new Error(`topic ${topic} is read-only: ${reason}`)
   return 0
