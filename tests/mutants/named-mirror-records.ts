@@ -253,5 +253,14 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: 'progress.problem !== null',
     replacement: 'false',
     mirror: ['standby', 'lag', 'compaction', 'delete-records']
+  },
+  {
+    id: 'mr29',
+    name: 'a starting broker waits forever for the fsync of a replica that it could not rewind',
+    file: 'replica/replica-opener.ts',
+    within: 'forget',
+    text: 'this.recoverySyncs.remove(replica.log)',
+    replacement: '',
+    mirror: ['standby', 'forced', 'full-disk', 'target-cluster']
   }
 ]

@@ -187,6 +187,7 @@ export class ReplicaOpener {
 
   /** Called when a replica is closed. */
   forget(replica: Replica): void {
+    this.recoverySyncs.remove(replica.log)
     for (const replicas of this.#replicasByDir.values()) replicas.delete(replica)
   }
 
@@ -318,6 +319,11 @@ export class RecoverySyncs {
     if (log.durableEndOffset >= log.logEndOffset) return
     log.requestSync()
     this.#logs.add(log)
+  }
+
+  /** A closed log never becomes durable. It is recovered again when it is reopened. */
+  remove(log: SyncedLog): void {
+    this.#logs.delete(log)
   }
 
   /** Resolves when all logs are durable. A failed fsync is fatal. */

@@ -71,7 +71,7 @@ function partitionsOn(cluster: SimCluster, id: number): PartitionImage[] {
 
 /**
  * With the feature `full-disk`, one broker cannot save the records that `rewind` removes. Every partition must get a
- * leader all the same, and that broker must tell clients which one.
+ * leader all the same, and that broker must tell clients which one, also after a crash.
  */
 export async function withoutSpaceToSave(
   model: Model,
@@ -84,6 +84,7 @@ export async function withoutSpaceToSave(
   model.count('rewinds without disk space', `n${id}`)
   const freeSpace = cluster.machine(id).disk.failAlways('write', { code: 'ENOSPC', path: '-stray' })
   await rewind()
+  if (model.random.chance(0.5)) await cluster.stop('kill', id).then(() => cluster.start(id))
   await model.eventually('NO_LEADER', () => leaderProblem(cluster, id).catch((error: Error) => error.message))
   freeSpace()
 }
