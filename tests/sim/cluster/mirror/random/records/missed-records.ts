@@ -1,8 +1,13 @@
 // The mirror must report the records that the source deleted before they were copied, and no others.
 import { readRecords } from '@streambus/protocol/records'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import type { Model } from '../model.ts'
+import type { SimCluster } from '../../../sim-cluster.ts'
 import { batchesOf, leaderOf } from './logs.ts'
+
+interface Roles {
+  readonly secondary: SimCluster
+  readonly isMirroring: boolean
+}
 
 interface Deletion {
   readonly ledger: PartitionLedger
@@ -12,7 +17,7 @@ interface Deletion {
 }
 
 export class MissedRecords {
-  readonly #model: Model
+  readonly #model: Roles
   /** The deletions that the copy has not reached yet. */
   readonly #pending = new Set<Deletion>()
   /** The topics in which a deletion has gone beyond the committed end of the copy. */
@@ -20,7 +25,7 @@ export class MissedRecords {
   /** The ids of the copies that have skipped a record which the operator has not acknowledged yet. */
   readonly skippingCopies = new Set<string>()
 
-  constructor(model: Model) {
+  constructor(model: Roles) {
     this.#model = model
   }
 

@@ -7,7 +7,7 @@ import type { SimCluster } from '../../../sim-cluster.ts'
 import { type Model, partitionIn } from '../model.ts'
 import { leaderOf } from './logs.ts'
 
-/** The read-only topic has rejected the first batch. The second one arrives after the promotion, and must wait for it. */
+/** The read-only topic has rejected the first batch. The second arrives after the promotion, and must wait. */
 export async function sendSecondBatch(model: Model, cluster: SimCluster, ledger: PartitionLedger): Promise<void> {
   const replica = leaderOf(cluster, ledger)
   const partition = partitionIn(cluster, ledger)
