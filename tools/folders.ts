@@ -255,7 +255,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/sim/cluster': 'Whole brokers, with only their disks, clocks and connections simulated',
   'tests/sim/cluster/mirror': 'Two simulated clusters with a mirror between them',
   'tests/sim/cluster/mirror/random': 'The random simulation of a mirror: its features, clients and checks',
-  'tests/sim/cluster/mirror/random/resources': 'The queues, groups, schemas, ACLs and quotas of the mirror simulation.',
+  'tests/sim/cluster/mirror/random/resources': 'Queues, idle groups, schemas, ACLs and quotas',
   'tests/sim/cluster/mirror/random/records': 'Cuts, backups, disk faults and lagging copies',
   'tests/sim/cluster/queues': 'Job queues under broker and worker faults',
   'tests/sim/cluster/registry': 'The schema registry under leader changes',
