@@ -26,7 +26,7 @@ export class SchemaCopier {
   readonly #lastImports = new Map<string, Promise<unknown>>()
   readonly #waitingImports = new Map<string, Promise<Finding[]>>()
 
-  /** Imports run one at a time, because each compares before it writes. A caller gets one that starts after its call. */
+  /** Imports run one at a time, because each reads before it writes. A caller gets one that starts after its call. */
   copy(pass: Pass): Promise<Finding[]> {
     if (pass.isDryRun) return this.#copy(pass)
     const { name } = pass.link
