@@ -1,6 +1,19 @@
-// The retention limits that apply to a replica's local segments.
+// The retention limits that apply to a replica.
+import { hasDeletionProtection } from '@streambus/protocol'
 import type { RetentionLimits } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
+import type { TopicImage } from '../metadata/image.ts'
+import { isReadOnly } from '../metadata/mirror-table.ts'
+import { partitionCut } from './partition-cut.ts'
+
+/**
+ * The offset below which retention may delete records. A mirrored topic's settings may be stale, so it follows its
+ * source's log start instead. With deletion protection it does not, and only a standby's cut limits its retention.
+ */
+export function retentionEnd(topic: TopicImage, index: number): number {
+  if (isReadOnly(topic) && !hasDeletionProtection(topic.configs)) return 0
+  return partitionCut(topic, index)?.startOffset ?? Number.POSITIVE_INFINITY
+}
 
 export function localRetention({ tiering, log }: TopicSettings): RetentionLimits {
   return tiering?.local ?? log

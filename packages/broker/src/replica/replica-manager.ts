@@ -498,7 +498,7 @@ export class ReplicaManager {
     try {
       Array.from(applyRewind(hosted, entry.image, this.#options))
       hosted.replica.updateCut(partitionCut(entry.image, image.index))
-      hosted.replica.updateMirror(entry.image, hosted.replica.clock)
+      hosted.replica.updateMirror(entry.image, image.index, hosted.replica.clock)
       applyRole(hosted, { ...image, undeletions: entry.image.undeletions }, this.#options, this.#leadersWithWaiters)
       if (hosted.leadership !== null) abortImportedTransactions(hosted.leadership, entry.image)
       return hosted

@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { isReadOnly } from '../metadata/mirror-table.ts'
 import type { ReplicaRepairState } from './corruption.ts'
+import { retentionEnd } from './local-retention.ts'
 
 /**
  * Offsets that protect the records that the continuous backup has yet to upload from retention and compaction. Each
@@ -45,6 +46,7 @@ export abstract class ReplicaState {
   #backupPin: ReplicaPin | null = null
   #readOnlyMirror: TopicMirror | null = null
   #promotedAtMs: number | null = null
+  #retentionEnd = Number.POSITIVE_INFINITY
 
   /** No other broker has a replica of this partition. */
   get isSoleReplica(): boolean {
@@ -127,7 +129,13 @@ export abstract class ReplicaState {
     return this.#promotedAtMs
   }
 
-  updateMirror(topic: TopicImage, clock: Clock): void {
+  /** The offset below which retention may delete records. Only a mirror limits it. */
+  get retentionEnd(): number {
+    return this.#retentionEnd
+  }
+
+  updateMirror(topic: TopicImage, index: number, clock: Clock): void {
+    this.#retentionEnd = retentionEnd(topic, index)
     const mirror = isReadOnly(topic) ? (topic.mirror ?? null) : null
     if (mirror === null && this.#readOnlyMirror !== null) this.#promotedAtMs = clock.monotonicMs()
     this.#readOnlyMirror = mirror

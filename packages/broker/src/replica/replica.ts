@@ -546,9 +546,9 @@ export class Replica extends ReplicaState {
 
   /** The offset below which local retention may delete. In a tiered partition, records must be uploaded first. */
   get #deletableEnd(): number {
-    const { remote, clientHighWatermark: highWatermark } = this
-    if (this.#settings.tiering === null && (remote === null || remote.segments.length === 0)) return highWatermark
-    return remote === null ? 0 : Math.min(highWatermark, remote.endOffset)
+    const isTiered = this.#settings.tiering !== null || (this.remote?.segments.length ?? 0) > 0
+    const limit = isTiered ? (this.remote?.endOffset ?? 0) : Math.max(this.retentionEnd, this.#log.logStartOffset)
+    return Math.min(this.clientHighWatermark, limit)
   }
 
   /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */

@@ -230,6 +230,7 @@ function deletionByRetention(replica: Replica, nowMs: number): LeaderChange | nu
   let excessBytes = retentionBytes < 0 ? -1 : remote.sizeBytes + bytesAfter(replica, remote.endOffset) - retentionBytes
   let offset = -1
   for (const { sizeBytes, maxTimestampMs, endOffset } of remote.segments) {
+    if (endOffset > replica.retentionEnd) break
     const ageMs = nowMs - maxTimestampMs + skippedMs(clock.skips, maxTimestampMs)
     if (excessBytes < sizeBytes && (retentionMs < 0 || ageMs <= retentionMs)) break
     excessBytes -= sizeBytes

@@ -223,6 +223,8 @@ test.each([false, true])('cleanup and uploads stop at the cut, and continue with
     }
     const uploadedEnd = () => target.image.remote.logOf(copyOf(sim, 'tiered').topic.id, 0)?.endOffset ?? 0
     expect(uploadedEnd()).toBe(0)
+    // A copy follows its source's retention, which runs at once when it is lowered.
+    await source.admin.setConfig((partitions[1] as PartitionRef).topic, 'retention.bytes', '0')
     source.start(3)
     await untilCut(sim, 'tiered', 6)
     await target.sleep(5_000)
