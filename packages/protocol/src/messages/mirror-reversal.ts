@@ -24,7 +24,13 @@ const STANDBY_TOPIC = fields(
   boolean('isForced'),
   int64('promotedMs'),
   // Where a promoted topic's copy ended, and the leader epoch of the last copied record in each cluster, or −1.
-  array('partitions', [int64('endOffset'), int32('leaderEpoch'), int32('sourceEpoch')]),
+  array('partitions', [
+    int64('endOffset'),
+    int32('leaderEpoch'),
+    int32('sourceEpoch'),
+    // After a forced failover: the first offset that the topic's retention must keep, or −1.
+    int64('retainedOffset', { tag: 0, fallback: -1 })
+  ]),
   // The group offsets of the cut to which a forced failover has returned.
   array('groups', [
     string('groupId'),

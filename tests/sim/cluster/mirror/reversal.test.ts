@@ -359,3 +359,32 @@ test("a rejoin does not mistake the old primary's own mirror of the same name fo
     expect(await run(target, mirrorRejoin)).toContain('also has a mirror named main')
     expect(target.image.mirrors.links.size).toBe(1)
   }))
+
+test('a rejoin copies a topic again if the old primary has deleted records that the new one retains', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const expired = await createPartition(source, 'expired', [1, 2], { 'retention.ms': '1000' })
+    await source.produce(expired, ['a', 'b'])
+    const { from } = await mirrorOrders(sim, STANDBY)
+    await untilCut(sim, target)
+    await failOver(sim)
+    for (const partition of [from, expired]) await source.admin.deleteRecords(partition, 2)
+    const output = await run(target, mirrorRejoin)
+    await untilCut(sim, source)
+    expect(await run(source, mirrorSwitch)).toContain(DONE)
+    expect(await contents(source, partitionOf(source, 'orders'))).toBe('0:a 1:b')
+    expect(output).not.toContain('expired')
+  }))
+
+test('a rejoin copies a topic that the new primary has deleted and created again', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const { to } = await mirrorOrders(sim, STANDBY)
+    await promote(sim, { isForced: true, topics: ['orders'] })
+    await target.admin.deleteTopic(to.topic)
+    await failOver(sim)
+    await target.produce(await createPartition(target, 'orders', [1, 2]), ['new'])
+    expect(await run(target, mirrorRejoin)).toContain('orders: needs a new copy')
+    await untilCut(sim, source)
+    expect(await contents(source, partitionOf(source, 'orders'))).toBe('0:new')
+  }))

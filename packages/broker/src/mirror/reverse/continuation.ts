@@ -28,10 +28,12 @@ export async function compare(context: MirrorContext, topic: TopicImage, standby
   if (standby.partitions.length !== topic.partitions.length) return differs('it has partitions that were not copied')
   const request = { topic: topic.name, partitions: [...topic.partitions.keys()], timestamp: null }
   const offsets = await context.data.reader.offsets(request)
-  const mismatches = standby.partitions.map(async ({ endOffset, sourceEpoch }, index) => {
+  const mismatches = standby.partitions.map(async ({ endOffset, sourceEpoch, retainedOffset }, index) => {
     const { logStartOffset, highWatermark } = unwrap(offsets[index])
     if (highWatermark < endOffset) return `partition ${index} has lost records that were copied`
     if (logStartOffset > endOffset) return `partition ${index} starts beyond the copied records`
+    if (retainedOffset >= 0 && logStartOffset > retainedOffset)
+      return `partition ${index} has deleted records that the new primary retains`
     // Each replica compacts by itself, and one that is offline cannot report how far it got.
     if (highWatermark > endOffset && context.settingsOf(topic).isCompacted)
       return 'compaction may have replaced copied records with later ones'

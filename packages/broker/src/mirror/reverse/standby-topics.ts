@@ -2,18 +2,24 @@
 import type { ReverseMirrorRequest } from '@streambus/protocol'
 import { HEADER_BYTES, LEADER_EPOCH_AT, readBaseOffset } from '@streambus/protocol/records'
 import type { TopicImage } from '../../metadata/records.ts'
+import { unwrap } from '../../partition-access/partition-access.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorContext } from '../context.ts'
 import { sourceEpochAt } from '../copy/source-epochs.ts'
 import { topicSelector } from '../link/topics.ts'
 
+/** A record that expires this soon counts as expired, because the clocks of the two clusters may differ. */
+const EXPIRY_MARGIN_MS = 60_000
+
 export type StandbyTopic = ReverseMirrorRequest['topics'][number]
 
 /** Describes the mirror's topics, and the other topics that its reverse will copy. Rejects with DataAccessError. */
 export async function describeTopics(context: MirrorContext, link: MirrorLink): Promise<StandbyTopic[]> {
-  const isSelected = topicSelector(link)
+  // The reverse mirror also copies a promoted topic that was deleted and created again.
+  const isSelected = topicSelector({ ...link, releasedTopics: [] })
   const topics: StandbyTopic[] = []
-  for (const { name, id: topicId, mirror } of Array.from(context.image.topics())) {
+  for (const topic of Array.from(context.image.topics())) {
+    const { name, id: topicId, mirror } = topic
     const copy = mirror?.link === link.name ? mirror : undefined
     if (copy === undefined && !isSelected(name)) continue
     const { sourceTopicId = '', state = '', promotion } = copy ?? {}
@@ -23,13 +29,31 @@ export async function describeTopics(context: MirrorContext, link: MirrorLink): 
         const epochs = context.image.mirrors.sourceLogs.get(topicId)?.get(index)?.epochs ?? []
         const leaderEpoch = await epochBefore(context, { name }, index, endOffset)
         const localEpoch = leaderEpoch < 0 ? Number.POSITIVE_INFINITY : leaderEpoch
-        return { endOffset, leaderEpoch, sourceEpoch: sourceEpochAt(epochs, endOffset - 1, localEpoch) }
+        const retainedOffset = promotion?.isForced ? await firstRetained(context, topic, index) : -1
+        return { endOffset, leaderEpoch, retainedOffset, sourceEpoch: sourceEpochAt(epochs, endOffset - 1, localEpoch) }
       })
     )
     const { isForced = false, atMs = -1, groups = [] } = promotion ?? {}
     topics.push({ name, topicId, sourceTopicId, state, isForced, promotedMs: Math.floor(atMs), partitions, groups })
   }
   return topics
+}
+
+/**
+ * The first offset that retention cannot have deleted in the other cluster, or −1. With `retention.bytes`, that offset
+ * depends on the other cluster's extra records. Rejects with DataAccessError.
+ */
+async function firstRetained(
+  { data, clock, settingsOf }: MirrorContext,
+  topic: TopicImage,
+  index: number
+): Promise<number> {
+  const { retentionMs, retentionBytes } = settingsOf(topic).log
+  if (retentionBytes >= 0) return -1
+  const timestamp = retentionMs < 0 ? null : Math.max(0, Math.floor(clock.wallMs()) - retentionMs + EXPIRY_MARGIN_MS)
+  const [offsets] = await data.reader.offsets({ topic: topic.name, partitions: [index], timestamp })
+  const { logStartOffset, timestampOffset } = unwrap(offsets)
+  return timestamp === null ? logStartOffset : (timestampOffset ?? -1)
 }
 
 /** The leader epoch of the record before `offset`, or −1 if that record is gone. Rejects with DataAccessError. */
