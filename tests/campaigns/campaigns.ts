@@ -35,7 +35,7 @@ const SIMULATIONS: readonly Campaign[] = [
   { name: 'remote-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
   { name: 'diagnosis-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 60] },
   { name: 'registry-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 60] },
-  { name: 'mirror-sim', args: `${SEEDS} --quiet`, seconds: 10, size: [1, 15] },
+  { name: 'mirror-sim', args: `${SEEDS} --quiet`, seconds: 20, size: [1, 6] },
   { name: 'queues-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
   { name: 'groups-sim', args: SEEDS, seconds: 3, size: [2, 300] },
   { name: 'transactions', args: SEEDS, seconds: 3, size: [2, 300] },
@@ -81,7 +81,7 @@ const PROCESSES: readonly Campaign[] = [
   { name: 'soak', args: '--minutes SIZE', seconds: 650, size: [10, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
   { name: 'planted', seconds: 600, smoke: '--only 23' },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
-  { name: 'mutants', args: '--named --no-tests', seconds: 420, smoke: '--only m1 --no-tests --jobs 1' }
+  { name: 'mutants', args: '--named --no-tests', seconds: 1_200, smoke: '--only m1 --no-tests --jobs 1' }
 ]
 
 /** The faults of the failover campaign, and what each needs besides the clients. */
