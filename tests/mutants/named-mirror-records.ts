@@ -131,9 +131,9 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr15',
     name: 'a promotion keeps records whose tombstones the copy has skipped',
-    file: 'mirror/copy/log-starts.ts',
+    file: 'replica/partition-cut.ts',
     within: 'requiredLogStart',
-    text: 'limit === null',
+    text: 'cut === null',
     replacement: 'true',
     mirror: ['standby', 'forced', 'lag', 'compaction', 'delete-records']
   },

@@ -21,6 +21,8 @@ export function requireStoredCut(partition: SourcePartition, startOffset: number
   const cutOffset = cutOffsetOf(partition)
   if (cutOffset >= 0 && endOffset !== Math.max(cutOffset, startOffset))
     throw new RetriableCutError(`${nameOf(partition)} does not end at the standby's stored cut`)
+  if (startOffset < (partition.topic.partitions[partition.index]?.requiredStart ?? 0))
+    throw new RetriableCutError(`${nameOf(partition)} has not deleted the records before the standby's stored cut yet`)
 }
 
 export interface Bounds {

@@ -75,7 +75,7 @@ test('a partition without a leader ends the backup with its name', async () => {
   const metadata = cluster.metadata.bind(cluster)
   cluster.metadata = async () => {
     const all = await metadata()
-    const offline = [{ leaderId: -1, leaderEpoch: 1, cutOffset: -1 }]
+    const offline = [{ leaderId: -1, leaderEpoch: 1, cutOffset: -1, requiredStart: 0 }]
     return {
       ...all,
       topics: all.topics.map(each => (each.name === 'second' ? { ...each, partitions: offline } : each))

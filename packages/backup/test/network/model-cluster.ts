@@ -93,7 +93,12 @@ export class ModelCluster implements BackupSource {
         isCompacted: !PLAIN.includes(name),
         deleteRetentionMs: this.#deleteRetentionMs,
         segmentBytes: 2_000,
-        partitions: partitions.map(({ leaderId, leaderEpoch }) => ({ leaderId, leaderEpoch, cutOffset: -1 }))
+        partitions: partitions.map(({ leaderId, leaderEpoch }) => ({
+          leaderId,
+          leaderEpoch,
+          cutOffset: -1,
+          requiredStart: 0
+        }))
       }))
       return { clusterId: 'model', brokerIds: BROKERS, standbyBrokerIds: [], topics, records: Buffer.from('records') }
     })

@@ -8,7 +8,7 @@ import { isExcludedFromBackup, topicSettings } from '../config/topic.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type MetadataRecord, RecordCodec } from '../metadata/records.ts'
 import { staticDefaultsRecord } from '../metadata/saved-settings.ts'
-import { partitionCut, standbyBrokerIds } from '../replica/partition-cut.ts'
+import { partitionCut, requiredLogStart, standbyBrokerIds } from '../replica/partition-cut.ts'
 import { type HandlerOf, handler, type ResponseOf } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -38,7 +38,11 @@ export function exportMetadataHandler(
       const { isCompacted, log } = topicSettings(configs, values)
       const { deleteRetentionMs, segmentBytes } = log
       const leaders = partitions.map(({ index, leader: leaderId, leaderEpoch }) => {
-        return { leaderId, leaderEpoch, cutOffset: partitionCut(topic, index)?.endOffset ?? -1 }
+        // Without its mirror, nothing would move a partition's log start, and a backup would wait forever.
+        const requiredStart = image.mirrors.links.has(topic.mirror?.link ?? '')
+          ? requiredLogStart(image, topic, index)
+          : 0
+        return { leaderId, leaderEpoch, requiredStart, cutOffset: partitionCut(topic, index)?.endOffset ?? -1 }
       })
       const isExcluded = isExcludedFromBackup(configs)
       return { name, topicId, isCompacted, deleteRetentionMs, segmentBytes, partitions: leaders, isExcluded }

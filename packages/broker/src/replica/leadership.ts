@@ -219,6 +219,11 @@ export class Leadership {
     return this.replica.remote === null ? log.logStartOffset : this.replica.clientLogStart
   }
 
+  /** The lowest log start offset of the electable followers, or Infinity if there is none. */
+  get followerLogStart(): number {
+    return this.#isr?.lowWatermark ?? Number.POSITIVE_INFINITY
+  }
+
   /** Notifies `waiter` when every electable replica has reached the leader's current log start offset. */
   whenLogStartReplicated(deadlineMs: number, waiter: CommitWaiter): void {
     if (this.#endedBy !== null) return waiter.failed(this.#endedBy)

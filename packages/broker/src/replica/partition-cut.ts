@@ -1,5 +1,6 @@
 // The offsets at which a standby's stored cut limits one partition. A forced failover removes the records beyond it.
-import type { MetadataImage } from '../metadata/image.ts'
+import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { MirrorFields } from '../metadata/mirror-table.ts'
 
 export interface PartitionCut {
@@ -18,6 +19,18 @@ export function partitionCut({ mirror, cut }: MirrorFields, index: number): Part
     stableOffset: cut.stableOffsets[index] ?? 0,
     endOffset: cut.endOffsets[index] ?? 0
   }
+}
+
+/**
+ * The offset below which a standby must delete its records, even without contact to the source: the copy has skipped
+ * later offsets, which may have had their tombstones or commit markers. 0 if the operator has stopped deletions.
+ */
+export function requiredLogStart({ mirrors }: MetadataImage, topic: TopicImage, index: number): number {
+  const cut = partitionCut(topic, index)
+  if (cut === null || hasDeletionProtection(topic.configs) || topic.configs.has(CLEANUP_PAUSE)) return 0
+  const skippedOffset = mirrors.sourceLogs.get(topic.id)?.get(index)?.missed?.untilOffset ?? 0
+  // A checked promotion keeps the records beyond the stored cut.
+  return topic.mirror?.promotion?.isForced === false ? skippedOffset : Math.min(skippedOffset, cut.startOffset)
 }
 
 /** The brokers that may store a standby's next cut, by becoming the active controller. Empty without a standby. */

@@ -40,7 +40,13 @@ const exportMetadataResponse = responseTo(exportMetadataRequest, [
     int64('deleteRetentionMs'),
     int32('segmentBytes'),
     // On a standby, `cutOffset` is the partition's end offset in the stored cut.
-    array('partitions', [int32('leaderId'), int32('leaderEpoch'), int64('cutOffset', { tag: 0, fallback: -1 })]),
+    array('partitions', [
+      int32('leaderId'),
+      int32('leaderEpoch'),
+      int64('cutOffset', { tag: 0, fallback: -1 }),
+      // The log start offset below which a standby's records do not belong to its stored cut.
+      int64('requiredStart', { tag: 1, fallback: 0 })
+    ]),
     boolean('isExcluded', { tag: 0, fallback: false })
   ]),
   bytes('records'),

@@ -4,11 +4,13 @@ import { runInLockstep } from '@streambus/base/scheduling'
 import { hasDeletionProtection } from '@streambus/protocol'
 import { changeRemoteLogs, type RemoteChange } from '../../controller/remote-commands.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import { needsTrim } from '../../replica/across-tiers.ts'
 import type { Leadership } from '../../replica/leadership.ts'
-import { partitionCut } from '../../replica/partition-cut.ts'
+import { partitionCut, requiredLogStart } from '../../replica/partition-cut.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { MirrorContext } from '../context.ts'
+import { newEpochRecords } from '../reverse/rewind.ts'
 
 /** The offset up to which a partition follows its source's log start, or null if the operator has stopped deletions. */
 export function deletionLimit(image: MetadataImage, { topicId, index, settings }: Replica): number | null {
@@ -17,18 +19,27 @@ export function deletionLimit(image: MetadataImage, { topicId, index, settings }
   return partitionCut(topic ?? {}, index)?.startOffset ?? Number.POSITIVE_INFINITY
 }
 
-/**
- * The offset below which a standby must delete its records, even without contact to the source: the copy has skipped
- * later offsets, which may have had their tombstones or commit markers.
- */
-export function requiredLogStart(image: MetadataImage, replica: Replica): number {
-  const { topicId, index, highWatermark } = replica
+/** Whether a replica that can be elected still has records below the `requiredLogStart`. */
+export function isDeletionPending(image: MetadataImage, { replica, followerLogStart }: Leadership): boolean {
+  // The start of a remote log is in the metadata, so it applies to every replica.
+  const replicatedStart = Math.max(followerLogStart, replica.remote?.startOffset ?? 0)
+  return Math.min(replica.clientLogStart, replicatedStart) < requiredStartOf(image, replica)
+}
+
+function requiredStartOf(image: MetadataImage, { topicId, index, highWatermark }: Replica): number {
   const topic = image.topicById(topicId)
-  const limit = deletionLimit(image, replica)
-  if (limit === null || partitionCut(topic ?? {}, index) === null) return 0
-  const skippedOffset = image.mirrors.sourceLogs.get(topicId)?.get(index)?.missed?.untilOffset ?? 0
-  // A checked promotion keeps the records beyond the stored cut.
-  return Math.min(skippedOffset, highWatermark, topic?.mirror?.promotion?.isForced === false ? Infinity : limit)
+  return topic === undefined ? 0 : Math.min(highWatermark, requiredLogStart(image, topic, index))
+}
+
+/** The records that make each leader apply its `requiredLogStart`, because the mirror is about to be deleted. */
+export function logStartRecords({ image, settingsOf }: MirrorContext, topic: TopicImage): MetadataRecord[] {
+  // Only a trim of the remote log may move the start of a tiered partition.
+  if (settingsOf(topic).tiering !== null) return []
+  return newEpochRecords(topic).flatMap(record => {
+    const { index, leaderEpoch, logStart } = record
+    const offset = requiredLogStart(image, topic, index)
+    return offset > (logStart?.offset ?? 0) ? [{ ...record, logStart: { leaderEpoch, offset } }] : []
+  })
 }
 
 /** Takes one step towards the source's log starts. The caller repeats it, so errors are ignored. */
@@ -42,7 +53,7 @@ export async function followLogStarts(
     const { replica, epoch: leaderEpoch } = leader
     const { topicId, index } = replica
     const followedOffset = Math.min(sourceStartOffset, replica.highWatermark, deletionLimit(image, replica) ?? 0)
-    const offset = Math.max(isActive ? followedOffset : 0, requiredLogStart(image, replica))
+    const offset = Math.max(isActive ? followedOffset : 0, requiredStartOf(image, replica))
     if (offset <= replica.clientLogStart) continue
     // Each replica of a tiered partition follows the start of the remote log by itself.
     if (needsTrim(replica, offset)) trims.push({ kind: 'trim', topicId, index, leaderEpoch, offset })

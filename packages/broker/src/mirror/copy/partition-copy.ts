@@ -9,7 +9,7 @@ import type { PartitionProgress, SafePoint, SourceLog } from '../../rpc/mirror/c
 import type { MirrorContext } from '../context.ts'
 import { gapRisk } from './compaction-gaps.ts'
 import { CopyMeter } from './copy-meter.ts'
-import { deletionLimit, requiredLogStart } from './log-starts.ts'
+import { deletionLimit, isDeletionPending } from './log-starts.ts'
 import { withSkippedOffsets } from './missed-records.ts'
 import {
   fillerBefore,
@@ -247,11 +247,10 @@ export class PartitionCopy {
   }
 
   get #problem(): string | null {
-    const { replica } = this
-    if (replica.readOnlyMirror?.state !== 'promoting')
+    if (this.replica.readOnlyMirror?.state !== 'promoting')
       return this.isActive || this.failure !== null ? (this.writeProblem ?? this.#error) : null
-    const isDeleting = replica.clientLogStart < requiredLogStart(this.#context.image, replica)
-    return isDeleting ? 'records that the source has deleted are not deleted here yet' : null
+    const isDeleting = isDeletionPending(this.#context.image, this.leader)
+    return isDeleting ? 'records that the source has deleted are not deleted on every replica here yet' : null
   }
 
   #bytesBelow(endOffset: number): number | null {

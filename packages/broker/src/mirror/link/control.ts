@@ -3,14 +3,16 @@ import { type ApiError, apiError } from '../../controller/command-queue.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { isReadOnly } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
-import { topicsOf } from '../context.ts'
+import { type MirrorContext, topicsOf } from '../context.ts'
+import { logStartRecords } from '../copy/log-starts.ts'
 import { acknowledgementRecords } from '../copy/missed-records.ts'
 import { unknownMirror } from './definition.ts'
 
-export function controlRecords(image: MetadataImage, name: string, action: string): MetadataRecord[] | ApiError {
+export function controlRecords(context: MirrorContext, name: string, action: string): MetadataRecord[] | ApiError {
+  const { image } = context
   const link = image.mirrors.links.get(name)
   if (link === undefined) return unknownMirror(name)
-  if (action === 'delete') return removalRecords(image, name)
+  if (action === 'delete') return removalRecords(context, name)
   if (action === 'acknowledge') return acknowledgementRecords(image, name)
   if (action !== 'pause' && action !== 'resume')
     return apiError('INVALID_REQUEST', 'the action must be pause, resume, delete, recopy or acknowledge')
@@ -21,7 +23,8 @@ export function controlRecords(image: MetadataImage, name: string, action: strin
 }
 
 /** Read-only topics and their moved groups keep the mirror's name, so that a new mirror of that name continues them. */
-function removalRecords(image: MetadataImage, name: string): MetadataRecord[] | ApiError {
+function removalRecords(context: MirrorContext, name: string): MetadataRecord[] | ApiError {
+  const { image } = context
   const topics = topicsOf(image, name)
   const busy = topics.find(({ mirror }) => mirror.state === 'promoting')
   if (busy !== undefined)
@@ -30,6 +33,7 @@ function removalRecords(image: MetadataImage, name: string): MetadataRecord[] | 
   return (
     switchError(image, name) ?? [
       { type: 'mirror-link', name, link: null },
+      ...topics.flatMap(topic => logStartRecords(context, topic)),
       ...(topics.some(isReadOnly) ? movedGroups : [])
     ]
   )

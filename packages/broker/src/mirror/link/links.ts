@@ -138,7 +138,7 @@ export class Links {
     if (action === 'recopy') return this.#recopy(request)
     if ((topics?.length ?? 0) > 0)
       return apiError('INVALID_REQUEST', `${action} applies to a whole mirror, not to topics`)
-    return changeMetadata(context, () => controlRecords(context.image, name, action))
+    return changeMetadata(context, () => controlRecords(context, name, action))
   }
 
   /** Copies topics, partitions, settings, ACLs, quotas and schemas now, on any broker. Resolves with what failed. */

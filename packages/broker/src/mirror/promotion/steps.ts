@@ -161,7 +161,8 @@ export async function advance(context: PromotionContext, name: string): Promise<
     return [{ kind: 'promotion-stalled', subject: '', message: `the promotion cannot be committed: ${errorMessage}` }]
   return remaining().flatMap(topic => {
     const index = finalEnds(topic, progressOf).indexOf(null)
-    const message = `the promotion waits for partition ${index}, which needs a leader and its minimum ISR`
+    const reason = progressOf(topic.id, index)?.problem ?? 'it needs a leader and its minimum ISR'
+    const message = `the promotion waits for partition ${index}: ${reason}`
     return index < 0 ? [] : [{ kind: 'promotion-stalled', subject: topic.name, message }]
   })
 }

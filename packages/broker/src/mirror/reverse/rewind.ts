@@ -13,7 +13,10 @@ export function rewindRecords(topic: TopicImage, endOffsets: readonly number[]):
 }
 
 /** The records that start a new leader epoch in every partition, with the same leader. */
-export function newEpochRecords({ id: topicId, partitions }: TopicImage): MetadataRecord[] {
+export function newEpochRecords({
+  id: topicId,
+  partitions
+}: TopicImage): Extract<MetadataRecord, { type: 'partition' }>[] {
   return partitions.map(partition => {
     const { logStart } = partition
     const epochs = { leaderEpoch: partition.leaderEpoch + 1, partitionEpoch: partition.partitionEpoch + 1 }

@@ -10,7 +10,7 @@ import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
 import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
-import { partitionCut, standbyBrokerIds } from '../../replica/partition-cut.ts'
+import { partitionCut, requiredLogStart, standbyBrokerIds } from '../../replica/partition-cut.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { PartitionBackup } from './partition-backup.ts'
@@ -27,6 +27,8 @@ export interface PartitionSnapshot extends PartitionLeader<TopicImage> {
   /** Whether the backup leaves out the topic's records. */
   readonly isExcluded: boolean
   readonly remote: RemoteLog | undefined
+  /** See `requiredLogStart`. The leader may not have applied it yet. */
+  readonly requiredStart: number
 }
 
 export interface PartitionWithEnd extends PartitionSnapshot {
@@ -177,7 +179,8 @@ async function pinEnds(
 function withEnd(partition: PartitionSnapshot, end: PartitionEnd): PartitionWithEnd {
   const limit = Math.max(partitionCut(partition.topic, partition.index)?.endOffset ?? Infinity, end.startOffset)
   const [endOffset, committedOffset] = [Math.min(end.endOffset, limit), Math.min(end.committedOffset, limit)]
-  return { ...partition, end: { ...end, endOffset, committedOffset } }
+  const clientStartOffset = Math.max(end.clientStartOffset, Math.min(partition.requiredStart, committedOffset))
+  return { ...partition, end: { ...end, clientStartOffset, endOffset, committedOffset } }
 }
 
 function hasLeader({ leaderId }: PartitionSnapshot): boolean {
@@ -190,7 +193,8 @@ function partitionsOf(image: MetadataImage): PartitionSnapshot[] {
     topic.partitions.map(({ leader, leaderEpoch, uncleanEpoch = -1 }, index) => {
       const remote = image.remote.logOf(topic.id, index)
       const isExcluded = isExcludedFromBackup(topic.configs)
-      return { topic, topicId: topic.id, index, leaderId: leader, leaderEpoch, uncleanEpoch, remote, isExcluded }
+      const contents = { remote, isExcluded, requiredStart: requiredLogStart(image, topic, index) }
+      return { topic, topicId: topic.id, index, leaderId: leader, leaderEpoch, uncleanEpoch, ...contents }
     })
   )
   const [first, ...others] = partitions.filter(partition => !hasLeader(partition) && !partition.isExcluded)
