@@ -379,3 +379,32 @@ test('the creation of a mirror does not time out while its topics are being crea
     vi.spyOn(links, 'discover').mockImplementation(() => sim.target.sleep(60_000).then(() => []))
     expect(await alter(sim, {})).toMatchObject({ errorCode: 0 })
   }))
+
+test('a copied wildcard ACL keeps its exceptions for topics that are not mirrored', () =>
+  withSimMirror({ source: SECURED, target: SECURED }, async sim => {
+    const { source, target } = sim
+    await create(source, 'orders')
+    await register(target, 'int')
+    const denials = ['_schemas', 'selected-later'].map(name => acl(name, { permission: 'DENY' }))
+    await createAcls(senderOf(source), [acl('*'), ...denials])
+    await sim.createMirror({ topics: 'orders' })
+    await target.sleep(PASS_MS)
+    expect([acl('*'), ...denials].map(rule => target.image.acls.has(rule))).toEqual([true, true, true])
+  }))
+
+test("a topic that a standby's user may not describe is in the dry run, and blocks the promotion", () =>
+  withSimMirror(
+    { ...SINGLE, source: { brokers: 1, settings: { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' } } },
+    async sim => {
+      const { source, target } = sim
+      for (const name of ['orders', 'hidden']) await create(source, name)
+      await createAcls(senderOf(source), [acl('hidden')])
+      const { findings } = await alter(sim, { isStandby: true })
+      await target.sleep(3 * PASS_MS)
+      const promote = () => target.send(promoteMirrorApi, { name: 'main', topics: null })
+      expect((await promote()).blockers).toMatchObject([{ kind: 'topic-not-copied', subject: 'hidden' }])
+      expect(findings.filter(({ outcome }) => outcome === 'denied')).toMatchObject([{ name: 'hidden' }])
+      await alter(sim, { isStandby: true, isNew: false, excludedTopics: 'hidden' })
+      expect(await promote()).toMatchObject({ errorCode: 0 })
+    }
+  ))

@@ -37,7 +37,7 @@ export async function copyAcls(pass: Pass): Promise<Finding[]> {
   if (rules === 'denied')
     return [finding('acl', '', 'denied', `${missingAcl('Describe', 'the cluster')}; or use --no-acls`)]
   const isPromoted = promotedFilter(pass)
-  const isRelevant = await relevanceFilter(pass)
+  const isRelevant = await relevanceFilter(pass, rules)
   const findExposed = exposureFinder(pass)
   const wanted: Entry[] = []
   const findings = rules
@@ -68,13 +68,13 @@ export async function copyAcls(pass: Pass): Promise<Finding[]> {
 }
 
 /** Selects the ACLs that can apply to the mirror's topics, groups and schemas, or to their clients. */
-async function relevanceFilter(pass: Pass): Promise<(rule: AclRule) => boolean> {
+async function relevanceFilter(pass: Pass, rules: readonly AclRule[]): Promise<(rule: AclRule) => boolean> {
   const { link, image } = pass
   const isSelected = topicSelector(link)
   const groups = patternOfSetting(link.groups)
   const selected = (await readSourceTopics(pass)).filter(({ name }) => isSelected(name))
   const findTopic = topicFinder([...selected, ...topicsOf(image, link.name)])
-  return rule => {
+  const isRelevant = (rule: AclRule): boolean => {
     const { resourceType, resourceName } = rule
     if (resourceType === 'GROUP') return isPattern(rule) || groups.matches(resourceName)
     if (resourceType === 'SUBJECT') return link.schemaRegistry !== 'none'
@@ -82,6 +82,16 @@ async function relevanceFilter(pass: Pass): Promise<(rule: AclRule) => boolean> 
     if (resourceType !== 'TOPIC' || (isPattern(rule) && rule.permission === 'DENY')) return true
     return isSelected(resourceName) || findTopic(rule) !== undefined
   }
+  const grants = rules.filter(
+    rule => rule.resourceType === 'TOPIC' && rule.permission === 'ALLOW' && isPattern(rule) && isRelevant(rule)
+  )
+  // A wildcard or prefixed ALLOW also applies to topics that are not mirrored, so it needs its exceptions for them.
+  const isException = ({ resourceType, permission, resourceName: name }: AclRule): boolean =>
+    resourceType === 'TOPIC' &&
+    permission === 'DENY' &&
+    (link.isStandby || isBrokerManagedTopic(name) || image.topicByName(name) === undefined) &&
+    grants.some(grant => matchesResourceName(grant, name))
+  return rule => isRelevant(rule) || isException(rule)
 }
 
 /** Selects the ACLs that apply only to promoted topics. Fencing the old topics must not lock clients out here. */

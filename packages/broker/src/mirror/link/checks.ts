@@ -1,10 +1,11 @@
-// Checks, for a dry run, the ACLs that the mirror needs at the source to copy groups and to take cuts.
+// Checks the ACLs that the mirror needs at the source to copy groups and to take cuts.
 import { readConfigs, viaAnyBroker } from '@streambus/admin'
 import { check, listGroups } from '@streambus/client'
 import { Errors, exportMetadataApi } from '@streambus/protocol'
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { deniedGroups } from '../groups/source-groups.ts'
 import { type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { topicSelector } from './topics.ts'
 
 export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
   const pattern = patternOfSetting(link.groups)
@@ -30,7 +31,8 @@ export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
   )
 }
 
-export async function checkCuts({ source, link }: Pass): Promise<Finding[]> {
+/** A standby reads the source's whole metadata, so it also finds the selected topics that its user may not describe. */
+export async function checkCuts({ source, link, image }: Pass): Promise<Finding[]> {
   if (!link.isStandby) return []
   const response = await source(link).sendToAny(exportMetadataApi, { includeRecords: false })
   if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code)
@@ -38,5 +40,12 @@ export async function checkCuts({ source, link }: Pass): Promise<Finding[]> {
       finding('cut', '', 'denied', `${missingAcl('ClusterAction', 'the cluster')}, or must be in its super.users`)
     ]
   check("the source's metadata", response)
-  return []
+  const isSelected = topicSelector(link)
+  const missing = response.topics
+    .map(({ name }) => name)
+    .filter(name => isSelected(name) && image.topicByName(name) === undefined)
+  const { topics } = await source(link).retry(() => source(link).metadata(missing))
+  return topics
+    .filter(({ errorCode }) => errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code)
+    .map(({ name }) => finding('topic', name ?? '', 'denied', missingAcl('Read and DescribeConfigs', `topic ${name}`)))
 }

@@ -44,11 +44,11 @@ interface Task extends Step {
 }
 
 const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
+const CUTS: Step = { resource: 'cut', run: checkCuts }
 /** These steps copy nothing, and block no promotion. */
 const CHECKS: readonly Step[] = [
   { resource: 'group', run: checkGroups },
-  { resource: 'user', run: checkUsers },
-  { resource: 'cut', run: checkCuts }
+  { resource: 'user', run: checkUsers }
 ]
 
 export class Links {
@@ -143,7 +143,7 @@ export class Links {
 
   /** Copies topics, partitions, settings, ACLs, quotas and schemas now, on any broker. Resolves with what failed. */
   async synchronize(link: MirrorLink, isDryRun = false): Promise<readonly MirrorProblem[]> {
-    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, this.#tasks))
+    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, [...this.#tasks, CUTS]))
   }
 
   /** Like `synchronize`, but only for new topics and partitions. */
@@ -176,7 +176,7 @@ export class Links {
   /** A dry run of all steps. With `timeoutMs`, a step that takes longer is reported as not checked. */
   async #survey(link: MirrorLink, timeoutMs: number | null): Promise<Finding[]> {
     const message = 'not checked, because the source is slow or unreachable: see `streambus mirror status`'
-    const results = [...this.#tasks, ...CHECKS].map(async step => {
+    const results = [...this.#tasks, ...CHECKS, CUTS].map(async step => {
       const run = runSteps({ ...this.#context, link, isDryRun: true }, [step])
       const findings = await (timeoutMs === null ? run : waitAtMost(this.#context.clock, timeoutMs, run))
       return findings ?? [finding(step.resource, '', 'skipped', message)]
