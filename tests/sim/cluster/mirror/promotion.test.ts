@@ -239,3 +239,15 @@ test('a missing credentials file is a blocker, and the preview of a forced promo
     expect((await promote(sim)).blockers).toEqual(['source-unreachable'])
     expect((await promote(sim, { isForced: true, validateOnly: true })).blockers).toEqual([])
   }))
+
+test('a promotion right after DeleteRecords at the source does not bring the records back', () =>
+  withSimMirror(OPTIONS, async sim => {
+    const { from, to } = await mirrorOrders(sim, { isStandby: true })
+    const cutEnd = () => sim.target.image.topicByName('orders')?.cut?.endOffsets[0]
+    await sim.source.produce(from, ['c'])
+    await sim.target.until(() => (cutEnd() === 3 ? null : 'no cut'))
+    await sim.source.admin.deleteRecords(from, 2)
+    expect((await promote(sim)).error).toBe('NONE')
+    await sim.target.healed()
+    expect(await contents(sim.target, to)).toBe('2:c')
+  }))

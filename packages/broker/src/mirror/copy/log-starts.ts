@@ -19,11 +19,14 @@ export function deletionLimit(image: MetadataImage, { topicId, index, settings }
   return partitionCut(topic ?? {}, index)?.startOffset ?? Number.POSITIVE_INFINITY
 }
 
-/** Whether a replica that can be elected still has records below the `requiredLogStart`. */
-export function isDeletionPending(image: MetadataImage, { replica, followerLogStart }: Leadership): boolean {
+/** The lowest log start among the replicas that can be elected. */
+export function replicatedLogStart({ replica, followerLogStart }: Leadership): number {
   // The start of a remote log is in the metadata, so it applies to every replica.
-  const replicatedStart = Math.max(followerLogStart, replica.remote?.startOffset ?? 0)
-  return Math.min(replica.clientLogStart, replicatedStart) < requiredStartOf(image, replica)
+  return Math.min(replica.clientLogStart, Math.max(followerLogStart, replica.remote?.startOffset ?? 0))
+}
+
+export function isDeletionPending(image: MetadataImage, leader: Leadership): boolean {
+  return replicatedLogStart(leader) < requiredStartOf(image, leader.replica)
 }
 
 function requiredStartOf(image: MetadataImage, { topicId, index, highWatermark }: Replica): number {

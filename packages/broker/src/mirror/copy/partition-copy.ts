@@ -9,7 +9,7 @@ import type { PartitionProgress, SafePoint, SourceLog } from '../../rpc/mirror/c
 import type { MirrorContext } from '../context.ts'
 import { gapRisk } from './compaction-gaps.ts'
 import { CopyMeter } from './copy-meter.ts'
-import { deletionLimit, isDeletionPending } from './log-starts.ts'
+import { deletionLimit, isDeletionPending, replicatedLogStart } from './log-starts.ts'
 import { withSkippedOffsets } from './missed-records.ts'
 import {
   fillerBefore,
@@ -229,11 +229,13 @@ export class PartitionCopy {
     const { topicId, index, log, highWatermark } = this.replica
     const nowMs = this.#context.clock.wallMs()
     const problem = this.#problem
+    const followsLogStart = deletionLimit(this.#context.image, this.replica) !== null
     const sourceEndOffset = this.isActive && problem === null ? this.#meter.sourceEndOffset : null
     return {
       topicId,
       index,
       leaderEpoch: this.leader.epoch,
+      ...(followsLogStart && { logStartOffset: replicatedLogStart(this.leader) }),
       logEndOffset: log.logEndOffset,
       highWatermark,
       hasOpenTransaction: log.firstUndecidedOffset >= 0,

@@ -50,8 +50,9 @@ function partitionCause({ id, name }: MirroredTopic, index: number, observations
   const [earlierEnd = null, end = null] = [observations.earlierEnds, observations.ends].map(
     ends => ends.get(name)?.endOffsets[index]
   )
+  const start = observations.earlierEnds.get(name)?.startOffsets[index] ?? null
   const progress = observations.progressOf(id, index)
-  if (earlierEnd === null || end === null) return ['source-offline', 'is offline at the source']
+  if (start === null || earlierEnd === null || end === null) return ['source-offline', 'is offline at the source']
   if (end !== earlierEnd) return ['source-active', 'is still receiving records at the source; stop its producers']
   if (progress === undefined) return ['offline', 'has no reachable leader in this cluster']
   const { highWatermark, logEndOffset, sourceEndOffset, problem } = progress
@@ -61,6 +62,8 @@ function partitionCause({ id, name }: MirroredTopic, index: number, observations
   // Equal offsets do not prove equal records. Only the leader's fetch detects a divergence.
   if (sourceEndOffset !== end)
     return ['unconfirmed', "has not been compared with the source's current log yet; try again"]
+  if ((progress.logStartOffset ?? start) < start)
+    return ['unconfirmed', `still has records below offset ${start}, which the source has deleted; try again`]
   if (!progress.hasOpenTransaction) return null
   return ['open-transaction', 'has an open transaction; commit or abort it at the source, or wait for its timeout']
 }

@@ -1,6 +1,6 @@
-// Reads the current end offsets of topics at a mirror's source.
+// Reads the current start and end offsets of topics at a mirror's source.
 import { waitAtMost } from '@streambus/base/scheduling'
-import { check, LATEST, logOffsets } from '@streambus/client'
+import { check, EARLIEST, LATEST, logOffsets } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { errorText } from '../link/finding.ts'
@@ -11,6 +11,7 @@ export interface SourceTopic {
   readonly id: string
   /** The high watermark of each partition, or null if the partition is offline. */
   readonly endOffsets: readonly (number | null)[]
+  readonly startOffsets: readonly (number | null)[]
 }
 
 /** By topic name. A topic that the source does not have is absent. */
@@ -34,8 +35,15 @@ async function read(source: ClusterClient, names: readonly string[]): Promise<So
     check(`topic ${name}`, { errorCode })
     return [{ name, id, indexes: [...partitions.keys()] }]
   })
-  const offsets = await logOffsets(source, new Map(topics.map(({ name, indexes }) => [name, indexes])), LATEST)
+  const partitions = new Map(topics.map(({ name, indexes }) => [name, indexes]))
+  const [starts, ends] = await Promise.all([
+    logOffsets(source, partitions, EARLIEST),
+    logOffsets(source, partitions, LATEST)
+  ])
   return new Map(
-    topics.map(({ name, id, indexes }) => [name, { id, endOffsets: indexes.map(index => offsets.get(name, index)) }])
+    topics.map(({ name, id, indexes }) => {
+      const offsetsIn = (offsets: typeof ends): (number | null)[] => indexes.map(index => offsets.get(name, index))
+      return [name, { id, startOffsets: offsetsIn(starts), endOffsets: offsetsIn(ends) }]
+    })
   )
 }

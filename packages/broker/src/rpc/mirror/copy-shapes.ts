@@ -40,6 +40,8 @@ export const partitionProgress = struct({
   topicId: string,
   index: number,
   leaderEpoch: number,
+  /** The lowest among the replicas that can be elected. Absent if the partition does not follow its source's. */
+  logStartOffset: optional(number),
   logEndOffset: number,
   highWatermark: number,
   hasOpenTransaction: boolean,

@@ -15,7 +15,7 @@ interface Change {
 function blockers({ state = 'mirroring', source, progress }: Change) {
   const partitions = [{ index: 0 }, { index: 1 }]
   const topic = { name: 't', id: 'copy', partitions, mirror: { state, sourceTopicId: 'original' } }
-  const ends = new Map([['t', { id: 'original', endOffsets: [5, 5], ...source }]])
+  const ends = new Map([['t', { id: 'original', startOffsets: [2, 2], endOffsets: [5, 5], ...source }]])
   const copied = { topicId: 'copy', logEndOffset: 5, highWatermark: 5, sourceEndOffset: 5, problem: null, ...progress }
   const progressOf = indexProgress(partitions.map(each => ({ ...copied, ...each }) as PartitionProgress))
   return topicBlockers(topic as unknown as MirroredTopic, { earlierEnds: ends, ends, progressOf })
@@ -30,6 +30,8 @@ test.for<[Change, string[]]>([
   [{ source: { endOffsets: [null, 6] } }, ['source-offline', 'lag']],
   [{ source: { endOffsets: [4, 4] }, progress: { sourceEndOffset: 4 } }, ['source-behind']],
   [{ progress: { sourceEndOffset: null } }, ['unconfirmed']],
+  [{ progress: { logStartOffset: 1 } }, ['unconfirmed']],
+  [{ progress: { logStartOffset: 2 } }, []],
   [{ progress: { problem: 'the disk is full' } }, ['not-copying']]
 ])('%j has the blockers %j', ([change, kinds]) => {
   expect(blockers(change).map(({ kind }) => kind)).toEqual(kinds)
