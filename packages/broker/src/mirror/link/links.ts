@@ -44,11 +44,16 @@ interface Task extends Step {
 }
 
 const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
-const CUTS: Step = { resource: 'cut', run: checkCuts }
+/** A checked promotion needs no new cut, so only the topics that this check finds block it. */
+const HIDDEN_TOPICS: Step = {
+  resource: 'topic',
+  run: async pass => (await checkCuts(pass)).filter(({ resource }) => resource === 'topic')
+}
 /** These steps copy nothing, and block no promotion. */
 const CHECKS: readonly Step[] = [
   { resource: 'group', run: checkGroups },
-  { resource: 'user', run: checkUsers }
+  { resource: 'user', run: checkUsers },
+  { resource: 'cut', run: checkCuts }
 ]
 
 export class Links {
@@ -143,7 +148,7 @@ export class Links {
 
   /** Copies topics, partitions, settings, ACLs, quotas and schemas now, on any broker. Resolves with what failed. */
   async synchronize(link: MirrorLink, isDryRun = false): Promise<readonly MirrorProblem[]> {
-    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, [...this.#tasks, CUTS]))
+    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, [...this.#tasks, HIDDEN_TOPICS]))
   }
 
   /** Like `synchronize`, but only for new topics and partitions. */
@@ -176,7 +181,7 @@ export class Links {
   /** A dry run of all steps. With `timeoutMs`, a step that takes longer is reported as not checked. */
   async #survey(link: MirrorLink, timeoutMs: number | null): Promise<Finding[]> {
     const message = 'not checked, because the source is slow or unreachable: see `streambus mirror status`'
-    const results = [...this.#tasks, ...CHECKS, CUTS].map(async step => {
+    const results = [...this.#tasks, ...CHECKS].map(async step => {
       const run = runSteps({ ...this.#context, link, isDryRun: true }, [step])
       const findings = await (timeoutMs === null ? run : waitAtMost(this.#context.clock, timeoutMs, run))
       return findings ?? [finding(step.resource, '', 'skipped', message)]
