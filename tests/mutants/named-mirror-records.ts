@@ -262,5 +262,68 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: 'this.recoverySyncs.remove(replica.log)',
     replacement: '',
     mirror: ['standby', 'forced', 'full-disk', 'target-cluster']
+  },
+  {
+    id: 'mr30',
+    name: 'a source that has replaced records within one leader epoch is not detected',
+    file: 'mirror/copy/partition-copy.ts',
+    within: '#compare',
+    text: 'isContradiction(copiedBatch, sourceBatch)',
+    replacement: 'false',
+    mirror: ['snapshot']
+  },
+  {
+    id: 'mr31',
+    name: "a copy with deletion protection follows the source's log start",
+    file: 'mirror/copy/log-starts.ts',
+    within: 'deletionLimit',
+    text: 'hasDeletionProtection(topic?.configs)',
+    replacement: 'false',
+    mirror: ['protection']
+  },
+  {
+    id: 'mr32',
+    name: 'records that compaction removed between batches are not a gap',
+    file: 'mirror/copy/source-batches.ts',
+    within: 'selectBatches',
+    text: 'endOffset - nextOffset',
+    replacement: 'readLastOffsetDelta(records, at) + 1',
+    mirror: ['first-copy']
+  },
+  {
+    id: 'mr33',
+    name: 'recopy deletes the former copy instead of saving it',
+    file: 'mirror/link/recopy.ts',
+    within: 'saveCopies',
+    text: 'records.push(...plan)',
+    replacement: 'records.push(...plan.slice(0, 1))',
+    mirror: ['recreate']
+  },
+  {
+    id: 'mr34',
+    name: 'an open transaction does not block a promotion',
+    file: 'mirror/promotion/checks.ts',
+    within: 'partitionCause',
+    text: '!progress.hasOpenTransaction',
+    replacement: 'true',
+    mirror: ['stragglers']
+  },
+  {
+    id: 'mr35',
+    name: "a cut does not hold the primary's commits",
+    file: 'mirror/standby/source-cut.ts',
+    within: 'readSourceCut',
+    text: 'holdRequests(options)',
+    replacement: '{ ...holdRequests(options), hold: async () => {}, release: async () => {} }',
+    mirror: ['standby', 'transactions', 'groups', 'latency']
+  },
+  {
+    id: 'mr36',
+    name: 'a cancelled switch leaves the primary read-only',
+    file: 'mirror/reverse/reverser.ts',
+    within: '#cancellationRecords',
+    text: 'demotedTopics(image, name).map(releaseRecord)',
+    replacement: '[]',
+    mirror: ['standby', 'reversal', 'cancellation']
   }
 ]

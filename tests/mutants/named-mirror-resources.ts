@@ -172,5 +172,50 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     text: 'name === link.name',
     replacement: 'false',
     mirror: ['standby', 'forced', 'reversal', 'authorizer']
+  },
+  {
+    id: 'mg20',
+    name: "a group's offset is imported before its records",
+    file: 'mirror/groups/importer.ts',
+    within: '#isCopied',
+    text: 'offset <= (ends.get(keyOf(topic.id, partition)) ?? -1)',
+    replacement: 'true',
+    mirror: ['group-ahead']
+  },
+  {
+    id: 'mg21',
+    name: 'a group moves while an open transaction has offsets for it',
+    file: 'mirror/groups/blockers.ts',
+    within: 'sourceBlocker',
+    text: "state === 'committing'",
+    replacement: 'false',
+    mirror: ['stragglers']
+  },
+  {
+    id: 'mg22',
+    name: 'OffsetFetch moves a group',
+    file: 'mirror/groups/mover.ts',
+    within: 'move',
+    text: "cause === 'fetch'",
+    replacement: 'false',
+    mirror: ['stragglers']
+  },
+  {
+    id: 'mg23',
+    name: 'a setting that the source has deleted stays on the copy',
+    file: 'mirror/link/topic-settings.ts',
+    within: 'settingRecords',
+    text: '!followsSource(key)',
+    replacement: 'true',
+    mirror: ['growth']
+  },
+  {
+    id: 'mg24',
+    name: 'a group that consumes at the source does not block a promotion',
+    file: 'mirror/promotion/steps.ts',
+    within: 'check',
+    text: '{ ...result, blockers, ends }',
+    replacement: '{ ...result, blockers: blockers.filter(each => !groupProblems.includes(each)), ends }',
+    mirror: ['stragglers']
   }
 ]

@@ -37,6 +37,8 @@ export class SimTcp {
   readonly blockedHosts = new Set<string>()
   /** For each slow machine, the bytes per second of each of its connections to other brokers. */
   readonly slowLinks = new Map<string, number>()
+  /** For each distant machine, the additional milliseconds that each packet to or from it takes. */
+  readonly latencies = new Map<string, number>()
   /** For each `from>to` direction, the number of client writes after which a new connection stalls. */
   readonly stallsAfter = new Map<string, number>()
   #clientPort = 40_000
@@ -149,7 +151,9 @@ export class SimTcp {
     const transferMs = (segment: Segment): number =>
       isClient || this.slowLinks.size === 0 ? 0 : (1_000 * segment.length) / (rate() ?? Number.POSITIVE_INFINITY)
     const deliver = (segment: Segment): void => receiver.arrived(segment)
-    const write = this.network.stream(from, to, deliver, { merge: coalesce, isStalled, transferMs })
+    const delayMs = (segment: Segment): number =>
+      transferMs(segment) + (this.latencies.get(from) ?? this.latencies.get(to) ?? 0)
+    const write = this.network.stream(from, to, deliver, { merge: coalesce, isStalled, transferMs: delayMs })
     return segment => {
       if (typeof segment === 'string' || transferMs(segment) === 0) return write(segment)
       for (let at = 0; at < segment.length; at += PACKET_BYTES) write(segment.subarray(at, at + PACKET_BYTES))

@@ -2,10 +2,11 @@
 
 import { commitOffsets, fetchCommitted } from '@streambus/client'
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { builderOf, initProducerId, produce } from '../../../../safety/producers.ts'
+import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../safety/producers.ts'
 import { retrying } from '../../../../safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { mirrorRejoin, mirrorSwitch } from '../../parts.ts'
+import { Tasks } from '../../safety/tasks.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
 import { MIRROR } from '../sim-mirror.ts'
@@ -21,6 +22,7 @@ import { sendSecondBatch } from './records/pipelining.ts'
 import { checkPrimary, isJustified, settle } from './settle.ts'
 
 const SLOW_DISK_MS = 500
+const REVERSAL_OPTIONS = { timeout: 10_000, wait: 30_000 }
 const FAULTS_MS_MAX = 2_000
 /** A promotion watches the source's end offsets for at least this long. */
 const PROMOTION_CHECKS_MS = 500
@@ -127,10 +129,32 @@ export async function switchRoles(model: Model, running: Clients): Promise<void>
     await running.stop()
     await settle(model)
   } else await running.stopGroups(model.primary)
+  if (model.has('cancellation')) await cancelSwitch(model)
   model.count('switches')
   await underFaults(model, [model.primary, model.secondary], () => reverse(model, mirrorSwitch, model.secondary))
   running.kill()
   swapRoles(model)
+}
+
+/** Kills a switch after the demotion. If its cancellation succeeds, only the primary may be writable. */
+async function cancelSwitch(model: Model): Promise<void> {
+  const { primary, secondary, random } = model
+  const ledger = model.topics[0]?.ledgers[0] as PartitionLedger
+  const stateIn = ({ image }: SimCluster): string | undefined => image.topicByName(ledger.topic.name)?.mirror?.state
+  const process = secondary.newProcess()
+  void secondary.runCommand(mirrorSwitch, [MIRROR], REVERSAL_OPTIONS, process).then(() => (process.isOver = true))
+  while (!process.isOver && stateIn(primary) !== 'demoted') await primary.sleep(20)
+  await model.pause(random.pick([100, 1_000]))
+  process.isOver = true
+  if (!(await secondary.runCommand(mirrorSwitch, [MIRROR], { ...REVERSAL_OPTIONS, cancel: true }))) return
+  model.count('cancelled switches')
+  // A promotion that the cancellation has not stopped needs an idle source to pass its checks.
+  await primary.sleep(2 * PROMOTION_CHECKS_MS)
+  const [session, tasks] = [primary.session(), new Tasks()]
+  tasks.start('a write after the cancelled switch', () => new IdempotentProducer(session, ledger).write(1))
+  await model.eventually('CLIENT_HANGS', () => tasks.problem())
+  holds(stateIn(secondary) === 'mirroring', 'WRITABLE', () => 'the standby is promoted after a cancelled switch')
+  session.end('kill')
 }
 
 /** Makes the old primary a standby. It must save the acknowledged records that the failover has lost. */
@@ -199,15 +223,14 @@ function savedRecords(cluster: SimCluster): Buffer {
 
 /** Runs the command until the mirror has left `cluster`. The first run is sometimes killed. */
 async function reverse(model: Model, command: typeof mirrorSwitch, cluster: SimCluster): Promise<void> {
-  const options = { timeout: 10_000, wait: 30_000 }
   if (model.has('crashes') && model.random.chance(0.5)) {
     const process = cluster.newProcess()
-    void cluster.runCommand(command, [MIRROR], options, process)
+    void cluster.runCommand(command, [MIRROR], REVERSAL_OPTIONS, process)
     await model.pause(model.random.pick([200, 3_000]))
     process.isOver = true
   }
   await model.eventually('NOT_REVERSED', async () => {
-    await cluster.runCommand(command, [MIRROR], options)
+    await cluster.runCommand(command, [MIRROR], REVERSAL_OPTIONS)
     const failure = cluster.trace.lines().findLast(line => line.includes(command.name))
     return cluster.image.mirrors.links.has(MIRROR) ? `${command.name} is not done: ${failure}` : null
   })

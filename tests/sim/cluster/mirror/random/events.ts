@@ -67,7 +67,15 @@ export function linkFaults(model: Model): Event[] {
     model.count('link faults', 'reset')
     for (const id of primary.ids) for (const each of primary.tcp.between(remoteBroker(), nameOf(id))) each.reset()
   }
+  const delay = async (): Promise<void> => {
+    const latencyMs = random.between(30, 100)
+    model.count('link faults', `a latency of ${latencyMs} ms`)
+    for (const id of secondary.ids) primary.tcp.latencies.set(remoteNameOf(id), latencyMs)
+    await model.pause(10_000)
+    primary.tcp.latencies.clear()
+  }
   return [
+    ['latency', delay],
     ['link', () => cut(null)],
     ['link', () => cut(remoteBroker())],
     ['link', reset]
@@ -85,7 +93,7 @@ export function changes(model: Model): Event[] {
         void (await primary.admin.setConfig(
           random.pick(topics),
           CHANGED_SETTING,
-          String(random.between(500_000, 900_000))
+          random.pick([null, String(random.between(500_000, 900_000))])
         ))
     ],
     ['delete-records', () => deleteRandomRecords(model)],
@@ -103,7 +111,7 @@ export function losses(model: Model, cluster: SimCluster): Event[] {
   return [...events, ...events, ...events]
 }
 
-function unstableTopic({ topics }: Model): TopicModel {
+export function unstableTopic({ topics }: Model): TopicModel {
   return topics.find(({ kind }) => kind === 'unstable') as TopicModel
 }
 
@@ -118,6 +126,7 @@ async function createTopic(
   const { primary, random } = model
   const losesTombstones = kind === 'compacted' && model.has('tombstones')
   const configs: Configs = {
+    [CHANGED_SETTING]: '1000000',
     'segment.bytes': random.pick(['1024', '4096']),
     ...(kind === 'unstable' && { 'min.insync.replicas': '1' }),
     ...(kind === 'compacted' && {

@@ -15,18 +15,24 @@ const CHANCES = {
   'power-loss': 0.5,
   network: 0.5,
   link: 0.5,
+  /** The link is slow at times, so the source changes between consecutive requests of the mirror. */
+  latency: 0.4,
   reassignment: 0.3,
   transactions: 0.7,
   compaction: 0.5,
   /** Compaction removes tombstones so soon that the mirror can miss them. */
   tombstones: 0.15,
   'delete-records': 0.3,
+  /** The source deletes records while their copy has deletion protection. */
+  protection: 0.1,
   /** New topics, partitions and settings. */
   growth: 0.4,
   unclean: 0.2,
   /** An unclean election in the secondary cluster, which must not fail the topic. */
   'unclean-copy': 0.2,
   recreate: 0.2,
+  /** A source with one broker returns to a snapshot of its disk, and so reuses offsets and leader epochs. */
+  snapshot: 0.2,
   groups: 0.7,
   ...RESOURCE_CHANCES,
   pause: 0.2,
@@ -49,7 +55,9 @@ const CHANCES = {
   /** The first promotion is forced. */
   forced: 0.5,
   /** A standby swaps roles with its primary, several times. */
-  reversal: 0.7
+  reversal: 0.7,
+  /** The operator cancels a switch, and then repeats it. */
+  cancellation: 0.5
 }
 
 export type Feature = keyof typeof CHANCES

@@ -4,6 +4,7 @@ import type { ClientProcess, SimCluster } from '../../sim-cluster.ts'
 import { differenceOf, groupProblem, replicaProblem } from './checks.ts'
 import type { Cause, Model, TopicModel } from './model.ts'
 import { control, expectStatus } from './operator.ts'
+import { recopy } from './records/kept-records.ts'
 
 /** The failure reasons that each event justifies. */
 const REASONS: Readonly<Record<Cause, readonly string[]>> = {
@@ -122,5 +123,5 @@ async function recopyIfFailed(model: Model, name: string): Promise<void> {
   // As the failure's message advises.
   if (mirror.failure?.reason === 'missed-tombstone')
     await model.primary.admin.setConfig({ name, id: mirror.sourceTopicId }, 'delete.retention.ms', '10000')
-  await control(model, 'recopy', [name])
+  await recopy(model, name)
 }

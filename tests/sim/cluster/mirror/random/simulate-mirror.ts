@@ -13,7 +13,9 @@ import { drawPlan, type FeatureChoice } from './plan.ts'
 import { backUpWithoutFaults, restoreSecondary, watchBackups } from './records/backups.ts'
 import { CutWatcher } from './records/cuts.ts'
 import { diskFaults } from './records/disk-faults.ts'
+import { restoreSourceSnapshot } from './records/divergence.ts'
 import { addLargeTopic, purgeDuringFirstCopy } from './records/first-copy.ts'
+import { deleteWhileProtected } from './records/kept-records.ts'
 import { lagBehind } from './records/lag.ts'
 import { Workloads } from './resources/workloads.ts'
 import { settle, watchTopics } from './settle.ts'
@@ -23,6 +25,8 @@ const LOAD_MS_MAX = 7_000
 const PHASES = [
   ['backup', backUpWithoutFaults],
   ['lag', lagBehind],
+  ['protection', deleteWhileProtected],
+  ['snapshot', restoreSourceSnapshot],
   ['first-copy', purgeDuringFirstCopy],
   ['large-topic', addLargeTopic]
 ] as const
@@ -82,7 +86,8 @@ async function setUp(model: Model, workloads: Workloads): Promise<void> {
   await addTopic(model, 'input')
   await addTopic(model, 'plain')
   if (model.has('compaction') || model.has('tombstones')) await addTopic(model, 'compacted')
-  if (model.has('unclean') || model.has('unclean-copy') || model.has('recreate')) await addTopic(model, 'unstable')
+  if (model.has('unclean') || model.has('unclean-copy') || model.has('recreate') || model.has('snapshot'))
+    await addTopic(model, 'unstable')
   const ids = [
     'classic',
     'consumer',

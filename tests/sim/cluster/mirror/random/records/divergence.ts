@@ -1,12 +1,40 @@
-// Checks failovers by comparing the two clusters, which also works for a topic whose source has lost records.
+// Makes a source diverge from its copy, and checks the failover of a diverged topic by comparing the two clusters.
 import { promoteMirrorApi } from '@streambus/protocol'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
+import { IdempotentProducer } from '../../../../../safety/producers.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { committedIn } from '../../../remote/stored-cuts.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import { MIRROR } from '../../sim-mirror.ts'
+import { unstableTopic } from '../events.ts'
 import type { Model } from '../model.ts'
 import { batchesOf, leaderOf } from './logs.ts'
+
+/** The source starts twice from one disk snapshot, and gets other records at the same offsets and leader epoch. */
+export async function restoreSourceSnapshot(model: Model): Promise<void> {
+  const { sim, primary, secondary, random } = model
+  if (primary.ids.length > 1) return
+  const topic = unstableTopic(model)
+  const ledger = topic.ledgers[0] as PartitionLedger
+  const startAndWrite = async (): Promise<void> => {
+    primary.start(1)
+    const session = primary.session()
+    await new IdempotentProducer(session, ledger).write(random.between(1, 3))
+    session.end('kill')
+  }
+  model.count('restored snapshots')
+  topic.causes.add('unclean')
+  ledger.isUnchecked = true
+  await primary.stop('graceful', 1)
+  const disk = primary.machine(1).copyDisk()
+  await startAndWrite()
+  await sim.caughtUp(topic.name, secondary)
+  await primary.stop('kill', 1)
+  primary.machine(1).restoreDisk(disk)
+  sim.cutLink()
+  await startAndWrite()
+  sim.restoreLink()
+}
 
 /** The dry run of a standby's forced promotion must name each failed topic, which returns to an older cut. */
 export async function expectFailoverWarnings(model: Model): Promise<void> {

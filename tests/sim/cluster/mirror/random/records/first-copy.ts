@@ -1,7 +1,13 @@
 // Adds topics that already have records to a running mirror, whose throttle makes their first copy slow.
 import { fillerFor } from '@streambus/storage-log'
 import type { Entry, PartitionLedger } from '../../../../../safety/ledger.ts'
-import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../safety/producers.ts'
+import {
+  builderOf,
+  IdempotentProducer,
+  initProducerId,
+  type ProducerId,
+  produce
+} from '../../../../../safety/producers.ts'
 import { retrying } from '../../../../../safety/session.ts'
 import { shuffled } from '../../../../kit/random.ts'
 import type { ClientProcess } from '../../../sim-cluster.ts'
@@ -16,6 +22,9 @@ const DAY_MS = 86_400_000
 const CUT_STALL_MS_MAX = 60_000
 /** Two of these gaps exceed what one append may span. */
 const GAP_OFFSETS = 2 ** 33 + 1
+
+/** Compaction keeps the header of each producer's last batch, so one producer per record would leave no offset gaps. */
+const producers = new WeakMap<PartitionLedger, ProducerId>()
 
 /** The mirror excludes the topic until `beginCopy`. */
 async function createExcluded(
@@ -60,6 +69,7 @@ export async function purgeDuringFirstCopy(model: Model): Promise<void> {
   leader.isCleanerStalled = true
   for (const key of 'abcdef') await write(session, ledger, { key, value: key.repeat(600) })
   await write(session, ledger, { key: 'a', value: null })
+  if (random.chance(0.5)) await write(session, ledger, { key: 'last', value: '' })
   if (failsOver) await purge().then(() => setRetention(DAY_MS))
   await beginCopy(model, topic, ledger)
   await control(model, 'pause')
@@ -113,8 +123,10 @@ async function write(
   ageMs = 0
 ): Promise<void> {
   const entry = { id: `<${ledger.topic.id} ${ledger.endOffset}>`, key, value, transaction: null, offset: -1 }
+  const id = producers.get(ledger) ?? (await initProducerId(session, null))
+  producers.set(ledger, id)
+  const producer = { ...id, baseSequence: ledger.entries().length }
   ledger.add(entry)
-  const producer = { ...(await initProducerId(session, null)), baseSequence: 0 }
   const request = { records: builderOf([entry], session.clock.wallMs() - ageMs).build(producer), transactionalId: null }
   ledger.acknowledged([entry], (await retrying(session, () => produce(session, ledger, request))).baseOffset)
 }

@@ -11,7 +11,11 @@ export const RESOURCE_CHANCES = {
   'later-topic': 0.15,
   'many-offsets': 0.03,
   'offset-expiry': 0.1,
-  'dead-members': 0.3
+  'dead-members': 0.3,
+  /** A group commits an offset whose records are not copied yet. */
+  'group-ahead': 0.15,
+  /** A transaction or a consumer remains at the source when a move or a planned promotion begins. */
+  stragglers: 0.4
 }
 
 const QUEUES = {

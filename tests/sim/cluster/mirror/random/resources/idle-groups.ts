@@ -1,10 +1,13 @@
 // Groups without running consumers, in the situations that the import of their offsets handles specially.
 import { check, commitOffsets, coordinatorOf, fetchCommitted, type PartitionOffset } from '@streambus/client'
 import { joinGroupApi, leaveGroupApi, offsetFetchApi, syncGroupApi } from '@streambus/protocol'
+import { IdempotentProducer, type TransactionalProducer } from '../../../../../safety/producers.ts'
 import { finalError } from '../../../../../safety/session.ts'
 import { holds } from '../../../../kit/violation.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import type { Model } from '../model.ts'
+import { throttle } from '../operator.ts'
+import { leaderOf } from '../records/logs.ts'
 import { expiresOffsets } from './features.ts'
 import { inputOf, mayMoveGroups, request, type Workload } from './workload.ts'
 
@@ -30,6 +33,12 @@ export class IdleGroup {
   commit(cluster: SimCluster): Promise<void> {
     this.#metadata = `at ${cluster.nowMs}`
     return commit(cluster, this.id, [{ topic: this.#topic, partition: 0, offset: 0, metadata: this.#metadata }])
+  }
+
+  /** Adds a commit to the producer's open transaction, which the caller must commit. */
+  commitIn(producer: TransactionalProducer): Promise<void> {
+    this.#metadata = `in a transaction at ${this.#model.primary.nowMs}`
+    return producer.commitOffset(this.id, { topic: { name: this.#topic, id: '' }, index: 0 }, 0, this.#metadata)
   }
 
   /** Whether the secondary cluster has the last commit. */
@@ -77,6 +86,29 @@ export function laterTopic(model: Model): Workload {
       await sim.target.healed({ isBusy: true })
       await model.pause(model.random.pick([10, IMPORT_MS]))
       for (const each of [later, first]) await each.resume(sim.target)
+    }
+  }
+}
+
+/** An offset must not arrive before its records, or the group would skip new records after a forced promotion. */
+export function groupAhead(model: Model): Workload {
+  return {
+    async check() {
+      if (!model.isMirroring) return
+      const { sim, primary, secondary } = model
+      const [input, session, groupId] = [inputOf(model), primary.session(), `ahead-${primary.nowMs}`]
+      const producer = new IdempotentProducer(session, input)
+      model.count('groups ahead of the copy')
+      await throttle(model, 1)
+      for (let left = 4; left > 0; left--) await model.pause(500).then(() => producer.write(4))
+      await commit(primary, groupId, [{ topic: input.topic.name, partition: 0, offset: input.endOffset }])
+      await primary.sleep(IMPORT_MS)
+      const offset = (await offsetsOf(secondary, groupId))[0]?.offset ?? 0
+      const endOffset = leaderOf(secondary, input)?.log.logEndOffset ?? Infinity
+      holds(offset <= endOffset, 'GROUP_SKIPS', () => `${groupId} has offset ${offset}, beyond ${endOffset}`)
+      await throttle(model, null)
+      await sim.caughtUp(input.topic.name, secondary)
+      session.end('kill')
     }
   }
 }
@@ -146,16 +178,13 @@ export function deadMembers(model: Model): Workload {
       })
       await run()
       await group.resume(secondary)
-      await request(secondary, async client => {
-        const connection = await coordinatorOf(client, group.id)
-        finalError((await connection.send(leaveGroupApi, previous, { version: 2 })).errorCode)
-      })
+      await leave(secondary, previous)
     }
   }
 }
 
 /** Resolves with the member id. */
-function join(cluster: SimCluster, groupId: string): Promise<string> {
+export function join(cluster: SimCluster, groupId: string): Promise<string> {
   const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
   const timeouts = { sessionTimeoutMs: LONG_SESSION_MS, rebalanceTimeoutMs: 1_000 }
   return request(cluster, async client => {
@@ -166,6 +195,13 @@ function join(cluster: SimCluster, groupId: string): Promise<string> {
     const sync = { groupId, memberId, generationId, assignments: [] }
     check(groupId, await connection.send(syncGroupApi, sync, { version: 2 }))
     return memberId
+  })
+}
+
+export function leave(cluster: SimCluster, member: Record<'groupId' | 'memberId', string>): Promise<void> {
+  return request(cluster, async client => {
+    const connection = await coordinatorOf(client, member.groupId)
+    finalError((await connection.send(leaveGroupApi, member, { version: 2 })).errorCode)
   })
 }
 

@@ -18,12 +18,10 @@ import type { SimCluster } from '../../../sim-cluster.ts'
 import { MIRROR } from '../../sim-mirror.ts'
 import type { Event } from '../events.ts'
 import type { Model } from '../model.ts'
-import { inputOf, mayMoveGroups, request, type Workload } from './workload.ts'
+import { BLOCKED_MS_MAX, expectBlocked, inputOf, mayMoveGroups, request, type Workload } from './workload.ts'
 
 const GROUP = 'queue'
 const WORK_MS_MAX = 1_500
-/** How long the operator takes to remove a blocker. A move or a promotion that ignores it usually finishes sooner. */
-const BLOCKED_MS_MAX = 8_000
 const BURST = { batches: 40, records: 4 }
 const YEARLY = { cron: '0 0 1 6 *', timeZone: 'UTC', key: null, value: Buffer.from('job'), headers: [] }
 
@@ -100,18 +98,16 @@ export class QueueWorkload implements Workload {
   /** Schedules are not copied, so the promotion must wait until the operator has removed this one. */
   async #withSchedule(run: () => Promise<void>, isQueueAtSource: boolean): Promise<void> {
     const model = this.#model
-    const { primary, secondary } = model
+    const { primary } = model
     const queue = { groupId: GROUP, topic: this.#topic }
     if (isQueueAtSource) await this.#finish(primary)
     await request(primary, client => alterSchedule(client, queue, 'yearly', YEARLY))
     model.count('schedules')
     const remove = async (): Promise<void> => {
-      await model.pause(BLOCKED_MS_MAX)
-      const isPromoted = secondary.image.topicByName(queue.topic)?.mirror?.state === 'promoted'
-      holds(!isPromoted, 'SCHEDULE_LOST', () => 'the promotion ignores a schedule')
+      await expectBlocked(model, 'a schedule')
       await request(primary, client => alterSchedule(client, queue, 'yearly', null))
     }
-    await Promise.all([run(), remove()])
+    await Promise.all([remove(), run()])
   }
 
   /** Starts a worker at the target, often while the source has completed jobs after an unfinished one. */

@@ -1,9 +1,13 @@
 // A workload uses and checks one kind of resource that a mirror copies besides records.
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { retrying } from '../../../../../safety/session.ts'
+import { holds } from '../../../../kit/violation.ts'
 import type { ClientProcess, SimCluster } from '../../../sim-cluster.ts'
 import type { Event } from '../events.ts'
 import type { Model } from '../model.ts'
+
+/** How long the operator takes to remove a blocker. A move or a promotion that ignores it usually finishes sooner. */
+export const BLOCKED_MS_MAX = 8_000
 
 export interface Workload {
   /** Runs before the mirror is created. */
@@ -25,6 +29,14 @@ export function inputOf({ topics }: Model): PartitionLedger {
 export function request<T>(cluster: SimCluster, attempt: (client: ClientProcess['client']) => Promise<T>): Promise<T> {
   const session = cluster.session()
   return retrying(session, () => attempt(session.client)).finally(() => session.end('kill'))
+}
+
+/** Waits for a while, in which the input topic must not be promoted. Call it before the cut-over begins. */
+export async function expectBlocked(model: Model, blocker: string): Promise<void> {
+  const { secondary } = model
+  await model.pause(BLOCKED_MS_MAX)
+  const isPromoted = secondary.image.topicByName(inputOf(model).topic.name)?.mirror?.state === 'promoted'
+  holds(!isPromoted, 'NOT_BLOCKED', () => `the promotion ignores ${blocker}`)
 }
 
 /** A standby's groups move at the failover. While a mirror is deleted, nothing makes a group wait for its offsets. */

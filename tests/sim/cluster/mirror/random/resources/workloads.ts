@@ -3,10 +3,11 @@ import type { Event } from '../events.ts'
 import type { Model } from '../model.ts'
 import type { Feature } from '../plan.ts'
 import { AccessWorkload } from './access.ts'
-import { deadMembers, expiringOffsets, laterTopic, manyOffsets } from './idle-groups.ts'
+import { deadMembers, expiringOffsets, groupAhead, laterTopic, manyOffsets } from './idle-groups.ts'
 import { MirrorUserWorkload } from './mirror-user.ts'
 import { QueueWorkload } from './queue.ts'
 import { SchemaWorkload } from './schemas.ts'
+import { stragglers } from './stragglers.ts'
 import type { Workload } from './workload.ts'
 
 /** A later workload acts closer to the cut-over, both before and after it. */
@@ -14,11 +15,13 @@ const FACTORIES: readonly (readonly [Feature, (model: Model) => Workload])[] = [
   ['later-topic', laterTopic],
   ['many-offsets', manyOffsets],
   ['offset-expiry', expiringOffsets],
+  ['group-ahead', groupAhead],
   ['dead-members', deadMembers],
   ['queues', model => new QueueWorkload(model)],
   ['authorizer', model => new MirrorUserWorkload(model)],
   ['authorizer', model => new AccessWorkload(model)],
-  ['schemas', model => new SchemaWorkload(model)]
+  ['schemas', model => new SchemaWorkload(model)],
+  ['stragglers', stragglers]
 ]
 
 export class Workloads {
