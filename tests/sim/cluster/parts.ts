@@ -50,6 +50,7 @@ export { RemoteTable } from '../../../packages/broker/src/metadata/remote-table.
 export { changeMetadata } from '../../../packages/broker/src/mirror/context.ts'
 export { type GroupsContext, Importer } from '../../../packages/broker/src/mirror/groups/importer.ts'
 export { rewindRecords } from '../../../packages/broker/src/mirror/reverse/rewind.ts'
+export { Listener } from '../../../packages/broker/src/net/listener.ts'
 export { localOffset } from '../../../packages/broker/src/replica/across-tiers.ts'
 export type { CommitWaiter } from '../../../packages/broker/src/replica/commit-queue.ts'
 export { NO_REMOTE_TIER } from '../../../packages/broker/src/replica/remote-tier.ts'

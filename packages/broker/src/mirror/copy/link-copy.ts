@@ -20,6 +20,8 @@ const CONGESTED_WAIT_MS = 5
 const LINGER = { belowBytes: 256 * 1024, ms: 10, msPerPartition: 0.05 }
 const TASK_INTERVAL_MS = 200
 const THROTTLE_INTERVAL_MS = 2_000
+/** An isolated leader of the source keeps responding without records, so working routes are looked up again too. */
+const REFRESH_INTERVAL_MS = 5_000
 const OVERDUE_MS = 2_000
 
 export class LinkCopy {
@@ -31,7 +33,7 @@ export class LinkCopy {
   readonly #copies = new Map<Leadership, PartitionCopy>()
   /** The source's brokers that have a fetch loop, each with the time at which its current request began. */
   readonly #loops = new Map<number, number>()
-  readonly #startIfDue: Record<'route' | 'fail' | 'delete' | 'share', ReturnType<typeof paced>>
+  readonly #startIfDue: Record<'route' | 'refresh' | 'fail' | 'delete' | 'share', ReturnType<typeof paced>>
   readonly #leaders: SourceLeaders
   #link: MirrorLink
   /** The other brokers that lead partitions of this mirror. */
@@ -42,7 +44,13 @@ export class LinkCopy {
     this.#context = context
     this.#link = link
     const task = (intervalMs = TASK_INTERVAL_MS): ReturnType<typeof paced> => paced(context.clock, intervalMs)
-    this.#startIfDue = { route: task(), fail: task(), delete: task(), share: task(THROTTLE_INTERVAL_MS) }
+    this.#startIfDue = {
+      route: task(),
+      refresh: task(REFRESH_INTERVAL_MS),
+      fail: task(),
+      delete: task(),
+      share: task(THROTTLE_INTERVAL_MS)
+    }
     this.#throttle = new CopyThrottle(context.clock)
     this.#leaders = new SourceLeaders(context.clock, () => context.source(this.#link))
   }
@@ -61,6 +69,7 @@ export class LinkCopy {
     }
     const unrouted = copies.filter(copy => this.#needsLookUp(copy))
     if (unrouted.length > 0) this.#startIfDue.route(() => this.#lookUp(unrouted))
+    if (unrouted.length < copies.length) this.#startIfDue.refresh(() => this.#lookUp(copies))
     if (link.bytesPerSecond !== null && copies.length > 0) this.#startIfDue.share(() => this.#readOtherLeaders())
     this.#startIfDue.delete(() => followLogStarts(this.#context, this.#copies.values()))
     this.#startIfDue.fail(() => this.#storeFailures())

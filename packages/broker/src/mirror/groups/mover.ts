@@ -12,6 +12,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, topicsOf } from '../context.ts'
 import { errorText } from '../link/finding.ts'
+import { avoidStaleBroker } from '../stale-brokers.ts'
 import { blocker, topicDenial } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
 import type { GroupsContext, Importer } from './importer.ts'
@@ -133,6 +134,7 @@ export class Mover {
   async #importFinal(link: MirrorLink, groupId: string, isShareGroup: boolean): Promise<FinalImport> {
     const { image, coordinators, source } = this.#context
     const topics = topicsOf(image, link.name).filter(topic => isImported(link, topic))
+    await avoidStaleBroker(source(link))
     // The check runs before and after the read, because an ACL can change during it.
     const earlierDenial = await topicDenial(source(link), groupId, topics)
     const snapshot = await this.#importer.read(link, {

@@ -6,6 +6,7 @@ import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { ClusterClient } from '@streambus/wire-client'
 import { isActive } from '../../metadata/mirror-table.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
+import { avoidStaleBroker } from '../stale-brokers.ts'
 import { type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
 import { importSchemas } from './schema-import.ts'
 
@@ -74,6 +75,7 @@ export class SchemaCopier {
 }
 
 async function positionOf(source: ClusterClient): Promise<string | null> {
+  await avoidStaleBroker(source)
   const [topic] = (await source.retry(() => source.metadata([SCHEMAS_TOPIC]))).topics
   if (topic?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return null
   check(`topic ${SCHEMAS_TOPIC}`, topic)

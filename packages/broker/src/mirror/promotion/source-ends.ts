@@ -4,6 +4,7 @@ import { check, EARLIEST, LATEST, logOffsets } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { errorText } from '../link/finding.ts'
+import { avoidStaleBroker } from '../stale-brokers.ts'
 
 const TIMEOUT_MS = 5_000
 
@@ -29,6 +30,7 @@ export async function readSourceEnds(
 }
 
 async function read(source: ClusterClient, names: readonly string[]): Promise<SourceEnds> {
+  await avoidStaleBroker(source)
   const metadata = await source.retry(() => source.metadata(names))
   const topics = metadata.topics.flatMap(({ name, topicId: id, errorCode, partitions }) => {
     if (name === null || errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION.code) return []

@@ -1,0 +1,26 @@
+// Keeps a mirror from trusting a broker of the source that is cut off from its cluster.
+import { waitAtMost } from '@streambus/base/scheduling'
+import { Errors, metadataApi } from '@streambus/protocol'
+import { BrokerError, type ClusterClient } from '@streambus/wire-client'
+
+const BROKER_TIMEOUT_MS = 1_000
+
+/**
+ * Call this before reading offsets that must be the latest. An isolated broker still names itself as the leader or
+ * coordinator, but the other brokers no longer list it. The client then takes its metadata from one of those.
+ */
+export function avoidStaleBroker(source: ClusterClient): Promise<void> {
+  return source.retry(async () => {
+    const { address } = await source.any()
+    const ids = (await source.metadata([])).brokers.map(({ nodeId }) => nodeId)
+    const listsAll = async (id: number): Promise<boolean> => {
+      const { brokers } = await (await source.node(id)).send(metadataApi, { topics: [], allowAutoTopicCreation: false })
+      return new Set(brokers.map(({ nodeId }) => nodeId)).isSupersetOf(new Set(ids))
+    }
+    const requests = ids.map(id => listsAll(id).catch(() => null))
+    const results = await Promise.all(requests.map(each => waitAtMost(source.clock, BROKER_TIMEOUT_MS, each)))
+    if (!results.includes(false)) return
+    source.avoid(address)
+    throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, 'the source', 'its brokers disagree on which of them are live')
+  })
+}
