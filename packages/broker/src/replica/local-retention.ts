@@ -1,6 +1,7 @@
 // The retention limits that apply to a replica.
-import { hasDeletionProtection } from '@streambus/protocol'
+
 import type { RetentionLimits } from '@streambus/storage-log'
+import { followsLogStart } from '../config/mirrored-settings.ts'
 import type { TopicSettings } from '../config/topic.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { isReadOnly } from '../metadata/mirror-table.ts'
@@ -11,7 +12,7 @@ import { partitionCut } from './partition-cut.ts'
  * source's log start instead. With deletion protection it does not, and only a standby's cut limits its retention.
  */
 export function retentionEnd(topic: TopicImage, index: number): number {
-  if (isReadOnly(topic) && !hasDeletionProtection(topic.configs)) return 0
+  if (isReadOnly(topic) && followsLogStart(topic.configs)) return 0
   return partitionCut(topic, index)?.startOffset ?? Number.POSITIVE_INFINITY
 }
 

@@ -1,5 +1,5 @@
 // The offsets at which a standby's stored cut limits one partition. A forced failover removes the records beyond it.
-import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
+import { followsLogStart } from '../config/mirrored-settings.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { MirrorFields } from '../metadata/mirror-table.ts'
 
@@ -27,7 +27,7 @@ export function partitionCut({ mirror, cut }: MirrorFields, index: number): Part
  */
 export function requiredLogStart({ mirrors }: MetadataImage, topic: TopicImage, index: number): number {
   const cut = partitionCut(topic, index)
-  if (cut === null || hasDeletionProtection(topic.configs) || topic.configs.has(CLEANUP_PAUSE)) return 0
+  if (cut === null || !followsLogStart(topic.configs)) return 0
   const skippedOffset = mirrors.sourceLogs.get(topic.id)?.get(index)?.missed?.untilOffset ?? 0
   // A checked promotion keeps the records beyond the stored cut.
   return topic.mirror?.promotion?.isForced === false ? skippedOffset : Math.min(skippedOffset, cut.startOffset)
