@@ -1,5 +1,4 @@
 // Says which topic settings a mirror copies from its source.
-import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
 import type { TopicSettingName } from './topic-schema.ts'
 
 /** They decide which records a topic accepts and keeps, so a mirror and an export include even their defaults. */
@@ -19,11 +18,6 @@ export const RECORD_SETTINGS: ReadonlySet<string> = new Set<TopicSettingName>([
 
 export const TIERING_SETTING = /^(remote|local)\./
 const OPERATIONAL_SETTING = /^(min\.insync|unclean|flush|(leader|follower)\.replication|streambus\.(backup|deletion))\./
-
-/** Whether a mirrored topic with these settings deletes the records that its source has deleted. */
-export function followsLogStart(configs: ReadonlyMap<string, string>): boolean {
-  return !hasDeletionProtection(configs) && !configs.has(CLEANUP_PAUSE)
-}
 
 /** Whether the setting follows the source. The others describe how a cluster stores the topic, and are copied once. */
 export function followsSource(name: string): boolean {

@@ -1,4 +1,5 @@
 // The mirrors of other clusters, with their moved groups and the source's leader epochs.
+import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
 import type { SourceLog } from '../rpc/mirror/copy-shapes.ts'
 import type { TopicCut } from '../rpc/mirror/cut-shapes.ts'
 import type { MovedGroup } from '../rpc/mirror/group-shapes.ts'
@@ -37,6 +38,11 @@ export interface MirrorFields {
 
 export function isReadOnly(topic: MirrorFields | undefined): boolean {
   return topic?.mirror !== undefined && topic.mirror.state !== 'promoted'
+}
+
+/** Whether a mirrored topic with these settings deletes the records that its source has deleted. */
+export function followsLogStart(configs: ReadonlyMap<string, string>): boolean {
+  return !hasDeletionProtection(configs) && !configs.has(CLEANUP_PAUSE)
 }
 
 /** Whether the mirror exists and copies from its source. */

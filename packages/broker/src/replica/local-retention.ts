@@ -1,10 +1,9 @@
 // The retention limits that apply to a replica.
 
 import type { RetentionLimits } from '@streambus/storage-log'
-import { followsLogStart } from '../config/mirrored-settings.ts'
 import type { TopicSettings } from '../config/topic.ts'
 import type { TopicImage } from '../metadata/image.ts'
-import { isReadOnly } from '../metadata/mirror-table.ts'
+import { followsLogStart, isReadOnly } from '../metadata/mirror-table.ts'
 import { partitionCut } from './partition-cut.ts'
 
 /**

@@ -1,7 +1,6 @@
 // The offsets at which a standby's stored cut limits one partition. A forced failover removes the records beyond it.
-import { followsLogStart } from '../config/mirrored-settings.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
-import type { MirrorFields } from '../metadata/mirror-table.ts'
+import { followsLogStart, type MirrorFields } from '../metadata/mirror-table.ts'
 
 export interface PartitionCut {
   /** The mirror follows the source's log start only this far, because the cut's groups may need later records. */
