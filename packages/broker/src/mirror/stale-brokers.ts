@@ -15,7 +15,7 @@ export function avoidStaleBroker(source: ClusterClient): Promise<void> {
     const ids = (await source.metadata([])).brokers.map(({ nodeId }) => nodeId)
     const listsAll = async (id: number): Promise<boolean> => {
       const { brokers } = await (await source.node(id)).send(metadataApi, { topics: [], allowAutoTopicCreation: false })
-      return new Set(brokers.map(({ nodeId }) => nodeId)).isSupersetOf(new Set(ids))
+      return ids.every(each => brokers.some(({ nodeId }) => nodeId === each))
     }
     const requests = ids.map(id => listsAll(id).catch(() => null))
     const results = await Promise.all(requests.map(each => waitAtMost(source.clock, BROKER_TIMEOUT_MS, each)))

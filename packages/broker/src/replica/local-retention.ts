@@ -7,12 +7,12 @@ import { followsLogStart, isReadOnly } from '../metadata/mirror-table.ts'
 import { partitionCut } from './partition-cut.ts'
 
 /**
- * The offset below which retention may delete records. A mirrored topic's settings may be stale, so it follows its
- * source's log start instead. With deletion protection it does not, and only a standby's cut limits its retention.
+ * The offset below which retention may delete records. A mirrored topic's settings may be stale, so it keeps the
+ * records that its source has: those of a standby's stored cut, or those from `Replica.sourceLogStart` on.
  */
-export function retentionEnd(topic: TopicImage, index: number): number {
-  if (isReadOnly(topic) && followsLogStart(topic.configs)) return 0
-  return partitionCut(topic, index)?.startOffset ?? Number.POSITIVE_INFINITY
+export function retentionEnd(topic: TopicImage, index: number): number | 'source' {
+  if (!isReadOnly(topic)) return Number.POSITIVE_INFINITY
+  return followsLogStart(topic.configs) ? 0 : (partitionCut(topic, index)?.startOffset ?? 'source')
 }
 
 export function localRetention({ tiering, log }: TopicSettings): RetentionLimits {

@@ -46,7 +46,9 @@ export abstract class ReplicaState {
   #backupPin: ReplicaPin | null = null
   #readOnlyMirror: TopicMirror | null = null
   #promotedAtMs: number | null = null
-  #retentionEnd = Number.POSITIVE_INFINITY
+  #retentionEnd: number | 'source' = Number.POSITIVE_INFINITY
+  /** The log start at a mirror's source. Only a leader learns it; followers take the leader's log start. */
+  sourceLogStart = 0
 
   /** No other broker has a replica of this partition. */
   get isSoleReplica(): boolean {
@@ -131,7 +133,7 @@ export abstract class ReplicaState {
 
   /** The offset below which retention may delete records. Only a mirror limits it. */
   get retentionEnd(): number {
-    return this.#retentionEnd
+    return this.#retentionEnd === 'source' ? this.sourceLogStart : this.#retentionEnd
   }
 
   updateMirror(topic: TopicImage, index: number, clock: Clock): void {

@@ -26,6 +26,7 @@ async function mirrorExpiring(sim: SimMirror, isStandby = false, enabledSetting?
 const COPIES = [
   ['mirror', false, undefined],
   ['tiered mirror', false, 'remote.storage.enable'],
+  ['protected mirror', false, DELETION_PROTECTION],
   ['standby', true, undefined],
   ['protected standby', true, DELETION_PROTECTION]
 ] as const
@@ -48,14 +49,12 @@ test.each(COPIES)('a paused %s keeps the records for which the source has raised
   })
 )
 
-test.each([...COPIES, ['protected mirror', false, DELETION_PROTECTION] as const])(
-  'every replica of a %s frees the segments that have expired at the source',
-  (_, ...options) =>
-    withSimMirror(CLUSTERS, async sim => {
-      const { target } = sim
-      const { to } = await mirrorExpiring(sim, options[0], options[1])
-      await target.sleep(25_000)
-      expect(await valuesOf(target, to)).toEqual([])
-      for (const id of target.ids) expect(replicaOn(target, to, id)?.log.sizeBytes).toBeLessThan(1024)
-    })
+test.each(COPIES)('every replica of a %s frees the segments that have expired at the source', (_, ...options) =>
+  withSimMirror(CLUSTERS, async sim => {
+    const { target } = sim
+    const { to } = await mirrorExpiring(sim, options[0], options[1])
+    await target.sleep(25_000)
+    expect(await valuesOf(target, to)).toEqual([])
+    for (const id of target.ids) expect(replicaOn(target, to, id)?.log.sizeBytes).toBeLessThan(1024)
+  })
 )

@@ -364,15 +364,17 @@ test('a rejoin copies a topic again if the old primary has deleted records that 
   withSimMirror(SMALL, async sim => {
     const { source, target } = sim
     const expired = await createPartition(source, 'expired', [1, 2], { 'retention.ms': '1000' })
-    await source.produce(expired, ['a', 'b'])
+    const bounded = await createPartition(source, 'bounded', [1, 2], { 'retention.bytes': '1000000' })
+    for (const partition of [expired, bounded]) await source.produce(partition, ['a', 'b'])
     const { from } = await mirrorOrders(sim, STANDBY)
     await untilCut(sim, target)
     await failOver(sim)
-    for (const partition of [from, expired]) await source.admin.deleteRecords(partition, 2)
+    for (const partition of [from, expired, bounded]) await source.admin.deleteRecords(partition, 2)
     const output = await run(target, mirrorRejoin)
     await untilCut(sim, source)
     expect(await run(source, mirrorSwitch)).toContain(DONE)
     expect(await contents(source, partitionOf(source, 'orders'))).toBe('0:a 1:b')
+    expect(output).toContain('bounded: needs a new copy')
     expect(output).not.toContain('expired')
   }))
 

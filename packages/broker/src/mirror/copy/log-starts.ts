@@ -55,6 +55,7 @@ export async function followLogStarts(
   for (const { leader, sourceStartOffset, isActive } of copies) {
     const { replica, epoch: leaderEpoch } = leader
     const { topicId, index } = replica
+    if (isActive) replica.sourceLogStart = sourceStartOffset
     const followedOffset = Math.min(sourceStartOffset, replica.highWatermark, deletionLimit(image, replica) ?? 0)
     const offset = Math.max(isActive ? followedOffset : 0, requiredStartOf(image, replica))
     if (offset <= replica.clientLogStart) continue

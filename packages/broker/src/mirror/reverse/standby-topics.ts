@@ -39,17 +39,13 @@ export async function describeTopics(context: MirrorContext, link: MirrorLink): 
   return topics
 }
 
-/**
- * The first offset that retention cannot have deleted in the other cluster, or −1. With `retention.bytes`, that offset
- * depends on the other cluster's extra records. Rejects with DataAccessError.
- */
+/** The first offset that has not expired by `retention.ms`, or −1. Rejects with DataAccessError. */
 async function firstRetained(
   { data, clock, settingsOf }: MirrorContext,
   topic: TopicImage,
   index: number
 ): Promise<number> {
-  const { retentionMs, retentionBytes } = settingsOf(topic).log
-  if (retentionBytes >= 0) return -1
+  const { retentionMs } = settingsOf(topic).log
   const timestamp = retentionMs < 0 ? null : Math.max(0, Math.floor(clock.wallMs()) - retentionMs + EXPIRY_MARGIN_MS)
   const [offsets] = await data.reader.offsets({ topic: topic.name, partitions: [index], timestamp })
   const { logStartOffset, timestampOffset } = unwrap(offsets)
