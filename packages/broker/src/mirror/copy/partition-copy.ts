@@ -75,6 +75,7 @@ export class PartitionCopy {
   /** The source's log start when the copy began. Until then, the log has only fillers. */
   #initialStartOffset = 0
   /** The last time at which the log had no record that a tombstone or marker could refer to. */
+  #confirmedMs = 0
   #emptyPoint: SafePoint | undefined
 
   constructor(context: MirrorContext, leader: Leadership, mirror: { link: string; sourceTopicId: string }) {
@@ -158,6 +159,7 @@ export class PartitionCopy {
     if (position.fetchOffset < log.logEndOffset) return this.#compare(position, firstBatchOf(records), highWatermark)
     this.#comparedOn = position.connection
     this.#requireEnd(highWatermark)
+    this.#confirmedMs = this.#context.clock.monotonicMs()
     const point = { atMs: position.sentMs, retentionMs: settings.log.deleteRetentionMs }
     const receivedMs = this.#context.clock.wallMs()
     this.#meter.sampled({ ...point, offset: highWatermark, receivedMs }, this.replica.highWatermark)
@@ -240,6 +242,7 @@ export class PartitionCopy {
       highWatermark,
       hasOpenTransaction: log.firstUndecidedOffset >= 0,
       consistentOffset: this.#consistentOffset,
+      confirmedAgeMs: this.#context.clock.monotonicMs() - this.#confirmedMs,
       sourceEndOffset,
       bytesLeft: sourceEndOffset === null ? null : this.#bytesBelow(sourceEndOffset),
       bytesPerSecond: Math.round(this.#meter.bytesPerSecond(nowMs)),

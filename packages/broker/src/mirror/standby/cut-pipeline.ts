@@ -148,10 +148,11 @@ export class CutPipeline {
   }
 
   async #newestCopiedCut(link: MirrorLink): Promise<SourceCut | undefined> {
-    const { image, copier } = this.#context
+    const { image, copier, clock } = this.#context
+    const requestedMs = clock.monotonicMs()
     const progressOf = indexProgress(await copier.progress(link.name))
     for (const cut of this.#pending.toReversed()) {
-      const blocker = findBlocker(image, cut.topics, progressOf)
+      const blocker = findBlocker(image, cut.topics, progressOf, requestedMs - cut.atMs)
       if (blocker === null) return cut
       this.#stallReason = blocker.reason
       if (!blocker.isPermanent) continue

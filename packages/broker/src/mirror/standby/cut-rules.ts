@@ -6,7 +6,7 @@ import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
 import type { SourceTopicCut } from './source-cut.ts'
 
 type Image = Pick<MetadataImage, 'topicById' | 'mirrors'>
-type Progress = Pick<PartitionProgress, 'highWatermark' | 'consistentOffset'>
+type Progress = Pick<PartitionProgress, 'highWatermark' | 'consistentOffset' | 'confirmedAgeMs'>
 
 export interface CutBlocker {
   /** More copying cannot complete the cut. */
@@ -18,7 +18,8 @@ export interface CutBlocker {
 export function findBlocker(
   image: Image,
   cuts: readonly SourceTopicCut[],
-  progressOf: (topicId: string, index: number) => Progress | undefined
+  progressOf: (topicId: string, index: number) => Progress | undefined,
+  cutAgeMs = 0
 ): CutBlocker | null {
   let blocker: CutBlocker | null = null
   for (const [topic, { cut, leaderEpochs }] of mirroringTopics(image, cuts)) {
@@ -28,7 +29,7 @@ export function findBlocker(
       // An earlier cut has verified these records, so the partition may even be offline.
       if (endOffset === storedOffset) continue
       const { epochs = [], missed } = image.mirrors.sourceLogs.get(topic.id)?.get(index) ?? {}
-      const { highWatermark = 0, consistentOffset = null } = progressOf(topic.id, index) ?? {}
+      const { highWatermark = 0, consistentOffset = null, confirmedAgeMs = 0 } = progressOf(topic.id, index) ?? {}
       const cutEpoch = leaderEpochs[index] as number
       const isRewritten = epochs.some(({ epoch, offset }) => epoch > cutEpoch && offset < endOffset)
       // The copy has records of an earlier leader that the cut's leader lacks, and has not detected that yet.
@@ -40,6 +41,9 @@ export function findBlocker(
         return { isPermanent: true, reason: `the source removed records of ${name} before they were copied` }
       if (consistentOffset === null || highWatermark < endOffset)
         blocker ??= { isPermanent: false, reason: `the copy of ${name} has not caught up` }
+      // A source that was restored from a snapshot can have other records in the same leader epoch.
+      if (confirmedAgeMs > cutAgeMs)
+        blocker ??= { isPermanent: false, reason: `the copy of ${name} has not been compared with the source yet` }
     }
   }
   return blocker

@@ -47,6 +47,8 @@ export const partitionProgress = struct({
   hasOpenTransaction: boolean,
   /** Compaction at the source may have removed copied offsets in favor of records below this offset. */
   consistentOffset: nullable(number),
+  /** The time since a Fetch response last showed that the source's log continues the copy. */
+  confirmedAgeMs: optional(number),
   sourceEndOffset: nullable(number),
   bytesLeft: nullable(number),
   bytesPerSecond: number,

@@ -28,6 +28,7 @@ test.each([
   ['changed in an offline partition', 'wait', 20, undefined],
   ['not committed', 'wait', 20, { highWatermark: 19, consistentOffset: 0 }],
   ['possibly compacted', 'wait', 20, { highWatermark: 20, consistentOffset: null }],
+  ['newer than the last fetch', 'wait', 20, { highWatermark: 20, consistentOffset: 0, confirmedAgeMs: 1 }],
   ['overtaken by compaction', 'discard', 20, { highWatermark: 25, consistentOffset: 21 }],
   ['rewritten by an unclean election', 'discard', 31, { highWatermark: 40, consistentOffset: 0 }],
   ['below the stored cut', 'discard', 9, { highWatermark: 40, consistentOffset: 0 }]
