@@ -325,5 +325,32 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: 'demotedTopics(image, name).map(releaseRecord)',
     replacement: '[]',
     mirror: ['standby', 'reversal', 'cancellation']
+  },
+  {
+    id: 'mr37',
+    name: 'a promotion trusts the end offsets of an isolated source leader',
+    file: 'mirror/stale-brokers.ts',
+    within: 'avoidStaleBroker',
+    text: '!results.includes(false)',
+    replacement: 'true',
+    mirror: ['source-cluster', 'stale-leader']
+  },
+  {
+    id: 'mr38',
+    name: 'a promotion keeps records that the source has just deleted',
+    file: 'mirror/promotion/checks.ts',
+    within: 'partitionCause',
+    text: '(progress.logStartOffset ?? start) < start',
+    replacement: 'false',
+    mirror: ['standby', 'delete-records', 'latency']
+  },
+  {
+    id: 'mr39',
+    name: 'a paused copy applies a retention that the source has raised',
+    file: 'replica/local-retention.ts',
+    within: 'retentionEnd',
+    text: 'isReadOnly(topic)',
+    replacement: 'false',
+    mirror: ['retention']
   }
 ]

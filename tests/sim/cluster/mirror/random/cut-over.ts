@@ -11,7 +11,7 @@ import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
 import { MIRROR } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
-import { brokerFaults, changes, linkFaults, runEvents } from './events.ts'
+import { brokerFaults, changes, deleteRandomRecords, linkFaults, runEvents } from './events.ts'
 import { failOver, type LostTail } from './failover.ts'
 import { type Model, partitionIn } from './model.ts'
 import { control, expectStatus, promote } from './operator.ts'
@@ -19,6 +19,7 @@ import { withoutSpaceToSave } from './records/disk-faults.ts'
 import { divergedRecords, expectFailoverWarnings } from './records/divergence.ts'
 import { barelyCatchUp } from './records/lag.ts'
 import { sendSecondBatch } from './records/pipelining.ts'
+import { isolateSourceLeader } from './records/stale-source.ts'
 import { checkPrimary, isJustified, settle } from './settle.ts'
 
 const SLOW_DISK_MS = 500
@@ -33,6 +34,7 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
   await clients.stop()
   if (mayHaveFailures(model)) await settle(model)
   else if (model.has('lag')) await barelyCatchUp(model, false)
+  if (model.has('stale-leader')) await isolateSourceLeader(model)
   const startsEarly = !model.has('standby') && topics.every(({ name }) => target.image.topicByName(name) !== undefined)
   model.isMirroring = false
   model.count('planned promotions')
@@ -42,6 +44,7 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
   const secondBatch = sendSecondBatch(model, target, forgotten)
   let lateWrite = Promise.resolve(-1)
   await underFaults(model, [source, target], async () => {
+    if (!startsEarly && model.has('delete-records')) await deleteRandomRecords(model)
     lateWrite = writeLate(model, source, forgotten)
     if (startsEarly && random.chance(0.5)) await promote(model, target, false, [random.pick(topics).name])
     await promote(model, target, false)

@@ -158,7 +158,7 @@ async function addPartition(model: Model, topic: TopicModel): Promise<void> {
   model.count('added partitions', labelOf(addLedger(topic)))
 }
 
-function deleteRandomRecords(model: Model): Promise<void> {
+export function deleteRandomRecords(model: Model): Promise<void> {
   const { random } = model
   const topic = random.pick(model.topics.filter(({ kind }) => kind === 'plain'))
   const ledger = random.pick(topic.ledgers)

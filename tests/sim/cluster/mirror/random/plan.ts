@@ -17,6 +17,8 @@ const CHANCES = {
   link: 0.5,
   /** The link is slow at times, so the source changes between consecutive requests of the mirror. */
   latency: 0.4,
+  /** A planned promotion begins while a former leader of the source is isolated from its cluster. */
+  'stale-leader': 0.3,
   reassignment: 0.3,
   transactions: 0.7,
   compaction: 0.5,
@@ -36,6 +38,8 @@ const CHANCES = {
   groups: 0.7,
   ...RESOURCE_CHANCES,
   pause: 0.2,
+  /** The source raises a topic's retention right before a pause. */
+  retention: 0.1,
   /** The operator deletes the mirror and creates it again. */
   redefine: 0.15,
   throttle: 0.15,

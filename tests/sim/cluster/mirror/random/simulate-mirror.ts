@@ -17,6 +17,7 @@ import { restoreSourceSnapshot } from './records/divergence.ts'
 import { addLargeTopic, purgeDuringFirstCopy } from './records/first-copy.ts'
 import { deleteWhileProtected } from './records/kept-records.ts'
 import { lagBehind } from './records/lag.ts'
+import { raiseRetention } from './records/stale-source.ts'
 import { Workloads } from './resources/workloads.ts'
 import { settle, watchTopics } from './settle.ts'
 
@@ -26,6 +27,7 @@ const PHASES = [
   ['backup', backUpWithoutFaults],
   ['lag', lagBehind],
   ['protection', deleteWhileProtected],
+  ['retention', raiseRetention],
   ['snapshot', restoreSourceSnapshot],
   ['first-copy', purgeDuringFirstCopy],
   ['large-topic', addLargeTopic]

@@ -1,0 +1,60 @@
+// Changes the source while the mirror still has its earlier settings or leaders. No record may be lost.
+import type { Configs } from '../../../../../safety/admin.ts'
+import type { PartitionLedger } from '../../../../../safety/ledger.ts'
+import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../safety/producers.ts'
+import { retrying } from '../../../../../safety/session.ts'
+import { addLedger, type Model, PROGRESS_MS_MAX, type TopicModel } from '../model.ts'
+import { control } from '../operator.ts'
+
+const RETENTION_MS = 5_000
+/** Longer than a promotion that trusts the isolated broker. */
+const ISOLATION_MS = 5_000
+
+/** The source raises its retention, and the mirror is paused before it has copied that setting. */
+export async function raiseRetention(model: Model): Promise<void> {
+  const { sim, primary, secondary } = model
+  const ledger = await addMirroredTopic(model, { 'retention.ms': `${RETENTION_MS}` })
+  const session = primary.session()
+  model.count('raised retentions')
+  await primary.admin.setConfig(ledger.topic, 'retention.ms', '-1')
+  await new IdempotentProducer(session, ledger).write(3)
+  await sim.caughtUp(ledger.topic.name, secondary)
+  await model.pause(RETENTION_MS / 2)
+  await control(model, 'pause')
+  await primary.sleep(2 * RETENTION_MS)
+  await control(model, 'resume')
+  session.end('kill')
+}
+
+/** Isolates the mirror's first bootstrap broker from its cluster. Resolves when a new leader has accepted a record. */
+export async function isolateSourceLeader(model: Model): Promise<void> {
+  const { primary, random } = model
+  if (primary.ids.length === 1) return
+  await model.eventually('NOT_HEALED', () => primary.healthProblem({ isBusy: true }))
+  const ledger = await addMirroredTopic(model, {})
+  const session = primary.session()
+  const producer = { ...(await initProducerId(session, null)), baseSequence: 0 }
+  const entries = [ledger.newEntry(random, null)]
+  const request = { records: builderOf(entries, session.clock.wallMs()).build(producer), transactionalId: null }
+  const leaderId = (): number => primary.partition(ledger)?.leader ?? -1
+  await model.pause(ISOLATION_MS)
+  model.count('isolated source leaders')
+  primary.isolate(1)
+  await primary.until(() => (leaderId() > 1 ? null : 'no failover'))
+  void primary.sleep(ISOLATION_MS).then(() => primary.reconnect())
+  const { baseOffset } = await retrying(session, () => produce(session, ledger, request, leaderId()))
+  ledger.acknowledged(entries, baseOffset)
+  session.end('kill')
+}
+
+/** Broker 1 leads the topic's only partition. */
+async function addMirroredTopic(model: Model, configs: Configs): Promise<PartitionLedger> {
+  const { sim, primary, secondary } = model
+  const name = `app.added.${primary.nowMs}`
+  const { id } = await primary.admin.createTopic({ name, assignment: [primary.ids.slice(0, 3)], configs })
+  const topic: TopicModel = { name, id, kind: 'plain', ledgers: [], causes: new Set() }
+  const ledger = addLedger(topic)
+  model.topics.push(topic)
+  await secondary.until(() => sim.lagProblem(name, secondary), PROGRESS_MS_MAX)
+  return ledger
+}
