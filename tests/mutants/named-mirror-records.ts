@@ -252,7 +252,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     within: 'finalEnds',
     text: 'progress.problem !== null',
     replacement: 'false',
-    mirror: ['standby', 'lag', 'compaction', 'delete-records']
+    mirror: ['standby', 'forced', 'lag', 'compaction', 'delete-records']
   },
   {
     id: 'mr29',
