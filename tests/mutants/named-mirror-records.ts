@@ -94,12 +94,12 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   },
   {
     id: 'mr11',
-    name: 'a truncated source has its cut stored on a copy that has diverged',
+    name: 'a restored source has its cut stored on a copy that has diverged',
     file: 'mirror/standby/cut-rules.ts',
     within: 'findBlocker',
-    text: 'highWatermark > endOffset',
+    text: 'confirmedAgeMs > cutAgeMs',
     replacement: 'false',
-    mirror: ['standby', 'lag', 'unclean', 'source-cluster']
+    mirror: ['standby', 'snapshot']
   },
   {
     id: 'mr12',

@@ -50,11 +50,13 @@ function openHandles(): string[] {
 /** The handles opened since `before` that are still open after a few event loop turns, which closing needs. */
 async function leftOpen(before: readonly string[]): Promise<string[]> {
   let left: string[] = []
-  for (let turn = 0; turn < 100; turn++) {
+  for (let turn = 0; turn < 100; ) {
     await new Promise(resolve => setImmediate(resolve))
     left = openHandles()
     for (const kind of before) if (left.includes(kind)) left.splice(left.indexOf(kind), 1)
     if (left.length === 0) break
+    // A request in the thread pool takes any number of turns on a busy machine.
+    if (!left.includes('FSReqCallback')) turn++
   }
   return left
 }

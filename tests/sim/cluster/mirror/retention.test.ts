@@ -8,7 +8,12 @@ import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
 
 const settings = { 'log.retention.check.interval.ms': '500', 'offsets.topic.num.partitions': '2' }
-const remote = { 'remote.storage.url': STORE_URL, 'remote.log.manager.task.interval.ms': '500' }
+// Retention waits for the continuous backup.
+const remote = {
+  'remote.backup.interval.ms': '2000',
+  'remote.storage.url': STORE_URL,
+  'remote.log.manager.task.interval.ms': '500'
+}
 const CLUSTERS = { source: { brokers: 1, settings }, target: { settings: { ...settings, ...remote } } }
 const VALUES = Array.from('abcde', letter => letter.repeat(400))
 
