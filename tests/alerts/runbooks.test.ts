@@ -140,12 +140,12 @@ describe('on a running broker', () => {
   })
 })
 
-/** Delete commands come last, so that the other commands still find their resources. */
+/** Promotions of a whole mirror and deletions come last, so that the other commands still find their resources. */
 function commandsOf(books: readonly Runbook[]): string[] {
   const lines = books.flatMap(({ text }) => [
     ...fences(text, 'bash').filter(line => line.startsWith('streambus ')),
     ...[...text.matchAll(/`(streambus [^`\n]*)`/g)].map(([, line = '']) => line)
   ])
-  const deleting = (line: string): number => Number(/ delete /.test(line))
-  return [...new Set(lines)].toSorted((a, b) => deleting(a) - deleting(b))
+  const rank = (line: string): number => [/ promote \S+ --force/, / delete /].findIndex(pattern => pattern.test(line))
+  return [...new Set(lines)].toSorted((a, b) => rank(a) - rank(b))
 }
