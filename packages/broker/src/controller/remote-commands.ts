@@ -43,7 +43,7 @@ export function changeRemoteLogs(
     const records = new Map<string, RemoteLogRecord>()
     const results = changes.map((change): ErrorName => {
       const key = `${change.topicId}/${change.index}`
-      const record = records.has(key) ? 'INVALID_REQUEST' : recordOf(controller.image, change)
+      const record = records.has(key) ? 'INVALID_REQUEST' : remoteLogRecord(controller.image, change)
       if (typeof record === 'string') return record
       records.set(key, record)
       return 'NONE'
@@ -104,7 +104,8 @@ function updateStore(controller: Controller, update: (store: StoreState | null) 
   return controller.execute<ApiError | null>('change_remote_store', decide, rejection => rejection)
 }
 
-function recordOf(image: MetadataImage, change: RemoteChange): RemoteLogRecord | ErrorName {
+/** The record that applies `change`, or why the change is rejected. */
+export function remoteLogRecord(image: MetadataImage, change: RemoteChange): RemoteLogRecord | ErrorName {
   const { topicId, index, leaderEpoch } = change
   const partition = image.topicById(topicId)?.partitions[index]
   if (partition === undefined) return 'UNKNOWN_TOPIC_ID'

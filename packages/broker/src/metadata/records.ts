@@ -41,7 +41,7 @@ export interface PartitionImage {
   readonly uncleanEnd?: { readonly leaderEpoch: number; readonly lastEpoch: number; readonly endOffset: number }
   /**
    * Set if the leader of `leaderEpoch` missed a record deletion. It must advance its log start offset to `offset`
-   * before it serves requests.
+   * before it serves requests, and so must a later leader that still has the deleted records.
    */
   readonly logStart?: { readonly leaderEpoch: number; readonly offset: number }
   /** The replicas that a reassignment in progress is adding and removing, if any. */

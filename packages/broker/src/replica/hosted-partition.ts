@@ -66,7 +66,7 @@ export function applyRole(
     const previousLeadership = partition.leadership
     previousLeadership?.end('NOT_LEADER_OR_FOLLOWER')
     if (isLeader || leader < 0) replication?.unfollow(replica)
-    if (isLeader && roles.logStart?.leaderEpoch === leaderEpoch) catchUpLogStart(replica, roles.logStart.offset)
+    if (isLeader) catchUpLogStart(replica, roles)
     if (isLeader) catchUpRemoteEnd(replica, host)
     if (isLeader) dropUploadedLoss(replica)
     if (isLeader && roles.undeletions !== undefined) markers = missedMarkers(replica, roles.undeletions)
@@ -109,9 +109,16 @@ export function* tryRewind(...args: Parameters<typeof applyRewind>): Generator<v
   }
 }
 
-/** Moves a new leader's log start to `offset`. Another replica deleted the earlier records, so they are committed. */
-function catchUpLogStart(replica: Replica, offset: number): void {
-  if (offset > replica.log.logEndOffset) return
+/** Applies the partition's `logStart` on a new leader. The records below it are committed. */
+function catchUpLogStart(replica: Replica, { logStart, leaderEpoch, uncleanEpoch = -1 }: PartitionImage): void {
+  if (logStart === undefined) return
+  const { log } = replica
+  const { offset } = logStart
+  if (offset <= log.logStartOffset || offset > log.logEndOffset) return
+  // A later leader may have other records at those offsets, after an unclean election or a rewind.
+  const recordEpoch = log.epochOf(offset - 1)
+  const hasSameRecords = recordEpoch >= 0 && Math.max(recordEpoch, uncleanEpoch) < logStart.leaderEpoch
+  if (logStart.leaderEpoch !== leaderEpoch && !hasSameRecords) return
   mark('a new leader applies a log start that it had missed')
   replica.updateHighWatermark(offset)
   try {

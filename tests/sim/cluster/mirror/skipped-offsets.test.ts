@@ -18,12 +18,13 @@ function control({ target }: SimMirror, action: string) {
 }
 
 /** Stores a cut beyond a skipped offset. The slow replicas keep the record before it until `release` is called. */
-async function skipOffset(sim: SimMirror, slow: 'leader' | 'followers') {
+async function skipOffset(sim: SimMirror, slow: 'leader' | 'followers', isTiered = false) {
   const { source, target } = sim
   const from = await createPartition(source, 'orders', [1])
   await source.produce(from, ['stale'])
   await sim.createMirror({ isStandby: true, replicationFactor: 3 })
   const to = { topic: await sim.caughtUp('orders'), index: 0 }
+  if (isTiered) await target.admin.setConfig(to.topic, 'remote.storage.enable', 'true')
   await target.sleep(3_000)
   await control(sim, 'pause')
   await target.sleep(1_000)
@@ -66,6 +67,35 @@ test('deleting the mirror deletes the records', () =>
     await promote(sim, { isForced: true })
     expect(await valuesOf(sim.target, to)).toEqual(['kept'])
   }))
+
+test('the next leader deletes the records, if the leader crashes when the mirror is deleted', () =>
+  withSimMirror(CLUSTERS, async sim => {
+    const { target } = sim
+    const { to, release } = await skipOffset(sim, 'leader')
+    await control(sim, 'delete')
+    await target.stop('kill', leaderOf(target, to))
+    release()
+    await target.sleep(10_000)
+    await promote(sim, { isForced: true })
+    expect(await valuesOf(target, to)).toEqual(['kept'])
+  }))
+
+test('the commit that stores the cut trims a tiered partition', () => {
+  const withStore = { ...settings, 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '0' }
+  return withSimMirror({ ...CLUSTERS, target: { settings: withStore } }, async sim => {
+    const startOffsets = new Set()
+    sim.world.loop.afterEach(() => {
+      const { image } = sim.target
+      const topic = image.topicByName('orders')
+      if (topic?.cut?.endOffsets[0] === 3) startOffsets.add(image.remote.logOf(topic.id, 0)?.startOffset)
+    })
+    const { to } = await skipOffset(sim, 'leader', true)
+    await control(sim, 'delete')
+    await promote(sim, { isForced: true })
+    expect(await valuesOf(sim.target, to)).toEqual(['kept'])
+    expect([...startOffsets]).toEqual([2])
+  })
+})
 
 test('the continuous backup omits the records', () => {
   const withBackup = { ...settings, 'remote.storage.url': STORE_URL, 'remote.backup.interval.ms': '2000' }

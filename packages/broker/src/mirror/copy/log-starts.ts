@@ -2,7 +2,7 @@
 import { DiskError, type DiskWork } from '@streambus/base'
 import { runInLockstep } from '@streambus/base/scheduling'
 import { hasDeletionProtection } from '@streambus/protocol'
-import { changeRemoteLogs, type RemoteChange } from '../../controller/remote-commands.ts'
+import { changeRemoteLogs, type RemoteChange, remoteLogRecord } from '../../controller/remote-commands.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import { needsTrim } from '../../replica/across-tiers.ts'
@@ -35,14 +35,41 @@ function requiredStartOf(image: MetadataImage, { topicId, index, highWatermark }
 }
 
 /** The records that make each leader apply its `requiredLogStart`, because the mirror is about to be deleted. */
-export function logStartRecords({ image, settingsOf }: MirrorContext, topic: TopicImage): MetadataRecord[] {
-  // Only a trim of the remote log may move the start of a tiered partition.
-  if (settingsOf(topic).tiering !== null) return []
+export function logStartRecords(context: MirrorContext, topic: TopicImage): MetadataRecord[] {
+  const { image } = context
+  if (isTiered(context, topic)) return trimRecords(context, topic)
   return newEpochRecords(topic).flatMap(record => {
     const { index, leaderEpoch, logStart } = record
     const offset = requiredLogStart(image, topic, index)
     return offset > (logStart?.offset ?? 0) ? [{ ...record, logStart: { leaderEpoch, offset } }] : []
   })
+}
+
+/** Adds the trims that the cuts among `records` require, so that no backup has a cut without them. */
+export function withTrims(context: MirrorContext, records: readonly MetadataRecord[]): MetadataRecord[] {
+  const trims = records.flatMap(record => {
+    if (record.type !== 'mirror-cut' || record.cut === null) return []
+    const topic = context.image.topicById(record.topicId)
+    return topic && isTiered(context, topic) ? trimRecords(context, { ...topic, cut: record.cut }) : []
+  })
+  return [...records, ...trims]
+}
+
+/** The records that apply `requiredLogStart` to a tiered topic, whose log starts are in the metadata. */
+function trimRecords(context: MirrorContext, topic: TopicImage): MetadataRecord[] {
+  const { image } = context
+  const topicId = topic.id
+  return topic.partitions.flatMap(({ index, leaderEpoch }) => {
+    const offset = requiredLogStart(image, topic, index)
+    if (offset <= (image.remote.logOf(topicId, index)?.startOffset ?? 0)) return []
+    const record = remoteLogRecord(image, { kind: 'trim', topicId, index, leaderEpoch, offset })
+    return typeof record === 'string' ? [] : [record]
+  })
+}
+
+function isTiered({ image, settingsOf }: MirrorContext, topic: TopicImage): boolean {
+  const hasSegments = topic.partitions.some(({ index }) => image.remote.logOf(topic.id, index)?.segments.length)
+  return hasSegments || settingsOf(topic).tiering !== null
 }
 
 /** Takes one step towards the source's log starts. The caller repeats it, so errors are ignored. */

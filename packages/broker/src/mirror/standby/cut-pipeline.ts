@@ -9,6 +9,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
+import { withTrims } from '../copy/log-starts.ts'
 import type { Groups } from '../groups/groups.ts'
 import { errorText } from '../link/finding.ts'
 import type { Links } from '../link/links.ts'
@@ -131,7 +132,7 @@ export class CutPipeline {
     // A former controller must not overwrite its successor's cut.
     const { errorCode, errorMessage } = await changeMetadata(this.#context, () =>
       !this.#isStopped && isActiveController()
-        ? (records = cutRecords(image, cut.topics))
+        ? (records = withTrims(this.#context, cutRecords(image, cut.topics)))
         : apiError('NOT_CONTROLLER', 'the active controller has changed')
     )
     // After a timeout the cut may be stored all the same, so no older cut may follow it.
