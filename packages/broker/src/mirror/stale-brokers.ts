@@ -8,6 +8,7 @@ const BROKER_TIMEOUT_MS = 1_000
 /**
  * Call this before reading offsets that must be the latest. An isolated broker still names itself as the leader or
  * coordinator, but the other brokers no longer list it. The client then takes its metadata from one of those.
+ * A majority must respond, because the mirror may be on the isolated side of the network partition.
  */
 export function avoidStaleBroker(source: ClusterClient): Promise<void> {
   return source.retry(async () => {
@@ -18,9 +19,18 @@ export function avoidStaleBroker(source: ClusterClient): Promise<void> {
       return ids.every(each => brokers.some(({ nodeId }) => nodeId === each))
     }
     const requests = ids.map(id => listsAll(id).catch(() => null))
-    const results = await Promise.all(requests.map(each => waitAtMost(source.clock, BROKER_TIMEOUT_MS, each)))
-    if (!results.includes(false)) return
+    const early = await Promise.all(requests.map(each => waitAtMost(source.clock, BROKER_TIMEOUT_MS, each)))
+    const results = early.includes(false) || isMajority(early) ? early : await Promise.all(requests)
+    if (!results.includes(false)) {
+      if (isMajority(results)) return
+      throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, 'the source', 'at least half of its brokers do not respond')
+    }
     source.avoid(address)
     throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, 'the source', 'its brokers disagree on which of them are live')
   })
+}
+
+/** Whether more than half of the brokers have responded. */
+function isMajority(results: readonly unknown[]): boolean {
+  return results.filter(each => typeof each === 'boolean').length > results.length / 2
 }
