@@ -408,3 +408,22 @@ test("a topic that a standby's user may not describe is in the dry run, and bloc
       expect(await promote()).toMatchObject({ errorCode: 0 })
     }
   ))
+
+test("a standby copies a wildcard ACL's exceptions for groups that it does not select", () =>
+  withSimMirror({ source: SECURED, target: SECURED }, async sim => {
+    const rules = [acl('*', { resourceType: 'GROUP' }), acl('billing', { resourceType: 'GROUP', permission: 'DENY' })]
+    await createAcls(senderOf(sim.source), rules)
+    await sim.createMirror({ isStandby: true, groups: 'shop' })
+    await sim.target.sleep(PASS_MS)
+    expect(rules.map(rule => sim.target.image.acls.has(rule))).toEqual([true, true])
+  }))
+
+test('a wildcard ACL does not expose a topic that another mirror copies without its ACLs', () =>
+  withSimMirror({ source: SECURED, target: SECURED }, async sim => {
+    for (const name of ['orders', 'salaries']) await create(sim.source, name)
+    await createAcls(senderOf(sim.source), [acl('*'), acl('salaries', { permission: 'DENY' }), acl('orders')])
+    await sim.createMirror({ name: 'other', topics: 'salaries', copiesAcls: false })
+    await sim.createMirror({ topics: 'orders' })
+    await sim.target.sleep(PASS_MS)
+    expect([...sim.target.image.acls.all()]).toEqual([acl('orders')])
+  }))

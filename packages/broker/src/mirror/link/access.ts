@@ -82,15 +82,12 @@ async function relevanceFilter(pass: Pass, rules: readonly AclRule[]): Promise<(
     if (resourceType !== 'TOPIC' || (isPattern(rule) && rule.permission === 'DENY')) return true
     return isSelected(resourceName) || findTopic(rule) !== undefined
   }
-  const grants = rules.filter(
-    rule => rule.resourceType === 'TOPIC' && rule.permission === 'ALLOW' && isPattern(rule) && isRelevant(rule)
-  )
-  // A wildcard or prefixed ALLOW also applies to topics that are not mirrored, so it needs its exceptions for them.
+  const grants = rules.filter(rule => rule.permission === 'ALLOW' && isPattern(rule) && isRelevant(rule))
+  // A wildcard or prefixed ALLOW also applies to resources that are not mirrored, so it needs its exceptions.
   const isException = ({ resourceType, permission, resourceName: name }: AclRule): boolean =>
-    resourceType === 'TOPIC' &&
     permission === 'DENY' &&
-    (link.isStandby || isBrokerManagedTopic(name) || image.topicByName(name) === undefined) &&
-    grants.some(grant => matchesResourceName(grant, name))
+    (link.isStandby || (resourceType === 'TOPIC' && (isBrokerManagedTopic(name) || !image.topicByName(name)))) &&
+    grants.some(grant => grant.resourceType === resourceType && matchesResourceName(grant, name))
   return rule => isRelevant(rule) || isException(rule)
 }
 
@@ -103,12 +100,14 @@ function promotedFilter({ image, link }: Pass): (rule: AclRule) => boolean {
   return rule => findPromoted(rule) !== undefined && findOther(rule) === undefined
 }
 
-/** Returns a function that finds a topic which is not from the source, and to which a new ACL would grant access. */
+/** Returns a function that finds a topic which lacks the source's ACLs, and to which a new ACL would grant access. */
 function exposureFinder({ image, link }: Pass): (rule: AclRule) => string | undefined {
-  const isFromSource = (mirror = ''): boolean =>
-    mirror === link.name || image.mirrors.links.get(mirror)?.sourceClusterId === link.sourceClusterId
+  const hasSourceAcls = (mirror = ''): boolean => {
+    const other = image.mirrors.links.get(mirror)
+    return mirror === link.name || (other?.sourceClusterId === link.sourceClusterId && other.copiesAcls)
+  }
   const findOwn = topicFinder(
-    [...image.topics()].filter(({ name, mirror }) => !isBrokerManagedTopic(name) && !isFromSource(mirror?.link))
+    [...image.topics()].filter(({ name, mirror }) => !isBrokerManagedTopic(name) && !hasSourceAcls(mirror?.link))
   )
   const localKeys = new Set(Array.from(image.acls.all(), ruleKey))
   return rule =>
