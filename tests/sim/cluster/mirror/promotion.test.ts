@@ -1,4 +1,4 @@
-import { controlMirrorApi, describeMirrorsApi } from '@streambus/protocol'
+import { controlMirrorApi, DELETION_PROTECTION, describeMirrorsApi, promoteMirrorApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import {
   batchOf,
@@ -250,4 +250,20 @@ test('a promotion right after DeleteRecords at the source does not bring the rec
     expect((await promote(sim)).error).toBe('NONE')
     await sim.target.healed()
     expect(await contents(sim.target, to)).toBe('2:c')
+  }))
+
+test('a deletion that waits for a stalled cut blocks the promotion, and the blocker names a remedy', () =>
+  withSimMirror({ ...OPTIONS, source: { brokers: 3 } }, async sim => {
+    const { source, target } = sim
+    await source.admin.createTopic({ name: 'offline', assignment: [[3]] })
+    const { from, to } = await mirrorOrders(sim, { isStandby: true })
+    await source.stop('graceful', 3)
+    await source.produce(from, ['c'])
+    await source.admin.deleteRecords(from, 1)
+    await target.sleep(5_000)
+    const { blockers } = await target.send(promoteMirrorApi, { name: 'main', topics: ['orders'] })
+    expect(blockers).toMatchObject([{ message: expect.stringContaining(`${DELETION_PROTECTION}=true`) }])
+    await target.admin.setConfig(to.topic, DELETION_PROTECTION, 'true')
+    expect((await promote(sim, { topics: ['orders'] })).error).toBe('NONE')
+    expect(await contents(target, to)).toBe('0:a 1:b 2:c')
   }))

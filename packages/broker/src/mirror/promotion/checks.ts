@@ -1,4 +1,5 @@
 // Decides whether a mirrored topic can be promoted without losing records.
+import { DELETION_PROTECTION } from '@streambus/protocol'
 import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import type { MirroredTopic } from '../context.ts'
@@ -46,7 +47,7 @@ function topicCause({ name, mirror, partitions }: MirroredTopic, { ends }: Obser
   return ['partition-count', `the source has ${source.endOffsets.length} partitions, and the copy ${partitions.length}`]
 }
 
-function partitionCause({ id, name }: MirroredTopic, index: number, observations: Observations): Cause | null {
+function partitionCause({ id, name, cut }: MirroredTopic, index: number, observations: Observations): Cause | null {
   const [earlierEnd = null, end = null] = [observations.earlierEnds, observations.ends].map(
     ends => ends.get(name)?.endOffsets[index]
   )
@@ -63,7 +64,15 @@ function partitionCause({ id, name }: MirroredTopic, index: number, observations
   if (sourceEndOffset !== end)
     return ['unconfirmed', "has not been compared with the source's current log yet; try again"]
   if ((progress.logStartOffset ?? start) < start)
-    return ['unconfirmed', `still has records below offset ${start}, which the source has deleted; try again`]
+    return ['unconfirmed', pendingDeletion(start, cut !== undefined && (cut.startOffsets[index] ?? 0) < start)]
   if (!progress.hasOpenTransaction) return null
   return ['open-transaction', 'has an open transaction; commit or abort it at the source, or wait for its timeout']
+}
+
+/** A standby deletes records only up to the log start of its stored cut, and its cuts may be stalled. */
+function pendingDeletion(start: number, needsCut: boolean): string {
+  const remedy = needsCut
+    ? `try again after the next cut, or keep them by setting ${DELETION_PROTECTION}=true on the topic here`
+    : 'try again'
+  return `still has records below offset ${start}, which the source has deleted; ${remedy}`
 }
