@@ -28,7 +28,7 @@ const STANDBY_TOPIC = fields(
     int64('endOffset'),
     int32('leaderEpoch'),
     int32('sourceEpoch'),
-    // After a forced failover: the first offset that the topic's retention must keep, or −1.
+    // The first offset that the topic's retention must keep, or −1.
     int64('retainedOffset', { tag: 0, fallback: -1 })
   ]),
   // The group offsets of the cut to which a forced failover has returned.

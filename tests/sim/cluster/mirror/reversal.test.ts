@@ -1,8 +1,10 @@
 // `mirror switch` and `mirror rejoin` make a primary the standby of its former standby.
 import { Writable } from 'node:stream'
+import { createAcls, viaAnyBroker } from '@streambus/admin'
 import { alterShareOffsets, commitOffsets, coordinatorOf, fetchCommitted, fetchShareOffsets } from '@streambus/client'
 import {
   alterMirrorApi,
+  DELETION_PROTECTION,
   offsetCommitApi,
   offsetFetchApi,
   promoteMirrorApi,
@@ -21,6 +23,10 @@ import type { SimMirror } from './sim-mirror.ts'
 
 const settings = { 'transaction.state.log.num.partitions': '2', 'offsets.topic.num.partitions': '2' }
 const SMALL = { source: { settings }, target: { settings } }
+const AUTHORIZER = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'allow.everyone.if.no.acl.found': 'true'
+}
 const STANDBY = { isStandby: true }
 const DONE = 'now runs on the old primary'
 
@@ -390,3 +396,36 @@ test('a rejoin copies a topic that the new primary has deleted and created again
     await untilCut(sim, source)
     expect(await contents(source, partitionOf(source, 'orders'))).toBe('0:new')
   }))
+
+test('records that the old primary deletes after a checked promotion survive the way back', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    const { from } = await mirrorOrders(sim, STANDBY)
+    expect((await promote(sim)).error).toBe('NONE')
+    await source.admin.deleteRecords(from, 2)
+    expect(await run(target, mirrorSwitch)).toContain('run `streambus mirror rejoin main`')
+    expect(await run(target, mirrorRejoin)).toContain('orders: needs a new copy')
+    await untilCut(sim, source)
+    expect(await run(source, mirrorSwitch)).toContain(DONE)
+    expect(await contents(source, partitionOf(source, 'orders'))).toBe('0:a 1:b')
+  }))
+
+test('a switch completes although deletion protection keeps more records on the standby', () =>
+  withSimMirror(SMALL, async sim => {
+    const { from, to } = await mirrorOrders(sim, STANDBY)
+    await sim.target.admin.setConfig(to.topic, DELETION_PROTECTION, 'true')
+    await sim.source.admin.deleteRecords(from, 2)
+    expect(await run(sim.target, mirrorSwitch)).toContain(DONE)
+    expect(await contents(sim.target, to)).toBe('0:a 1:b')
+  }))
+
+test.each(['ALL', 'READ'] as const)("a switch is blocked if the reverse mirror's user is denied %s", operation =>
+  withSimMirror({ ...SMALL, target: { settings: { ...settings, ...AUTHORIZER } } }, async sim => {
+    await mirrorOrders(sim, STANDBY)
+    const resource = { resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL' } as const
+    const grant = { ...resource, principal: 'User:*', host: '*', operation: 'ALL', permission: 'ALLOW' } as const
+    await createAcls(viaAnyBroker(sim.target.session().client), [grant, { ...grant, operation, permission: 'DENY' }])
+    expect(await run(sim.target, mirrorSwitch)).toMatch(/the reverse mirror: .*Read.* topic orders/)
+    expect(sim.source.image.topicByName('orders')?.mirror).toBeUndefined()
+  })
+)

@@ -1,8 +1,8 @@
 // Creates the source's topics and partitions in this cluster, and copies their settings.
 import { isBrokerManagedTopic, readConfigs, viaAnyBroker } from '@streambus/admin'
 import { isAuthorized } from '@streambus/admin/acl'
-import { metadataApi, ZERO_UUID } from '@streambus/protocol'
-import type { TopicMetadata } from '@streambus/wire-client'
+import { Errors, metadataApi, ZERO_UUID } from '@streambus/protocol'
+import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { NewTopic } from '../../controller/controller.ts'
 import { isReadOnly } from '../../metadata/mirror-table.ts'
 import { nameMatcher } from '../../metadata/mirrored-names.ts'
@@ -179,6 +179,18 @@ async function readSettings(
       for (const reason of skipped) findings.push(finding('setting', name, 'skipped', reason))
       return [{ ...topic, configs }]
     })
+}
+
+/** Returns a finding for each of the source's named topics that the mirror's user lacks an ACL to copy. */
+export async function deniedTopics(source: ClusterClient, names: readonly string[]): Promise<Finding[]> {
+  const options = { allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }
+  const { topics } = await source.sendToAny(metadataApi, { ...options, topics: names.map(name => ({ name })) })
+  return topics.flatMap(topic => {
+    const name = topic.name ?? ''
+    if (topic.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code)
+      return finding('topic', name, 'denied', missingAcl('Read and DescribeConfigs', `topic ${name}`))
+    return topic.errorCode === Errors.NONE.code ? (obstacleOf({ ...topic, name }) ?? []) : []
+  })
 }
 
 function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: SourceTopic): Finding | null {

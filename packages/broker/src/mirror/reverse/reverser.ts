@@ -11,7 +11,7 @@ import type { Copier } from '../copy/copier.ts'
 import { unknownMirror } from '../link/definition.ts'
 import { errorText } from '../link/finding.ts'
 import type { Links } from '../link/links.ts'
-import { topicSelector } from '../link/topics.ts'
+import { deniedTopics, topicSelector } from '../link/topics.ts'
 import { indexProgress } from '../promotion/checks.ts'
 import { type Comparison, changeOf, compare, continuationRecords, type TopicChange } from './continuation.ts'
 import { demotedTopics, demotionRecords, isReversed, isReversing, releaseRecord, unsettledReason } from './demotion.ts'
@@ -71,7 +71,12 @@ export class Reverser {
     if (action === 'check') {
       const plan = demotionRecords(image, link, topics)
       if ('errorCode' in plan) return plan
-      const denial = (await links.alter(dryRun)).findings?.find(({ outcome }) => outcome === 'denied')
+      const { findings = [] } = await links.alter(dryRun)
+      // The dry run does not check the ACLs of topics that already exist here.
+      const names = topics.map(topic => topic.name)
+      const denied = await deniedTopics(this.#context.source(link), names).catch(errorText)
+      if (typeof denied === 'string') return waitFor(`the standby's topics cannot be read: ${denied}`)
+      const denial = [...findings, ...denied].find(({ outcome }) => outcome === 'denied')
       if (denial !== undefined) return apiError('POLICY_VIOLATION', `the reverse mirror: ${denial.message}`)
       return { ...NO_ERROR, changes: isPromoted ? this.#changes(link, await this.#compare(topics)) : [] }
     }
