@@ -74,8 +74,9 @@ export class PartitionCopy {
   #consistentOffset: number | null = null
   /** The source's log start when the copy began. Until then, the log has only fillers. */
   #initialStartOffset = 0
-  /** The last time at which the log had no record that a tombstone or marker could refer to. */
+  /** When a Fetch response last showed that the source's log continues the copy. */
   #confirmedMs = 0
+  /** The last time at which the log had no record that a tombstone or marker could refer to. */
   #emptyPoint: SafePoint | undefined
 
   constructor(context: MirrorContext, leader: Leadership, mirror: { link: string; sourceTopicId: string }) {
