@@ -352,5 +352,41 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: 'isReadOnly(topic)',
     replacement: 'false',
     mirror: ['retention']
+  },
+  {
+    id: 'mr40',
+    name: 'a rejoin continues a topic that lacks records which the new primary retains',
+    file: 'mirror/reverse/continuation.ts',
+    within: 'compare',
+    text: 'logStartOffset > retainedOffset',
+    replacement: 'false',
+    mirror: ['standby', 'forced', 'reversal', 'delete-records']
+  },
+  {
+    id: 'mr41',
+    name: 'a rejoin does not compare the log starts of a topic with retention.bytes',
+    file: 'mirror/reverse/standby-topics.ts',
+    within: 'describeTopics',
+    text: 'promotion?.isForced',
+    replacement: 'promotion?.isForced && context.settingsOf(topic).log.retentionBytes < 0',
+    mirror: ['standby', 'forced', 'reversal', 'delete-records']
+  },
+  {
+    id: 'mr42',
+    name: 'a rejoin leaves a topic writable that was re-created between two promotions',
+    file: 'mirror/reverse/standby-topics.ts',
+    within: 'describeTopics',
+    text: '{ ...link, releasedTopics: [] }',
+    replacement: 'link',
+    mirror: ['standby', 'forced', 'reversal', 'recreate']
+  },
+  {
+    id: 'mr43',
+    name: 'a copy with deletion protection applies a retention that the source has raised',
+    file: 'replica/local-retention.ts',
+    within: 'retentionEnd',
+    text: "partitionCut(topic, index)?.startOffset ?? 'source'",
+    replacement: 'partitionCut(topic, index)?.startOffset ?? Infinity',
+    mirror: ['retention']
   }
 ]

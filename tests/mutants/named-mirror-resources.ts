@@ -217,5 +217,23 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     text: '{ ...result, blockers, ends }',
     replacement: '{ ...result, blockers: blockers.filter(each => !groupProblems.includes(each)), ends }',
     mirror: ['stragglers']
+  },
+  {
+    id: 'mg25',
+    name: 'a wildcard ACL is copied without its exceptions',
+    file: 'mirror/link/access.ts',
+    within: 'relevanceFilter',
+    text: 'isException(rule)',
+    replacement: 'false',
+    mirror: ['standby', 'authorizer']
+  },
+  {
+    id: 'mg26',
+    name: 'a standby is promoted without a topic that its user may not describe',
+    file: 'mirror/link/links.ts',
+    within: 'synchronize',
+    text: '[...this.#tasks, HIDDEN_TOPICS]',
+    replacement: 'this.#tasks',
+    mirror: ['standby', 'authorizer', 'denials']
   }
 ]

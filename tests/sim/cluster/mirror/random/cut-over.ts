@@ -11,12 +11,12 @@ import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
 import { MIRROR } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
-import { brokerFaults, changes, deleteRandomRecords, linkFaults, runEvents } from './events.ts'
-import { failOver, type LostTail } from './failover.ts'
+import { brokerFaults, deleteRandomRecords, linkFaults, runEvents, topicChanges } from './events.ts'
+import { failOver, type LostTail, requireRetainedRecords } from './failover.ts'
 import { type Model, partitionIn } from './model.ts'
 import { control, expectStatus, promote } from './operator.ts'
 import { withoutSpaceToSave } from './records/disk-faults.ts'
-import { divergedRecords, expectFailoverWarnings } from './records/divergence.ts'
+import { divergedRecords, expectFailoverWarnings, promoteAndRecreate } from './records/divergence.ts'
 import { barelyCatchUp } from './records/lag.ts'
 import { sendSecondBatch } from './records/pipelining.ts'
 import { isolateSourceLeader } from './records/stale-source.ts'
@@ -99,6 +99,7 @@ export async function promoteForced(model: Model, clients: Clients): Promise<Los
   if (disaster === 'power loss') await primary.stop('power', ...primary.ids)
   if (disaster === 'cut link') sim.cutLink()
   await expectFailoverWarnings(model)
+  if (model.has('recreate') && random.chance(0.5)) await promoteAndRecreate(model)
   await withoutSpaceToSave(model, secondary, () =>
     underFaults(model, [secondary], () => promote(model, secondary, true))
   )
@@ -107,6 +108,7 @@ export async function promoteForced(model: Model, clients: Clients): Promise<Los
   model.isMirroring = false
   swapRoles(model)
   await checkPrimary(model)
+  requireRetainedRecords(model)
   return tails
 }
 
@@ -116,9 +118,7 @@ async function fallBehind(model: Model): Promise<void> {
   const hosts = secondary.ids.filter(() => random.chance(0.5)).map(remoteNameOf)
   model.count('stalls before a failover', hosts.join())
   for (const host of hosts) primary.tcp.blockedHosts.add(host)
-  await runEvents(model, 2 * FAULTS_MS_MAX, [
-    changes(model).filter(([feature]) => feature === 'growth' || feature === 'delete-records')
-  ])
+  await runEvents(model, 2 * FAULTS_MS_MAX, [topicChanges(model)])
   if (random.chance(0.5)) return
   sim.restoreLink()
   for (const host of hosts)
@@ -166,6 +166,7 @@ export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<
   model.count('rejoins')
   sim.restoreLink()
   secondary.start(...secondary.ids)
+  if (model.has('delete-records')) await deleteAtOldPrimary(model, tails)
   const checkGroup = model.has('groups') && tails[0] ? await commitBeyond(secondary, tails[0]) : null
   const checkDiverged = await divergedRecords(model)
   await withoutSpaceToSave(model, secondary, () =>
@@ -184,6 +185,14 @@ export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<
     )
     return lost === undefined ? null : `the old primary has not saved ${lost.id} of offset ${lost.offset}`
   })
+}
+
+/** A forgotten application deletes records that were copied. The new primary's ledger still requires them. */
+async function deleteAtOldPrimary(model: Model, tails: readonly LostTail[]): Promise<void> {
+  const { secondary, random } = model
+  await model.eventually('NOT_HEALED', () => secondary.healthProblem({ isBusy: true }))
+  for (const { ledger, fromOffset } of tails.filter(() => random.chance(0.3)))
+    await secondary.admin.deleteRecords(ledger, random.between(0, fromOffset))
 }
 
 /**

@@ -1,6 +1,6 @@
 // The random events of a period of load: faults of both clusters and of the link, and changes at the primary cluster.
 
-import type { Configs } from '../../../../safety/admin.ts'
+import type { Configs, NewTopic } from '../../../../safety/admin.ts'
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
 import { labelOf, retrying } from '../../../../safety/session.ts'
 import { shuffled } from '../../../kit/random.ts'
@@ -82,7 +82,8 @@ export function linkFaults(model: Model): Event[] {
   ]
 }
 
-export function changes(model: Model): Event[] {
+/** Changes at the primary cluster that need no mirror. */
+export function topicChanges(model: Model): Event[] {
   const { primary, random, topics } = model
   return [
     ['growth', () => (topics.length < TOPICS_MAX ? addTopic(model, 'plain') : undefined)],
@@ -96,7 +97,12 @@ export function changes(model: Model): Event[] {
           random.pick([null, String(random.between(500_000, 900_000))])
         ))
     ],
-    ['delete-records', () => deleteRandomRecords(model)],
+    ['delete-records', () => deleteRandomRecords(model)]
+  ]
+}
+
+export function mirrorChanges(model: Model): Event[] {
+  return [
     ['groups', () => moveGroup(model)],
     ['redefine', () => redefine(model)],
     ['pause', () => pauseMirror(model)]
@@ -115,19 +121,18 @@ export function unstableTopic({ topics }: Model): TopicModel {
   return topics.find(({ kind }) => kind === 'unstable') as TopicModel
 }
 
-export async function addTopic(model: Model, kind: TopicModel['kind']): Promise<void> {
-  model.topics.push(await createTopic(model, { name: `app.${kind}.${model.primary.nowMs}`, kind, id: '' }))
+export async function addTopic(model: Model, kind: TopicModel['kind'], prefix = `app.${kind}.`): Promise<void> {
+  model.topics.push(await createTopic(model, kind, drawTopic(model, kind, `${prefix}${model.primary.nowMs}`)))
 }
 
-async function createTopic(
-  model: Model,
-  { name, kind, id: staleId }: Pick<TopicModel, 'name' | 'kind' | 'id'>
-): Promise<TopicModel> {
+function drawTopic(model: Model, kind: TopicModel['kind'], name: string): NewTopic {
   const { primary, random } = model
-  const losesTombstones = kind === 'compacted' && model.has('tombstones')
   const configs: Configs = {
     [CHANGED_SETTING]: '1000000',
     'segment.bytes': random.pick(['1024', '4096']),
+    // No seed reaches these limits.
+    'retention.ms': random.pick(['-1', '604800000']),
+    'retention.bytes': random.pick(['-1', '1000000000']),
     ...(kind === 'unstable' && { 'min.insync.replicas': '1' }),
     ...(kind === 'compacted' && {
       'cleanup.policy': model.has('delete-records') ? 'compact,delete' : 'compact',
@@ -135,16 +140,27 @@ async function createTopic(
       'segment.ms': '400'
     }),
     ...(kind === 'plain' && model.has('tiering') && drawTiering(random)),
-    ...(losesTombstones && { 'delete.retention.ms': '3000' })
+    ...(kind === 'compacted' && model.has('tombstones') && { 'delete.retention.ms': '3000' })
   }
   const replicas = kind === 'unstable' ? 2 : random.pick(model.needsReplicas ? [3] : [1, 2, 3, 3, 3, 5])
   const assignment = Array.from({ length: kind === 'unstable' ? 1 : random.between(1, 2) }, () =>
     shuffled(random, primary.ids).slice(0, replicas)
   )
+  return { name, assignment, configs }
+}
+
+/** Creates a topic at the primary cluster. Clients and checks ignore it until it is in `model.topics`. */
+export async function createTopic(
+  model: Model,
+  kind: TopicModel['kind'],
+  definition: NewTopic,
+  staleId = ''
+): Promise<TopicModel> {
+  const { primary } = model
+  const { name, assignment, configs = {} } = definition
   // The controller rejects a partition whose brokers are all down.
-  const { id } = await retrying(primary.session(), () =>
-    primary.admin.createTopic({ name, assignment, configs }, [staleId])
-  )
+  const { id } = await retrying(primary.session(), () => primary.admin.createTopic(definition, [staleId]))
+  const losesTombstones = 'delete.retention.ms' in configs
   const topic: TopicModel = { name, id, kind, ledgers: [], causes: new Set(losesTombstones ? ['tombstones'] : []) }
   while (topic.ledgers.length < assignment.length) addLedger(topic)
   model.count('topics', name)
@@ -227,7 +243,7 @@ async function recreate(model: Model, old: TopicModel): Promise<void> {
   for (const ledger of old.ledgers) ledger.isAbandoned = true
   await primary.admin.deleteTopic(old)
   await model.pause(model.random.pick([10, 6_000]))
-  const topic = await createTopic(model, old)
+  const topic = await createTopic(model, old.kind, drawTopic(model, old.kind, old.name), old.id)
   for (const cause of old.causes) topic.causes.add(cause)
   topics[topics.indexOf(old)] = topic
   const isKept = copy === undefined || secondary.image.topicById(copy.id) !== undefined

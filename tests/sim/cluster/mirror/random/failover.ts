@@ -2,6 +2,7 @@
 import type { Entry, PartitionLedger, Transaction } from '../../../../safety/ledger.ts'
 import { labelOf } from '../../../../safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
+import { replicaOn } from '../../partition-script.ts'
 import { addLedger, type Commit, type Model, type TopicModel } from './model.ts'
 
 /** A partition of the old primary, and the offset at which the failover ended it. */
@@ -85,4 +86,12 @@ export function failOver(model: Model): LostTail[] {
   }))
   model.mayHaveStaleKeys = !isStandby
   return tails
+}
+
+/** The records that the healed new primary has must survive every later switch, even if the old one has deleted them. */
+export function requireRetainedRecords({ primary, topics }: Model): void {
+  for (const ledger of topics.flatMap(({ ledgers }) => ledgers)) {
+    const starts = primary.ids.map(id => replicaOn(primary, ledger, id)?.clientLogStart ?? 0)
+    ledger.deletableBefore = Math.min(ledger.deletableBefore, Math.max(...starts))
+  }
 }

@@ -103,6 +103,16 @@ export function addLedger(topic: TopicModel): PartitionLedger {
   return ledger
 }
 
+export function afterMetadataChange(cluster: SimCluster, check: () => void): void {
+  let checkedIndex = -1
+  cluster.loop.afterEach(() => {
+    // A restored cluster has no metadata until its brokers have formed a quorum.
+    if (checkedIndex === cluster.metadataIndex || cluster.metadataIndex < 0) return
+    checkedIndex = cluster.metadataIndex
+    check()
+  })
+}
+
 /** The same partition in `cluster`, where its topic may have another id. */
 export function partitionIn(cluster: SimCluster, { topic: { name }, index }: PartitionRef): PartitionRef {
   return { topic: { name, id: cluster.image.topicByName(name)?.id ?? '' }, index }

@@ -2,7 +2,7 @@
 import { holds } from '../../../kit/violation.ts'
 import type { ClientProcess, SimCluster } from '../../sim-cluster.ts'
 import { differenceOf, groupProblem, replicaProblem } from './checks.ts'
-import type { Cause, Model, TopicModel } from './model.ts'
+import { afterMetadataChange, type Cause, type Model, type TopicModel } from './model.ts'
 import { control, expectStatus } from './operator.ts'
 import { recopy } from './records/kept-records.ts'
 
@@ -16,11 +16,7 @@ const REASONS: Readonly<Record<Cause, readonly string[]>> = {
 
 /** Fails the seed as soon as `cluster` stops a topic without a cause, or copies one that the pattern excludes. */
 export function watchTopics(model: Model, cluster: SimCluster): void {
-  let checkedIndex = -1
-  cluster.loop.afterEach(() => {
-    // A restored cluster has no metadata until its brokers have formed a quorum.
-    if (checkedIndex === cluster.metadataIndex || cluster.metadataIndex < 0) return
-    checkedIndex = cluster.metadataIndex
+  afterMetadataChange(cluster, () => {
     for (const { name, mirror } of cluster.image.topics()) {
       holds(mirror === undefined || name.startsWith('app.'), 'NOT_SELECTED', () => `${name} is mirrored`)
       if (mirror?.state !== 'failed') continue

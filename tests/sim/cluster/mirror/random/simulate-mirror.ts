@@ -6,7 +6,16 @@ import type { SimCluster } from '../../sim-cluster.ts'
 import { SimMirror } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
 import { promoteForced, promotePlanned, rejoin, switchRoles } from './cut-over.ts'
-import { addTopic, brokerFaults, changes, type Event, linkFaults, losses, runEvents } from './events.ts'
+import {
+  addTopic,
+  brokerFaults,
+  type Event,
+  linkFaults,
+  losses,
+  mirrorChanges,
+  runEvents,
+  topicChanges
+} from './events.ts'
 import { Model } from './model.ts'
 import { TOPIC_PATTERN, throttleOf } from './operator.ts'
 import { drawPlan, type FeatureChoice } from './plan.ts'
@@ -118,8 +127,9 @@ async function load(model: Model, workloads: Workloads, mayDiverge: boolean): Pr
     ...diskFaults(model, cluster),
     ...(mayDiverge ? losses(model, cluster) : [])
   ]
-  const others = model.isMirroring ? [faultsOf(model.secondary), linkFaults(model), changes(model)] : []
-  const lists = [faultsOf(model.primary), ...others, ...workloads.eventLists]
+  const changes = [...topicChanges(model), ...(model.isMirroring ? mirrorChanges(model) : [])]
+  const others = model.isMirroring ? [faultsOf(model.secondary), linkFaults(model)] : []
+  const lists = [faultsOf(model.primary), changes, ...others, ...workloads.eventLists]
   await watchBackups(model, runEvents(model, model.isMirroring ? LOAD_MS_MAX : LOAD_MS_MAX / 2, lists))
   return clients
 }

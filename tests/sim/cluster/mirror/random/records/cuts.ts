@@ -40,7 +40,9 @@ export class CutWatcher {
     if (secondary.metadataIndex === this.#checkedIndex) return this.#checkLogStarts()
     this.#checkedIndex = secondary.metadataIndex
     const copies = topics.flatMap(({ name }) => secondary.image.topicByName(name) ?? [])
-    if (copies.some(({ mirror }) => mirror?.promotion !== null)) return
+    // The unstable topic may be promoted early, and the cuts of the others then continue.
+    const unstableName = topics.find(({ kind }) => kind === 'unstable')?.name
+    if (copies.some(({ name, mirror }) => name !== unstableName && mirror?.promotion !== null)) return
     // The initial cut of a new or reversed topic has no start offsets.
     const changed = copies.filter(
       ({ id, cut }) => cut?.startOffsets.length && this.#checkedCuts.get(id) !== JSON.stringify(cut)

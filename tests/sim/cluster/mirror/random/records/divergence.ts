@@ -2,12 +2,14 @@
 import { promoteMirrorApi } from '@streambus/protocol'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { IdempotentProducer } from '../../../../../safety/producers.ts'
+import { retrying } from '../../../../../safety/session.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { committedIn } from '../../../remote/stored-cuts.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import { MIRROR } from '../../sim-mirror.ts'
 import { unstableTopic } from '../events.ts'
 import type { Model } from '../model.ts'
+import { promote } from '../operator.ts'
 import { batchesOf, leaderOf } from './logs.ts'
 
 /** The source starts twice from one disk snapshot, and gets other records at the same offsets and leader epoch. */
@@ -34,6 +36,21 @@ export async function restoreSourceSnapshot(model: Model): Promise<void> {
   sim.cutLink()
   await startAndWrite()
   sim.restoreLink()
+}
+
+/** Before the other topics fail over, the operator promotes one topic, and replaces it with an empty one. */
+export async function promoteAndRecreate(model: Model): Promise<void> {
+  const { secondary } = model
+  const { name, causes } = unstableTopic(model)
+  const copy = secondary.image.topicByName(name)
+  if (copy === undefined) return
+  model.count('topics re-created between two promotions')
+  causes.add('recreate')
+  await promote(model, secondary, true, [name])
+  await secondary.admin.deleteTopic(copy)
+  const assignment = copy.partitions.map(({ replicas }) => replicas)
+  const definition = { name, assignment, configs: Object.fromEntries(copy.configs) }
+  await retrying(secondary.session(), () => secondary.admin.createTopic(definition, [copy.id]))
 }
 
 /** The dry run of a standby's forced promotion must name each failed topic, which returns to an older cut. */

@@ -11,8 +11,8 @@ import {
 import { retrying } from '../../../../../safety/session.ts'
 import { shuffled } from '../../../../kit/random.ts'
 import type { ClientProcess } from '../../../sim-cluster.ts'
-import { deleteRecords } from '../events.ts'
-import { addLedger, type Model, type TopicModel } from '../model.ts'
+import { createTopic, deleteRecords } from '../events.ts'
+import type { Model, TopicModel } from '../model.ts'
 import { alter, control, expectStatus, throttle } from '../operator.ts'
 import { TRICKLE_BYTES_PER_SECOND } from './lag.ts'
 import { leaderOf } from './logs.ts'
@@ -36,9 +36,8 @@ async function createExcluded(
   const name = `app.added.${primary.nowMs}`
   await alter(model, { excludedTopics: name })
   const assignment = [shuffled(random, primary.ids).slice(0, 3)]
-  const { id } = await primary.admin.createTopic({ name, assignment, configs })
-  const topic: TopicModel = { name, id, kind, ledgers: [], causes: new Set() }
-  return [topic, addLedger(topic)]
+  const topic = await createTopic(model, kind, { name, assignment, configs })
+  return [topic, topic.ledgers[0] as PartitionLedger]
 }
 
 async function beginCopy(model: Model, topic: TopicModel, ledger: PartitionLedger): Promise<void> {

@@ -31,10 +31,10 @@ export class MissedRecords {
 
   /** Call it before the ledger learns of the DeleteRecords request. */
   beforeDeletion(ledger: PartitionLedger, offset: number): void {
-    const { secondary } = this.#model
+    const { secondary, isMirroring } = this.#model
     const { highWatermark = 0, topicId: copyId = '' } = leaderOf(secondary, ledger) ?? {}
-    // A failed topic is copied again from its start.
-    if (highWatermark < offset || ledger.isCompacted) this.possibleTopics.add(ledger.topic.name)
+    // A failed topic is copied again from its start, and a rejoin truncates the old primary.
+    if (highWatermark < offset || ledger.isCompacted || !isMirroring) this.possibleTopics.add(ledger.topic.name)
     const hasBegun = secondary.image.mirrors.sourceLogs.get(copyId)?.has(ledger.index) === true
     if (hasBegun && highWatermark < offset && !ledger.isCompacted)
       this.#pending.add({ ledger, fromOffset: ledger.deletableBefore, offset, copyId })

@@ -1,9 +1,11 @@
 // Changes the source while the mirror still has its earlier settings or leaders. No record may be lost.
+import { DELETION_PROTECTION } from '@streambus/protocol'
 import type { Configs } from '../../../../../safety/admin.ts'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../safety/producers.ts'
 import { retrying } from '../../../../../safety/session.ts'
-import { addLedger, type Model, PROGRESS_MS_MAX, type TopicModel } from '../model.ts'
+import { createTopic } from '../events.ts'
+import { type Model, PROGRESS_MS_MAX } from '../model.ts'
 import { control } from '../operator.ts'
 
 const RETENTION_MS = 5_000
@@ -16,6 +18,7 @@ export async function raiseRetention(model: Model): Promise<void> {
   const ledger = await addMirroredTopic(model, { 'retention.ms': `${RETENTION_MS}` })
   const session = primary.session()
   model.count('raised retentions')
+  await secondary.admin.setConfig(ledger.topic, DELETION_PROTECTION, `${model.random.chance(0.5)}`)
   await primary.admin.setConfig(ledger.topic, 'retention.ms', '-1')
   await new IdempotentProducer(session, ledger).write(3)
   await sim.caughtUp(ledger.topic.name, secondary)
@@ -23,6 +26,7 @@ export async function raiseRetention(model: Model): Promise<void> {
   await control(model, 'pause')
   await primary.sleep(2 * RETENTION_MS)
   await control(model, 'resume')
+  await secondary.admin.setConfig(ledger.topic, DELETION_PROTECTION, 'false')
   session.end('kill')
 }
 
@@ -51,10 +55,8 @@ export async function isolateSourceLeader(model: Model): Promise<void> {
 async function addMirroredTopic(model: Model, configs: Configs): Promise<PartitionLedger> {
   const { sim, primary, secondary } = model
   const name = `app.added.${primary.nowMs}`
-  const { id } = await primary.admin.createTopic({ name, assignment: [primary.ids.slice(0, 3)], configs })
-  const topic: TopicModel = { name, id, kind: 'plain', ledgers: [], causes: new Set() }
-  const ledger = addLedger(topic)
+  const topic = await createTopic(model, 'plain', { name, assignment: [primary.ids.slice(0, 3)], configs })
   model.topics.push(topic)
   await secondary.until(() => sim.lagProblem(name, secondary), PROGRESS_MS_MAX)
-  return ledger
+  return topic.ledgers[0] as PartitionLedger
 }

@@ -1,10 +1,11 @@
 // Grants and revokes the ACLs and quotas of application users. The mirror must copy both changes, keep the target's own
-// entries, and grant no access to the target's own topic.
+// entries, and allow nothing that either cluster denies.
 import { alterQuotas, createAcls, deleteAcls, readAcls, readQuotas, viaAnyBroker } from '@streambus/admin'
+import { Authorizer, ruleText } from '@streambus/admin/acl'
 import { holds } from '../../../../kit/violation.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import type { Event } from '../events.ts'
-import type { Model } from '../model.ts'
+import { afterMetadataChange, type Model } from '../model.ts'
 import { aclOf, changeAcls, type Right, requireAccepted } from './acls.ts'
 import { inputOf, request, type Workload } from './workload.ts'
 
@@ -12,7 +13,7 @@ const QUOTA = 'producer_byte_rate'
 /** Usually long enough for the mirror's creation and its first copy of the ACLs. */
 const WILDCARD_MS = 7_000
 
-/** The only ACL or quota of a user. */
+/** The ACLs or the quota of a user. */
 interface Grant {
   readonly user: string
   readonly set: (cluster: SimCluster, isGranted: boolean) => Promise<void>
@@ -24,6 +25,8 @@ export class AccessWorkload implements Workload {
   /** The grants that must be equal in both clusters, including revoked ones. */
   #grants: Grant[] = []
   readonly #targetGrants: Grant[] = []
+  /** The topic that each of these users may never read, in either cluster. */
+  readonly #deniedTopics = new Map<string, string>()
   #userCount = 0
 
   constructor(model: Model) {
@@ -32,6 +35,7 @@ export class AccessWorkload implements Workload {
 
   async setUp(): Promise<void> {
     const { source, target } = this.#model.sim
+    for (const cluster of [source, target]) afterMetadataChange(cluster, () => this.#checkDenials(cluster))
     for (const isQuota of [false, true]) {
       this.#grants.push(await this.#grant(source, isQuota))
       this.#targetGrants.push(await this.#grant(target, isQuota))
@@ -78,10 +82,15 @@ export class AccessWorkload implements Workload {
       ['READ', 'GROUP', 'classic'],
       ['WRITE', 'TRANSACTIONAL_ID', '*']
     ])
-    const rule = aclOf(user, right, random.pick(['ALLOW', 'DENY'] as const))
+    let rules = [aclOf(user, right, random.pick(['ALLOW', 'DENY'] as const))]
+    if (!isQuota && model.has('standby') && random.chance(0.4)) {
+      const exception = random.pick(['_schemas', 'local-0', 'local-1', inputOf(model).topic.name])
+      rules = [aclOf(user, ['READ', 'TOPIC', exception], 'DENY'), aclOf(user, ['READ', 'TOPIC', '*'])]
+      this.#deniedTopics.set(user, exception)
+    }
     const set: Grant['set'] = (at, isGranted) => {
       model.count(isGranted ? 'grants' : 'revocations', user)
-      if (!isQuota) return changeAcls(at, isGranted ? createAcls : deleteAcls, [rule])
+      if (!isQuota) return changeAcls(at, isGranted ? createAcls : deleteAcls, rules)
       const ops = [{ key: QUOTA, value: random.between(1, 1_000), remove: !isGranted }]
       const entries = [{ entity: [{ entityType: 'user', entityName: user }], ops }]
       return request(at, async client => requireAccepted(await alterQuotas(viaAnyBroker(client), entries, false)))
@@ -100,6 +109,14 @@ export class AccessWorkload implements Workload {
     await changeAcls(source, deleteAcls, [rule])
   }
 
+  #checkDenials({ image }: SimCluster): void {
+    const authorizer = new Authorizer({ rules: image.acls, superUsers: new Set(), allowsUnruled: false })
+    for (const [user, name] of this.#deniedTopics) {
+      const { isAllowed } = authorizer.decide({ principal: `User:${user}`, host: '' }, 'READ', { type: 'TOPIC', name })
+      holds(!isAllowed, 'EXPOSED', () => `${user} may read ${name}`)
+    }
+  }
+
   async #difference(): Promise<string | null> {
     const [wanted, copied] = [await entriesOf(this.#model.primary), await entriesOf(this.#model.secondary)]
     const user = this.#grants.map(each => each.user).find(each => wanted.get(each) !== copied.get(each))
@@ -109,12 +126,13 @@ export class AccessWorkload implements Workload {
   }
 }
 
-/** Each user's ACL or quota, as text. */
+/** Each user's ACLs or quota, as text. */
 function entriesOf(cluster: SimCluster): Promise<Map<string, string>> {
   return request(cluster, async client => {
     const entries = new Map<string, string>()
-    for (const rule of (await readAcls(viaAnyBroker(client))) ?? [])
-      entries.set(rule.principal.replace('User:', ''), JSON.stringify(rule))
+    const acls = (await readAcls(viaAnyBroker(client))) ?? []
+    for (const [principal, rules] of Map.groupBy(acls, rule => rule.principal))
+      entries.set(principal.replace('User:', ''), rules.map(ruleText).toSorted().join())
     for (const { entity, limits } of (await readQuotas(viaAnyBroker(client))).values())
       entries.set(entity[0]?.entityName ?? '', `quota ${limits.get(QUOTA)}`)
     return entries

@@ -2,7 +2,7 @@
 // report the denial, so the checks of all other workloads still hold.
 import { createAcls, deleteAcls } from '@streambus/admin'
 import { type AclRule, Authorizer, CLUSTER_NAME } from '@streambus/admin/acl'
-import type { Event } from '../events.ts'
+import { addTopic, type Event } from '../events.ts'
 import type { Model } from '../model.ts'
 import { expectStatus } from '../operator.ts'
 import { aclOf, changeAcls, type Right } from './acls.ts'
@@ -53,7 +53,9 @@ export class MirrorUserWorkload implements Workload {
   }
 
   async cutOver(isForced: boolean, run: () => Promise<void>): Promise<void> {
-    await (isForced ? run() : this.#denyAny(run))
+    const hidesTopic = this.#mayDeny && this.#model.has('standby') && this.#model.random.chance(0.5)
+    if (isForced) await run()
+    else await (hidesTopic ? this.#hideNewTopic(run) : this.#denyAny(run))
     // A copied denial would stop the reverse mirror.
     if (this.#denials.length > 0) await changeAcls(this.#model.primary, deleteAcls, this.#denials)
   }
@@ -84,6 +86,15 @@ export class MirrorUserWorkload implements Workload {
     const restore = await this.#deny(['ALL', 'TOPIC', inputOf(model).topic.name])
     await group.commit(model.primary)
     await Promise.all([group.resume(model.secondary), model.pause(DENIED_MS_MAX).then(restore)])
+  }
+
+  /** Starts `run` while Metadata responses omit a new topic. Only a standby can find that topic, and must wait for it. */
+  async #hideNewTopic(run: () => Promise<void>): Promise<void> {
+    const model = this.#model
+    const prefix = `app.hidden-${model.primary.nowMs}.`
+    const restore = await this.#deny(['ALL', 'TOPIC', prefix])
+    await addTopic(model, 'plain', prefix)
+    await Promise.all([run(), model.pause(DENIED_MS_MAX).then(restore)])
   }
 
   /** Starts `run` while a random right is denied. */
