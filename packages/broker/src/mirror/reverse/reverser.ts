@@ -71,7 +71,7 @@ export class Reverser {
     if (action === 'check') {
       const plan = demotionRecords(image, link, topics)
       if ('errorCode' in plan) return plan
-      const { findings = [] } = await links.alter(dryRun)
+      const { findings } = await links.alter(dryRun)
       // The dry run does not check the ACLs of topics that already exist here.
       const names = topics.map(topic => topic.name)
       const denied = await deniedTopics(this.#context.source(link), names).catch(errorText)
