@@ -179,6 +179,18 @@ test('a follower whose metadata lags behind its log start skips nothing', () =>
     expect(() => localOffset(follower, 2)).toThrow('metadata')
   }))
 
+test('a read from a remote segment ends at the last stable offset of the replica', () =>
+  withTiering(async cluster => {
+    const orders = await TieredPartition.create(cluster, [1])
+    await orders.write('abc')
+    await orders.until(() => orders.localStarts(1), '2')
+    // The replica does not know yet that the marker of a transaction at offset 1 is committed.
+    orders.replica()?.watermark.markerAppended(1, 3)
+    const { records, problem } = await cluster.read(orders)
+    expect(records.map(({ offset }) => offset)).toEqual([0])
+    expect(problem).toBe('a transaction is open at 1')
+  }))
+
 test('a lost local segment does not hide its uploaded copy', () =>
   withTiering(async cluster => {
     const orders = await TieredPartition.create(cluster, [1], KEPT_LOCALLY)

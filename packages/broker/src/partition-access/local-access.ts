@@ -111,14 +111,14 @@ function batchesOf(replica: Replica, leaderEpoch: number, request: ReadRequest):
   const untilOffset = replica.readableEndOffset(request.isReadCommitted ? 'committed' : 'uncommitted')
   if (startOffset >= untilOffset)
     return { ...offsets, batches: Buffer.alloc(0), nextOffset: startOffset, uncommitted: [] }
-  const limits = { bytesMax: READ_BYTES_MAX, minOneBatch: true }
+  const limits = { bytesMax: READ_BYTES_MAX, minOneBatch: true, untilOffset }
   const remoteBatches = readRemote(replica, startOffset, limits)
   if (remoteBatches !== null) {
     const { batches, nextOffset, aborted } = remoteBatches
     return { ...offsets, batches: Buffer.from(batches), nextOffset, uncommitted: aborted.map(asUncommitted) }
   }
   const fromOffset = localOffset(replica, startOffset)
-  const read = replica.read({ fromOffset, untilOffset, ...limits })
+  const read = replica.read({ fromOffset, ...limits })
   const { nextOffset } = read
   // Copy the batches, because the read buffer returns to its pool.
   const batches = Buffer.from(read.buffer ?? [])

@@ -18,6 +18,8 @@ export interface RemoteRead {
   readonly bytesMax: number
   /** Return one batch even if it is larger than `bytesMax`. */
   readonly minOneBatch: boolean
+  /** The end of the readable offsets. On a lagging follower or a new leader, it can be inside the remote segments. */
+  readonly untilOffset?: number
 }
 
 export interface RemoteBatches {

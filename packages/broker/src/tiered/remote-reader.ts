@@ -60,6 +60,7 @@ export class RemoteReader implements RemoteTier {
       if (lastOffset < startOffset) start = at + sizeBytes
       else {
         isFull = at + sizeBytes - start > limits.bytesMax && (at > start || !limits.minOneBatch)
+        isFull ||= readBaseOffset(bytes, at) >= (limits.untilOffset ?? open.endOffset)
         if (isFull) return false
         nextOffset = lastOffset + 1
       }

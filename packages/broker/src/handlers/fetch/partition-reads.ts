@@ -91,7 +91,8 @@ export class PartitionReads {
     const minOneBatch = !this.hasRecords
     if (bytesMax === 0 && !minOneBatch) return
     if (this.#limits.includePurgedOffset) response.purgedOffset = replica.purgedOffset
-    const remoteBatches = readRemote(replica, fetchOffset, { bytesMax, minOneBatch })
+    const untilOffset = replica.readableEndOffset(isolation)
+    const remoteBatches = readRemote(replica, fetchOffset, { bytesMax, minOneBatch, untilOffset })
     if (remoteBatches !== null) return this.#addRemote(response, remoteBatches, replica)
     const fromOffset = localOffset(replica, fetchOffset)
     const bytesAtOnce = Math.max(0, this.#limits.bytesAtOnce - this.#bytes)
