@@ -367,8 +367,8 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     name: 'a rejoin does not compare the log starts of a topic with retention.bytes',
     file: 'mirror/reverse/standby-topics.ts',
     within: 'describeTopics',
-    text: 'promotion?.isForced',
-    replacement: 'promotion?.isForced && context.settingsOf(topic).log.retentionBytes < 0',
+    text: 'promotion?.isForced === true || followsLogStart(topic.configs)',
+    replacement: 'context.settingsOf(topic).log.retentionBytes < 0',
     mirror: ['standby', 'forced', 'reversal', 'delete-records']
   },
   {
@@ -388,5 +388,77 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: "partitionCut(topic, index)?.startOffset ?? 'source'",
     replacement: 'partitionCut(topic, index)?.startOffset ?? Infinity',
     mirror: ['retention']
+  },
+  {
+    id: 'mr44',
+    name: 'a rejoin compares log starts only after a forced promotion',
+    file: 'mirror/reverse/standby-topics.ts',
+    within: 'describeTopics',
+    text: 'followsLogStart(topic.configs)',
+    replacement: 'false',
+    mirror: ['standby', 'reversal', 'planned-rejoin', 'delete-records']
+  },
+  {
+    id: 'mr45',
+    name: "a promotion trusts a minority of the source's brokers",
+    file: 'mirror/stale-brokers.ts',
+    within: 'isMajority',
+    text: 'results.length / 2',
+    replacement: '0',
+    mirror: ['source-cluster', 'stale-leader']
+  },
+  {
+    id: 'mr46',
+    name: 'a promotion does not wait for the followers to delete the records before skipped offsets',
+    file: 'mirror/copy/log-starts.ts',
+    within: 'isDeletionPending',
+    text: 'replicatedLogStart(leader)',
+    replacement: 'leader.replica.clientLogStart',
+    mirror: ['standby', 'lag', 'delete-records', 'forced', 'target-cluster', 'fault-sites']
+  },
+  {
+    id: 'mr47',
+    name: 'a deleted mirror leaves the records before skipped offsets',
+    file: 'mirror/link/control.ts',
+    within: 'removalRecords',
+    text: 'logStartRecords(context, topic)',
+    replacement: '[]',
+    mirror: ['standby', 'lag', 'delete-records', 'redefine']
+  },
+  {
+    id: 'mr48',
+    name: "only the first leader applies a deleted mirror's log start",
+    file: 'replica/hosted-partition.ts',
+    within: 'catchUpLogStart',
+    text: '!hasSameRecords',
+    replacement: 'true',
+    mirror: ['standby', 'lag', 'delete-records', 'redefine', 'target-cluster', 'crashes']
+  },
+  {
+    id: 'mr49',
+    name: 'a continuous backup has the records before skipped offsets',
+    file: 'tiered/backup/read-ends.ts',
+    within: 'withEnd',
+    text: 'partition.requiredStart',
+    replacement: '0',
+    mirror: ['standby', 'lag', 'delete-records', 'backup']
+  },
+  {
+    id: 'mr50',
+    name: 'a cluster backup has the records before skipped offsets',
+    file: 'handlers/1000-export-metadata.ts',
+    within: 'exportMetadataHandler',
+    text: 'requiredLogStart(image, topic, index)',
+    replacement: '0',
+    mirror: ['standby', 'lag', 'delete-records', 'backup']
+  },
+  {
+    id: 'mr51',
+    name: 'a cut is stored before the tiered records before skipped offsets are trimmed',
+    file: 'mirror/copy/log-starts.ts',
+    within: 'withTrims',
+    text: '[...records, ...trims]',
+    replacement: '[...records]',
+    mirror: ['standby', 'lag', 'delete-records', 'backup', 'tiering']
   }
 ]

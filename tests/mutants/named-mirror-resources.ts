@@ -235,5 +235,23 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     text: '[...this.#tasks, HIDDEN_TOPICS]',
     replacement: 'this.#tasks',
     mirror: ['standby', 'authorizer', 'denials']
+  },
+  {
+    id: 'mg27',
+    name: "a standby lacks a wildcard ACL's exceptions for groups that it does not select",
+    file: 'mirror/link/access.ts',
+    within: 'relevanceFilter',
+    text: 'isException(rule)',
+    replacement: "rule.resourceType === 'TOPIC' && isException(rule)",
+    mirror: ['standby', 'authorizer']
+  },
+  {
+    id: 'mg28',
+    name: 'a switch completes although the reverse mirror may not read a topic',
+    file: 'mirror/reverse/reverser.ts',
+    within: '#runOnPrimary',
+    text: '[...findings, ...denied]',
+    replacement: 'findings',
+    mirror: ['standby', 'reversal', 'authorizer', 'denials']
   }
 ]

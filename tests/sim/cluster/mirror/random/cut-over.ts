@@ -166,7 +166,7 @@ export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<
   model.count('rejoins')
   sim.restoreLink()
   secondary.start(...secondary.ids)
-  if (model.has('delete-records')) await deleteAtOldPrimary(model, tails)
+  if (model.has('delete-records')) await deleteAtOldPrimary(model)
   const checkGroup = model.has('groups') && tails[0] ? await commitBeyond(secondary, tails[0]) : null
   const checkDiverged = await divergedRecords(model)
   await withoutSpaceToSave(model, secondary, () =>
@@ -188,11 +188,13 @@ export async function rejoin(model: Model, tails: readonly LostTail[]): Promise<
 }
 
 /** A forgotten application deletes records that were copied. The new primary's ledger still requires them. */
-async function deleteAtOldPrimary(model: Model, tails: readonly LostTail[]): Promise<void> {
-  const { secondary, random } = model
+async function deleteAtOldPrimary(model: Model): Promise<void> {
+  const { primary, secondary, topics, random } = model
   await model.eventually('NOT_HEALED', () => secondary.healthProblem({ isBusy: true }))
-  for (const { ledger, fromOffset } of tails.filter(() => random.chance(0.3)))
-    await secondary.admin.deleteRecords(ledger, random.between(0, fromOffset))
+  for (const ledger of topics.flatMap(({ ledgers }) => ledgers).filter(() => random.chance(0.3))) {
+    const copiedEnd = primary.image.topicById(ledger.topic.id)?.mirror?.promotion?.endOffsets[ledger.index] ?? 0
+    await secondary.admin.deleteRecords(partitionIn(secondary, ledger), random.between(0, copiedEnd))
+  }
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { Configs, NewTopic } from '../../../../safety/admin.ts'
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
 import { labelOf, retrying } from '../../../../safety/session.ts'
+import { enableFaultSites } from '../../../kit/points.ts'
 import { shuffled } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
 import { Faults } from '../../queues/faults.ts'
@@ -32,6 +33,7 @@ export async function runEvents(model: Model, maxMs: number, lists: readonly (re
   const { primary, random } = model
   const untilMs = primary.nowMs + random.between(maxMs >> 1, maxMs)
   const tasks = new Tasks()
+  if (model.has('fault-sites')) enableFaultSites(random.fork(`fault sites ${untilMs}`))
   for (const [index, list] of lists.entries()) {
     const events = list.filter(([feature]) => model.has(feature))
     tasks.start(`an event of list ${index}`, async () => {
@@ -42,6 +44,7 @@ export async function runEvents(model: Model, maxMs: number, lists: readonly (re
     })
   }
   await model.eventually('EVENT_HANGS', () => tasks.problem())
+  enableFaultSites(null)
 }
 
 export function brokerFaults(model: Model, cluster: SimCluster): Event[] {

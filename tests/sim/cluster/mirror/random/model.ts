@@ -73,6 +73,11 @@ export class Model {
     return this.#plan.features.includes(feature)
   }
 
+  /** Whether a planned cut-over is a switch instead of a promotion. */
+  get switchesRoles(): boolean {
+    return this.has('standby') && this.has('reversal') && !this.has('planned-rejoin')
+  }
+
   /** A disk fault that loses data or lasts long needs other replicas. */
   get needsReplicas(): boolean {
     return this.has('damage') || this.has('full-disk')

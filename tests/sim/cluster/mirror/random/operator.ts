@@ -13,8 +13,10 @@ import { errorName } from '../../../../safety/session.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { MIRROR } from '../sim-mirror.ts'
 import type { Model } from './model.ts'
+import { staleRecordProblem } from './records/skipped-offsets.ts'
 
 export const TOPIC_PATTERN = 'app\\..*'
+export const GROUP_PATTERN = '[^_].*'
 const THROTTLED_BYTES_PER_SECOND = 30_000
 
 interface Result {
@@ -74,11 +76,14 @@ export async function redefine(model: Model): Promise<void> {
     const problem = await attempt(secondary, controlMirrorApi, { name: MIRROR, action: 'delete', topics: null })
     return exists() ? (problem ?? 'the mirror still exists') : null
   })
+  // The topics of a deleted mirror can be promoted at any time.
+  await model.eventually('STALE_RECORDS', () => staleRecordProblem(model, secondary, secondary.image.topics()))
   await model.pause(2_000)
   const definition = {
     name: MIRROR,
     bootstrap: primary.bootstrap,
     topics: TOPIC_PATTERN,
+    groups: GROUP_PATTERN,
     isStandby: model.has('standby')
   }
   if ([...secondary.image.topics()].some(({ cut }) => cut !== undefined))

@@ -20,6 +20,8 @@ const CHANCES = {
   /** A planned promotion begins while a former leader of the source is isolated from its cluster. */
   'stale-leader': 0.3,
   reassignment: 0.3,
+  /** The brokers' fault sites inject retriable failures and delays under load and during a promotion. */
+  'fault-sites': 0.3,
   transactions: 0.7,
   compaction: 0.5,
   /** Compaction removes tombstones so soon that the mirror can miss them. */
@@ -60,6 +62,8 @@ const CHANCES = {
   forced: 0.5,
   /** A standby swaps roles with its primary, several times. */
   reversal: 0.7,
+  /** With `reversal`, a planned promotion and a rejoin replace each switch. */
+  'planned-rejoin': 0.25,
   /** The operator cancels a switch, and then repeats it. */
   cancellation: 0.5
 }

@@ -1,6 +1,6 @@
 // One seed: a loaded cluster is mirrored under faults, and its applications then move to the other cluster.
 
-import { collectMarks } from '../../../kit/points.ts'
+import { collectMarks, enableFaultSites } from '../../../kit/points.ts'
 import { type ClusterOutcome, outcomeOf } from '../../outcome.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { SimMirror } from '../sim-mirror.ts'
@@ -17,7 +17,7 @@ import {
   topicChanges
 } from './events.ts'
 import { Model } from './model.ts'
-import { TOPIC_PATTERN, throttleOf } from './operator.ts'
+import { GROUP_PATTERN, TOPIC_PATTERN, throttleOf } from './operator.ts'
 import { drawPlan, type FeatureChoice } from './plan.ts'
 import { backUpWithoutFaults, restoreSecondary, watchBackups } from './records/backups.ts'
 import { CutWatcher } from './records/cuts.ts'
@@ -26,6 +26,7 @@ import { restoreSourceSnapshot } from './records/divergence.ts'
 import { addLargeTopic, purgeDuringFirstCopy } from './records/first-copy.ts'
 import { deleteWhileProtected } from './records/kept-records.ts'
 import { lagBehind } from './records/lag.ts'
+import { watchPromotions } from './records/skipped-offsets.ts'
 import { raiseRetention } from './records/stale-source.ts'
 import { Workloads } from './resources/workloads.ts'
 import { settle, watchTopics } from './settle.ts'
@@ -34,7 +35,7 @@ const LOAD_MS_MAX = 7_000
 /** Periods without broker faults that follow the first load, each with its feature. */
 const PHASES = [
   ['backup', backUpWithoutFaults],
-  ['lag', lagBehind],
+  ['lag', (model: Model) => watchBackups(model, lagBehind(model))],
   ['protection', deleteWhileProtected],
   ['retention', raiseRetention],
   ['snapshot', restoreSourceSnapshot],
@@ -50,6 +51,7 @@ export async function simulateMirror(
   const model = new Model(sim, plan)
   const { trace, loop } = sim.world
   trace.add(JSON.stringify(plan))
+  enableFaultSites(null)
   const marks = collectMarks()
   const run = { counts: model.counts, script: () => script(model, plan.reversals) }
   return { ...(await outcomeOf({ trace, loop, run: body => sim.run(body) }, options.seed, run)), marks }
@@ -69,12 +71,14 @@ async function script(model: Model, reversals: number): Promise<void> {
     const isForced = model.has('forced') && (round === 0 || random.chance(0.5))
     const clients = await load(model, workloads, true)
     if (model.has('backup') && model.has('restore') && round === rounds - 1) return restoreSecondary(model, clients)
-    if (isForced) {
-      const tails = await workloads.cutOver(true, () => promoteForced(model, clients))
+    if (isForced || !model.switchesRoles) {
+      const tails = await workloads.cutOver(isForced, () =>
+        isForced ? promoteForced(model, clients) : promotePlanned(model, clients).then(() => [])
+      )
       if (!reverses) break
       await (await load(model, workloads, false)).stop()
       await rejoin(model, tails)
-    } else await workloads.cutOver(false, () => (reverses ? switchRoles : promotePlanned)(model, clients))
+    } else await workloads.cutOver(false, () => switchRoles(model, clients))
   }
   await (await load(model, workloads, false)).stop()
   await settle(model)
@@ -86,6 +90,7 @@ async function setUp(model: Model, workloads: Workloads): Promise<void> {
   const { sim, random } = model
   for (const [index, cluster] of [sim.source, sim.target].entries()) {
     watchTopics(model, cluster)
+    watchPromotions(model, cluster)
     await cluster.admin.createTopic({
       name: `local-${index}`,
       assignment: [cluster.ids.slice(0, model.needsReplicas ? 3 : 1)]
@@ -111,6 +116,7 @@ async function setUp(model: Model, workloads: Workloads): Promise<void> {
   await model.pause(3_000)
   await sim.createMirror({
     topics: TOPIC_PATTERN,
+    groups: GROUP_PATTERN,
     isStandby: model.has('standby'),
     replicationFactor: model.needsReplicas ? -1 : random.pick([-1, -1, random.between(1, sim.target.ids.length)]),
     bytesPerSecond: throttleOf(model)

@@ -1,13 +1,14 @@
-// Checks the continuous backup of the secondary cluster, and restores that cluster from its bucket.
+// Checks the backups of the secondary cluster, and restores that cluster from its bucket.
 import { leasedCutKey } from '@streambus/tiered-storage'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { IdempotentProducer } from '../../../../../safety/producers.ts'
-import { labelOf } from '../../../../../safety/session.ts'
+import { labelOf, type PartitionRef } from '../../../../../safety/session.ts'
 import { STORE_URL } from '../../../../kit/sim-store.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { MetadataState, RecordCodec } from '../../../parts.ts'
 import { keysOf, nextCut, restoreLastCut } from '../../../remote/backup-script.ts'
-import { StoredCut } from '../../../remote/stored-cuts.ts'
+import { committedIn, StoredCut } from '../../../remote/stored-cuts.ts'
+import { backUpCluster } from '../../cluster-backup.ts'
 import { Clients } from '../clients.ts'
 import { type Model, partitionIn } from '../model.ts'
 import { promote } from '../operator.ts'
@@ -37,6 +38,7 @@ export async function watchBackups(model: Model, period: Promise<void>, isCalm =
 export async function backUpWithoutFaults(model: Model): Promise<void> {
   const clients = new Clients(model)
   await watchBackups(model, model.primary.sleep(CALM_MS), true)
+  await checkClusterBackup(model)
   await clients.stop()
 }
 
@@ -45,19 +47,48 @@ function lastBackup({ secondary }: Model): StoredCut | null {
   return key === undefined ? null : new StoredCut(secondary.store, STORE_URL, key)
 }
 
-async function snapshotOf(model: Model, backup: StoredCut, isCalm: boolean): Promise<Snapshot> {
+/** Runs `backup --cluster` against the secondary cluster, and checks the saved records. */
+export async function checkClusterBackup(model: Model): Promise<void> {
+  const { topics, metadata, batchesOf } = await backUpCluster(model.secondary)
+  const parts = partsOf(model, imageOf(metadata), ({ topic: { id }, index }) => {
+    const {
+      startOffset = 0,
+      endOffset = 0,
+      bytes = 0
+    } = topics.find(({ topicId }) => topicId === id)?.partitions[index] ?? {}
+    const records = committedIn(bytes === 0 ? [] : batchesOf(id, index)).filter(({ offset }) => offset >= startOffset)
+    return { records, startOffset, endOffset }
+  })
+  model.count('checked cluster backups')
+  const atomicity = model.has('standby') ? 'records' : 'none'
+  checkSnapshot(model, { name: 'the cluster backup', parts, groups: new Map(), atomicity })
+}
+
+function imageOf(metadata: Uint8Array): MetadataState {
   const image = new MetadataState()
-  image.restore(new RecordCodec().decodeAll(backup.cut.metadata))
+  image.restore(new RecordCodec().decodeAll(metadata))
+  return image
+}
+
+function partsOf(model: Model, image: MetadataState, read: (partition: PartitionRef) => Part): Snapshot['parts'] {
   const parts = new Map<PartitionLedger, Part>()
   for (const topic of model.topics) {
     const copy = image.topicByName(topic.name)
     for (const ledger of mayLagCut(topic, copy) ? [] : topic.ledgers) {
-      const part = copy === undefined ? EMPTY_PART : backup.read({ topic: copy, index: ledger.index })
+      const part = copy === undefined ? EMPTY_PART : read({ topic: copy, index: ledger.index })
+      // A backup may have records that the source has deleted, but then also needs all later ones.
+      const firstOffset = Math.min(ledger.deletableBefore, part.records[0]?.offset ?? Infinity)
       // Without a cut, the source may have compacted a record away for one that is not copied yet.
-      const startOffset = ledger.isCompacted && !model.has('standby') ? part.endOffset : ledger.deletableBefore
+      const startOffset = ledger.isCompacted && !model.has('standby') ? part.endOffset : firstOffset
       parts.set(ledger, { ...part, startOffset })
     }
   }
+  return parts
+}
+
+async function snapshotOf(model: Model, backup: StoredCut, isCalm: boolean): Promise<Snapshot> {
+  const image = imageOf(backup.cut.metadata)
+  const parts = partsOf(model, image, partition => backup.read(partition))
   const input = image.topicByName(model.topics[0]?.name ?? '')
   const groups = new Map((input && (await backup.savedOffsets(input)))?.map(each => [each.groupId, each]))
   const atomicity = !model.has('standby') ? 'none' : isCalm ? 'records and offsets' : 'records'

@@ -2,8 +2,9 @@
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { IdempotentProducer, TransactionalProducer } from '../../../../../safety/producers.ts'
 import { deleteRecords, electUnclean } from '../events.ts'
-import type { Model, TopicModel } from '../model.ts'
-import { throttle } from '../operator.ts'
+import { type Model, partitionIn, type TopicModel } from '../model.ts'
+import { redefine, throttle } from '../operator.ts'
+import { checkClusterBackup } from './backups.ts'
 import { leaderOf } from './logs.ts'
 
 /** At this rate, each Fetch response has about one batch. */
@@ -22,13 +23,30 @@ export async function lagBehind(model: Model): Promise<void> {
     await model.primary.sleep(topic.kind === 'unstable' ? 3 * CUT_WAIT_MS : CUT_WAIT_MS)
   }
   await throttle(model, null)
+  if (model.has('backup')) await barelyCatchUp(model, true).then(() => checkClusterBackup(model))
+  if (!model.has('redefine')) return
+  const ledger = await barelyCatchUp(model, true)
+  await Promise.all([redefine(model), model.has('crashes') ? crashLeader(model, ledger) : null])
 }
 
-/** Ends as soon as the copy has caught up, and a standby has stored that. The secondary has not cleaned up yet. */
-export async function barelyCatchUp(model: Model, untilCut: boolean): Promise<void> {
+async function crashLeader(model: Model, ledger: PartitionLedger): Promise<void> {
+  const { secondary } = model
+  const { leader = -1 } = secondary.partition(partitionIn(secondary, ledger)) ?? {}
+  if (leader < 0) return
+  await model.pause(50)
+  await secondary.stop('kill', leader)
+  await model.pause(2 * CUT_WAIT_MS)
+  secondary.start(leader)
+}
+
+/**
+ * Ends as soon as the copy has caught up, and a standby has stored that. The secondary has not cleaned up yet. Resolves
+ * with the partition that has lagged.
+ */
+export async function barelyCatchUp(model: Model, untilCut: boolean): Promise<PartitionLedger> {
   const { secondary, sim } = model
   const topic = (model.topics.findLast(({ kind }) => kind === 'compacted') ?? model.topics[1]) as TopicModel
-  await changeDuringStall(model, topic)
+  const ledger = await changeDuringStall(model, topic)
   await throttle(model, null)
   const isBehind = (): boolean => {
     const { cut, mirror } = secondary.image.topicByName(topic.name) ?? {}
@@ -37,9 +55,10 @@ export async function barelyCatchUp(model: Model, untilCut: boolean): Promise<vo
     return topic.ledgers.some(({ index, endOffset }) => (cut.endOffsets[index] ?? 0) < endOffset)
   }
   await secondary.until(() => (isBehind() ? `${topic.name} does not catch up` : null), 90_000)
+  return ledger
 }
 
-async function changeDuringStall(model: Model, topic: TopicModel): Promise<void> {
+async function changeDuringStall(model: Model, topic: TopicModel): Promise<PartitionLedger> {
   const { primary, random } = model
   const ledger = random.pick(topic.ledgers)
   const session = primary.session()
@@ -62,6 +81,7 @@ async function changeDuringStall(model: Model, topic: TopicModel): Promise<void>
   if (topic.kind !== 'unstable' && model.has('delete-records') && random.chance(0.8))
     await deleteAllBut(model, ledger, random.pick([0, 1, 3]))
   session.end('kill')
+  return ledger
 }
 
 /** Writes the records that an unclean election will lose. They are in a waiting cut, are copied, or are skipped. */

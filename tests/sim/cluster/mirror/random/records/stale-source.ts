@@ -1,12 +1,13 @@
 // Changes the source while the mirror still has its earlier settings or leaders. No record may be lost.
-import { DELETION_PROTECTION } from '@streambus/protocol'
+import { DELETION_PROTECTION, OFFSETS_TOPIC } from '@streambus/protocol'
 import type { Configs } from '../../../../../safety/admin.ts'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../safety/producers.ts'
 import { retrying } from '../../../../../safety/session.ts'
+import { nameOf, remoteNameOf } from '../../../world.ts'
 import { createTopic } from '../events.ts'
 import { type Model, PROGRESS_MS_MAX } from '../model.ts'
-import { control } from '../operator.ts'
+import { alter, control } from '../operator.ts'
 
 const RETENTION_MS = 5_000
 /** Longer than a promotion that trusts the isolated broker. */
@@ -32,7 +33,7 @@ export async function raiseRetention(model: Model): Promise<void> {
 
 /** Isolates the mirror's first bootstrap broker from its cluster. Resolves when a new leader has accepted a record. */
 export async function isolateSourceLeader(model: Model): Promise<void> {
-  const { primary, random } = model
+  const { primary, secondary, random } = model
   if (primary.ids.length === 1) return
   await model.eventually('NOT_HEALED', () => primary.healthProblem({ isBusy: true }))
   const ledger = await addMirroredTopic(model, {})
@@ -43,6 +44,12 @@ export async function isolateSourceLeader(model: Model): Promise<void> {
   const leaderId = (): number => primary.partition(ledger)?.leader ?? -1
   await model.pause(ISOLATION_MS)
   model.count('isolated source leaders')
+  // A mirror that copies groups needs every broker to list them, which would hide a wrong check of the end offsets.
+  if (primary.image.topicByName(OFFSETS_TOPIC) === undefined && !model.has('reversal'))
+    await alter(model, { groups: '' })
+  // The mirror may be on the isolated side of the network partition.
+  for (const id of random.chance(0.5) ? primary.ids.slice(1) : [])
+    for (const from of secondary.ids) primary.tcp.block(remoteNameOf(from), nameOf(id))
   primary.isolate(1)
   await primary.until(() => (leaderId() > 1 ? null : 'no failover'))
   void primary.sleep(ISOLATION_MS).then(() => primary.reconnect())

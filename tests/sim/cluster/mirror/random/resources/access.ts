@@ -25,8 +25,8 @@ export class AccessWorkload implements Workload {
   /** The grants that must be equal in both clusters, including revoked ones. */
   #grants: Grant[] = []
   readonly #targetGrants: Grant[] = []
-  /** The topic that each of these users may never read, in either cluster. */
-  readonly #deniedTopics = new Map<string, string>()
+  /** The right that each of these users may never have, in either cluster. */
+  readonly #deniedRights = new Map<string, Right>()
   #userCount = 0
 
   constructor(model: Model) {
@@ -84,9 +84,10 @@ export class AccessWorkload implements Workload {
     ])
     let rules = [aclOf(user, right, random.pick(['ALLOW', 'DENY'] as const))]
     if (!isQuota && model.has('standby') && random.chance(0.4)) {
-      const exception = random.pick(['_schemas', 'local-0', 'local-1', inputOf(model).topic.name])
-      rules = [aclOf(user, ['READ', 'TOPIC', exception], 'DENY'), aclOf(user, ['READ', 'TOPIC', '*'])]
-      this.#deniedTopics.set(user, exception)
+      const topicName = random.pick(['_schemas', 'local-0', 'local-1', inputOf(model).topic.name])
+      const exception: Right = random.chance(0.5) ? ['READ', 'TOPIC', topicName] : ['READ', 'GROUP', '_unselected']
+      rules = [aclOf(user, exception, 'DENY'), aclOf(user, ['READ', exception[1], '*'])]
+      this.#deniedRights.set(user, exception)
     }
     const set: Grant['set'] = (at, isGranted) => {
       model.count(isGranted ? 'grants' : 'revocations', user)
@@ -111,8 +112,8 @@ export class AccessWorkload implements Workload {
 
   #checkDenials({ image }: SimCluster): void {
     const authorizer = new Authorizer({ rules: image.acls, superUsers: new Set(), allowsUnruled: false })
-    for (const [user, name] of this.#deniedTopics) {
-      const { isAllowed } = authorizer.decide({ principal: `User:${user}`, host: '' }, 'READ', { type: 'TOPIC', name })
+    for (const [user, [operation, type, name]] of this.#deniedRights) {
+      const { isAllowed } = authorizer.decide({ principal: `User:${user}`, host: '' }, operation, { type, name })
       holds(!isAllowed, 'EXPOSED', () => `${user} may read ${name}`)
     }
   }

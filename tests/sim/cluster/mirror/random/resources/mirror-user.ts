@@ -7,7 +7,7 @@ import type { Model } from '../model.ts'
 import { expectStatus } from '../operator.ts'
 import { aclOf, changeAcls, type Right } from './acls.ts'
 import { IdleGroup } from './idle-groups.ts'
-import { inputOf, mayMoveGroups, type Workload } from './workload.ts'
+import { expectBlocked, inputOf, mayMoveGroups, type Workload } from './workload.ts'
 
 const USER = 'mirror'
 const DENIED_MS_MAX = 6_000
@@ -53,11 +53,12 @@ export class MirrorUserWorkload implements Workload {
   }
 
   async cutOver(isForced: boolean, run: () => Promise<void>): Promise<void> {
-    const hidesTopic = this.#mayDeny && this.#model.has('standby') && this.#model.random.chance(0.5)
-    if (isForced) await run()
-    else await (hidesTopic ? this.#hideNewTopic(run) : this.#denyAny(run))
+    const model = this.#model
+    if (isForced || !this.#mayDeny) await run()
+    else if (model.switchesRoles && model.random.chance(0.3)) await this.#denyReverseMirror(run)
+    else await (model.has('standby') && model.random.chance(0.5) ? this.#hideNewTopic(run) : this.#denyAny(run))
     // A copied denial would stop the reverse mirror.
-    if (this.#denials.length > 0) await changeAcls(this.#model.primary, deleteAcls, this.#denials)
+    if (this.#denials.length > 0) await changeAcls(model.primary, deleteAcls, this.#denials)
   }
 
   /** A mirror that is created again would keep the denials that its predecessor has copied. */
@@ -97,6 +98,13 @@ export class MirrorUserWorkload implements Workload {
     await Promise.all([run(), model.pause(DENIED_MS_MAX).then(restore)])
   }
 
+  /** A switch must not leave the new primary without a standby for one of its topics. */
+  async #denyReverseMirror(run: () => Promise<void>): Promise<void> {
+    const model = this.#model
+    const restore = await this.#deny(['READ', 'TOPIC', inputOf(model).topic.name], model.secondary)
+    await Promise.all([expectBlocked(model, 'a topic that the reverse mirror may not read').then(restore), run()])
+  }
+
   /** Starts `run` while a random right is denied. */
   async #denyAny(run: () => Promise<void>): Promise<void> {
     const model = this.#model
@@ -109,12 +117,11 @@ export class MirrorUserWorkload implements Workload {
   }
 
   /** Resolves with a function that ends the denial. */
-  async #deny(right: Right): Promise<() => Promise<void>> {
-    const { primary } = this.#model
+  async #deny(right: Right, cluster = this.#model.primary): Promise<() => Promise<void>> {
     const rule = aclOf(USER, right, 'DENY')
     this.#model.count('denials', right.join(' '))
     this.#denials.push(rule)
-    await changeAcls(primary, createAcls, [rule])
-    return () => changeAcls(primary, deleteAcls, [rule])
+    await changeAcls(cluster, createAcls, [rule])
+    return () => changeAcls(cluster, deleteAcls, [rule])
   }
 }
