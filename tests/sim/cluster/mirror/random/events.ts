@@ -6,6 +6,7 @@ import { labelOf, retrying } from '../../../../safety/session.ts'
 import { enableFaultSites } from '../../../kit/points.ts'
 import { shuffled } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
+import { replicaOn } from '../../partition-script.ts'
 import { Faults } from '../../queues/faults.ts'
 import type { BrokerFault } from '../../queues/plan.ts'
 import { drawTiering } from '../../safety/store-faults.ts'
@@ -232,6 +233,8 @@ export async function electUnclean(
   await cluster.stop('kill', leader)
   cluster.start(follower)
   await model.eventually('EVENT_HANGS', async () => {
+    // The controller elects no empty replica while another one is down.
+    if (replicaOn(cluster, partition, follower)?.log.logEndOffset === 0) return null
     const error = await cluster.admin.elect(partition, 'unclean')
     return cluster.partition(partition)?.leader === follower ? null : `the unclean election gets ${error}`
   })
