@@ -429,3 +429,20 @@ test.each(['ALL', 'READ'] as const)("a switch is blocked if the reverse mirror's
     expect(sim.source.image.topicByName('orders')?.mirror).toBeUndefined()
   })
 )
+
+test("a switch does not read the standby's oldest records from the object store", () => {
+  const retention = { 'log.retention.check.interval.ms': '500' }
+  const remote = { 'remote.storage.url': STORE_URL, 'remote.log.manager.task.interval.ms': '500' }
+  return withSimMirror({ ...SMALL, target: { settings: { ...settings, ...remote, ...retention } } }, async sim => {
+    const { source, target } = sim
+    const from = await createPartition(source, 'orders', [1, 2], { 'segment.bytes': '1024' })
+    for (const letter of 'abcdef') await source.produce(from, [letter.repeat(400)])
+    await sim.createMirror({ ...STANDBY, replicationFactor: 3 })
+    const to = { topic: await sim.caughtUp('orders'), index: 0 }
+    expect(await target.admin.setConfig(to.topic, 'remote.storage.enable', 'true')).toBe('NONE')
+    expect(await target.admin.setConfig(to.topic, 'local.retention.bytes', '500')).toBe('NONE')
+    await target.until(() => (target.ids.every(id => replicaOn(target, to, id)?.log.logStartOffset) ? null : 'local'))
+    target.store.faultOf = () => 'unavailable'
+    expect(await run(target, mirrorSwitch)).toContain(DONE)
+  })
+})

@@ -11,6 +11,8 @@ import { topicSelector } from '../link/topics.ts'
 
 /** A record that expires this soon counts as expired, because the clocks of the two clusters may differ. */
 const EXPIRY_MARGIN_MS = 60_000
+/** A reversal this soon after a checked promotion is treated as part of a planned switch. */
+const SWITCH_MS_MAX = 60_000
 
 export type StandbyTopic = ReverseMirrorRequest['topics'][number]
 
@@ -49,7 +51,11 @@ async function firstRetained(
   index: number
 ): Promise<number> {
   const { retentionMs } = settingsOf(topic).log
-  const timestamp = retentionMs < 0 ? null : Math.max(0, Math.floor(clock.wallMs()) - retentionMs + EXPIRY_MARGIN_MS)
+  const nowMs = Math.floor(clock.wallMs())
+  const promotion = topic.mirror?.promotion
+  // A switch has just applied the primary's log start, so it needs no search by time, which may read the object store.
+  const isSwitch = promotion?.isForced === false && nowMs - promotion.atMs < SWITCH_MS_MAX
+  const timestamp = retentionMs < 0 || isSwitch ? null : Math.max(0, nowMs - retentionMs + EXPIRY_MARGIN_MS)
   const [offsets] = await data.reader.offsets({ topic: topic.name, partitions: [index], timestamp })
   const { logStartOffset, timestampOffset } = unwrap(offsets)
   return timestamp === null ? logStartOffset : (timestampOffset ?? -1)
