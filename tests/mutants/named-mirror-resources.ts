@@ -232,8 +232,8 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     name: 'a standby is promoted without a topic that its user may not describe',
     file: 'mirror/link/links.ts',
     within: 'synchronize',
-    text: '[...this.#tasks, HIDDEN_TOPICS]',
-    replacement: 'this.#tasks',
+    text: 'task === TOPICS',
+    replacement: 'false',
     mirror: ['standby', 'authorizer', 'denials']
   },
   {
@@ -253,5 +253,14 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     text: '[...findings, ...denied]',
     replacement: 'findings',
     mirror: ['standby', 'reversal', 'authorizer', 'denials']
+  },
+  {
+    id: 'mg29',
+    name: 'a standby is promoted without a topic whose ACL is granted during the checks',
+    file: 'mirror/link/checks.ts',
+    within: 'copyAllTopics',
+    text: 'return [...findings, ...missing.filter(name => !seen.has(name)).map(hiddenTopic)]',
+    replacement: "return [...findings, ...(await checkCuts(pass)).filter(({ resource }) => resource === 'topic')]",
+    mirror: ['standby', 'authorizer', 'denials']
   }
 ]

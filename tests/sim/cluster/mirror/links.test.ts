@@ -15,6 +15,7 @@ import {
 import { expect, test, vi } from 'vitest'
 import { undelete } from '../../../safety/deleted-topics.ts'
 import type { SimCluster } from '../sim-cluster.ts'
+import { remoteNameOf } from '../world.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
 
@@ -406,6 +407,25 @@ test("a topic that a standby's user may not describe is in the dry run, and bloc
       expect(findings.filter(({ outcome }) => outcome === 'denied')).toMatchObject([{ name: 'hidden' }])
       await alter(sim, { isStandby: true, isNew: false, excludedTopics: 'hidden' })
       expect(await promote()).toMatchObject({ errorCode: 0 })
+    }
+  ))
+
+test("a topic that becomes visible to a standby's user during the checks blocks the promotion", () =>
+  withSimMirror(
+    { ...SINGLE, source: { brokers: 1, settings: { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': 'true' } } },
+    async sim => {
+      const { source, target } = sim
+      for (const name of ['orders', 'hidden']) await create(source, name)
+      await createAcls(senderOf(source), [acl('hidden')])
+      await alter(sim, { isStandby: true })
+      await target.sleep(3 * PASS_MS)
+      source.tcp.latencies.set(remoteNameOf(1), 50)
+      const { links } = await target.machine(1).running!.mirrors.load()
+      const problems = links.synchronize(target.image.mirrors.links.get('main')!)
+      await source.sleep(75)
+      await deleteAcls(senderOf(source), [acl('hidden')])
+      const isReported = (await problems).some(({ subject }) => subject === 'hidden')
+      expect(isReported || target.image.topicByName('hidden') !== undefined).toBe(true)
     }
   ))
 

@@ -1,11 +1,11 @@
-// Checks the ACLs that the mirror needs at the source to copy groups and to take cuts.
+// Checks the ACLs that the mirror needs at the source to see every topic, to copy groups and to take cuts.
 import { readConfigs, viaAnyBroker } from '@streambus/admin'
 import { check, listGroups } from '@streambus/client'
 import { Errors, exportMetadataApi } from '@streambus/protocol'
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { deniedGroups } from '../groups/source-groups.ts'
 import { type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
-import { topicSelector } from './topics.ts'
+import { copyTopics, hiddenTopic, topicSelector } from './topics.ts'
 
 export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
   const pattern = patternOfSetting(link.groups)
@@ -31,21 +31,40 @@ export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
   )
 }
 
-/** A standby reads the source's whole metadata, so it also finds the selected topics that its user may not describe. */
-export async function checkCuts({ source, link, image }: Pass): Promise<Finding[]> {
-  if (!link.isStandby) return []
-  const response = await source(link).sendToAny(exportMetadataApi, { includeRecords: false })
-  if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code)
+/** Also reports the selected topics that a standby's user may not describe. */
+export async function checkCuts(pass: Pass): Promise<Finding[]> {
+  const missing = await missingTopics(pass)
+  if (missing === null)
     return [
       finding('cut', '', 'denied', `${missingAcl('ClusterAction', 'the cluster')}, or must be in its super.users`)
     ]
-  check("the source's metadata", response)
-  const isSelected = topicSelector(link)
-  const missing = response.topics
-    .map(({ name }) => name)
-    .filter(name => isSelected(name) && image.topicByName(name) === undefined)
-  const { topics } = await source(link).retry(() => source(link).metadata(missing))
+  if (missing.length === 0) return []
+  const source = pass.source(pass.link)
+  const { topics } = await source.retry(() => source.metadata(missing))
   return topics
     .filter(({ errorCode }) => errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code)
-    .map(({ name }) => finding('topic', name ?? '', 'denied', missingAcl('Read and DescribeConfigs', `topic ${name}`)))
+    .map(({ name }) => hiddenTopic(name ?? ''))
+}
+
+/**
+ * Like `copyTopics`, but a standby also reports each topic that this pass has not seen. A separate check of the ACLs
+ * would miss a topic whose ACL is granted in between. A promotion needs no new cut, so ClusterAction is optional.
+ */
+export async function copyAllTopics(pass: Pass): Promise<Finding[]> {
+  const missing = (await missingTopics(pass)) ?? []
+  const findings = await copyTopics(pass)
+  const seen = new Set(findings.map(({ name }) => name))
+  return [...findings, ...missing.filter(name => !seen.has(name)).map(hiddenTopic)]
+}
+
+/** The selected topics that a standby lacks, whatever their ACLs. Null if its user lacks ClusterAction. */
+async function missingTopics({ source, link, image }: Pass): Promise<string[] | null> {
+  if (!link.isStandby) return []
+  const response = await source(link).sendToAny(exportMetadataApi, { includeRecords: false })
+  if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code) return null
+  check("the source's metadata", response)
+  const isSelected = topicSelector(link)
+  return response.topics
+    .map(({ name }) => name)
+    .filter(name => isSelected(name) && image.topicByName(name) === undefined)
 }

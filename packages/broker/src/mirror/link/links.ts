@@ -16,7 +16,7 @@ import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext } from '../context.ts'
 import { repeating, Workers } from '../workers.ts'
 import { copyAcls, copyQuotas } from './access.ts'
-import { checkCuts, checkGroups } from './checks.ts'
+import { checkCuts, checkGroups, copyAllTopics } from './checks.ts'
 import { controlRecords } from './control.ts'
 import { type Definition, definitionRecords, parseDefinition, unknownMirror } from './definition.ts'
 import { errorText, type Finding, finding, type Pass, problemsOf } from './finding.ts'
@@ -44,11 +44,6 @@ interface Task extends Step {
 }
 
 const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
-/** A checked promotion needs no new cut, so only the topics that this check finds block it. */
-const HIDDEN_TOPICS: Step = {
-  resource: 'topic',
-  run: async pass => (await checkCuts(pass)).filter(({ resource }) => resource === 'topic')
-}
 /** These steps copy nothing, and block no promotion. */
 const CHECKS: readonly Step[] = [
   { resource: 'group', run: checkGroups },
@@ -148,7 +143,8 @@ export class Links {
 
   /** Copies topics, partitions, settings, ACLs, quotas and schemas now, on any broker. Resolves with what failed. */
   async synchronize(link: MirrorLink, isDryRun = false): Promise<readonly MirrorProblem[]> {
-    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, [...this.#tasks, HIDDEN_TOPICS]))
+    const steps = this.#tasks.map(task => (task === TOPICS ? { ...task, run: copyAllTopics } : task))
+    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, steps))
   }
 
   /** Like `synchronize`, but only for new topics and partitions. */

@@ -187,10 +187,14 @@ export async function deniedTopics(source: ClusterClient, names: readonly string
   const { topics } = await source.sendToAny(metadataApi, { ...options, topics: names.map(name => ({ name })) })
   return topics.flatMap(topic => {
     const name = topic.name ?? ''
-    if (topic.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code)
-      return finding('topic', name, 'denied', missingAcl('Read and DescribeConfigs', `topic ${name}`))
+    if (topic.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) return hiddenTopic(name)
     return topic.errorCode === Errors.NONE.code ? (obstacleOf({ ...topic, name }) ?? []) : []
   })
+}
+
+/** The finding for a topic that the mirror's user may not describe. */
+export function hiddenTopic(name: string): Finding {
+  return finding('topic', name, 'denied', missingAcl('Read and DescribeConfigs', `topic ${name}`))
 }
 
 function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: SourceTopic): Finding | null {

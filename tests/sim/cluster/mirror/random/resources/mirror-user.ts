@@ -92,10 +92,23 @@ export class MirrorUserWorkload implements Workload {
   /** Starts `run` while Metadata responses omit a new topic. Only a standby can find that topic, and must wait for it. */
   async #hideNewTopic(run: () => Promise<void>): Promise<void> {
     const model = this.#model
-    const prefix = `app.hidden-${model.primary.nowMs}.`
-    const restore = await this.#deny(['ALL', 'TOPIC', prefix])
+    const { primary, secondary, random } = model
+    const prefix = `app.hidden-${primary.nowMs}.`
+    const right: Right = ['ALL', 'TOPIC', prefix]
+    const restore = await this.#deny(right)
     await addTopic(model, 'plain', prefix)
-    await Promise.all([run(), model.pause(DENIED_MS_MAX).then(restore)])
+    const untilMs = primary.nowMs + random.between(0, DENIED_MS_MAX)
+    const periodMs = random.pick([20, 20, 3_000])
+    const isCopied = (): boolean => [...secondary.image.topics()].some(({ name }) => name.startsWith(prefix))
+    // The ACL also changes between the requests of one check.
+    const toggle = async (): Promise<void> => {
+      for (;;) {
+        await model.pause(periodMs).then(restore)
+        if (primary.nowMs > untilMs || isCopied()) return
+        await changeAcls(primary, createAcls, [aclOf(USER, right, 'DENY')])
+      }
+    }
+    await Promise.all([run(), toggle()])
   }
 
   /** A switch must not leave the new primary without a standby for one of its topics. */
