@@ -1,11 +1,10 @@
 // A standby must delete the records before skipped offsets, which may have had their tombstones, before it is used.
 import { controlMirrorApi, promoteMirrorApi } from '@streambus/protocol'
-import { MemoryDisk } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { createPartition, replicaOn, valuesOf } from '../partition-script.ts'
-import { saveCluster, WireSource } from '../parts.ts'
 import { nextCut, restoreLastCut } from '../remote/backup-script.ts'
 import { STORE_URL } from '../tiered-topic.ts'
+import { backUpCluster } from './cluster-backup.ts'
 import { leaderOf, promote } from './promotion-script.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
@@ -116,10 +115,6 @@ test('a cluster backup waits until the records are deleted', () =>
     const { target } = sim
     const { release } = await skipOffset(sim, 'leader')
     await target.sleep(500)
-    const disk = new MemoryDisk()
-    disk.makeDirectory('/backup')
-    const options = { disk, clock: target.newProcess(), directory: '/backup', retryTimeoutMs: 10_000, onBytes() {} }
-    const source = new WireSource(target.session().client)
-    const { topics } = await saveCluster({ ...options, source, onRetry: release })
+    const { topics } = await backUpCluster(target, { onRetry: release })
     expect(topics.find(({ name }) => name === 'orders')?.partitions).toMatchObject([{ startOffset: 2, endOffset: 3 }])
   }))

@@ -11,16 +11,16 @@ import {
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { MemoryDisk } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { initProducerId, produce, TransactionalProducer } from '../../../safety/producers.ts'
 import { errorName, type PartitionRef, retrying } from '../../../safety/session.ts'
 import { createPartition, logged, replicaOn, valuesOf } from '../partition-script.ts'
-import { saveCluster, WireSource } from '../parts.ts'
+import { WireSource } from '../parts.ts'
 import { nextCut } from '../remote/backup-script.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'
+import { backUpCluster } from './cluster-backup.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'
 
@@ -337,11 +337,7 @@ async function backUp(
   cluster: SimCluster,
   source = new WireSource(cluster.session().client)
 ): Promise<Record<string, number | undefined>> {
-  const clock = cluster.newProcess()
-  const disk = new MemoryDisk()
-  disk.makeDirectory('/backup')
-  const options = { disk, clock, directory: '/backup', retryTimeoutMs: 10_000, onBytes() {}, onRetry() {} }
-  const { topics } = await saveCluster({ ...options, source })
+  const { topics } = await backUpCluster(cluster, { source })
   return Object.fromEntries(topics.map(({ name, partitions }) => [name, partitions[0]?.endOffset]))
 }
 

@@ -34,7 +34,7 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
   await clients.stop()
   if (mayHaveFailures(model)) await settle(model)
   else if (model.has('lag')) await barelyCatchUp(model, false)
-  if (model.has('stale-leader')) await isolateSourceLeader(model)
+  const isolated = model.has('stale-leader') ? await isolateSourceLeader(model) : null
   const startsEarly = !model.has('standby') && topics.every(({ name }) => target.image.topicByName(name) !== undefined)
   model.isMirroring = false
   model.count('planned promotions')
@@ -46,7 +46,8 @@ export async function promotePlanned(model: Model, clients: Clients): Promise<vo
   await underFaults(model, [source, target], async () => {
     if (!startsEarly && model.has('delete-records')) await deleteRandomRecords(model)
     lateWrite = writeLate(model, source, forgotten)
-    if (startsEarly && random.chance(0.5)) await promote(model, target, false, [random.pick(topics).name])
+    if (startsEarly && random.chance(isolated === null ? 0.5 : 0.8))
+      await promote(model, target, false, [(isolated ?? random.pick(topics)).name])
     await promote(model, target, false)
   })
   if (!startsEarly) swapRoles(model)

@@ -3,7 +3,7 @@ import { DELETION_PROTECTION, OFFSETS_TOPIC } from '@streambus/protocol'
 import type { Configs } from '../../../../../safety/admin.ts'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'
 import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../safety/producers.ts'
-import { retrying } from '../../../../../safety/session.ts'
+import { retrying, type TopicRef } from '../../../../../safety/session.ts'
 import { nameOf, remoteNameOf } from '../../../world.ts'
 import { createTopic } from '../events.ts'
 import { type Model, PROGRESS_MS_MAX } from '../model.ts'
@@ -31,10 +31,10 @@ export async function raiseRetention(model: Model): Promise<void> {
   session.end('kill')
 }
 
-/** Isolates the mirror's first bootstrap broker from its cluster. Resolves when a new leader has accepted a record. */
-export async function isolateSourceLeader(model: Model): Promise<void> {
+/** Isolates the mirror's first bootstrap broker from its cluster. Returns a topic whose new leader has a new record. */
+export async function isolateSourceLeader(model: Model): Promise<TopicRef | null> {
   const { primary, secondary, random } = model
-  if (primary.ids.length === 1) return
+  if (primary.ids.length === 1) return null
   await model.eventually('NOT_HEALED', () => primary.healthProblem({ isBusy: true }))
   const ledger = await addMirroredTopic(model, {})
   const session = primary.session()
@@ -56,6 +56,7 @@ export async function isolateSourceLeader(model: Model): Promise<void> {
   const { baseOffset } = await retrying(session, () => produce(session, ledger, request, leaderId()))
   ledger.acknowledged(entries, baseOffset)
   session.end('kill')
+  return ledger.topic
 }
 
 /** Broker 1 leads the topic's only partition. */

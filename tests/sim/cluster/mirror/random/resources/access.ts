@@ -25,7 +25,7 @@ export class AccessWorkload implements Workload {
   /** The grants that must be equal in both clusters, including revoked ones. */
   #grants: Grant[] = []
   readonly #targetGrants: Grant[] = []
-  /** The right that each of these users may never have, in either cluster. */
+  /** The Read right that each of these users may never have, in either cluster. */
   readonly #deniedRights = new Map<string, Right>()
   #userCount = 0
 
@@ -112,8 +112,8 @@ export class AccessWorkload implements Workload {
 
   #checkDenials({ image }: SimCluster): void {
     const authorizer = new Authorizer({ rules: image.acls, superUsers: new Set(), allowsUnruled: false })
-    for (const [user, [operation, type, name]] of this.#deniedRights) {
-      const { isAllowed } = authorizer.decide({ principal: `User:${user}`, host: '' }, operation, { type, name })
+    for (const [user, [, type, name]] of this.#deniedRights) {
+      const { isAllowed } = authorizer.decide({ principal: `User:${user}`, host: '' }, 'READ', { type, name })
       holds(!isAllowed, 'EXPOSED', () => `${user} may read ${name}`)
     }
   }
