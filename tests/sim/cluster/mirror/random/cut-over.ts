@@ -109,7 +109,7 @@ export async function promoteForced(model: Model, clients: Clients): Promise<Los
   model.isMirroring = false
   swapRoles(model)
   await checkPrimary(model)
-  requireRetainedRecords(model)
+  await requireRetainedRecords(model)
   return tails
 }
 

@@ -88,10 +88,13 @@ export function failOver(model: Model): LostTail[] {
   return tails
 }
 
-/** The records that the healed new primary has must survive every later switch, even if the old one has deleted them. */
-export function requireRetainedRecords({ primary, topics }: Model): void {
+/** The healed new primary's records must survive every later switch, even if the old one has deleted them. */
+export async function requireRetainedRecords({ primary, topics }: Model): Promise<void> {
   for (const ledger of topics.flatMap(({ ledgers }) => ledgers)) {
+    if (ledger.deletableBefore === 0) continue
+    // A log may begin with offsets that the copy has skipped.
+    const [first] = (await primary.read(ledger)).records
     const starts = primary.ids.map(id => replicaOn(primary, ledger, id)?.clientLogStart ?? 0)
-    ledger.deletableBefore = Math.min(ledger.deletableBefore, Math.max(...starts))
+    ledger.deletableBefore = Math.min(ledger.deletableBefore, Math.max(first?.offset ?? Infinity, ...starts))
   }
 }

@@ -1,4 +1,4 @@
-// A copy that has skipped offsets must delete its earlier records before it can become writable. Otherwise a key returns
+// A copy that has skipped offsets must delete its earlier records before it becomes writable. Otherwise a key returns
 // whose tombstone was skipped. The checks use topics without compaction, in which any missing record shows the fault.
 import { isControl, readRecords } from '@streambus/protocol/records'
 import type { PartitionLedger } from '../../../../../safety/ledger.ts'

@@ -89,7 +89,7 @@ export class MirrorUserWorkload implements Workload {
     await Promise.all([group.resume(model.secondary), model.pause(DENIED_MS_MAX).then(restore)])
   }
 
-  /** Starts `run` while Metadata responses omit a new topic. Only a standby can find that topic, and must wait for it. */
+  /** Starts `run` while Metadata responses omit a new topic. Only a standby can find it, and must wait for it. */
   async #hideNewTopic(run: () => Promise<void>): Promise<void> {
     const model = this.#model
     const { primary, secondary, random } = model
