@@ -460,5 +460,14 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: '[...records, ...trims]',
     replacement: '[...records]',
     mirror: ['standby', 'lag', 'delete-records', 'backup', 'tiering']
+  },
+  {
+    id: 'mr52',
+    name: 'a topic that is discovered during a forced failover gets a later cut',
+    file: 'mirror/promotion/transitions.ts',
+    within: 'isEndingByForce',
+    text: 'promotion.endsMirror',
+    replacement: 'false',
+    mirror: ['standby', 'forced', 'growth', 'power-loss']
   }
 ]

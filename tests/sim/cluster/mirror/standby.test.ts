@@ -3,6 +3,7 @@ import { createRequire } from 'node:module'
 import { commitOffsets, coordinatorOf } from '@streambus/client'
 import {
   alterMirrorApi,
+  controlMirrorApi,
   endTxnApi,
   holdCommitsApi,
   listOffsetsApi,
@@ -491,4 +492,29 @@ test('a standby of a standby has the records and the group offsets of one cut', 
     await third.sleep(60_000)
     await logged(third, "does not end at the standby's stored cut")
     spy.mockRestore()
+  }))
+
+test('a topic that is discovered during a forced failover gets no later cut, and is promoted with the others', () =>
+  withSimMirror(SMALL, async sim => {
+    const { source, target } = sim
+    await createPartition(source, 'orders', [1, 2, 3])
+    await sim.createMirror({ isStandby: true, replicationFactor: 1 })
+    await untilCut(sim, 'orders', 0)
+    const leader = target.partition(copyOf(sim, 'orders'))?.leader ?? 1
+    await target.stop('graceful', leader)
+    await target.sleep(2_000)
+    const request = { name: 'main', topics: null, isForced: true }
+    const response = target.send(promoteMirrorApi, request, (leader % 3) + 1)
+    await target.sleep(500)
+    await source.produce(await createPartition(source, 'late', [1, 2, 3]), ['beyond the cut'])
+    await target.sleep(9_000)
+    target.start(leader)
+    const { errorCode } = await response
+    expect(await valuesOf(target, copyOf(sim, 'late'))).toEqual([])
+    expect([errorCode, target.image.mirrors.links.get('main')?.isPromoted]).toEqual([0, true])
+    // The promoted topics must not end a new mirror of the same name.
+    await target.send(controlMirrorApi, { name: 'main', action: 'delete', topics: null })
+    await source.produce(await createPartition(source, 'next', [1, 2, 3]), ['a'])
+    await sim.createMirror({ isStandby: true, topics: 'next' })
+    await untilCut(sim, 'next', 1)
   }))

@@ -11,7 +11,15 @@ import type { Links } from '../link/links.ts'
 import type { Standby } from '../standby/standby.ts'
 import { indexProgress, type ProgressOf, topicBlockers } from './checks.ts'
 import { readSourceEnds, type SourceEnds } from './source-ends.ts'
-import { beginRecords, endMirrorRecords, endRecords, finalEnds, isPromoting, orphanRecords } from './transitions.ts'
+import {
+  beginRecords,
+  endMirrorRecords,
+  endRecords,
+  finalEnds,
+  isEndingByForce,
+  isPromoting,
+  orphanRecords
+} from './transitions.ts'
 
 /** The source's end offsets must stay the same for this long. */
 const QUIET_MS = 500
@@ -140,6 +148,10 @@ export function beginForced(context: PromotionContext, selection: Selection): Pr
 /** Tries once to end the mirror's promotions that are in progress. Resolves with what they are waiting for. */
 export async function advance(context: PromotionContext, name: string): Promise<readonly MirrorProblem[]> {
   const { image, copier, standby } = context
+  const all = { name, topics: null }
+  // The mirror may have discovered a topic since the promotion began.
+  const hasLateTopic = (): boolean => isEndingByForce(image, name) && waitingTopics(context, all).length > 0
+  if (hasLateTopic()) await beginForced(context, all)
   const topics = topicsOf(image, name).filter(isPromoting)
   if (topics.length === 0) return []
   const link = image.mirrors.links.get(name)
@@ -155,7 +167,7 @@ export async function advance(context: PromotionContext, name: string): Promise<
       .filter(isPromoting)
       .filter(({ id, mirror }) => startTimes.get(id) === mirror.promotion.atMs)
   const { errorCode, errorMessage } = await changeMetadata(context, () =>
-    endRecords(image, name, remaining(), progressOf)
+    hasLateTopic() ? [] : endRecords(image, name, remaining(), progressOf)
   )
   if (errorCode !== Errors.NONE.code)
     return [{ kind: 'promotion-stalled', subject: '', message: `the promotion cannot be committed: ${errorMessage}` }]

@@ -14,6 +14,13 @@ export function isPromoting(topic: TopicImage): topic is PromotingTopic {
   return topic.mirror?.state === 'promoting'
 }
 
+/** Whether a forced promotion of the whole mirror is in progress. A promoted topic may be of an earlier mirror. */
+export function isEndingByForce(image: MetadataImage, name: string): boolean {
+  return topicsOf(image, name)
+    .filter(isPromoting)
+    .some(({ mirror: { promotion } }) => promotion.isForced && promotion.endsMirror)
+}
+
 /** Stops the copy. A leader that reports the new leader epoch appends nothing more. */
 export function beginRecords(topic: MirroredTopic, promotion: Promotion, hasNewEpochs: boolean): MetadataRecord[] {
   const record = stateRecord(topic, { state: 'promoting', failure: null, promotion })

@@ -14,6 +14,7 @@ import type { Groups } from '../groups/groups.ts'
 import { errorText } from '../link/finding.ts'
 import type { Links } from '../link/links.ts'
 import { indexProgress } from '../promotion/checks.ts'
+import { isEndingByForce } from '../promotion/transitions.ts'
 import { cutRecords, findBlocker } from './cut-rules.ts'
 import { backfillingTopics, Prerequisites } from './prerequisites.ts'
 import { readSourceCut, type SourceCut } from './source-cut.ts'
@@ -129,12 +130,14 @@ export class CutPipeline {
   async #commit(link: MirrorLink, cut: SourceCut): Promise<void> {
     const { image, clock, groups, isActiveController } = this.#context
     let records: MetadataRecord[] = []
-    // A former controller must not overwrite its successor's cut.
-    const { errorCode, errorMessage } = await changeMetadata(this.#context, () =>
-      !this.#isStopped && isActiveController()
-        ? (records = withTrims(this.#context, cutRecords(image, cut.topics)))
-        : apiError('NOT_CONTROLLER', 'the active controller has changed')
-    )
+    const { errorCode, errorMessage } = await changeMetadata(this.#context, () => {
+      // A former controller must not overwrite its successor's cut.
+      if (this.#isStopped || !isActiveController())
+        return apiError('NOT_CONTROLLER', 'the active controller has changed')
+      // A topic that is discovered during a failover must not get a later cut than the others.
+      if (!isEndingByForce(image, link.name)) records = withTrims(this.#context, cutRecords(image, cut.topics))
+      return records
+    })
     // After a timeout the cut may be stored all the same, so no older cut may follow it.
     this.#pending = this.#pending.filter(({ atMs }) => atMs > cut.atMs)
     if (errorCode !== 0) throw new Error(`the metadata cannot be changed: ${errorMessage}`)

@@ -11,7 +11,7 @@ import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
 import { MIRROR } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
-import { brokerFaults, deleteRandomRecords, linkFaults, runEvents, topicChanges } from './events.ts'
+import { brokerFaults, deleteRandomRecords, type Event, linkFaults, runEvents, topicChanges } from './events.ts'
 import { failOver, type LostTail, requireRetainedRecords } from './failover.ts'
 import { type Model, partitionIn } from './model.ts'
 import { control, expectStatus, promote } from './operator.ts'
@@ -101,8 +101,9 @@ export async function promoteForced(model: Model, clients: Clients): Promise<Los
   if (disaster === 'cut link') sim.cutLink()
   await expectFailoverWarnings(model)
   if (model.has('recreate') && random.chance(0.5)) await promoteAndRecreate(model)
+  const changes = disaster === 'none' ? topicChanges(model) : []
   await withoutSpaceToSave(model, secondary, () =>
-    underFaults(model, [secondary], () => promote(model, secondary, true))
+    underFaults(model, [secondary], () => promote(model, secondary, true), changes)
   )
   clients.kill()
   const tails = failOver(model)
@@ -258,11 +259,12 @@ function mayHaveFailures({ topics }: Model): boolean {
 async function underFaults(
   model: Model,
   clusters: readonly SimCluster[],
-  operation: () => Promise<void>
+  operation: () => Promise<void>,
+  changes: readonly Event[] = []
 ): Promise<void> {
   const lists = [...clusters.map(cluster => brokerFaults(model, cluster)), clusters.length > 1 ? linkFaults(model) : []]
   await Promise.all([
-    runEvents(model, FAULTS_MS_MAX, lists),
+    runEvents(model, FAULTS_MS_MAX, [...lists, changes]),
     model.pause(model.random.pick([50, 1_000])).then(operation)
   ])
 }

@@ -5,6 +5,7 @@ import { labelOf } from '../../../../../safety/session.ts'
 import type { TopicImage } from '../../../../broker-parts.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { committedIn } from '../../../remote/stored-cuts.ts'
+import { MIRROR } from '../../sim-mirror.ts'
 import type { Model, TopicModel } from '../model.ts'
 import { batchesOf, leaderOf } from './logs.ts'
 import { checkSnapshot, EMPTY_PART, type Part } from './snapshot.ts'
@@ -42,7 +43,8 @@ export class CutWatcher {
     const copies = topics.flatMap(({ name }) => secondary.image.topicByName(name) ?? [])
     // The unstable topic may be promoted early, and the cuts of the others then continue.
     const unstableName = topics.find(({ kind }) => kind === 'unstable')?.name
-    if (copies.some(({ name, mirror }) => name !== unstableName && mirror?.promotion !== null)) return
+    const others = copies.filter(({ name }) => name !== unstableName)
+    if (others.some(({ mirror }) => mirror?.promotion !== null)) return this.#checkFailover(others)
     // The initial cut of a new or reversed topic has no start offsets.
     const changed = copies.filter(
       ({ id, cut }) => cut?.startOffsets.length && this.#checkedCuts.get(id) !== JSON.stringify(cut)
@@ -54,6 +56,15 @@ export class CutWatcher {
       this.#checkedCuts.set(id, JSON.stringify(cut))
     }
     if (changed.length > 0) this.#check(changed)
+  }
+
+  /** No topic may remain when a forced failover ends, because its later cuts would split transactions. */
+  #checkFailover(copies: readonly TopicImage[]): void {
+    const late = copies.find(({ mirror }) => mirror?.state === 'mirroring')
+    const link = this.#model.secondary.image.mirrors.links.get(MIRROR)
+    if (late === undefined || link?.isPromoted || !copies.some(({ mirror }) => mirror?.promotion?.isForced)) return
+    const isPromoting = [...this.#model.secondary.image.topics()].some(({ mirror }) => mirror?.state === 'promoting')
+    holds(isPromoting && !late.cut?.endOffsets.length, 'TORN', () => `the failover leaves ${late.name} with later cuts`)
   }
 
   /** The records of the stored cut must stay until the next cut, even if the source deletes them. */
