@@ -63,3 +63,22 @@ test.each(COPIES)('every replica of a %s frees the segments that have expired at
     for (const id of target.ids) expect(replicaOn(target, to, id)?.log.sizeBytes).toBeLessThan(1024)
   })
 )
+
+test.each([
+  ['cleanup.policy', 'delete'],
+  ['min.compaction.lag.ms', '3600000']
+])('a copy does not compact the records that were written after the source has changed %s', (name, value) => {
+  const cluster = { brokers: 1, settings: { 'log.cleaner.backoff.ms': '200' } }
+  return withSimMirror({ source: cluster, target: cluster }, async sim => {
+    const { source, target } = sim
+    const configs = { 'cleanup.policy': 'compact', 'segment.bytes': '1024', 'min.cleanable.dirty.ratio': '0.01' }
+    const from = await createPartition(source, 'orders', [1], configs)
+    await sim.createMirror()
+    const to = { topic: await sim.caughtUp('orders'), index: 0 }
+    await target.sleep(2_000)
+    await source.admin.setConfig(from.topic, name, value)
+    for (const each of VALUES) await source.produce(from, [{ key: 'key', value: each }]).then(() => source.sleep(500))
+    await target.sleep(20_000)
+    expect(await valuesOf(target, to)).toEqual(VALUES)
+  })
+})

@@ -81,8 +81,10 @@ export async function applyFetched(
     check('the source', response)
     checked.push({ ...each, batches: copy.check(position, response) })
   })
-  const gaps = checked.filter(({ batches }) => batches?.hasGap)
-  if (gaps.length > 0) await checkGaps(connection, gaps)
+  const compacted = checked.filter(
+    ({ copy, batches }) => batches?.hasGap || (batches && copy.replica.settings.isCompacted)
+  )
+  if (compacted.length > 0) await checkCompaction(connection, compacted)
   const unstored = checked.filter(({ copy, position, batches }) => copy.sourceLogFor(position, batches) !== null)
   if (unstored.length > 0) await storeSourceLogs(context, unstored)
   let bytes = 0
@@ -108,19 +110,27 @@ function forEachActive<T extends Fetched>(items: readonly T[], apply: (item: T) 
   }
 }
 
-/** Reads `delete.retention.ms` from the source, because the copy's setting is stale after a pause or an outage. */
-async function checkGaps(connection: Connection, fetched: readonly Fetched[]): Promise<void> {
+/**
+ * Reads the source's compaction settings, because the copy's may be stale. Records that were written after the source
+ * reduced its compaction must wait until that change is copied, or the cleaner here could remove them.
+ */
+async function checkCompaction(connection: Connection, fetched: readonly Checked[]): Promise<void> {
   const resources = [...new Set(fetched.map(({ copy }) => copy.replica.topic))].map(resourceName => ({
     resourceType: ConfigResourceType.topic,
     resourceName,
-    configurationKeys: ['delete.retention.ms']
+    configurationKeys: ['cleanup.policy', 'delete.retention.ms', 'min.compaction.lag.ms']
   }))
   const { results } = await connection.send(describeConfigsApi, { resources })
   const byTopic = new Map(results.map(result => [result.resourceName, result]))
-  forEachActive(fetched, ({ copy, response }) => {
+  forEachActive(fetched, ({ copy, response, batches }) => {
     const result = byTopic.get(copy.replica.topic)
     check("the source topic's settings", result)
-    copy.checkGap(response, Number(result.configs[0]?.value ?? copy.replica.settings.log.deleteRetentionMs))
+    const values = new Map(result.configs.map(({ name, value }) => [name, value]))
+    const { isCompacted, log } = copy.replica.settings
+    const lagMs = Math.min(Number(values.get('min.compaction.lag.ms')), Number.MAX_SAFE_INTEGER)
+    const keepsMore = values.get('cleanup.policy')?.includes('compact') === false || lagMs > log.minCompactionLagMs
+    if (isCompacted && keepsMore) throw new Error("the source's new compaction settings are not copied yet")
+    if (batches?.hasGap) copy.checkGap(response, Number(values.get('delete.retention.ms') ?? log.deleteRetentionMs))
   })
 }
 
