@@ -14,6 +14,7 @@ import {
 } from '../metadata/image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from '../metadata/min-in-sync.ts'
 import { isActive, mirrorFieldRecords } from '../metadata/mirror-table.ts'
+import { copyMatcher } from '../metadata/mirrored-names.ts'
 import type { ConfigResource, MetadataRecord, Retention } from '../metadata/records.ts'
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
 import { collisionKey, INTERNAL_TOPICS, NameCollisions, nameProblem } from '../metadata/topic-names.ts'
@@ -368,6 +369,8 @@ export class Controller {
     const link = topic.mirror && this.#state.mirrors.links.get(topic.mirror.link)
     if (topic.mirror !== undefined && !isActive(link))
       return apiError('INVALID_REQUEST', `mirror ${topic.mirror.link} has been paused, promoted or deleted`)
+    if (link !== undefined && !copyMatcher(link)(topic.name))
+      return apiError('INVALID_REQUEST', `mirror ${link.name} no longer selects it`)
     const collision = collisions.problemOf(topic.name)
     if (collision !== null) return apiError('INVALID_TOPIC_EXCEPTION', collision)
     const diskSpaceProblem = this.#options.spaceProblem()

@@ -19,6 +19,13 @@ export function nameMatcher(link: Patterns): (name: string) => boolean {
   return name => included.matches(name) && !excluded.matches(name)
 }
 
+/** Like `nameMatcher`, but without the promoted topics that were deleted here, which must not be copied again. */
+export function copyMatcher(link: Patterns & Pick<MirrorLink, 'releasedTopics'>): (name: string) => boolean {
+  const matches = nameMatcher(link)
+  const released = new Set(link.releasedTopics)
+  return name => !released.has(name) && matches(name)
+}
+
 /** The mirror that would copy a source topic of this name. An auto-created topic must not take the name from it. */
 export function reservingMirror({ mirrors }: MetadataImage, name: string): MirrorLink | undefined {
   if (INTERNAL_TOPICS.has(name)) return undefined

@@ -447,3 +447,30 @@ test('a wildcard ACL does not expose a topic that another mirror copies without 
     await sim.target.sleep(PASS_MS)
     expect([...sim.target.image.acls.all()]).toEqual([acl('orders')])
   }))
+
+test('a pass that began before a topic was excluded does not create it', () =>
+  withSimMirror(SINGLE, async sim => {
+    const { source, target } = sim
+    await sim.createMirror()
+    const formerLink = target.image.mirrors.links.get('main')!
+    await alter(sim, { isNew: false, excludedTopics: 'private' })
+    await create(source, 'private')
+    const { links } = await target.machine(1).running!.mirrors.load()
+    expect(await links.discover(formerLink)).toEqual([])
+    expect(target.image.topicByName('private')).toBeUndefined()
+  }))
+
+test('a delayed Fetch response does not confirm the current log of the source', () =>
+  withSimMirror(SINGLE, async sim => {
+    const { source, target } = sim
+    await create(source, 'orders')
+    await sim.createMirror()
+    await sim.caughtUp('orders')
+    const { copier } = await target.machine(1).running!.mirrors.load()
+    source.tcp.latencies.set(remoteNameOf(1), 400)
+    await target.sleep(3_000)
+    for (let left = 100; left > 0; left--) {
+      await target.sleep(100)
+      expect(copier.localProgress('main')[0]?.confirmedAgeMs).toBeGreaterThanOrEqual(400)
+    }
+  }))

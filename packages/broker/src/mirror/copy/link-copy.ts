@@ -9,12 +9,11 @@ import { paced } from '../workers.ts'
 import { applyFetched, fetchFrom } from './fetch-round.ts'
 import { followLogStarts } from './log-starts.ts'
 import { missedRecordProblems } from './missed-records.ts'
-import { PartitionCopy } from './partition-copy.ts'
+import { FETCH_WAIT_MS, PartitionCopy } from './partition-copy.ts'
 import { firstBatchOf } from './source-batches.ts'
 import { SourceLeaders } from './source-leaders.ts'
 import { CopyThrottle } from './throttle.ts'
 
-const FETCH_WAIT_MS = 500
 const CONGESTED_WAIT_MS = 5
 /** A loop that has caught up pauses between requests, so that it does not fetch and fsync each batch by itself. */
 const LINGER = { belowBytes: 256 * 1024, ms: 10, msPerPartition: 0.05 }

@@ -23,6 +23,7 @@ import {
 } from './source-batches.ts'
 import { sourceEpochAt, withEpochStarts } from './source-epochs.ts'
 
+export const FETCH_WAIT_MS = 500
 const UNCOMMITTED_BYTES_MAX = 8 * 1024 * 1024
 const SAFE_POINTS_PER_RETENTION = 8
 const SAFE_POINT_INTERVAL_MS_MIN = 30_000
@@ -160,9 +161,10 @@ export class PartitionCopy {
     if (position.fetchOffset < log.logEndOffset) return this.#compare(position, firstBatchOf(records), highWatermark)
     this.#comparedOn = position.connection
     this.#requireEnd(highWatermark)
-    this.#confirmedMs = this.#context.clock.monotonicMs()
     const point = { atMs: position.sentMs, retentionMs: settings.log.deleteRetentionMs }
     const receivedMs = this.#context.clock.wallMs()
+    // A response that took longer than the long poll may describe an earlier state of the source.
+    this.#confirmedMs = this.#context.clock.monotonicMs() - Math.max(0, receivedMs - position.sentMs - FETCH_WAIT_MS)
     this.#meter.sampled({ ...point, offset: highWatermark, receivedMs }, this.replica.highWatermark)
     // A new leader does not know which gaps its predecessor has crossed.
     this.#consistentOffset ??= log.logEndOffset > 0 ? highWatermark : 0

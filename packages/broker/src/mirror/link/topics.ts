@@ -5,7 +5,7 @@ import { Errors, metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import type { NewTopic } from '../../controller/controller.ts'
 import { isReadOnly } from '../../metadata/mirror-table.ts'
-import { nameMatcher } from '../../metadata/mirrored-names.ts'
+import { copyMatcher } from '../../metadata/mirrored-names.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import type { MirrorLink, TopicMirror } from '../../rpc/mirror/link-shapes.ts'
 import { commit, errorText, type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
@@ -21,9 +21,8 @@ type ConfiguredTopic = SourceTopic & { readonly configs: ReadonlyMap<string, str
 export function topicSelector(
   link: Pick<MirrorLink, 'topics' | 'excludedTopics' | 'releasedTopics'>
 ): (name: string) => boolean {
-  const matches = nameMatcher(link)
-  const released = new Set(link.releasedTopics)
-  return name => !isBrokerManagedTopic(name) && !released.has(name) && matches(name)
+  const matches = copyMatcher(link)
+  return name => !isBrokerManagedTopic(name) && matches(name)
 }
 
 /** The source's topics that the mirror's user may describe, without internal ones. */
@@ -63,11 +62,13 @@ async function createTopics(pass: Pass, topics: readonly SourceTopic[]): Promise
     const batch = configured.slice(start, start + TOPICS_PER_COMMAND)
     const newTopics = batch.map(topic => newTopicOf(pass, topic))
     const results = await pass.controller.createTopics(newTopics, { validateOnly: pass.isDryRun })
+    const isStillSelected = topicSelector((!pass.isDryRun && pass.image.mirrors.links.get(pass.link.name)) || pass.link)
     for (const [i, result] of results.entries()) {
       const topic = batch[i] as SourceTopic
       // A concurrent pass may have created the topic.
       if ('topic' in result || copyOf(pass, topic) !== undefined) findings.push(copied(topic))
-      else findings.push(finding('topic', topic.name, 'failed', `cannot create ${topic.name}: ${result.errorMessage}`))
+      else if (isStillSelected(topic.name))
+        findings.push(finding('topic', topic.name, 'failed', `cannot create ${topic.name}: ${result.errorMessage}`))
     }
   }
   return findings
