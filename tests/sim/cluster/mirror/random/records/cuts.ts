@@ -5,7 +5,6 @@ import { labelOf } from '../../../../../safety/session.ts'
 import type { TopicImage } from '../../../../broker-parts.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { committedIn } from '../../../remote/stored-cuts.ts'
-import { MIRROR } from '../../sim-mirror.ts'
 import type { Model, TopicModel } from '../model.ts'
 import { batchesOf, leaderOf } from './logs.ts'
 import { checkSnapshot, EMPTY_PART, type Part } from './snapshot.ts'
@@ -61,8 +60,7 @@ export class CutWatcher {
   /** No topic may remain when a forced failover ends, because its later cuts would split transactions. */
   #checkFailover(copies: readonly TopicImage[]): void {
     const late = copies.find(({ mirror }) => mirror?.state === 'mirroring')
-    const link = this.#model.secondary.image.mirrors.links.get(MIRROR)
-    if (late === undefined || link?.isPromoted || !copies.some(({ mirror }) => mirror?.promotion?.isForced)) return
+    if (late === undefined || !copies.some(({ mirror }) => mirror?.promotion?.isForced)) return
     const isPromoting = [...this.#model.secondary.image.topics()].some(({ mirror }) => mirror?.state === 'promoting')
     holds(isPromoting && !late.cut?.endOffsets.length, 'TORN', () => `the failover leaves ${late.name} with later cuts`)
   }
