@@ -469,5 +469,14 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     text: 'promotion.endsMirror',
     replacement: 'false',
     mirror: ['standby', 'forced', 'growth', 'power-loss']
+  },
+  {
+    id: 'mr53',
+    name: 'a copy compacts records that its source no longer compacts',
+    file: 'mirror/copy/fetch-round.ts',
+    within: 'checkCompaction',
+    text: 'isCompacted && keepsMore',
+    replacement: 'false',
+    mirror: ['stopped-compaction']
   }
 ]

@@ -42,6 +42,7 @@ const CHANCES = {
   pause: 0.2,
   /** The source raises a topic's retention right before a pause. */
   retention: 0.1,
+  'stopped-compaction': 0.1,
   /** The operator deletes the mirror and creates it again. */
   redefine: 0.15,
   throttle: 0.15,

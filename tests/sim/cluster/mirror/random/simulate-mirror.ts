@@ -27,7 +27,7 @@ import { addLargeTopic, purgeDuringFirstCopy } from './records/first-copy.ts'
 import { deleteWhileProtected } from './records/kept-records.ts'
 import { lagBehind } from './records/lag.ts'
 import { watchPromotions } from './records/skipped-offsets.ts'
-import { raiseRetention } from './records/stale-source.ts'
+import { raiseRetention, stopCompaction } from './records/stale-source.ts'
 import { Workloads } from './resources/workloads.ts'
 import { settle, watchTopics } from './settle.ts'
 
@@ -38,6 +38,7 @@ const PHASES = [
   ['lag', (model: Model) => watchBackups(model, lagBehind(model))],
   ['protection', deleteWhileProtected],
   ['retention', raiseRetention],
+  ['stopped-compaction', stopCompaction],
   ['snapshot', restoreSourceSnapshot],
   ['first-copy', purgeDuringFirstCopy],
   ['large-topic', addLargeTopic]

@@ -31,6 +31,20 @@ export async function raiseRetention(model: Model): Promise<void> {
   session.end('kill')
 }
 
+/** The source stops compacting a topic, and gets new records before the mirror has copied that setting. */
+export async function stopCompaction(model: Model): Promise<void> {
+  const { primary, random } = model
+  const configs = { 'cleanup.policy': 'compact,delete', 'min.cleanable.dirty.ratio': '0.01', 'segment.ms': '400' }
+  const ledger = await addMirroredTopic(model, configs)
+  const [name, value] = random.chance(0.5) ? ['cleanup.policy', 'delete'] : ['min.compaction.lag.ms', '86400000']
+  const session = primary.session()
+  const producer = new IdempotentProducer(session, ledger)
+  model.count('stopped compactions', name)
+  await primary.admin.setConfig(ledger.topic, name, value)
+  for (let left = 6; left > 0; left--) await model.pause(1_000).then(() => producer.write(4))
+  session.end('kill')
+}
+
 /** Isolates the mirror's first bootstrap broker from its cluster. Returns a topic whose new leader has a new record. */
 export async function isolateSourceLeader(model: Model): Promise<TopicRef | null> {
   const { primary, secondary, random } = model
