@@ -1,6 +1,7 @@
 // Reads and lookups that cover a replica's remote segments as well as its local log. All may throw RemoteMiss.
 import type { Clock } from '@streambus/base'
 import type { EpochEnd, TimestampOffset } from '@streambus/storage-log'
+import { isTiered } from './local-retention.ts'
 import { type RemoteBatches, RemoteMiss, type RemoteRange, type RemoteRead } from './remote-tier.ts'
 import type { Replica } from './replica.ts'
 
@@ -78,8 +79,7 @@ export function remoteEpochEnd(
 
 /** Whether deleting the records before `offset` changes the remote log, or must invalidate an upload in flight. */
 export function needsTrim({ remote, settings, clientLogStart, highWatermark }: Replica, offset: number): boolean {
-  const isTiered = settings.tiering !== null || (remote !== null && remote.segments.length > 0)
-  return isTiered && offset <= highWatermark && offset > (remote?.startOffset ?? clientLogStart)
+  return isTiered(settings, remote) && offset <= highWatermark && offset > (remote?.startOffset ?? clientLogStart)
 }
 
 /** Whether `error` only means that a download is in flight and has not failed repeatedly. */

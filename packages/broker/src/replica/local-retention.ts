@@ -4,6 +4,7 @@ import type { RetentionLimits } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { followsLogStart, isReadOnly } from '../metadata/mirror-table.ts'
+import type { RemoteLog } from '../metadata/remote-table.ts'
 import { partitionCut } from './partition-cut.ts'
 
 /**
@@ -13,6 +14,11 @@ import { partitionCut } from './partition-cut.ts'
 export function retentionEnd(topic: TopicImage, index: number): number | 'source' {
   if (!isReadOnly(topic)) return Number.POSITIVE_INFINITY
   return followsLogStart(topic.configs) ? 0 : (partitionCut(topic, index)?.startOffset ?? 'source')
+}
+
+/** A partition stays tiered after tiering is turned off, for as long as it has remote segments. */
+export function isTiered({ tiering }: TopicSettings, remote: RemoteLog | null | undefined): boolean {
+  return tiering !== null || (remote?.segments.length ?? 0) > 0
 }
 
 export function localRetention({ tiering, log }: TopicSettings): RetentionLimits {

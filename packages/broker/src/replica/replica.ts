@@ -24,7 +24,7 @@ import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
 import { DiscardedRecords } from './discarded-records.ts'
-import { isRetentionShorter, localRetention } from './local-retention.ts'
+import { isRetentionShorter, isTiered, localRetention } from './local-retention.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { tryRead } from './log-dirs/disk-failure.ts'
 import { gapEnd } from './log-gaps.ts'
@@ -546,8 +546,8 @@ export class Replica extends ReplicaState {
 
   /** The offset below which local retention may delete. In a tiered partition, records must be uploaded first. */
   get #deletableEnd(): number {
-    const isTiered = this.#settings.tiering !== null || (this.remote?.segments.length ?? 0) > 0
-    const limit = isTiered ? (this.remote?.endOffset ?? 0) : Math.max(this.retentionEnd, this.#log.logStartOffset)
+    const { remote, retentionEnd, settings, log } = this
+    const limit = isTiered(settings, remote) ? (remote?.endOffset ?? 0) : Math.max(retentionEnd, log.logStartOffset)
     return Math.min(this.clientHighWatermark, limit)
   }
 

@@ -4,6 +4,7 @@ import { mark } from '@streambus/base'
 import { check } from '@streambus/client'
 import { describeConfigsApi, Errors, fetchApi, listOffsetsApi, metadataApi } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
+import { LONG_MAX } from '../../config/setting.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { changeMetadata, type MirrorContext } from '../context.ts'
 import { CopyFailure, type FetchPosition, type PartitionCopy, type PartitionResponse } from './partition-copy.ts'
@@ -127,7 +128,7 @@ async function checkCompaction(connection: Connection, fetched: readonly Checked
     check("the source topic's settings", result)
     const values = new Map(result.configs.map(({ name, value }) => [name, value]))
     const { isCompacted, log } = copy.replica.settings
-    const lagMs = Math.min(Number(values.get('min.compaction.lag.ms')), Number.MAX_SAFE_INTEGER)
+    const lagMs = Math.min(Number(values.get('min.compaction.lag.ms')), LONG_MAX)
     const keepsMore = values.get('cleanup.policy')?.includes('compact') === false || lagMs > log.minCompactionLagMs
     if (isCompacted && keepsMore) throw new Error("the source's new compaction settings are not copied yet")
     if (batches?.hasGap) copy.checkGap(response, Number(values.get('delete.retention.ms') ?? log.deleteRetentionMs))

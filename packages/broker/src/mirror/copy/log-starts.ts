@@ -7,6 +7,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import { needsTrim } from '../../replica/across-tiers.ts'
 import type { Leadership } from '../../replica/leadership.ts'
+import { isTiered } from '../../replica/local-retention.ts'
 import { partitionCut, requiredLogStart } from '../../replica/partition-cut.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { MirrorContext } from '../context.ts'
@@ -37,7 +38,7 @@ function requiredStartOf(image: MetadataImage, { topicId, index, highWatermark }
 /** The records that make each leader apply its `requiredLogStart`, because the mirror is about to be deleted. */
 export function logStartRecords(context: MirrorContext, topic: TopicImage): MetadataRecord[] {
   const { image } = context
-  if (isTiered(context, topic)) return trimRecords(context, topic)
+  if (hasTieredPartition(context, topic)) return trimRecords(image, topic)
   return newEpochRecords(topic).flatMap(record => {
     const { index, leaderEpoch, logStart } = record
     const offset = requiredLogStart(image, topic, index)
@@ -50,14 +51,13 @@ export function withTrims(context: MirrorContext, records: readonly MetadataReco
   const trims = records.flatMap(record => {
     if (record.type !== 'mirror-cut' || record.cut === null) return []
     const topic = context.image.topicById(record.topicId)
-    return topic && isTiered(context, topic) ? trimRecords(context, { ...topic, cut: record.cut }) : []
+    return topic && hasTieredPartition(context, topic) ? trimRecords(context.image, { ...topic, cut: record.cut }) : []
   })
   return [...records, ...trims]
 }
 
 /** The records that apply `requiredLogStart` to a tiered topic, whose log starts are in the metadata. */
-function trimRecords(context: MirrorContext, topic: TopicImage): MetadataRecord[] {
-  const { image } = context
+function trimRecords(image: MetadataImage, topic: TopicImage): MetadataRecord[] {
   const topicId = topic.id
   return topic.partitions.flatMap(({ index, leaderEpoch }) => {
     const offset = requiredLogStart(image, topic, index)
@@ -67,9 +67,9 @@ function trimRecords(context: MirrorContext, topic: TopicImage): MetadataRecord[
   })
 }
 
-function isTiered({ image, settingsOf }: MirrorContext, topic: TopicImage): boolean {
-  const hasSegments = topic.partitions.some(({ index }) => image.remote.logOf(topic.id, index)?.segments.length)
-  return hasSegments || settingsOf(topic).tiering !== null
+function hasTieredPartition({ image, settingsOf }: MirrorContext, topic: TopicImage): boolean {
+  const settings = settingsOf(topic)
+  return topic.partitions.some(({ index }) => isTiered(settings, image.remote.logOf(topic.id, index)))
 }
 
 /** Takes one step towards the source's log starts. The caller repeats it, so errors are ignored. */
