@@ -203,8 +203,8 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr23',
     name: 'a leader that cannot save its rewound records stays the leader',
-    file: 'replica/hosted-partition.ts',
-    within: 'offlineRewoundLeaders',
+    file: 'replica/replication/replica-repair.ts',
+    within: '#hasSuccessor',
     text: 'isr.length > 1',
     replacement: 'false',
     mirror: ['standby', 'forced', 'full-disk', 'target-cluster']

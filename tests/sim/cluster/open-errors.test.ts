@@ -1,7 +1,9 @@
 // Replicas on a broker that cannot open files, as when it has run out of file descriptors.
+import { DiskError } from '@streambus/base'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { produce } from '../../safety/producers.ts'
+import type { PartitionImage } from '../broker-parts.ts'
 import { createPartition, logged, replicaOn, startServing, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 
@@ -9,6 +11,8 @@ import { withSimCluster } from './scripted.ts'
 const ROLLING = { 'segment.bytes': '1024' }
 const LARGE = 'x'.repeat(800)
 const ALL_FILES = { code: 'EMFILE', path: '/orders-0/' }
+/** Also matches the temporary directory of a new partition. */
+const ALL_PARTITION_FILES = { code: 'EMFILE', path: '/orders-0' }
 const TOPIC_ID_FILE = { code: 'EMFILE', path: '/orders-0/partition.metadata' }
 /** Well below `replica.lag.time.max.ms`. */
 const FAILOVER_MS = 5_000
@@ -24,6 +28,36 @@ test('a leader that cannot append yields, and the write commits', () =>
     await logged(cluster, 'reason=it cannot write to its log')
     cluster.machine(1).failOpen(null)
     await cluster.healed()
+  }))
+
+test('a leader that cannot create its log yields, and rejoins the ISR once it can', () =>
+  withSimCluster({ brokers: 4 }, async cluster => {
+    const id = cluster.ids.find(each => each !== cluster.controllerId) as number
+    const others = cluster.ids.filter(each => each !== id).slice(0, 2)
+    cluster.machine(id).failOpen(ALL_PARTITION_FILES)
+    const orders = await createPartition(cluster, 'orders', [id, ...others])
+    await untilIsr(cluster, orders, others, FAILOVER_MS)
+    expect(await cluster.produce(orders, ['a'])).toBe(0)
+    cluster.machine(id).failOpen(null)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, id)).toEqual(['a'])
+  }))
+
+test('a partition whose log no replica can create needs no unclean election once they can', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const spies = cluster.ids.map(id =>
+      vi.spyOn(cluster.machine(id).disk, 'makeDirectory').mockImplementation(path => {
+        throw new DiskError({ code: 'EACCES', operation: 'mkdir', path, message: `${path} cannot be created` })
+      })
+    )
+    await cluster.admin.createTopic({ name: 'orders', assignment: [[1, 2, 3]] }).catch(() => {})
+    const partition = (): PartitionImage | undefined => cluster.image.topicByName('orders')?.partitions[0]
+    await cluster.until(() => (partition()?.leader === -1 ? null : 'an offline replica leads'))
+    await cluster.sleep(30_000)
+    expect(partition()?.leaderEpoch).toBe(3)
+    for (const spy of spies) spy.mockRestore()
+    await cluster.healed()
+    expect(partition()?.uncleanEpoch).toBeUndefined()
   }))
 
 test('a follower that cannot append leaves the ISR after the session timeout, although it keeps fetching', () =>

@@ -239,16 +239,16 @@ export function leaderIn(
   return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
 }
 
-/**
- * The partitions of a rewound topic whose leader is this broker's offline replica, although the ISR has other members.
- * A replica that lacks the space to save its void records is offline long before its disk is reported as full.
- */
-export function offlineRewoundLeaders(
-  entry: TopicEntry | undefined,
+/** The partitions whose leader is an offline replica on broker `nodeId`. */
+export function offlineLeaders(
+  entries: Iterable<TopicEntry>,
   nodeId: number
 ): { topicId: string; image: PartitionImage }[] {
-  if (entry?.image.rewinds === undefined) return []
-  return entry.image.partitions
-    .filter(({ index, leader, isr }) => entry.partitions[index] === null && leader === nodeId && isr.length > 1)
-    .map(image => ({ topicId: entry.id, image }))
+  return [...entries]
+    .filter(({ partitions }) => partitions.includes(null))
+    .flatMap(({ id: topicId, image: topic, partitions }) =>
+      topic.partitions
+        .filter(({ index, leader }) => partitions[index] === null && leader === nodeId)
+        .map(image => ({ topicId, image }))
+    )
 }

@@ -17,7 +17,7 @@ import {
   endFollowerReader,
   type HostedPartition,
   leaderIn,
-  offlineRewoundLeaders,
+  offlineLeaders,
   type ReplicationHost,
   type RoleHost,
   type TopicEntry,
@@ -184,8 +184,9 @@ export class ReplicaManager {
     }
   }
 
-  offlineRewoundLeaders(): Pick<CorruptPartition, 'topicId' | 'image'>[] {
-    return [...this.#topicsToRetry].flatMap(id => offlineRewoundLeaders(this.#topicsById.get(id), this.#options.nodeId))
+  offlineLeaders(): Pick<CorruptPartition, 'topicId' | 'image'>[] {
+    const leaders = offlineLeaders(this.#topicsByName.values(), this.#options.nodeId)
+    return leaders.filter(({ topicId, image }) => !this.#corruptLogs.has(partitionKey({ id: topicId }, image)))
   }
 
   /** Replicated partitions whose local log is corrupt. */

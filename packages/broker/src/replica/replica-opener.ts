@@ -71,6 +71,8 @@ export class ReplicaOpener {
   readonly #uncleanLogPaths = new Set<string>()
   /** The offsets of undeleted logs by directory, which replace their checkpoints until the logs are open. */
   readonly #undeletedOffsets = new Map<string, RetainedOffsets>()
+  /** The new logs that this process has failed to create. They are not lost, even if they have entered the ELR. */
+  readonly #uncreatedLogs = new Set<string>()
   #isSyncingNow = false
 
   constructor(options: ReplicaOpenerOptions, deletions: DeletedTopicHandler, onTruncationFailed: TruncationListener) {
@@ -98,7 +100,9 @@ export class ReplicaOpener {
     const { index } = image
     const { directory: logDir, exists, hasTopicId } = this.#locate(topic, image)
     const directory = logDir.partitionPath(topic.name, index)
-    if (!exists) throwIfLost(directory, image, this.#options.nodeId)
+    const key = `${topic.id}/${index}`
+    if (!exists && !this.#uncreatedLogs.has(key)) throwIfLost(directory, image, this.#options.nodeId)
+    if (!exists) this.#uncreatedLogs.add(key)
     if (!exists && image.replicas.length === 1) throwIfMoved(disk, directory, topic.id)
     if (!exists) logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
     const undeleted = this.#undeletedOffsets.get(directory)
@@ -115,6 +119,7 @@ export class ReplicaOpener {
       ...(checkedLog == null ? { cleanStart: logDir.cleanStart && wasClosed } : { ...checkedLog, cleanStart: true })
     })
     this.#uncleanLogPaths.delete(directory)
+    this.#uncreatedLogs.delete(key)
     this.recoverySyncs.add(log)
     dropStaleCleanerCheckpoint(logDir, topic.name, index, log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)

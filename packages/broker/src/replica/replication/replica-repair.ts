@@ -1,5 +1,6 @@
-// Removes corrupt replicas from the ISR and resyncs them from intact ones.
+// Removes corrupt replicas from the ISR and resyncs them from intact ones. Also ends the leadership of offline ones.
 import { type Clock, mark } from '@streambus/base'
+import type { PartitionImage } from '../../metadata/image.ts'
 import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
 import type { CorruptPartition, ReplicaManager } from '../replica-manager.ts'
@@ -10,11 +11,13 @@ const RETRY_MS = 1_000
 export interface ReplicaRepairOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly nodeId: number
-  readonly partitions: Pick<ReplicaManager, 'corruptPartitions' | 'resetCorruptReplicas' | 'offlineRewoundLeaders'>
+  readonly partitions: Pick<ReplicaManager, 'corruptPartitions' | 'resetCorruptReplicas' | 'offlineLeaders'>
   /** Proposes an ISR without `nodeId`, which also ends its leadership. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
   /** Whether elections compare logs. If not, a leader that steps down would be elected again. Default: true. */
   readonly comparesLogs?: () => boolean
+  /** Whether a broker is registered, not fenced, and not shutting down. */
+  readonly isLive: (brokerId: number) => boolean
   /** Restarts the replica's fetching. */
   readonly follow: (replica: Replica, leader: number, leaderEpoch: number) => void
   /** Called once per replica. `hasOtherIsrMember`: another ISR member has its records. */
@@ -45,7 +48,20 @@ export class ReplicaRepair {
       follow(replica, image.leader, image.leaderEpoch)
     }
     partitions.resetCorruptReplicas()
-    for (const leader of partitions.offlineRewoundLeaders()) this.#resign({ ...leader, replica: null, step: 'yield' })
+    for (const leader of partitions.offlineLeaders()) {
+      if (!this.#hasSuccessor(leader.image)) continue
+      mark('a leader whose log is offline yields')
+      this.#resign({ ...leader, replica: null, step: 'yield' })
+    }
+  }
+
+  /**
+   * Whether another replica could lead. If none can, the leader keeps the partition, and serves it as soon as its log
+   * opens. Without a comparison of logs, two offline ELR members would be elected in turn.
+   */
+  #hasSuccessor({ isr, eligible = [] }: PartitionImage): boolean {
+    const { comparesLogs, isLive } = this.#options
+    return isr.length > 1 || (comparesLogs?.() !== false && eligible.some(isLive))
   }
 
   #report(replica: Replica): void {

@@ -140,10 +140,12 @@ export class Replication implements ReplicationHost {
     const onStorageError = (replica: Replica, error: Error): void => this.#events.unreadable(replica, error)
     this.#partitions = partitions
     this.#sessions = new FollowerSessions({ clock, partitions, probe, onStorageError }, firstSessionId)
+    const isLive = (brokerId: number): boolean => cluster.isLive?.(brokerId) === true
     const repair = new ReplicaRepair({
       clock,
       nodeId,
       partitions,
+      isLive,
       alterIsr: proposal => cluster.alterIsr(proposal),
       comparesLogs: () => (cluster.protocolVersion?.() ?? 0) >= LOG_COMPARISON_VERSION,
       follow: (...args) => this.follow(...args),
@@ -157,7 +159,7 @@ export class Replication implements ReplicationHost {
     const fetchingByBroker = new Map<number, boolean>()
     const stuckLeaders = new StuckLeaders({
       clock,
-      isLive: brokerId => cluster.isLive?.(brokerId) === true,
+      isLive,
       isFetching: brokerId => {
         if (!fetchingByBroker.has(brokerId)) fetchingByBroker.set(brokerId, this.#isFetching(brokerId))
         return fetchingByBroker.get(brokerId) === true

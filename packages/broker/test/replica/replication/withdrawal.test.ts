@@ -137,7 +137,7 @@ test.each([
   const { promise, resolve } = Promise.withResolvers<IsrResponse>()
   const partitions = {
     corruptPartitions: () => [{ topicId: 't', image, replica, step: 'resign' as const }].values(),
-    offlineRewoundLeaders: () => [],
+    offlineLeaders: () => [],
     resetCorruptReplicas() {}
   }
   const options = { clock: new ManualClock(), nodeId: 2, partitions, alterIsr: () => promise }
@@ -146,7 +146,7 @@ test.each([
     replica.confirmWithdrawal()
   }
   if (repairState === 'withdrawn') completeWithdrawal()
-  new ReplicaRepair({ ...options, follow() {}, onFound() {} }).tick()
+  new ReplicaRepair({ ...options, isLive: () => true, follow() {}, onFound() {} }).tick()
   completeWithdrawal()
   resolve({ kind: 'accepted', partitionEpoch: 2, isr: [1] })
   await settle()
