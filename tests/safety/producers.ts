@@ -1,6 +1,13 @@
 // An idempotent and a transactional producer. Both write with acks=all and record everything in the ledgers.
 import { coordinatorOf, initProducerId as requestProducerId } from '@streambus/client'
-import { addPartitionsToTxnApi, type ErrorName, endTxnApi, produceApi, txnOffsetCommitApi } from '@streambus/protocol'
+import {
+  addOffsetsToTxnApi,
+  addPartitionsToTxnApi,
+  type ErrorName,
+  endTxnApi,
+  produceApi,
+  txnOffsetCommitApi
+} from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { holds } from '../sim/kit/violation.ts'
 import type { Entry, PartitionLedger, Transaction } from './ledger.ts'
@@ -11,6 +18,15 @@ const TIMEOUT_MS = 1_500
 export interface ProducerId {
   readonly producerId: number
   readonly producerEpoch: number
+}
+
+/** Identifies the consumer whose offset a transaction commits (KIP-447). Without a member, the group is not checked. */
+export interface GroupMetadata {
+  readonly groupId: string
+  readonly memberId?: string
+  readonly generationIdOrMemberEpoch?: number
+  readonly groupInstanceId?: string | null
+  readonly hasTopicIds?: boolean
 }
 
 export interface Acknowledgement {
@@ -98,16 +114,37 @@ export class TransactionalProducer {
     return this.#transaction
   }
 
-  /** Adds a group's offset to the open transaction, after a `write`. Needs transaction version 2. */
-  async commitOffset(groupId: string, of: PartitionRef, offset: number, metadata: string): Promise<void> {
-    if (this.#hasFailed || this.#id === null) return
+  /** Adds a group's offset to the open transaction, after a `write`. Resolves with whether it was accepted. */
+  async commitOffset(group: GroupMetadata, of: PartitionRef, offset: number, metadata: string): Promise<boolean> {
+    if (this.#hasFailed || this.#id === null) return false
+    const { client } = this.#session
+    const producer = { transactionalId: this.#transactionalId, ...this.#id, groupId: group.groupId }
     const partitions = [{ partitionIndex: of.index, committedOffset: offset, committedMetadata: metadata }]
-    const topics = [{ name: of.topic.name, partitions }]
-    const request = { transactionalId: this.#transactionalId, ...this.#id, groupId, topics }
-    this.#hasFailed = await retrying(this.#session, async () => {
-      const connection = await coordinatorOf(this.#session.client, groupId)
-      const response = await connection.send(txnOffsetCommitApi, request, { version: 5 })
-      return finalError(response.topics[0]?.partitions[0]?.errorCode) !== 'NONE'
+    const request = { ...producer, ...group, topics: [{ name: of.topic.name, topicId: of.topic.id, partitions }] }
+    const version = this.#isVersion1 ? 3 : group.hasTopicIds === true ? 6 : 5
+    let error = this.#isVersion1 ? await this.#addOffsets(producer) : 'NONE'
+    // In version 1, a request without a response could arrive in the next transaction, so the epoch must change.
+    let isInFlight = false
+    if (error === 'NONE') {
+      error = await retrying(this.#session, async () => {
+        if (isInFlight) return 'REQUEST_TIMED_OUT'
+        const connection = await coordinatorOf(client, group.groupId)
+        isInFlight = this.#isVersion1
+        const { topics } = await connection.send(txnOffsetCommitApi, request, { version })
+        isInFlight = false
+        return finalError(topics[0]?.partitions[0]?.errorCode, 'UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID')
+      })
+    }
+    this.#hasFailed = error !== 'NONE'
+    return !this.#hasFailed
+  }
+
+  #addOffsets(request: ProducerId & { transactionalId: string; groupId: string }): Promise<ErrorName> {
+    return retrying(this.#session, async () => {
+      const connection = await coordinatorOf(this.#session.client, this.#transactionalId, 'transaction')
+      const { errorCode } = await connection.send(addOffsetsToTxnApi, request, { version: 3 })
+      if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')
+      return finalError(errorCode)
     })
   }
 

@@ -95,7 +95,7 @@ export class Clients {
     return new TransactionalProducer(session, id, version)
   }
 
-  async #transact(producer: TransactionalProducer, beforeEnd?: () => Promise<void>): Promise<void> {
+  async #transact(producer: TransactionalProducer, beforeEnd?: () => Promise<unknown>): Promise<void> {
     const { random } = this.#model
     const ledgers = this.#topics.flatMap(topic => (topic.kind === 'unstable' ? [] : topic.ledgers))
     for (let left = random.between(1, 3); left > 0; left--) {
@@ -118,7 +118,7 @@ export class Clients {
       if (producer === null) await consumer.commit(offset)
       else {
         const index = commits.push({ offset, transaction: producer.transaction }) - 1
-        await this.#transact(producer, () => producer.commitOffset(id, input, offset, String(index)))
+        await this.#transact(producer, () => producer.commitOffset({ groupId: id }, input, offset, String(index)))
       }
       await this.#model.pause(PAUSE_MS_MAX)
     }

@@ -36,9 +36,14 @@ export class IdleGroup {
   }
 
   /** Adds a commit to the producer's open transaction, which the caller must commit. */
-  commitIn(producer: TransactionalProducer): Promise<void> {
+  async commitIn(producer: TransactionalProducer): Promise<void> {
     this.#metadata = `in a transaction at ${this.#model.primary.nowMs}`
-    return producer.commitOffset(this.id, { topic: { name: this.#topic, id: '' }, index: 0 }, 0, this.#metadata)
+    await producer.commitOffset(
+      { groupId: this.id },
+      { topic: { name: this.#topic, id: '' }, index: 0 },
+      0,
+      this.#metadata
+    )
   }
 
   /** Whether the secondary cluster has the last commit. */
