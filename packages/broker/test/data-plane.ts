@@ -84,8 +84,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const sessions: Session[] = []
   /** The throttle times that clients got. */
   const throttles: number[] = []
-  /** The session of the injected requests. */
-  const who = { principal: ANONYMOUS, connectionId: 1 }
+  /** The session of the injected requests. With `keepsSession`, they share one, as the requests of a connection do. */
+  const who = { principal: ANONYMOUS, connectionId: 1, keepsSession: false }
   const { directory, directoryState, pool, partitions, quorum, queue, controller, cluster, registered } =
     openBareBroker({
       disk,
@@ -267,7 +267,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
         reply.closeReason = detail
       }
     }
-    const session: Session = {
+    const session: Session = (who.keepsSession ? sessions.at(-1) : undefined) ?? {
       connectionId: who.connectionId,
       host: '10.0.0.9',
       port: 50_000,

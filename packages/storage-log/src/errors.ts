@@ -5,6 +5,7 @@ import { DiskError } from '@streambus/base'
 export type AppendErrorName =
   | 'CORRUPT_MESSAGE'
   | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
+  | 'UNKNOWN_PRODUCER_ID'
   | 'INVALID_PRODUCER_EPOCH'
   | 'INVALID_TXN_STATE'
   | 'TRANSACTION_COORDINATOR_FENCED'

@@ -28,6 +28,8 @@ export interface ProducerTransaction {
    */
   readonly admission: number
   readonly producerEpoch: number
+  /** The base sequence that the log expects of the producer's next batch in that epoch. */
+  readonly nextSequence: number
   /** The coordinator epoch of the producer's last marker, or −1. */
   readonly coordinatorEpoch: number
 }

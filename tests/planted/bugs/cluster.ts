@@ -51,8 +51,8 @@ export const CLUSTER_BUGS: readonly Bug[] = [
     ]
   ),
   bug('c9', 'a batch that comes again is none that was there', 'storage-log/src/producer/producer-state.ts', [
-    'if (duplicate >= 0) return entry.lastOffsetOf(duplicate)',
-    ''
+    'entry.findDuplicate(baseSequence, lastSequence)',
+    '-1'
   ]),
   bug(
     'c10',

@@ -30,9 +30,11 @@ import { mirrorRejection } from '../replica/read-only.ts'
 import type { Replica } from '../replica/replica.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { OPEN_ACCESS } from '../security/access.ts'
+import type { Session } from '../security/session.ts'
 import { delayLeaderHint, isNotLeaderError } from './current-leaders.ts'
 import { type ErrorFields, errorFields, invalidRequestError } from './errors.ts'
 import { type HandlerOf, type HandlerResponse, NoResponse, type RequestContext } from './handler.ts'
+import { type PartitionBatch, partitionBatchOf, RejectedBatches } from './rejected-batches.ts'
 import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
 import { beginsTransaction, TransactionStart, type TransactionVerifier } from './transaction-start.ts'
@@ -69,11 +71,32 @@ type AsyncAppend = (copy: Buffer) => Promise<AppendedBatch | NotLeaderError>
 /** Replaces the validation and the append of a batch, of which it gets a copy. */
 type CustomAppend = (leader: Leadership, copy: Buffer) => ReturnType<AsyncAppend>
 
+interface CallOptions {
+  readonly append?: CustomAppend
+  /** The rejected batches of the request's connection, if its client may pipeline batches. */
+  readonly rejected?: RejectedBatches
+}
+
+/** One partition of a request. */
+interface PartitionWrite {
+  readonly response: PartitionResponse
+  /** Null if the batch has no producer id. */
+  readonly sequenced: PartitionBatch | null
+}
+
 export function produceHandler(services: ProduceServices): HandlerOf<typeof produceApi> {
+  const rejectedByConnection = new WeakMap<Session, RejectedBatches>()
   return {
     api: produceApi,
     pipelined: true,
-    handle: (request, context) => new ProduceCall(services, request, context).run(request.topicData)
+    handle(request, context) {
+      let rejected = rejectedByConnection.get(context.session)
+      if (rejected === undefined) {
+        rejected = new RejectedBatches()
+        rejectedByConnection.set(context.session, rejected)
+      }
+      return new ProduceCall(services, request, context, { rejected }).run(request.topicData)
+    }
   }
 }
 
@@ -103,7 +126,7 @@ export async function produceWith(
   const { topic: name, partition: index, timeoutMs, records } = request
   // The response has no leader hint. Later requests need not wait: a client sends one batch per partition at a time.
   const context = { apiVersion: LEADER_HINT_SINCE - 1, access, session, waitResult: null, holdBack() {} }
-  const call = new ProduceCall(services, { acks: ACKS_ALL, timeoutMs, transactionalId: null }, context, append)
+  const call = new ProduceCall(services, { acks: ACKS_ALL, timeoutMs, transactionalId: null }, context, { append })
   const response = await call.run([{ name, topicId: '', partitionData: [{ index, records }] }])
   return (response as Input<ProduceResponse>).responses[0]?.partitionResponses[0] as PartitionFields
 }
@@ -120,6 +143,7 @@ class ProduceCall {
   readonly #transactionalId: string | null
   readonly #context: ProduceContext
   readonly #customAppend: CustomAppend | undefined
+  readonly #rejected: RejectedBatches | undefined
   readonly #seenPartitions = new Set<string>()
   readonly #postponedAppends: (() => void)[] = []
   #postponedBytes = 0
@@ -132,13 +156,14 @@ class ProduceCall {
   #onComplete: (() => void) | null = null
   #onBug: ((error: unknown) => void) | null = null
 
-  constructor(services: ProduceServices, request: ProduceHeader, context: ProduceContext, append?: CustomAppend) {
+  constructor(services: ProduceServices, request: ProduceHeader, context: ProduceContext, options: CallOptions = {}) {
     this.#services = services
     this.#acks = request.acks
     this.#timeoutMs = Math.min(Math.max(request.timeoutMs, 0), TIMEOUT_MS_MAX)
     this.#transactionalId = request.transactionalId
     this.#context = context
-    this.#customAppend = append
+    this.#customAppend = options.append
+    this.#rejected = options.rejected
   }
 
   run(topics: ProduceRequest['topicData']): Response | Promise<Response> {
@@ -161,36 +186,40 @@ class ProduceCall {
     for (const { index, records } of partitionData) {
       const response = { index, errorCode: Errors.NONE.code, baseOffset: -1 }
       const bytes = records ?? NO_RECORDS
+      const write = { response, sequenced: partitionBatchOf(isById ? topicId : name, index, bytes) }
       partitionResponses.push(response)
-      if (topic === undefined) this.#reject(response, errorFields('UNKNOWN_TOPIC_ID', `no topic has the id ${topicId}`))
-      else if (this.#mustPostpone(bytes)) this.#postpone(topic, bytes, response)
-      else this.#producePartition(topic, bytes, response)
+      if (topic === undefined) this.#reject(write, errorFields('UNKNOWN_TOPIC_ID', `no topic has the id ${topicId}`))
+      else if (this.#mustPostpone(bytes)) this.#postpone(topic, bytes, write)
+      else this.#producePartition(topic, bytes, write)
     }
     return isById ? { topicId, partitionResponses } : { name, partitionResponses }
   }
 
-  #producePartition(topic: string, records: Buffer, response: PartitionResponse): void {
-    const { index } = response
+  #producePartition(topic: string, records: Buffer, write: PartitionWrite): void {
+    const { index } = write.response
     const requestError = this.#validateRequest(topic, index)
-    if (requestError !== null) return this.#reject(response, requestError)
+    if (requestError !== null) return this.#reject(write, requestError)
 
     const leader = this.#services.partitions.leader(topic, index)
-    if (typeof leader === 'string') return this.#reject(response, noLeaderError({ topic, index }, leader))
+    if (typeof leader === 'string') return this.#reject(write, noLeaderError({ topic, index }, leader))
 
     const batch = withoutTrailingBytes(records)
     const writeError = this.#validateWrite(leader, batch)
-    if (writeError !== null) return this.#reject(response, writeError, leader.replica)
+    if (writeError !== null) return this.#reject(write, writeError, leader.replica)
 
     // Every producer retries this error. It is expected during a cut-over, so the topic's metrics do not count it.
     const mirrorProblem = mirrorRejection(leader.replica, batch)
-    if (mirrorProblem !== null) return this.#reject(response, errorFields('NOT_ENOUGH_REPLICAS', mirrorProblem))
+    if (mirrorProblem !== null) return this.#reject(write, errorFields('NOT_ENOUGH_REPLICAS', mirrorProblem))
+
+    const orderError = write.sequenced && this.#rejected?.check(write.sequenced, leader.replica.log)
+    if (orderError) return this.#reject(write, orderError, leader.replica)
 
     try {
       const result = this.#customAppend?.bind(null, leader) ?? this.#append(leader, batch)
-      if (typeof result === 'function') this.#appendAsync(leader, batch, result, response)
-      else this.#acknowledge(leader, batch, result, response)
+      if (typeof result === 'function') this.#appendAsync(leader, batch, result, write)
+      else this.#acknowledge(leader, batch, result, write)
     } catch (error) {
-      this.#rejectBatch(response, error, leader.replica, batch)
+      this.#rejectBatch(write, error, leader.replica, batch)
     }
   }
 
@@ -233,7 +262,7 @@ class ProduceCall {
     return id !== null && this.#context.access.isAllowed('WRITE', 'TRANSACTIONAL_ID', id)
   }
 
-  /** Appends the batch now, or in four slow cases returns the work that remains. Throws if the batch is rejected. */
+  /** Appends the batch now, or in five slow cases returns the work that remains. Throws if the batch is rejected. */
   #append(leader: Leadership, batch: Buffer): AppendedBatch | AsyncAppend {
     const { replica } = leader
     const { schemaRules } = replica.settings
@@ -248,30 +277,34 @@ class ProduceCall {
       }
       // 2. The transaction coordinator must know the partition first.
       if (beginsTransaction(replica, batch)) return copy => this.#verifyAndAppend(leader, copy)
-      return leader.appendFromClient(batch, this.#context.apiVersion)
+      const appended = leader.appendFromClient(batch, this.#context.apiVersion)
+      // 3. `#appendAsync` confirms the leadership before it acknowledges this duplicate.
+      return isDoubtfulDuplicate(leader, batch, appended) ? async () => appended : appended
     } catch (error) {
-      // 3. The batch is too large to decompress in one event loop turn.
+      // 4. The batch is too large to decompress in one event loop turn.
       if (error instanceof DecompressionLimitError)
         return copy => leader.appendLarge(copy, this.#context.apiVersion, validateLarge)
-      // 4. A producer state error from a stale leader may be wrong, so `#appendAsync` confirms the leadership first.
+      // 5. A producer state error from a stale leader may be wrong, so `#appendAsync` confirms the leadership first.
       if (isProducerStateError(error) && leader.inSync !== null) return () => Promise.reject(error)
       throw error
     }
   }
 
   /** Runs a slow append. The connection's later requests wait, so that a producer's batches stay in order. */
-  #appendAsync(leader: Leadership, batch: Buffer, append: AsyncAppend, response: PartitionResponse): void {
+  #appendAsync(leader: Leadership, batch: Buffer, append: AsyncAppend, write: PartitionWrite): void {
     const { replica } = leader
     const copy = Buffer.from(batch)
     const run = async (): Promise<void> => {
       try {
-        const result = await append(copy)
-        if (typeof result === 'string') this.#reject(response, noLeaderError(replica, result), replica)
-        else this.#acknowledge(leader, copy, result, response)
+        let result = await append(copy)
+        if (typeof result !== 'string' && isDoubtfulDuplicate(leader, copy, result))
+          result = (await leader.confirmLeadership()) ?? result
+        if (typeof result === 'string') this.#reject(write, noLeaderError(replica, result), replica)
+        else this.#acknowledge(leader, copy, result, write)
       } catch (error) {
         const leaderError = isProducerStateError(error) ? await leader.confirmLeadership() : null
-        if (leaderError === null) this.#rejectBatch(response, error, replica, copy)
-        else this.#reject(response, noLeaderError(replica, leaderError), replica)
+        if (leaderError === null) this.#rejectBatch(write, error, replica, copy)
+        else this.#reject(write, noLeaderError(replica, leaderError), replica)
       }
       this.#endWait()
     }
@@ -299,19 +332,21 @@ class ProduceCall {
   }
 
   /** Completes the response of an appended batch: immediately, or with acks=all once the batch is committed. */
-  #acknowledge(leader: Leadership, batch: Buffer, appendResult: AppendedBatch, response: PartitionResponse): void {
+  #acknowledge(leader: Leadership, batch: Buffer, appendResult: AppendedBatch, write: PartitionWrite): void {
+    const { response } = write
     if (!appendResult.isDuplicate)
       this.#context.session?.client?.produced(leader.replica.topic, response.index, batch, appendResult.baseOffset)
     response.baseOffset = appendResult.baseOffset
     response.logAppendTimeMs = appendResult.logAppendTimeMs
     response.logStartOffset = leader.replica.clientLogStart
-    if (this.#acks === ACKS_ALL) return this.#waitForCommit(leader, appendResult, response)
+    if (this.#acks === ACKS_ALL) return this.#waitForCommit(leader, appendResult, write)
     response.errorCode = successCodeOf(appendResult)
     leader.commitLater(appendResult)
     leader.replica.probe.produceResponded(response.errorCode)
   }
 
-  #waitForCommit(leader: Leadership, appendResult: AppendedBatch, response: PartitionResponse): void {
+  #waitForCommit(leader: Leadership, appendResult: AppendedBatch, write: PartitionWrite): void {
+    const { response, sequenced } = write
     const complete = (errorCode: number): void => {
       response.errorCode = errorCode
       leader.replica.probe.produceResponded(errorCode)
@@ -323,6 +358,8 @@ class ProduceCall {
       failed: error => {
         response.baseOffset = -1
         this.#hasFailedCommit = true
+        // The next leader may truncate the batch.
+        if (sequenced !== null) this.#rejected?.add(sequenced, Errors[error].code)
         complete(Errors[error].code)
       }
     })
@@ -351,17 +388,18 @@ class ProduceCall {
   }
 
   /** Sets the partition's error. With a `replica`, the error also counts in its topic's metrics. */
-  #reject(response: PartitionResponse, error: PartitionError, replica?: Replica): void {
+  #reject({ response, sequenced }: PartitionWrite, error: PartitionError, replica?: Replica): void {
     this.#hasRejection = true
+    if (sequenced !== null) this.#rejected?.add(sequenced, error.errorCode)
     Object.assign(response, { baseOffset: -1, logStartOffset: -1, recordErrors: [] }, error)
     replica?.probe.produceResponded(error.errorCode)
   }
 
   /** Rejects a batch whose append has thrown, and counts its bytes as rejected. */
-  #rejectBatch(response: PartitionResponse, thrownError: unknown, replica: Replica, batch: Buffer): void {
+  #rejectBatch(write: PartitionWrite, thrownError: unknown, replica: Replica, batch: Buffer): void {
     const error = appendErrorOf(thrownError, this.#context.apiVersion)
     replica.probe.rejected(errorByCode(error.errorCode).name, batch.length)
-    this.#reject(response, error, replica)
+    this.#reject(write, error, replica)
   }
 
   /** Whether the request has used its time slice, so that this partition waits for a later event loop turn. */
@@ -375,10 +413,10 @@ class ProduceCall {
   }
 
   /** Copies the records, because the read buffer is reused as soon as this turn ends. */
-  #postpone(topic: string, records: Buffer, response: PartitionResponse): void {
+  #postpone(topic: string, records: Buffer, write: PartitionWrite): void {
     const copy = Buffer.from(records)
     this.#postponedBytes += copy.length
-    this.#postponedAppends.push(() => this.#producePartition(topic, copy, response))
+    this.#postponedAppends.push(() => this.#producePartition(topic, copy, write))
   }
 
   /** Appends the postponed batches, starting in the next event loop turn. The connection's later requests wait. */
@@ -424,12 +462,18 @@ function noLeaderError({ topic, index }: Pick<Replica, 'topic' | 'index'>, error
 const PRODUCER_STATE_ERRORS: ReadonlySet<string> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'INVALID_TXN_STATE',
-  'OUT_OF_ORDER_SEQUENCE_NUMBER'
+  'OUT_OF_ORDER_SEQUENCE_NUMBER',
+  'UNKNOWN_PRODUCER_ID'
 ])
 
 /** Whether the error depends on the producer's earlier batches, some of which a stale leader may lack. */
 function isProducerStateError(error: unknown): boolean {
   return error instanceof AppendError && PRODUCER_STATE_ERRORS.has(error.errorName)
+}
+
+/** Whether the original's transaction may have been aborted by a marker that only a newer leader has. */
+function isDoubtfulDuplicate(leader: Leadership, batch: Buffer, { isDuplicate }: AppendedBatch): boolean {
+  return isDuplicate && isTransactional(batch, 0) && leader.inSync !== null
 }
 
 /** Maps what an append has thrown to the partition's error. Rethrows any other error, which is a bug. */

@@ -45,6 +45,11 @@ export class ProducerEntry {
     return this.batchCount === 0 ? -1 : this.lastSequenceOf(this.batchCount - 1)
   }
 
+  /** The base sequence of the producer's next batch in its epoch. */
+  get nextSequence(): number {
+    return (this.lastSequence + 1) % SEQUENCE_MODULUS
+  }
+
   /** The last sequence of the cached batch with index `batch`, where 0 is the oldest. */
   lastSequenceOf(batch: number): number {
     return this.#batches[this.#slot(batch)] as number
@@ -81,6 +86,16 @@ export class ProducerEntry {
     const isOlder = last > this.#sequencesSince(this.firstSequenceOf(0))
     // A range that extends past the last sequence has new records, and is not a duplicate.
     return isOlder && first >= last && first < this.#consecutiveSequences
+  }
+
+  /** Whether the producer has already used this sequence number in its epoch. */
+  hasUsed(sequence: number): boolean {
+    return this.batchCount > 0 && this.#sequencesSince(sequence) < CONSECUTIVE_SEQUENCES_MAX
+  }
+
+  /** Whether the cached batch with index `batch` belongs to the open transaction. */
+  isInOpenTransaction(batch: number): boolean {
+    return this.txnFirstOffset >= 0 && this.lastOffsetOf(batch) >= this.txnFirstOffset
   }
 
   forgetBatches(): void {
@@ -139,7 +154,7 @@ export interface TransactionMarker {
 /**
  * Sequences and epochs of the producers of one log. `check…` methods validate, and `apply…` methods update the state. A
  * batch is applied after its bytes were written, so that a failed write leaves no trace. Rules: KIP-98 as Apache
- * Kafka's broker applies them.
+ * Kafka's broker applies them, except that a batch is never a duplicate of one whose transaction has ended.
  */
 export class ProducerState {
   readonly #producers = new Map<number, ProducerEntry>()
@@ -175,6 +190,7 @@ export class ProducerState {
       firstOffset: entry?.txnFirstOffset ?? -1,
       admission: entry?.markerOffset ?? -1,
       producerEpoch: entry?.epoch ?? -1,
+      nextSequence: entry?.nextSequence ?? 0,
       coordinatorEpoch: entry?.coordinatorEpoch ?? -1
     }
   }
@@ -201,11 +217,7 @@ export class ProducerState {
       if (batch.baseSequence !== 0) throw outOfOrderError(batch, 0)
       return -1
     }
-    const duplicate = entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch))
-    if (duplicate >= 0) return entry.lastOffsetOf(duplicate)
-    if (entry.hasForgotten(batch.baseSequence, lastSequenceIn(batch))) return entry.lastOffsetOf(0)
-    const expectedSequence = entry.lastSequence < 0 ? 0 : (entry.lastSequence + 1) % SEQUENCE_MODULUS
-    if (batch.baseSequence !== expectedSequence) throw outOfOrderError(batch, expectedSequence)
+    if (batch.baseSequence !== entry.nextSequence) return originalOffsetOf(batch, entry)
     if (!batch.isTransactional && entry.txnFirstOffset >= 0) {
       const message = `producer ${batch.producerId} has an open transaction; a non-transactional batch is rejected`
       throw new AppendError('INVALID_TXN_STATE', message)
@@ -309,6 +321,18 @@ export class ProducerState {
   }
 }
 
+/** Returns the result of `check` if a batch that is not the next in sequence is a duplicate. Otherwise throws. */
+function originalOffsetOf(batch: SequencedBatch, entry: ProducerEntry): number {
+  const { baseSequence, isTransactional } = batch
+  const lastSequence = lastSequenceIn(batch)
+  const original = entry.hasForgotten(baseSequence, lastSequence) ? 0 : entry.findDuplicate(baseSequence, lastSequence)
+  // A producer retries a batch only while its transaction is open. After an abort, librdkafka and KafkaJS give new
+  // records the sequence numbers of the batches for which they have no response.
+  if (original >= 0 && (!isTransactional || entry.isInOpenTransaction(original))) return entry.lastOffsetOf(original)
+  if (isTransactional && entry.hasUsed(baseSequence)) throw reusedSequenceError(batch)
+  throw outOfOrderError(batch, entry.nextSequence)
+}
+
 function lastSequenceIn(batch: SequencedBatch): number {
   return (batch.baseSequence + batch.lastOffsetDelta) % SEQUENCE_MODULUS
 }
@@ -327,5 +351,13 @@ function outOfOrderError(batch: SequencedBatch, expectedSequence: number): Appen
   return new AppendError(
     'OUT_OF_ORDER_SEQUENCE_NUMBER',
     `producer ${batch.producerId} epoch ${batch.producerEpoch}: sequence ${batch.baseSequence}, expected ${expectedSequence}`
+  )
+}
+
+/** UNKNOWN_PRODUCER_ID makes librdkafka abort and bump its epoch. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal to it. */
+function reusedSequenceError({ producerId, producerEpoch, baseSequence }: SequencedBatch): AppendError {
+  return new AppendError(
+    'UNKNOWN_PRODUCER_ID',
+    `producer ${producerId} epoch ${producerEpoch}: sequence ${baseSequence} belongs to other records; abort the transaction and bump the epoch`
   )
 }

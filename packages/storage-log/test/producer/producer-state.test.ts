@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { AppendError } from '../../src/index.ts'
+import { AppendError, type Log } from '../../src/index.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../src/producer/producer-snapshot.ts'
 import { ProducerState, type SequencedBatch } from '../../src/producer/producer-state.ts'
 import { makeMarker } from '../batches.ts'
@@ -255,4 +255,54 @@ test('a producer whose records are deleted is known after a clean shutdown', asy
   log.closeClean()
   const again = openLog(disk, { cleanStart: true }).log
   expect([...again.activeProducers()].map(({ producerId }) => producerId)).toEqual([4, 5])
+})
+
+/** Producer 4 writes two-record batches from `baseSequence` on, in one transaction. */
+function writeTransaction(log: Log, baseSequence: number, batches: number, end?: 'commit' | 'abort'): void {
+  for (let i = 0; i < batches; i++)
+    append(log, { producerId: 4, isTransactional: true, baseSequence: baseSequence + 2 * i, timestamps: [1, 1] })
+  if (end === undefined) return
+  const marker = makeMarker(4, 0, 1, end)
+  log.append(marker.bytes, 0, marker.bytes.length, marker.summary, { leaderEpoch: 0, origin: 'coordinator' })
+}
+
+function resultOf(log: Log, baseSequence: number, records: number, producerEpoch = 0): string {
+  const timestamps = Array.from({ length: records }, () => 1)
+  try {
+    return append(log, { producerId: 4, producerEpoch, isTransactional: true, baseSequence, timestamps }).kind
+  } catch (error) {
+    if (error instanceof AppendError) return error.errorName
+    throw error
+  }
+}
+
+test.each(['no restart', 'a restart with a snapshot', 'a restart without a snapshot'])(
+  'after an abort and %s, a batch of any size that reuses sequence numbers is rejected',
+  history => {
+    const disk = newDisk()
+    const config = { ...SMALL, segmentBytes: 100_000 }
+    let { log } = openLog(disk, { config })
+    writeTransaction(log, 0, 1, 'commit')
+    writeTransaction(log, 2, 7, 'abort')
+    if (history === 'a restart with a snapshot') log.snapshotProducers()
+    expect(disk.list(DIRECTORY).some(({ name }) => name.endsWith('.snapshot'))).toBe(history.includes('with a'))
+    if (history !== 'no restart') {
+      disk.kill()
+      log = openLog(disk, { config }).log
+    }
+    for (let baseSequence = 2; baseSequence < 16; baseSequence++)
+      for (const records of [1, 2, 3, 20]) expect(resultOf(log, baseSequence, records)).toBe('UNKNOWN_PRODUCER_ID')
+    expect(resultOf(log, 17, 1)).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
+    expect(resultOf(log, 0, 2, 1)).toBe('appended')
+  }
+)
+
+test('a transactional batch is a duplicate only of a batch in the open transaction', () => {
+  const { log } = openLog(newDisk())
+  writeTransaction(log, 0, 6, 'abort')
+  writeTransaction(log, 12, 1)
+  const results = [0, 10, 12].map(baseSequence => resultOf(log, baseSequence, 2))
+  expect(results).toEqual(['UNKNOWN_PRODUCER_ID', 'UNKNOWN_PRODUCER_ID', 'duplicate'])
+  writeTransaction(log, 14, 6)
+  expect(resultOf(log, 12, 2)).toBe('duplicate')
 })

@@ -17,6 +17,7 @@ const INVALID_BATCH_REASONS: Partial<Record<ErrorName, string>> = {
   RECORD_LIST_TOO_LARGE: 'too_large',
   UNSUPPORTED_COMPRESSION_TYPE: 'codec',
   OUT_OF_ORDER_SEQUENCE_NUMBER: 'sequence',
+  UNKNOWN_PRODUCER_ID: 'sequence',
   INVALID_PRODUCER_EPOCH: 'producer_epoch'
 }
 

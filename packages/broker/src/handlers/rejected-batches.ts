@@ -1,0 +1,124 @@
+// Remembers the rejected batches of a connection, so that the batches pipelined behind them are rejected too.
+import { type ErrorName, errorByCode } from '@streambus/protocol'
+import {
+  isTransactional,
+  RECORDS_START,
+  readBaseSequence,
+  readLastOffsetDelta,
+  readProducerEpoch,
+  readProducerId
+} from '@streambus/protocol/records'
+import type { Log } from '@streambus/storage-log'
+import { type ErrorFields, errorFields } from './errors.ts'
+
+/** Per connection. The oldest is forgotten first: its successors have arrived long ago. */
+export const REJECTED_BATCHES_MAX = 4_096
+/** No topic has a longer name. */
+const TOPIC_CHARACTERS_MAX = 249
+const SEQUENCE_MODULUS = 2 ** 31
+
+/** The partition and the sequence numbers of an idempotent or transactional producer's batch. */
+export interface PartitionBatch {
+  /** The topic's name or id, as in the request. */
+  readonly topic: string
+  readonly index: number
+  readonly producerId: number
+  readonly producerEpoch: number
+  readonly baseSequence: number
+  readonly lastOffsetDelta: number
+  readonly isTransactional: boolean
+}
+
+interface Rejection {
+  readonly producerEpoch: number
+  /** The first sequence number after the rejected batch. */
+  readonly nextSequence: number
+  readonly successorError: ErrorName
+}
+
+/** Reads the header of a batch that is not validated yet. Returns null if the batch has no producer id. */
+export function partitionBatchOf(topic: string, index: number, records: Buffer): PartitionBatch | null {
+  const producerId = records.length < RECORDS_START ? -1 : readProducerId(records, 0)
+  if (producerId < 0) return null
+  return {
+    topic,
+    index,
+    producerId,
+    producerEpoch: readProducerEpoch(records, 0),
+    baseSequence: readBaseSequence(records, 0),
+    lastOffsetDelta: readLastOffsetDelta(records, 0),
+    isTransactional: isTransactional(records, 0)
+  }
+}
+
+/**
+ * A producer sends up to five batches of a partition without waiting. If one is rejected and will be retried, the log's
+ * own response to its successor is harmful. A log that does not know the producer accepts the successor, which reorders
+ * the records. Any other log returns OUT_OF_ORDER_SEQUENCE_NUMBER, after which librdkafka bumps its epoch for all
+ * partitions and duplicates each batch whose response it has lost.
+ *
+ * The producer's first retry ends the rejections, so an outdated entry costs one retry at most.
+ */
+export class RejectedBatches {
+  /** The last rejection of each producer and partition, oldest first. */
+  readonly #rejections = new Map<string, Rejection>()
+
+  /** Records that a batch has failed. */
+  add(batch: PartitionBatch, errorCode: number): void {
+    const successorError = successorErrorOf(errorCode)
+    if (successorError === null || batch.topic.length > TOPIC_CHARACTERS_MAX) return
+    this.#remember(batch, successorError)
+  }
+
+  /** Returns the error for a batch that follows a rejected one, or null if the log may have the batch. */
+  check(batch: PartitionBatch, log: Pick<Log, 'transactionOf'>): ErrorFields | null {
+    if (this.#rejections.size === 0) return null
+    const key = keyOf(batch)
+    const rejection = this.#rejections.get(key)
+    if (rejection === undefined) return null
+    if (!isSuccessor(batch, rejection) || hasPredecessor(log, batch)) {
+      this.#rejections.delete(key)
+      return null
+    }
+    this.#remember(batch, rejection.successorError)
+    return errorFields(
+      rejection.successorError,
+      `an earlier batch of producer ${batch.producerId} must be retried first`
+    )
+  }
+
+  #remember(batch: PartitionBatch, successorError: ErrorName): void {
+    const { producerEpoch, baseSequence, lastOffsetDelta } = batch
+    const nextSequence = (baseSequence + lastOffsetDelta + 1) % SEQUENCE_MODULUS
+    const key = keyOf(batch)
+    this.#rejections.delete(key)
+    this.#rejections.set(key, { producerEpoch, nextSequence, successorError })
+    if (this.#rejections.size > REJECTED_BATCHES_MAX)
+      this.#rejections.delete(this.#rejections.keys().next().value ?? '')
+  }
+}
+
+function keyOf({ topic, index, producerId }: PartitionBatch): string {
+  return `${topic}/${index}/${producerId}`
+}
+
+function isSuccessor({ producerEpoch, baseSequence }: PartitionBatch, rejection: Rejection): boolean {
+  const distance = (baseSequence - rejection.nextSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
+  return producerEpoch === rejection.producerEpoch && distance < SEQUENCE_MODULUS / 2
+}
+
+/** Whether the producer has stored the preceding batch after all, for example by retrying it at another leader. */
+function hasPredecessor(log: Pick<Log, 'transactionOf'>, batch: PartitionBatch): boolean {
+  const { producerEpoch, nextSequence, firstOffset } = log.transactionOf(batch.producerId)
+  // Without an open transaction, the preceding sequence number may belong to an aborted batch.
+  const isCurrent = producerEpoch === batch.producerEpoch && (!batch.isTransactional || firstOffset >= 0)
+  return isCurrent && nextSequence === batch.baseSequence
+}
+
+/** The error for the successors of a batch that failed with `errorCode`, or null if no client retries that batch. */
+function successorErrorOf(errorCode: number): ErrorName | null {
+  const { name, retriable } = errorByCode(errorCode)
+  // Java retries these batches, a large one in parts. Other clients give them up, and would give up the successor too.
+  if (name === 'MESSAGE_TOO_LARGE' || name === 'CORRUPT_MESSAGE') return 'OUT_OF_ORDER_SEQUENCE_NUMBER'
+  return retriable ? name : null
+}
