@@ -27,6 +27,8 @@ export interface FilterRules {
   readonly deleteRetentionMs: number
   /** Tombstones and markers at or above this offset are kept, however old they are, and get no delete horizon. */
   readonly purgeLimit: number
+  /** See `CompactionInput.compactedOffset`. */
+  readonly compactedOffset: number
   readonly lastRecords: ReadonlyMap<number, LastRecord>
   readonly transactions: TransactionTracker
   readonly stats: CompactionStats
@@ -60,6 +62,10 @@ export class BatchFilter {
   maxTimestamp = -1
   /** The delete horizon to set on the batch, or −1 if none. */
   newHorizonMs = -1
+  /** Whether the batch's delete horizon is replaced: by `newHorizonMs`, or by none. */
+  isHorizonChanged = false
+  /** The timestamp of the first kept record. */
+  firstTimestamp = -1
   /** One past the last tombstone or marker that has expired and was removed so far, or 0 if there is none. */
   purgedOffset = 0
   readonly #rules: FilterRules
@@ -83,7 +89,9 @@ export class BatchFilter {
     const { batch, bytes, at } = reader
     const { nowMs, stats, transactions } = this.#rules
     this.recordCount = readRecordCount(bytes, at)
-    const horizonMs = (batch.attributes & DELETE_HORIZON_BIT) === 0 ? -1 : readBaseTimestamp(bytes, at)
+    const hasHorizon = (batch.attributes & DELETE_HORIZON_BIT) !== 0
+    const isHorizonCopied = hasHorizon && batch.lastOffset >= this.#rules.compactedOffset
+    const horizonMs = hasHorizon && !isHorizonCopied ? readBaseTimestamp(bytes, at) : -1
     const isExpired = hasHorizonPassed(horizonMs, this.#rules)
     const { isControl } = batch
     // Call the tracker before any early return, because it must see every transactional batch.
@@ -102,14 +110,15 @@ export class BatchFilter {
     const needsHorizon = this.#hasTombstone || (isDiscardable && isControl)
     // Unlike in Kafka, a tombstone gets its delete horizon only once a round's key map covers it.
     const lacksHorizon = this.#isPurging && needsHorizon && horizonMs < 0 && batch.lastOffset < this.#rules.endOffset
-    // Set no delete horizon at or above the purge limit. A lagging replica could fetch an expired horizon and remove a
-    // value and its tombstone in one round, so a consumer that had just read the value would miss the deletion.
+    // Set no delete horizon at or above the purge limit: a lagging replica may still serve the deleted value, and its
+    // consumers must find the tombstone here after a failover.
     const isHorizonDue = lacksHorizon && batch.lastOffset < this.#rules.purgeLimit
     this.newHorizonMs = isHorizonDue ? nowMs + this.#rules.deleteRetentionMs : -1
+    this.isHorizonChanged = isHorizonDue || isHorizonCopied
     const retainUntilMs = needsHorizon ? Math.max(horizonMs, this.newHorizonMs, lacksHorizon ? nowMs : -1) : -1
     if (retainUntilMs >= 0 && (stats.nextHorizonMs < 0 || retainUntilMs < stats.nextHorizonMs))
       stats.nextHorizonMs = retainUntilMs
-    return this.retainedCount === this.recordCount && !isHorizonDue ? 'copy' : 'rebuild'
+    return this.retainedCount === this.recordCount && !this.isHorizonChanged ? 'copy' : 'rebuild'
   }
 
   #actionWhenEmpty({ batch }: BatchReader): BatchAction {
@@ -139,7 +148,7 @@ export class BatchFilter {
       const isRetained = batch.isControl || this.#isRetained(batch.baseOffset + record.offsetDelta, isExpired)
       this.retainFlags[i] = isRetained ? 1 : 0
       if (!isRetained) continue
-      this.retainedCount++
+      if (this.retainedCount++ === 0) this.firstTimestamp = baseTimestamp + record.timestampDelta
       if (record.valueBytes < 0) this.#hasTombstone = true
       this.maxTimestamp = Math.max(this.maxTimestamp, baseTimestamp + record.timestampDelta)
     }

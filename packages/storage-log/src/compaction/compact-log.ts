@@ -35,6 +35,12 @@ export interface CompactionInput {
    * limit.
    */
   readonly purgeLimit?: number
+  /**
+   * The offset up to which this log has completed a round. A delete horizon beyond it came with the batch from another
+   * log, and is discarded: this log may still serve the records that the tombstone or marker refers to. Default: every
+   * delete horizon is valid.
+   */
+  readonly compactedOffset?: number
   /** The disk space that the round may use. If set, segments are not merged, and those that do not fit are skipped. */
   readonly spareBytes?: number | undefined
   /** The key map's size [log.cleaner.dedupe.buffer.size / log.cleaner.threads]: 24 bytes per key, load factor 0.9. */
@@ -167,6 +173,7 @@ class Round {
       nowMs,
       skips: this.#input.skips,
       purgeLimit,
+      compactedOffset: this.#input.compactedOffset ?? Number.POSITIVE_INFINITY,
       deleteRetentionMs: config.deleteRetentionMs,
       lastRecords: new Map(lastRecords.map(lastRecord => [lastRecord.producerId, lastRecord])),
       stats: this.#stats

@@ -27,30 +27,33 @@ const RECORD_GROWTH_BYTES_MAX = 14
 /**
  * Rebuilds the reader's batch with only the records that the filter keeps. The compression codec, producer, sequence
  * and all offsets are preserved, so removed records leave offset gaps. A new delete horizon replaces the base timestamp
- * (KIP-534), and the timestamp deltas are adjusted to it. Otherwise the records are copied unchanged.
+ * (KIP-534), as does the first record's timestamp if the horizon is removed. The timestamp deltas are then adjusted.
+ * Otherwise the records are copied unchanged.
  */
 export function rebuildBatch(reader: BatchReader, filter: BatchFilter): Buffer {
   const { bytes, at, batch } = reader
-  const { record, newHorizonMs } = filter
-  const shiftMs = newHorizonMs < 0 ? 0 : readBaseTimestamp(bytes, at) - newHorizonMs
+  const { record, newHorizonMs, isHorizonChanged } = filter
+  const baseTimestamp = newHorizonMs < 0 ? filter.firstTimestamp : newHorizonMs
+  const shiftMs = readBaseTimestamp(bytes, at) - baseTimestamp
   const recordBuffer = Buffer.allocUnsafe(
-    record.records.length + (newHorizonMs < 0 ? 0 : filter.retainedCount * RECORD_GROWTH_BYTES_MAX)
+    record.records.length + (isHorizonChanged ? filter.retainedCount * RECORD_GROWTH_BYTES_MAX : 0)
   )
   let position = 0
   record.rewind(filter.recordCount)
   for (let i = 0; record.next(); i++) {
     if (filter.retainFlags[i] !== 1) continue
-    if (newHorizonMs < 0) position += record.records.copy(recordBuffer, position, record.start, record.end)
-    else position = writeShifted(recordBuffer, position, record, shiftMs)
+    if (isHorizonChanged) position = writeShifted(recordBuffer, position, record, shiftMs)
+    else position += record.records.copy(recordBuffer, position, record.start, record.end)
   }
   const records = compress(readCodec(bytes, at) ?? 'none', recordBuffer.subarray(0, position))
   const result = Buffer.allocUnsafe(HEADER_BYTES + records.length)
   bytes.copy(result, 0, at, at + HEADER_BYTES)
   records.copy(result, HEADER_BYTES)
   result.writeInt32BE(result.length - PREFIX_BYTES, LENGTH_AT)
-  if (newHorizonMs >= 0) {
-    result.writeInt16BE(readAttributes(bytes, at) | DELETE_HORIZON_BIT, ATTRIBUTES_AT)
-    writeInt64(result, BASE_TIMESTAMP_AT, newHorizonMs)
+  if (isHorizonChanged) {
+    const horizonBit = newHorizonMs < 0 ? 0 : DELETE_HORIZON_BIT
+    result.writeInt16BE((readAttributes(bytes, at) & ~DELETE_HORIZON_BIT) | horizonBit, ATTRIBUTES_AT)
+    writeInt64(result, BASE_TIMESTAMP_AT, baseTimestamp)
   }
   writeInt64(result, MAX_TIMESTAMP_AT, batch.isLogAppendTime ? batch.maxTimestamp : filter.maxTimestamp)
   result.writeInt32BE(filter.retainedCount, RECORD_COUNT_AT)

@@ -1,4 +1,4 @@
-import { readWhole } from '@streambus/base'
+import { readWhole, replaceWhole } from '@streambus/base'
 import { readAttributes } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
 import { compactLog } from '../../src/compaction/compact-log.ts'
@@ -211,6 +211,40 @@ describe('tombstones', () => {
     expect(round(log, { nowMs: 100, firstDirtyOffset: 0, keyMapBytes: 72 }).endOffset).toBe(2)
     expect(log.batches()[1]?.horizonMs).toBe(-1)
     expect(offsets(log)).toEqual([0, 2, 3, 4])
+  })
+})
+
+describe('a delete horizon that was copied from another log', () => {
+  /** A log that has `own`, and then the batches from offset 1 on that a leader has compacted twice by 200 ms. */
+  function returningLog(own: Parameters<LogFiles['append']>[0], write: (leader: LogFiles) => void): LogFiles {
+    const [leader, log] = [new LogFiles(newDisk()), new LogFiles(newDisk())]
+    for (const each of [leader, log]) each.append(own)
+    for (const each of [leader, log]) each.roll()
+    for (const each of [leader, log]) write(each)
+    for (const each of [leader, log]) each.roll()
+    const path = `${DIRECTORY}/${logFileName(1, 'log')}`
+    for (const nowMs of [100, 200]) round(leader, { nowMs, firstDirtyOffset: 0, lastRecords: [] })
+    const copied = leader.batches().filter(({ baseOffset }) => baseOffset >= 1)
+    expect(copied[0]?.horizonMs).toBeGreaterThan(0)
+    replaceWhole(log.disk, path, Buffer.concat(copied.map(({ bytes }) => bytes)))
+    return log
+  }
+
+  test('does not shorten the life of a tombstone', () => {
+    const log = returningLog({ records: [put('a', '1')] }, each => each.append({ records: [put('a', null, 7)] }))
+    round(log, { nowMs: 5_000, firstDirtyOffset: 0, compactedOffset: 0, lastRecords: [] })
+    expect(log.batches()).toMatchObject([{ baseOffset: 1, horizonMs: 6_000, records: [{ timestamp: 7 }] }])
+    round(log, { nowMs: 6_000, firstDirtyOffset: 0, compactedOffset: 2, lastRecords: [] })
+    expect(offsets(log)).toEqual([])
+  })
+
+  test('is removed from a marker whose transaction still has records here', () => {
+    const aborted = { producerId: 7, isTransactional: true, baseSequence: 0, records: [put('a', '1')] }
+    const log = returningLog(aborted, each => each.marker(7, false, 3))
+    round(log, { nowMs: 5_000, firstDirtyOffset: 0, compactedOffset: 0, lastRecords: [] })
+    expect(log.batches()).toMatchObject([{ baseOffset: 1, horizonMs: -1, records: [{ timestamp: 3 }] }])
+    round(log, { nowMs: 5_001, firstDirtyOffset: 0, compactedOffset: 2, lastRecords: [] })
+    expect(log.batches()).toMatchObject([{ baseOffset: 1, horizonMs: 6_001 }])
   })
 })
 

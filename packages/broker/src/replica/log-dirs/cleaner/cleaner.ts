@@ -210,7 +210,8 @@ export class LogCleaner {
     const spareBytes = isLowOnSpace ? this.#options.spareBytes(logDir) : undefined
     const baseInput = this.#tryRead(partition, () => this.#inputOf(round))
     if (baseInput === null) return true
-    const input = { ...baseInput, purgeLimit: partition.purgeLimit, spareBytes }
+    const compactedOffset = logDir.firstDirtyOffsetOf(partition.topic, partition.index)
+    const input = { ...baseInput, purgeLimit: partition.purgeLimit, compactedOffset, spareBytes }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
     let isComplete = true
     const onGroup = (group: CleanedGroup): void => {
