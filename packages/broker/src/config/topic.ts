@@ -65,11 +65,12 @@ export function isExcludedFromBackup(configs: ReadonlyMap<string, string>): bool
 export function electionRule(
   configs: ReadonlyMap<string, string>,
   broker: ConfigValues
-): { readonly isUncleanAllowed: boolean; readonly mayLoseUnflushed: boolean } {
+): { readonly isUncleanAllowed: boolean; readonly mayLoseUnflushed: boolean; readonly isCompacted: boolean } {
   const values = topicValues(configs, broker)
   return {
     isUncleanAllowed: values['unclean.leader.election.enable'],
-    mayLoseUnflushed: values['flush.policy'] === 'os'
+    mayLoseUnflushed: values['flush.policy'] === 'os',
+    isCompacted: values['cleanup.policy'].includes('compact')
   }
 }
 

@@ -8,6 +8,8 @@ import { type ElectionContext, elect, withChange, withMinInSync } from './electi
 export interface ElectionRule extends Omit<ElectionContext, 'isAvailable' | 'hasSpace' | 'comparesLogs'> {
   /** True with `flush.policy=os`, where a replica may lose acknowledged records in a power loss. */
   readonly mayLoseUnflushed: boolean
+  /** Whether `cleanup.policy` includes `compact`. Default: false. */
+  readonly isCompacted?: boolean
 }
 
 /** The topic settings that affect elections. */

@@ -13,6 +13,8 @@ export interface LogElection {
   /** True with `flush.policy=os`, where every replica may lose acknowledged records in a power loss. */
   readonly mayLoseUnflushed: boolean
   readonly isUncleanAllowed: boolean
+  /** Whether the logs may have compaction gaps. Default: false. */
+  readonly isCompacted?: boolean
   /** The former leader that stepped down. It wins only if no other replica is known to have all committed records. */
   readonly avoided?: number | undefined
 }
@@ -20,13 +22,13 @@ export interface LogElection {
 interface Candidate extends LogReport {
   readonly nodeId: number
   readonly isEligible: boolean
-  /** Set if this empty log may be stale, and so loses to an eligible log with records; see `doubtAbout`. */
-  readonly doubt?: 'outranked' | 'contested' | undefined
+  /** Set if this log must not win. See `doubtAbout` for an empty log that may be stale, and `withDisproved`. */
+  readonly doubt?: 'outranked' | 'contested' | 'disproved' | undefined
 }
 
 /** Returns the partition with its new leader, or the same object if no safe election is possible yet. */
 export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
-  const candidates = candidatesOf(partition, election.reports)
+  const candidates = withDisproved(candidatesOf(partition, election.reports), partition, election)
   const completeReplica = findSuccessor(candidates, election) ?? findComplete(partition, candidates, election)
   const survivor = completeReplica ?? findSurvivor(partition, candidates, election)
   const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
@@ -110,6 +112,39 @@ function withoutStale(candidates: readonly Candidate[], { uncleanEpoch = -1 }: P
   return candidates.filter(log => log.isEligible || log.lastEpoch >= 0 || (log.deletedEpoch ?? -1) >= uncleanEpoch)
 }
 
+/**
+ * Marks an ELR member's log that lacks a record which another replica knows to be committed. A disk that was rolled
+ * back may have uncommitted records in its place, so its log may be the longest, or have the latest leader epoch. If
+ * several logs seem to lack one, the other replica has the bad disk instead.
+ */
+function withDisproved(
+  candidates: readonly Candidate[],
+  { uncleanEpoch = -1 }: PartitionImage,
+  { isCompacted = false }: LogElection
+): readonly Candidate[] {
+  // An unclean election may have given up the records below an older high watermark.
+  const witnesses = candidates.filter(log => isIntact(log) && (log.deletedEpoch ?? log.lastEpoch) >= uncleanEpoch)
+  const suspects = candidates.filter(
+    ({ isEligible, condition, doubt }) => isEligible && condition === 'intact' && !doubt
+  )
+  const disproved = suspects.filter(log => witnesses.some(witness => lacksCommittedRecord(log, witness, isCompacted)))
+  if (disproved.length !== 1) return candidates
+  mark('another replica proves that an eligible log lacks committed records')
+  return candidates.map(log => (log === disproved[0] ? { ...log, doubt: 'disproved' } : log))
+}
+
+/** Whether `log` lacks the last record below the high watermark of `witness`. */
+function lacksCommittedRecord(log: LogReport, witness: LogReport, isCompacted: boolean): boolean {
+  const offset = witness.highWatermark - 1
+  if (offset >= log.endOffset) return true
+  // If both replicas know that the offset is committed, different leader epochs can only mean a corrupt epoch.
+  if (offset < log.highWatermark) return false
+  const [ownEpoch, committedEpoch] = [epochAt(log, offset), epochAt(witness, offset)]
+  if (ownEpoch === undefined || committedEpoch === undefined) return false
+  // A replica that has fetched across a compaction gap gives it the epoch of the next batch.
+  return isCompacted ? committedEpoch > log.lastEpoch : committedEpoch !== ownEpoch
+}
+
 /** After a leader has stepped down, finds another replica with all committed records, as `findComplete` does. */
 function findSuccessor(
   candidates: readonly Candidate[],
@@ -137,7 +172,7 @@ function findComplete(
   const eligible = candidates.filter(({ isEligible, condition }) => isEligible && condition !== 'offline')
   const isAnyOffline = candidates.some(({ isEligible, condition }) => isEligible && condition === 'offline')
   const intact = eligible.filter(isIntact)
-  const [best] = furthestOf(intact)
+  const [best = intact[0]] = furthestOf(intact)
   if (best === undefined) return undefined
   if (intact.some(({ condition }) => condition === 'verified')) return best
   mark('no eligible log is verified')
@@ -145,10 +180,12 @@ function findComplete(
   if (eligible.length < needed && (isAnyOffline || !haveAllReported(partition, election))) return undefined
   // A third log can show which of two contradicting logs is on the bad disk.
   if (intact.some(isContested) && (isAnyOffline || !haveAllReported(partition, election))) return undefined
-  if (intact.length > 1) return best
+  if (intact.length > 1) return best.doubt ? undefined : best
   mark('an eligible log is compared with the others')
   // With only one intact ELR log, check whether a replica outside the ELR has records that this log has lost.
-  return furthestOf(candidates.filter(other => isIntact(other) && extendsLog(other, best, partition)))[0] ?? best
+  const [longer] = furthestOf(candidates.filter(other => isIntact(other) && extendsLog(other, best, partition)))
+  // A disproved log leaves the choice to the operator: a corrupt leader epoch in the other log would look the same.
+  return longer ?? (best.doubt ? undefined : best)
 }
 
 /**
@@ -165,7 +202,7 @@ function findSurvivor(
   const hasOnlineReport = (nodeId: number): boolean =>
     (election.reports.get(nodeId)?.condition ?? 'offline') !== 'offline'
   const hasAllReports = haveAllReported(partition, election) && (partition.eligible ?? []).every(hasOnlineReport)
-  if (!hasAllReports) return undefined
+  if (!hasAllReports || eligible.some(isIntact)) return undefined
   mark('every eligible replica is damaged')
   const furthestLogs = furthestOf(consistentLogs)
   const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
@@ -229,8 +266,12 @@ function isPrefixOfUncleanWinner(log: LogReport, { uncleanEpoch, uncleanEnd }: P
 
 /** Whether the longer `log` has the same leader epoch as `other` at the last offset of `other`. */
 function hasLastRecordOf(log: LogReport, other: LogReport): boolean {
-  const sharedEpoch = other.deletedEpoch ?? other.lastEpoch
-  return log.epochs.findLast(([, startOffset]) => startOffset < other.endOffset)?.[0] === sharedEpoch
+  return epochAt(log, other.endOffset - 1) === (other.deletedEpoch ?? other.lastEpoch)
+}
+
+/** The leader epoch of the record at `offset`. Undefined if the report does not reach back that far. */
+function epochAt({ epochs }: LogReport, offset: number): number | undefined {
+  return epochs.findLast(([, startOffset]) => startOffset <= offset)?.[0]
 }
 
 /** Whether `log` has uncommitted records of a later leader epoch at offsets where `other` has different records. */
@@ -258,8 +299,9 @@ function isReadable(log: LogReport): boolean {
  * has emptied has no epoch, so only its end offset is compared with that of the most advanced non-empty logs.
  */
 function furthestOf(logs: readonly Candidate[]): readonly Candidate[] {
-  const lastEpoch = Math.max(...logs.map(log => log.lastEpoch))
-  const latestEpochLogs = logs.filter(log => !log.doubt && (log.lastEpoch === lastEpoch || log.lastEpoch === -1))
+  const trustedLogs = logs.filter(log => !log.doubt)
+  const lastEpoch = Math.max(...trustedLogs.map(log => log.lastEpoch))
+  const latestEpochLogs = trustedLogs.filter(log => log.lastEpoch === lastEpoch || log.lastEpoch === -1)
   const endOffset = Math.max(...latestEpochLogs.map(log => log.endOffset))
   return latestEpochLogs.filter(log => log.endOffset === endOffset)
 }

@@ -72,6 +72,46 @@ describe('after a full stop', () => {
   })
 })
 
+describe('a rolled-back log that ends in records that were never committed', () => {
+  const committed = (log: Log, highWatermark = log.length): LogReport => ({ ...reportOf(log), highWatermark })
+  const PAIR = { replicas: [1, 2], eligible: [1] }
+
+  test.each([
+    ['an earlier', [0, 0, 0, 0], [0, 2, 2]],
+    ['a later', [0, 2, 2, 2], [0, 0, 0]]
+  ])('of %s epoch wins no election, although it is the only eligible one', (_, rolledBack, other) => {
+    const reports = { 1: committed(rolledBack, 1), 2: committed(other) }
+    expect(run(PAIR, reports).leader).toBe(-1)
+    expect(run(PAIR, reports, { isUncleanAllowed: true })).toMatchObject({ leader: 2, uncleanEpoch: 6 })
+    // Without the high watermark, the other log may be the one whose records were never committed.
+    expect(run(PAIR, { ...reports, 2: committed(other, 1) }).leader).toBe(1)
+  })
+
+  test.each([[[0, 2]], [[0, 2, 2, 2]]])('loses to a second eligible log, although %j has a later epoch', rolledBack => {
+    for (const condition of ['intact', 'verified'] as const) {
+      const elected = run(ALL, { 1: committed(rolledBack, 1), 2: { ...committed([0, 0, 0]), condition } })
+      expect([elected.leader, elected.uncleanEpoch]).toEqual([2, undefined])
+    }
+  })
+
+  test('is not inferred from a high watermark that predates an unclean election', () => {
+    expect(run({ ...PAIR, uncleanEpoch: 2 }, { 1: committed([0, 2, 2], 1), 2: committed([0, 0]) }).leader).toBe(1)
+  })
+
+  test('is not inferred from the epoch of a compaction gap, which is that of the next batch', () => {
+    const leaderWith = (own: Log, other: Log): number =>
+      run(PAIR, { 1: committed(own, 0), 2: committed(other) }, { isCompacted: true }).leader
+    expect([leaderWith([0, 2, 2], [0, 0]), leaderWith([0, 0, 2], [0, 2])]).toEqual([1, 1])
+    expect(leaderWith([0, 0, 0], [0, 2])).toBe(-1)
+  })
+
+  test('is not inferred from a corrupt leader epoch in the other log', () => {
+    const corrupt = committed([0, 2])
+    expect(run(PAIR, { 1: committed([0, 0, 0]), 2: corrupt }).leader).toBe(1)
+    expect(run({ eligible: [1, 2] }, { 1: reportOf([0, 0, 0]), 2: reportOf([0, 0, 0]), 3: corrupt }).leader).toBe(1)
+  })
+})
+
 describe('with one eligible replica', () => {
   const ONE = { eligible: [1] }
 
