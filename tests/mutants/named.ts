@@ -3,10 +3,12 @@ import type { Mutant, NamedMutant } from './mutant.ts'
 import { MIRROR_RECORD_MUTANTS } from './named-mirror-records.ts'
 import { MIRROR_RESOURCE_MUTANTS } from './named-mirror-resources.ts'
 import { RECOVERY_MUTANTS } from './named-recovery.ts'
+import { REPLICA_MUTANTS } from './named-replicas.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
   ...RECOVERY_MUTANTS,
+  ...REPLICA_MUTANTS,
   ...MIRROR_RECORD_MUTANTS,
   ...MIRROR_RESOURCE_MUTANTS,
   {

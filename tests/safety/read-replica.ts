@@ -32,13 +32,15 @@ export interface ReadOptions {
   readonly fromOffset?: number
   /** If set, only the leader of this epoch serves the read. By default a follower does too. */
   readonly leaderEpoch?: number
+  /** Called with each batch, also with markers and aborted batches. */
+  readonly onBatch?: (batch: Buffer) => void
 }
 
 /** Throws Violation for a corrupt or undecided batch, and rejects if the connection fails. */
 export async function readReplica(
   connection: Connection,
   of: PartitionRef,
-  { fromOffset = 0, leaderEpoch = -1 }: ReadOptions = {}
+  { fromOffset = 0, leaderEpoch = -1, onBatch }: ReadOptions = {}
 ): Promise<ReplicaView> {
   const records: ReadRecord[] = []
   let [startOffset, endOffset] = [fromOffset, fromOffset]
@@ -59,6 +61,7 @@ export async function readReplica(
     if (error !== 'NONE') return view(error)
     const where = `${labelOf(of)} on ${connection.address.host}:${connection.address.port}`
     const batches = checkedBatches(part.records ?? Buffer.alloc(0), where)
+    for (const batch of batches) onBatch?.(batch)
     const before = endOffset
     for (const record of committedIn(batches, part.abortedTransactions ?? []))
       if (record.offset >= before) records.push(record)

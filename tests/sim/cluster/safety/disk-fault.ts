@@ -5,6 +5,7 @@ import type { PartitionRef } from '../../../safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { type DiskCopy, LOG_DIR, nameOf } from '../machine.ts'
 import { isOnlyCopy } from './forfeits.ts'
+import { checkProgress } from './progress.ts'
 import type { Records } from './replica-state.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
@@ -45,6 +46,7 @@ export class DiskFaults {
       ],
       [6, 'rollback', () => (this.#copy === null ? this.#snapshotDisk() : this.rollBack())],
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
+      [2, 'open-errors', () => this.#failCreation()],
       [1, 'open-errors', () => this.endOpenErrors()],
       [2, 'disk-pressure', () => this.addPressure('full disk'), 'lasting'],
       [4, 'disk-pressure', () => this.addPressure('hanging fsyncs'), 'lasting'],
@@ -118,6 +120,24 @@ export class DiskFaults {
     if (random.chance(0.5)) return
     await processes.stop([id], 'kill')
     await processes.startAndWait(id)
+  }
+
+  /** Adds a partition whose files one broker cannot create. The other replicas must serve it. */
+  async #failCreation(): Promise<void> {
+    const { cluster, random, operator, topic, count } = this.#scene
+    const machine = cluster.machine(random.pick(cluster.ids))
+    const index = topic.partitions.length
+    if (this.#openErrors.has(machine.id) || machine.isLeaving) return
+    // Without a final slash, the path also matches the temporary name of a new directory.
+    const fault = { code: random.pick(['EMFILE', 'EACCES']), path: `/${topic.ref.name}-${index}` }
+    count('failing creation')
+    cluster.trace.add(`FAULT: on ${nameOf(machine.id)}, opening ${fault.path} fails with ${fault.code}`)
+    this.#openErrors.add(machine.id)
+    machine.failOpen(fault)
+    operator.addPartition(topic, random.chance(0.7) ? machine.id : undefined)
+    await cluster.sleep(300)
+    const ledger = topic.partitions[index]
+    if (ledger !== undefined) await checkProgress({ ...this.#scene, ledger }, this.troubled)
   }
 
   /** False during another disk fault, and while brokers join or leave, which moves the metadata replicas. */
@@ -279,13 +299,15 @@ export class DiskFaults {
 
   /**
    * Restores the disk snapshot. Raft cannot detect a rolled-back voter, so all other voters must have the entries that
-   * it loses: see "Durability" in docs/CLUSTER.md. With `isBlackout`, all brokers stop first.
+   * it loses: see "Durability" in docs/CLUSTER.md. With `isBlackout`, all brokers stop first. The brokers `earlyIds`
+   * shut down before that.
    */
-  async rollBack(isBlackout = false): Promise<void> {
+  async rollBack(isBlackout = false, earlyIds: readonly number[] = []): Promise<void> {
     const { cluster, random, oracle, processes, count } = this.#scene
     const { id = -1, disk, records } = this.#copy ?? {}
     if (!this.#mayLoseData || disk === undefined || cluster.voterIds.length < 3) return
     if (!cluster.isQuorumSettled || !this.#sparesInternalTopics(id, WHOLE_DISK)) return
+    for (const earlyId of earlyIds) await processes.stop([earlyId], 'graceful')
     await processes.stop(isBlackout || random.chance(0.6) ? cluster.ids : [id], random.pick(['kill', 'power']))
     oracle.observe()
     count('rollback')

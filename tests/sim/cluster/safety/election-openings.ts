@@ -7,6 +7,8 @@ import type { Scene } from './scene.ts'
 
 /** Enough for a write, a deletion or an election to complete. */
 const SETTLE_MS = 400
+/** With SETTLE_MS, more than `broker.session.timeout.ms`. */
+const FAILOVER_MS = 1_800
 
 interface Opening extends Scene {
   readonly disks: DiskFaults
@@ -26,6 +28,7 @@ export async function playOpening(scene: Scene, disks: DiskFaults): Promise<void
   if (cluster.image.protocolVersion === 0) {
     if (has('damage') && random.chance(0.6)) await electMissingLog(opening)
   } else if (canReturnEmptiedLog(opening)) await returnEmptiedLog(opening)
+  else if (has('rollback') && random.chance(0.6)) await restoreUncommittedTail(opening)
   else if (has('damage') && random.chance(0.2)) await shortenAfterShutdown(opening)
   else if (has('open-errors') && cluster.nowMs < scene.plan.checkpointMs / 20) await shutDownWithOfflineLog(opening)
 }
@@ -74,6 +77,29 @@ async function returnEmptiedLog(opening: Opening): Promise<void> {
   // Both start together, or a topic that allows unclean elections would elect the earlier one without a comparison.
   await Promise.all([emptied, first].map(id => processes.startAndWait(id)))
   await electUnclean()
+}
+
+/**
+ * A leader fails with uncommitted records, and its disk is copied. It truncates them and rejoins the ISR, and then the
+ * copy is restored. The other replicas may have left the ISR just before.
+ */
+async function restoreUncommittedTail(opening: Opening): Promise<void> {
+  const { cluster, random, processes, disks, ledger, first, others, count } = opening
+  const leader = cluster.partition(ledger)?.leader ?? -1
+  const followers = [first, ...others].filter(id => id !== leader)
+  if (!cluster.machines.has(leader)) return
+  count('snapshot of an uncommitted tail')
+  await write(opening, 1)
+  cluster.isolate(leader)
+  await write(opening, random.pick([2, 12, 12]))
+  await processes.stop([leader], 'kill')
+  disks.copyDisk(leader)
+  await cluster.sleep(FAILOVER_MS)
+  cluster.reconnect()
+  await write(opening, random.pick([1, 3]))
+  await processes.startAndWait(leader)
+  await cluster.sleep(2 * SETTLE_MS)
+  await disks.rollBack(true, random.chance(0.7) ? followers : [])
 }
 
 /** Replica `first` shuts down last, loses its log tail, and starts twice while the other ELR members are down. */

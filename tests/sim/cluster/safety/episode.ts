@@ -11,6 +11,7 @@ import { processSteps } from './process-steps.ts'
 import { checkProgress } from './progress.ts'
 import { purgeStep } from './purge.ts'
 import { replicationSteps } from './replication-steps.ts'
+import { scanStep } from './scanning-consumer.ts'
 import type { Scene, Step } from './scene.ts'
 import { disturbStore, healStore } from './store-faults.ts'
 import { topicRestoreSteps } from './topic-restore.ts'
@@ -34,6 +35,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     journalStep(scene),
     undeleteStep(scene),
     purgeStep(scene),
+    scanStep(scene),
     [2, 'restore', () => disturbStore(scene)]
   ]
   const enabled = steps.filter(([, feature]) => feature === null || has(feature))

@@ -80,6 +80,14 @@ export class PartitionHistory implements PartitionRef {
     return this.#committed[offset]
   }
 
+  /** The first committed offset at which the broker's disk has another record, or undefined if there is none. */
+  divergenceOf(id: number): number | undefined {
+    const { records, endOffset } = this.stateOf(id)
+    const isOther = (own: StoredRecord | undefined, offset: number): boolean =>
+      own !== undefined && offset < endOffset && own !== (this.#committed[offset] ?? own)
+    return records.find(isOther)?.offset
+  }
+
   /** The minimum log end offset of a complete replica, or 0 if it is unknown. */
   requiredEnd({ partitionEpoch }: PartitionImage): number {
     return this.#awaitsUncleanLeader || this.isAbandoned || partitionEpoch !== this.image.partitionEpoch
@@ -215,19 +223,25 @@ export class PartitionHistory implements PartitionRef {
     this.#compare(state, this.endOffset)
   }
 
-  /** Checks that a clean election did not prefer a log that lost its tail to a log that still has it. */
+  /**
+   * Checks that a clean election did not prefer a log that lost committed records to a log that still has them. If the
+   * winner has other records in their place, only a replica that serves the committed ones can prove that.
+   */
   #checkFurthest({ id, endOffset }: ReplicaState): void {
     this.expectsFurthest = false
-    const next = this.#committed[endOffset]
+    const divergence = this.divergenceOf(id)
+    const offset = divergence ?? endOffset
+    const next = this.#committed[offset]
     if (next === undefined || next.isDeletable || this.uncleanEpoch >= 0 || this.mayLoseUnflushed || this.isExpiring)
       return
     const { replicas, adding = [] } = this.image
-    const longer = replicas.find(other => {
-      const { isSuspect, records, durableEndOffset } = this.stateOf(other)
-      return !isSuspect && !adding.includes(other) && durableEndOffset > endOffset && records[endOffset] === next
+    const better = replicas.find(other => {
+      const { isSuspect, records, durableEndOffset, highWatermark } = this.stateOf(other)
+      const provenEnd = divergence === undefined ? durableEndOffset : highWatermark
+      return !isSuspect && !adding.includes(other) && provenEnd > offset && records[offset] === next
     })
-    const what = `${nameOf(id)} is elected for ${this.label}, and ends at ${endOffset}`
-    holds(longer === undefined, 'LOST', () => `${what}; ${nameOf(longer ?? -1)} has the next committed record`)
+    const what = `${nameOf(id)} is elected for ${this.label} without the committed offset ${offset}`
+    holds(better === undefined, 'LOST', () => `${what}, which ${nameOf(better ?? -1)} has`)
   }
 
   /** Checks that the replica has the committed record at each offset below `untilOffset`. */

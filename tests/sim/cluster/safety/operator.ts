@@ -62,13 +62,13 @@ export class Operator {
     })
   }
 
-  addPartition(topic: TopicModel): void {
+  addPartition(topic: TopicModel, leader?: number): void {
     const { cluster, model } = this.#context
     const [first] = topic.partitions
     const image = first && cluster.partition(first)
     if (first === undefined || image === undefined) return
     if (!this.#mayAddPartitions) return
-    const replicas = this.#drawReplicas(replicationFactorOf(image))
+    const replicas = this.#drawReplicas(replicationFactorOf(image), leader)
     this.#startAlone(topic, 'add partition', `on ${replicas.join()}`, async () => {
       const index = topic.partitions.length
       if ((await this.#admin.addPartition(topic.ref, index + 1, replicas)) !== 'NONE') return
@@ -384,9 +384,10 @@ export class Operator {
   }
 
   /** Picks random registered brokers, live or not. */
-  #drawReplicas(size: number): number[] {
+  #drawReplicas(size: number, leader?: number): number[] {
     const { cluster, random } = this.#context
-    return shuffled(random, cluster.ids).slice(0, size)
+    const ids = shuffled(random, cluster.ids)
+    return [...ids.filter(id => id === leader), ...ids.filter(id => id !== leader)].slice(0, size)
   }
 
   #drawMinIsr(): number | null {

@@ -60,8 +60,11 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   const isSafe =
     intact.length > 0 &&
     (isProven || isDecided || (haveAllReported && eligible.every(id => conditionOf(id) !== 'offline')))
-  if (after.leader < 0) return rule(!isSafe, 'a safe election is not held')
   const isUnclean = after.uncleanEpoch !== before.uncleanEpoch
+  // A rolled-back disk may have other records than the committed ones. The history checks an election of such a log.
+  const diverged = intact.filter(id => history?.divergenceOf(id) !== undefined)
+  if (intact.length > 0 && diverged.length === intact.length && (after.leader < 0 || isUnclean)) return
+  if (after.leader < 0) return rule(!isSafe, 'a safe election is not held')
   const isKept = (id: number): boolean => after.eligible?.includes(id) === true
   rule(
     eligible.every(id => !isKept(id) || !reports.has(id) || isIntact(id)),
@@ -69,7 +72,12 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   )
   if (isSafe) {
     rule(!isUnclean && isIntact(after.leader), 'an intact eligible replica is passed over')
-    return checkWinner(change, reports, { intact, proven, others: isProven ? [] : replicas.filter(isIntact) }, rule)
+    return checkWinner(
+      change,
+      reports,
+      { intact, proven, diverged, others: isProven ? [] : replicas.filter(isIntact) },
+      rule
+    )
   }
   if (isUnclean && history?.isUncleanAllowed !== false) return rule(!isStaleWinner(change, reports), 'a stale log wins')
   rule(haveAllReported && eligible.every(isKnown), 'a leader is elected while a longer log may be down')
@@ -107,13 +115,19 @@ function isStaleWinner({ before, after }: Change, reports: ReadonlyMap<number, L
 }
 
 /**
- * `intact` lists the eligible replicas without known corruption, and `proven` those of them that are verified. `others`
- * lists the replicas whose logs may reveal that the only intact log is too short.
+ * `intact` lists the eligible replicas without known corruption, `proven` those of them that are verified, and
+ * `diverged` those that contradict the committed records. `others` lists the replicas whose logs may reveal that the
+ * only intact log is too short.
  */
 function checkWinner(
   { before, after }: Change,
   reports: ReadonlyMap<number, LogReport>,
-  { intact, proven, others }: Readonly<Record<'intact' | 'proven' | 'others', readonly number[]>>,
+  {
+    intact,
+    proven,
+    diverged,
+    others
+  }: Readonly<Record<'intact' | 'proven' | 'diverged' | 'others', readonly number[]>>,
   rule: (condition: boolean, what: string) => void
 ): void {
   const logOf = (id: number): LogReport => reports.get(id) as LogReport
@@ -124,7 +138,7 @@ function checkWinner(
       const mayBeStale = lastEpoch < 0 && deletedEpoch < (before.uncleanEpoch ?? -1) && winner.lastEpoch >= 0
       return mayBeStale || endOffset <= winner.endOffset || (lastEpoch >= 0 && lastEpoch < winner.lastEpoch)
     }
-    const rivals = intact.filter(id => id !== after.leader).map(logOf)
+    const rivals = intact.filter(id => id !== after.leader && !diverged.includes(id)).map(logOf)
     const isVouchedFor = proven.includes(after.leader) || rivals.length === 0 || rivals.some(isBehind)
     rule(isVouchedFor, 'the shortest log wins although it is not verified')
     const hasMore = ({ highWatermark, lastEpoch }: LogReport): boolean =>

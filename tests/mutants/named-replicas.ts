@@ -1,0 +1,29 @@
+// The named mutants that revert fixes of leadership, elections, compaction and the balancer (p).
+import type { NamedMutant } from './mutant.ts'
+
+export const REPLICA_MUTANTS: readonly NamedMutant[] = [
+  {
+    id: 'p1',
+    name: 'a leader whose log is offline keeps the partition',
+    file: 'replica/replication/replica-repair.ts',
+    within: 'tick',
+    text: 'this.#hasSuccessor(leader.image)',
+    replacement: 'false'
+  },
+  {
+    id: 'p2',
+    name: 'a replica trusts the delete horizon of a batch that it has copied',
+    file: 'replica/log-dirs/cleaner/cleaner.ts',
+    within: '#runRound',
+    text: 'logDir.firstDirtyOffsetOf(partition.topic, partition.index)',
+    replacement: 'Number.POSITIVE_INFINITY'
+  },
+  {
+    id: 'p3',
+    name: 'an eligible log wins although another replica proves that it lacks committed records',
+    file: 'controller/log-election.ts',
+    within: 'withDisproved',
+    text: 'disproved.length !== 1',
+    replacement: 'true'
+  }
+]
