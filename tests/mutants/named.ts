@@ -240,7 +240,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: 'a move to a leaving or full broker continues',
     file: 'controller/balance/balancer.ts',
     within: '#decide',
-    text: 'this.#hasLostTarget(move)',
+    text: 'this.#mustCancel(move, budget)',
     replacement: 'false'
   },
   {

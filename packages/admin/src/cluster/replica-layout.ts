@@ -14,6 +14,13 @@ export interface HeldPartition {
   readonly sizeBytes?: number | undefined
 }
 
+export interface DiskBudget {
+  /** A broker takes replicas while they need fewer bytes than this, so with 0 it takes none. */
+  readonly spareBytes: (nodeId: number) => number
+  /** The disk space that a new replica of the partition needs. */
+  readonly neededBytes: (partition: HeldPartition) => number
+}
+
 export interface ReplicaPlanOptions {
   /** All partitions of the cluster, which determine each broker's load. */
   readonly partitions: readonly HeldPartition[]
@@ -24,6 +31,8 @@ export interface ReplicaPlanOptions {
   readonly down?: readonly Candidate[]
   /** The ids of those `brokers` that may give up replicas, but get none, because a disk is full. Default: none. */
   readonly fullIds?: readonly number[]
+  /** Limits what the plan may copy to each broker. The replicas that it removes give no credit. Default: no limit. */
+  readonly space?: DiskBudget
   /** The new replication factor, capped at the number of brokers. If null, each partition keeps its own. */
   readonly replicationFactor: number | null
   /** If true, also moves replicas that could stay, until the brokers are balanced. */
@@ -87,11 +96,15 @@ export class Layout {
   readonly #racks: ReadonlyMap<number, string | null>
   readonly #fullIds: readonly number[]
   readonly #bytes = new Map<number, number>()
+  readonly #space: DiskBudget | undefined
+  /** The disk space that the planned new replicas need, by broker id. */
+  readonly #addedBytes = new Map<number, number>()
 
-  constructor({ partitions, isChosen, brokers, down = [], fullIds = [], isSpread }: ReplicaPlanOptions) {
+  constructor({ partitions, isChosen, brokers, down = [], fullIds = [], space, isSpread }: ReplicaPlanOptions) {
     this.brokerIds = brokers.map(({ nodeId }) => nodeId)
     this.#racks = new Map([...down, ...brokers].map(({ nodeId, rack }) => [nodeId, rack]))
     this.#fullIds = fullIds
+    this.#space = space
     this.replicas = {
       brokerIds: this.brokerIds,
       counts: new Counts(),
@@ -152,8 +165,10 @@ export class Layout {
     return this.ranked(draft, candidateIds)[0]
   }
 
-  #canAdd({ target }: Draft, nodeId: number): boolean {
-    return !target.includes(nodeId) && !this.#fullIds.includes(nodeId)
+  #canAdd({ partition, target }: Draft, nodeId: number): boolean {
+    if (target.includes(nodeId) || this.#fullIds.includes(nodeId)) return false
+    if (this.#space === undefined || partition.replicas.includes(nodeId)) return true
+    return (this.#addedBytes.get(nodeId) ?? 0) + this.#space.neededBytes(partition) < this.#space.spareBytes(nodeId)
   }
 
   #canReplace(draft: Draft, from: number, to: number): boolean {
@@ -162,8 +177,11 @@ export class Layout {
     return this.sharesRack(others, from) || !this.sharesRack(others, to)
   }
 
-  #count({ partition: { topic }, sizeBytes, target }: Draft, sign: 1 | -1): void {
+  #count({ partition, sizeBytes, target }: Draft, sign: 1 | -1): void {
+    const { topic, replicas } = partition
     for (const nodeId of target) {
+      const addedBytes = replicas.includes(nodeId) ? 0 : (this.#space?.neededBytes(partition) ?? 0)
+      this.#addedBytes.set(nodeId, (this.#addedBytes.get(nodeId) ?? 0) + sign * addedBytes)
       this.replicas.counts.add(topic, nodeId, sign)
       this.#bytes.set(nodeId, this.bytesOf(nodeId) + sign * sizeBytes)
       if (nodeId === target[0]) this.leaders.counts.add(topic, nodeId, sign)

@@ -2,7 +2,7 @@
 import { type Draft, type HeldPartition, Layout, type ReplicaPlanOptions } from './replica-layout.ts'
 import { levelBytes, levelCounts } from './replica-leveling.ts'
 
-export type { Candidate, HeldPartition, ReplicaPlanOptions } from './replica-layout.ts'
+export type { Candidate, DiskBudget, HeldPartition, ReplicaPlanOptions } from './replica-layout.ts'
 
 export interface PlannedMove extends HeldPartition {
   readonly target: readonly number[]

@@ -18,6 +18,8 @@ export interface BalanceState {
   readonly remaining: { readonly moves: number; readonly bytes: number | null } | null
   /** Multiplies replica.rebalance.bytes.per.second while producers write faster than the moves copy. */
   readonly throttleFactor: number
+  /** The brokers for whose free space the remaining moves wait. Absent if there are none. Stale without a plan. */
+  readonly lowSpaceIds?: readonly number[]
 }
 
 export const INITIAL_BALANCE: BalanceState = {

@@ -136,7 +136,8 @@ const balance = struct({
   leavingIds: ids,
   moves: array(struct({ topicId: string, index: number, replicas: ids })),
   remaining: nullable(struct({ moves: number, bytes: nullable(number) })),
-  throttleFactor: number
+  throttleFactor: number,
+  lowSpaceIds: optional(ids)
 })
 
 /** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
@@ -538,6 +539,12 @@ export const RPCS = {
     { since: 4 }
   ),
   replicaSizes: rpc('replicaSizes', [array(struct(partitionName))], array(nullable(number)), { since: 1 }),
+  spareSpace: rpc(
+    'spareSpace',
+    [],
+    nullable(struct({ untilWarningBytes: number, untilRejectionBytes: number })),
+    OPTIONAL_RPC
+  ),
   verify: rpc('verify', [string, writingProducer, transactionPartitions], ignored),
   addPartitions: rpc(
     'addPartitions',

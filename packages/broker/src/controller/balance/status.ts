@@ -44,7 +44,7 @@ function idleVerdict(image: MetadataImage, isEnabled: boolean, pinnedCount: numb
 
 function activeVerdict(image: MetadataImage, survey: BalanceSurvey): Verdict {
   const { task, running, downIds, fullIds, otherReassignments } = survey
-  const { remaining, moves, leavingIds } = image.balance
+  const { remaining, moves, leavingIds, lowSpaceIds = [] } = image.balance
   const waiting = (reason: Verdict['reason'], message: string): Verdict => ({ state: 'waiting', reason, message })
   const goal = task === 'drain' ? `off broker ${leavingIds.join(', ')}` : 'to balance the brokers'
   const moving: Verdict = { state: 'moving', reason: null, message: `replicas are moving ${goal}` }
@@ -58,6 +58,10 @@ function activeVerdict(image: MetadataImage, survey: BalanceSurvey): Verdict {
   if (remaining === null) return waiting('planning', 'the controller plans the moves once no broker has just started')
   if (moves.length > 0) return moving
   if (fullIds.length > 0) return waiting('disk-full', `a disk of broker ${fullIds.join(', ')} is full: free some space`)
+  if (lowSpaceIds.length > 0) {
+    const problem = `the remaining replicas do not fit on the disk of broker ${lowSpaceIds.join(', ')}`
+    return waiting('disk-full', `${problem}: free some space or add a broker; after raising a disk quota, restart it`)
+  }
   const isUnderReplicated = [...image.topics()].some(({ partitions }) =>
     partitions.some(({ isr, replicas }) => isr.length < replicas.length)
   )

@@ -68,7 +68,7 @@ export class DirectoryState {
     throw new DiskError({ code: 'ETIMEDOUT', operation: 'fdatasync', path: this.path, message })
   }
 
-  /** How many produce requests passed the free-space limits and then failed for lack of disk space. */
+  /** How many appends, as leader or follower, have failed for lack of disk space. */
   get failedWriteCount(): number {
     return this.#failedWriteCount
   }

@@ -5,7 +5,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import { type BallastProbe, BallastWatch } from './ballast-watch.ts'
 import { DirectoryState, type MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
-import { type SpaceProbe, SpaceWatch, spaceShortage } from './space-watch.ts'
+import { type SpaceProbe, SpaceWatch, type SpareSpace, spaceShortage, spareSpace } from './space-watch.ts'
 import { type StallProbe, StallWatch } from './stall-watch.ts'
 
 const CHECK_INTERVAL_MS = 1_000
@@ -89,6 +89,15 @@ export class DiskWatch {
     const metadataDir = fullDirs.find(state => path.startsWith(`${state.path}/`))
     const blockingDir = metadataDir ?? (fullDirs.length === this.#states.size ? fullDirs[0] : undefined)
     return blockingDir?.rejection ?? null
+  }
+
+  /** Null if a disk is stalled, or its free space cannot be read. */
+  spareSpace(): SpareSpace | null {
+    const { disk, limits } = this.#options
+    const spaces = [...this.#states.values()].map(each =>
+      each.isStalled ? null : tryDisk(() => disk.space(each.path))
+    )
+    return spaces.every(space => space !== null) ? spareSpace(spaces, limits()) : null
   }
 
   /** Called after startup. Allocates the reserve files as soon as there is space, and rejects producers until then. */

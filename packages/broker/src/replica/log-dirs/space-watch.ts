@@ -36,6 +36,22 @@ export function spaceShortage(space: DiskSpace, { warnBytes, refuseBytes }: Disk
   return { lowBytes: lacksInodes ? Number.POSITIVE_INFINITY : lowBytes, urgentBytes: 2 * rejectBytes - availableBytes }
 }
 
+/** How many bytes new replicas may take; 0 if none. */
+export interface SpareSpace {
+  /** Without a warning about low space. */
+  readonly untilWarningBytes: number
+  /** While staying clear of rejecting producers. */
+  readonly untilRejectionBytes: number
+}
+
+/** A new replica may be placed in any log directory, so the fullest one counts. */
+export function spareSpace(spaces: readonly DiskSpace[], limits: DiskLimits): SpareSpace {
+  const shortages = spaces.map(space => spaceShortage(space, limits))
+  const urgentBytes = Math.max(...shortages.map(each => each.urgentBytes))
+  const lowBytes = Math.max(urgentBytes, ...shortages.map(each => each.lowBytes))
+  return { untilWarningBytes: Math.max(0, -lowBytes), untilRejectionBytes: Math.max(0, -urgentBytes) }
+}
+
 export interface SpaceProbe {
   /** Called when space becomes low, and with a null `warning` when it recovers. */
   spaceLow(path: string, warning: string | null): void

@@ -2,7 +2,7 @@
 import { assert, DiskError, isFaultAt, mark } from '@streambus/base'
 import type { SteppedWork } from '@streambus/base/scheduling'
 import { Errors, type FetchRequest, type FetchResponse, ZERO_UUID } from '@streambus/protocol'
-import { AppendError, isUnreadable } from '@streambus/storage-log'
+import { AppendError, isDiskFull, isUnreadable } from '@streambus/storage-log'
 import type { DiscardedRecords } from '../discarded-records.ts'
 import { WITHDRAWN_LOG_START } from '../isr-tracker.ts'
 import { gapEnd, lastGapEnd } from '../log-gaps.ts'
@@ -323,6 +323,7 @@ export class FollowerFetchState {
     } catch (error) {
       if (!(error instanceof AppendError)) throw error
       if (error.errorName === 'CORRUPT_MESSAGE') this.#events.invalidBatch(replica, error)
+      if (isDiskFull(error.cause)) replica.directory.writeFailed()
       isAppended = false
     }
     replica.log.requestSync()

@@ -100,7 +100,7 @@ export async function createPeers(
 
 type MetadataOptions = ContextWith<'peers'> &
   ClaimedDirectories &
-  Pick<ReplicaBalancerOptions, 'replicaSizes'> &
+  Pick<ReplicaBalancerOptions, 'replicaSizes' | 'spareSpace'> &
   Pick<ControllerOptions, 'placement' | 'spaceProblem' | 'configChanges'> &
   Pick<MetadataQuorumOptions, 'onDamage' | 'quorumProbe' | 'makeRoom'> & { readonly logProbe: LogProbe }
 

@@ -13,6 +13,7 @@ import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster
 import { bindJobIds } from '../../observability/metrics/queues.ts'
 import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
 import { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
+import { SpareSpaceReader } from '../../partition-access/spare-space.ts'
 import { DelayedFetches } from '../../replica/fetch-watchers.ts'
 import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import { freeSpaceProblem } from '../../replica/log-dirs/space-watch.ts'
@@ -48,6 +49,7 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
     makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
     replicaSizes: (brokerId, ids) => replicaSizes.of(brokerId, ids),
+    spareSpace: brokerId => spareSpace.of(brokerId),
     placement: () => partitions.placement(),
     spaceProblem: () => diskWatch.diskFullReason(quorum.directory) ?? freeSpaceProblem(disk, directories),
     configChanges: (alteration, currentValues) => configChanges(configs, alteration, currentValues)
@@ -81,7 +83,8 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   peers.serve(servicesOf({ ...lag.services, ...context.viewServices }))
   peers.serve(servicesOf(context.diagnosis.services))
   const replicaSizes: ReplicaSizeReader = new ReplicaSizeReader(localParts)
-  peers.serve(replicaSizes.services())
+  const spareSpace: SpareSpaceReader = new SpareSpaceReader({ ...localParts, localSpace: () => diskWatch.spareSpace() })
+  peers.serve(new Map([...replicaSizes.services(), ...spareSpace.services()]))
   peers.serve(servicesOf(settingsServices(configs)))
   const data = createDataAccess({ ...context, controller, partitions, coordinators, peers })
   const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance, remote }
