@@ -25,5 +25,21 @@ export const REPLICA_MUTANTS: readonly NamedMutant[] = [
     within: 'withDisproved',
     text: 'disproved.length !== 1',
     replacement: 'true'
+  },
+  {
+    id: 'p4',
+    name: 'the balancer ignores free disk space',
+    file: 'controller/balance/disk-space.ts',
+    within: 'readSpace',
+    text: "space === 'unsupported'",
+    replacement: 'true'
+  },
+  {
+    id: 'p5',
+    name: 'the balancer repeats a move that has filled a disk',
+    file: 'controller/balance/balancer.ts',
+    within: '#spareBytes',
+    text: 'this.#holds.isHeld(nodeId)',
+    replacement: 'false'
   }
 ]

@@ -8,6 +8,8 @@ import { drawVictim, type Scene, type Step } from './scene.ts'
 
 /** Longer than the time for which all brokers must be live before a round of balancing starts. */
 const ROUND_START_MS = 14_000
+/** Enough for a broker to run out of disk space three times. */
+const REFILLS_MS = 40_000
 const JOIN_MS = 3_000
 const POLL_MS = 10
 const INTERVAL_SETTING = 'replica.rebalance.interval.ms'
@@ -18,6 +20,7 @@ export function balanceSteps(scene: Scene, disks: DiskFaults): Step[] {
   const { random, operator, topic } = scene
   return [
     [4, 'balance', () => disturbMove(scene, disks)],
+    [3, 'balance', () => limitTarget(scene, disks)],
     [1, 'balance', () => join(scene)],
     [1, 'balance', () => longOutage(scene)],
     [1, 'balance', () => operator.setBalancing(random.chance(0.5))],
@@ -84,6 +87,24 @@ async function disturbMove(scene: Scene, disks: DiskFaults): Promise<void> {
     () => join(scene)
   ])()
   await cluster.sleep(random.pick([0, 1_000]))
+}
+
+/** A broker with little disk space joins, or is to take over replicas from a leaving broker. */
+async function limitTarget(scene: Scene, disks: DiskFaults): Promise<void> {
+  const { cluster, random, model, processes, operator, workload } = scene
+  const { isPending, leavingIds, moves } = cluster.image.balance
+  // A decision that is under way has read the disk's former space.
+  if (isPending || leavingIds.length + moves.length > 0 || operator.tasks.problem() !== null) return
+  cluster.reconnect()
+  processes.start(...cluster.ids)
+  for (const ledger of model.partitions) workload.append(ledger, 1)
+  const [target = -1, leaving] = shuffled(random, cluster.ids)
+  const joinedId = leaving === undefined || random.chance(0.6) ? operator.join() : null
+  disks.addPressure(random.pick(['small disk', 'small disk', 'disk quota']), joinedId ?? target)
+  if (joinedId === null && leaving !== undefined) operator.drain(leaving)
+  await cluster.sleep(JOIN_MS)
+  const isSettled = (): boolean => cluster.image.balance.lowSpaceIds !== undefined || balanceProblem(scene) === null
+  await waitFor(scene, ROUND_START_MS + REFILLS_MS, isSettled)
 }
 
 /**

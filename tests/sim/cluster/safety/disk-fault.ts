@@ -4,6 +4,7 @@ import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from
 import type { PartitionRef } from '../../../safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { type DiskCopy, LOG_DIR, nameOf } from '../machine.ts'
+import { imposeQuota, shrinkDisk } from './balance-disks.ts'
 import { isOnlyCopy } from './forfeits.ts'
 import { checkProgress } from './progress.ts'
 import type { Records } from './replica-state.ts'
@@ -13,11 +14,13 @@ const WHOLE_DISK: Target = { path: LOG_DIR, class: 'identity', isDirectory: true
 /** Longer than `log.dir.stall.warn.ms`, after which a broker considers its disk stalled. */
 const STALL_MS = 7_000
 
+type Pressure = 'full disk' | 'hanging fsyncs' | 'small disk' | 'disk quota'
+
 export class DiskFaults {
   readonly #scene: Scene
   /** The brokers that cannot open the partition's files. */
   readonly #openErrors = new Set<number>()
-  /** For each broker with a full or hanging disk, the function that clears the fault. */
+  /** For each broker with a full, small or hanging disk, the function that clears the fault. */
   readonly #pressures = new Map<number, () => void>()
   #copy: { readonly id: number; readonly disk: DiskCopy; readonly records: ReadonlyMap<object, Records> } | null = null
 
@@ -64,17 +67,20 @@ export class DiskFaults {
     this.#pressures.clear()
   }
 
-  addPressure(kind: 'full disk' | 'hanging fsyncs', id?: number): void {
+  addPressure(kind: Pressure, id?: number): void {
     const { cluster, random, ledger, count } = this.#scene
     const machine = cluster.machine(id ?? (random.chance(0.2) ? cluster.controllerId : null) ?? drawVictim(this.#scene))
     if (this.#pressures.has(machine.id) || machine.isLeaving) return
     count(kind)
     cluster.trace.add(`FAULT: ${kind} on ${nameOf(machine.id)}`)
     const path = `${directoryOf(ledger)}/`
-    this.#pressures.set(
-      machine.id,
-      kind === 'full disk' ? machine.fillDisk(path) : machine.hangSyncs(random.pick([path, '/']))
-    )
+    const inject: Record<Pressure, () => () => void> = {
+      'full disk': () => machine.fillDisk(path),
+      'hanging fsyncs': () => machine.hangSyncs(random.pick([path, '/'])),
+      'small disk': () => shrinkDisk(this.#scene, machine),
+      'disk quota': () => imposeQuota(this.#scene, machine)
+    }
+    this.#pressures.set(machine.id, inject[kind]())
   }
 
   /** Hangs a follower's fsyncs while its push stream is open, and writes again once the stall is detected. */

@@ -3,6 +3,7 @@ import type { PartitionImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { BalanceStep, MetadataRecord, Reassignment } from '../../parts.ts'
 import { improvements, isBalancingEnabled, rackCount, stayingIds } from '../balance-checks.ts'
+import { mayLackSpace } from '../balance-disks.ts'
 import { intercept, isLive, keyOf, SLACK_MS, type WatchedBroker } from './watched-broker.ts'
 
 /** The balancer observes its moves for this long before it doubles the throttle. */
@@ -123,7 +124,10 @@ function checkMove(broker: WatchedBroker, { topicId, index, replicas: target }: 
   const isPinned = before.isMovable !== true || (ledger !== undefined && model.balance.pins.get(ledger) === true)
   count(target === null ? 'cancelled moves' : isDrain ? 'drain moves' : 'balancing moves')
   rule(isDrain || !isPinned, 'PINNED', 'changes an explicit assignment')
-  if (target === null) return rule(hasLostTarget(broker, before), 'BAD_MOVE', 'cancels a move without a cause')
+  if (target === null) {
+    const isLowOnSpace = (before.adding ?? []).some(id => mayLackSpace(broker.cluster.machines.get(id)))
+    return rule(isLowOnSpace || hasLostTarget(broker, before), 'BAD_MOVE', 'cancels a move without a cause')
+  }
 
   const areAllLive = [...image.brokers.keys()].every(id => isLive(broker, id))
   rule(areAllLive, 'NEEDLESS_MOVE', 'starts a move while a broker is down')

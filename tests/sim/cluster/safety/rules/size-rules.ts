@@ -1,14 +1,12 @@
-// Checks that a round of balancing evens out the brokers' bytes. A seed writes far less than the difference that the
-// balancer tolerates, so about half of the partitions are reported to it as large.
+// Checks that a round of balancing evens out the brokers' bytes. The sizes are inflated; see balance-disks.ts.
 import type { MetadataImage, PartitionImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
-import type { PartitionName, RunningSubsystems } from '../../parts.ts'
+import type { RunningSubsystems } from '../../parts.ts'
 import { isBalanceable, rackCount, stayingIds, visibleTopics } from '../balance-checks.ts'
+import { isLarge, LARGE_BYTES, mayLackSpace } from '../balance-disks.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
-const LARGE_BYTES = 2 ** 30
-
-export function watchSizes({ local, machine, check, count }: WatchedBroker): void {
+export function watchSizes({ cluster, local, machine, check, count }: WatchedBroker): void {
   // The balancer plans by size once per round, so the rule needs a round with known sizes and no outside changes.
   let round = { isDisturbed: false, inputs: new Set<string>() }
   let reader: RunningSubsystems['replicaSizes'] | undefined
@@ -20,6 +18,7 @@ export function watchSizes({ local, machine, check, count }: WatchedBroker): voi
         const { image } = local.store
         round.inputs.add(inputsOf(image))
         const sizes = await read(brokerId, partitions)
+        round.isDisturbed ||= [...cluster.machines.values()].some(mayLackSpace)
         return partitions.map((partition, at) => {
           const { leader = -1, adding = [] } = image.topicById(partition.topicId)?.partitions[partition.index] ?? {}
           const size = sizes?.[at] ?? null
@@ -48,10 +47,6 @@ export function watchSizes({ local, machine, check, count }: WatchedBroker): voi
       return step
     })
   )
-}
-
-function isLarge({ topicId, index }: PartitionName): boolean {
-  return topicId.charCodeAt(index) % 2 === 1
 }
 
 /** The topics and their pins. The balancer's own moves do not change this text. */
