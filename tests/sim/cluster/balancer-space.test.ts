@@ -1,8 +1,8 @@
 // The replica balancer and brokers with little disk space: it starts no move that cannot complete, and says why.
 import { describeBalanceApi } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
-import { CoordinatorError } from '../../../packages/broker/src/rpc/coordinator-error.ts'
 import type { TopicRef } from '../../safety/session.ts'
+import { CoordinatorError } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

@@ -68,6 +68,7 @@ export {
   type SubscribeMessage
 } from '../../../packages/broker/src/replica/replication/push-messages.ts'
 export type { PushStream } from '../../../packages/broker/src/replica/replication/push-stream.ts'
+export { CoordinatorError } from '../../../packages/broker/src/rpc/coordinator-error.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export {
   BALANCING_VERSION,

@@ -80,12 +80,10 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   const { timelines } = lag
   const coordinators = createCoordinators({ ...context, ...localParts, listener: lag.groups, timelines })
   peers.serve(new Map([...coordinators.transactions.services(), ...context.schemas.services()]))
-  peers.serve(servicesOf({ ...lag.services, ...context.viewServices }))
-  peers.serve(servicesOf(context.diagnosis.services))
+  peers.serve(servicesOf({ ...lag.services, ...context.viewServices, ...context.diagnosis.services }))
   const replicaSizes: ReplicaSizeReader = new ReplicaSizeReader(localParts)
   const spareSpace: SpareSpaceReader = new SpareSpaceReader({ ...localParts, localSpace: () => diskWatch.spareSpace() })
-  peers.serve(new Map([...replicaSizes.services(), ...spareSpace.services()]))
-  peers.serve(servicesOf(settingsServices(configs)))
+  peers.serve(new Map([...replicaSizes.services(), ...spareSpace.services(), ...servicesOf(settingsServices(configs))]))
   const data = createDataAccess({ ...context, controller, partitions, coordinators, peers })
   const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance, remote }
   return withMirrors(context, {
