@@ -105,6 +105,30 @@ test('a single-replica coordinator that has missed the undeletion does not repor
   })
 )
 
+test('OffsetFetch by topic id does not report a missing offset if the topic is deleted during the request', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const session = cluster.session()
+    const topic = await create(cluster, 't')
+    await commitOffset(session, 'g', 't', 1)
+    const connection = await coordinatorOf(session.client, 'g')
+    const { leader = -1 } = cluster.image.topicByName(OFFSETS_TOPIC)?.partitions[0] ?? {}
+    // The response waits for an earlier commit, and so for this follower.
+    const follower = cluster.ids.find(id => id !== leader && id !== cluster.controllerId) as number
+    const writer = cluster.session()
+    await coordinatorOf(writer.client, 'g')
+    const resume = cluster.machine(follower).disk.stallSyncs('/')
+    void commitOffset(writer, 'g', 't', 2)
+    await cluster.sleep(50)
+    const groups = [{ groupId: 'g', topics: [{ topicId: topic.id, partitionIndexes: [0] }] }]
+    const response = connection.send(offsetFetchApi, { groups, requireStable: false }, { version: 10 })
+    await cluster.sleep(50)
+    void cluster.machine(cluster.controllerId ?? -1).running?.controller.deleteTopic(topic.id)
+    await cluster.sleep(200)
+    resume()
+    expect(errorName((await response).groups[0]?.topics[0]?.partitions[0]?.errorCode)).toBe('UNKNOWN_TOPIC_ID')
+  })
+)
+
 test('a re-created topic does not inherit a commit that was validated before the deletion', LIMIT, () =>
   withSimCluster({ brokers: 1, settings }, async cluster => {
     const session = cluster.session()

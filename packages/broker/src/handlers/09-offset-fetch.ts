@@ -125,9 +125,12 @@ async function fetchGroup(
       await groups.fetchOffsets(groupId, caller, validPartitions),
       requireStable
     ).values()
+    // Offsets are read by name. If the topic was deleted meanwhile, they are missing or belong to a new topic.
+    const hasLostName = ({ nameOrId, topic }: ResolvedTopic): boolean =>
+      'topicId' in nameOrId && topic !== null && idOf(image, topic) !== nameOrId.topicId
     return {
       groupId,
-      topics: resolvedTopics.map(topic => topicResponse(topic, fetchedOffsets)),
+      topics: resolvedTopics.map(topic => topicResponse(topic, fetchedOffsets, hasLostName(topic))),
       errorCode: Errors.NONE.code
     }
   } catch (error) {
@@ -149,11 +152,13 @@ function applyRequireStable(offsets: readonly FetchedOffset[], requireStable: bo
 /** Consumes one entry of `fetchedOffsets` for each partition, unless the topic has an error. */
 function topicResponse(
   { nameOrId, errorName, partitionIndexes }: ResolvedTopic,
-  fetchedOffsets: Iterator<FetchedOffset>
+  fetchedOffsets: Iterator<FetchedOffset>,
+  isDeleted: boolean
 ): TopicResponse {
   const partitions = partitionIndexes.map(partitionIndex => {
     if (errorName !== null) return noOffset(partitionIndex, Errors[errorName].code)
-    return partitionResponse(fetchedOffsets.next().value as FetchedOffset)
+    const fetched = fetchedOffsets.next().value as FetchedOffset
+    return isDeleted ? noOffset(partitionIndex, Errors.UNKNOWN_TOPIC_ID.code) : partitionResponse(fetched)
   })
   return { ...nameOrId, partitions }
 }

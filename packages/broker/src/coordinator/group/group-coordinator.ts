@@ -148,7 +148,7 @@ export class GroupCoordinator {
     const mayBeIncomplete = hasHiddenOffsets && (requestedPartitions?.some(mayBeUndeleted) ?? true)
     if (mayBeIncomplete && (await isUpToDate?.()) === false)
       throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'this broker may have missed an undeletion')
-    return retained.version === version ? offsets : this.#readOffsets(groupId, caller, requestedPartitions)
+    return retained.version === version ? offsets : this.fetchOffsets(groupId, caller, requestedPartitions)
   }
 
   #readOffsets(
