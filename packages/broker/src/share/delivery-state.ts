@@ -1,6 +1,6 @@
 // The state machine of a share partition (KIP-932), without a clock or I/O. Each in-flight record is available,
 // acquired, waiting (for a delay, a backoff or an earlier record with its key), or archiving (to be dead-lettered).
-import type { Prng } from '@streambus/base'
+import { assert, type Prng } from '@streambus/base'
 import { keepsLocks, type ShareGroupSettings } from '../config/share-group.ts'
 import type { SharePage } from '../rpc/share-state.ts'
 import { firstWhere } from './binary-search.ts'
@@ -149,6 +149,7 @@ export class DeliveryState {
 
   /** Adds the next record of the log. */
   add(record: InFlightRecord): void {
+    assert(record.offset >= this.nextOffset, 'a share partition reads each record once, in log order')
     this.nextOffset = record.offset + 1
     this.table.append(record)
     if (this.#claimKey(record)) this.#enqueue(record)
@@ -162,6 +163,7 @@ export class DeliveryState {
   /** Acquires the record that `peek` returns. */
   acquireNext(memberHash: number, isProtected: boolean): void {
     const record = this.#recordAt(this.#availableOffsets.pop())
+    assert(record.memberHash === 0 && record.archiveCause === null, 'only an available record is acquired')
     record.memberHash = memberHash
     record.isProtected = isProtected
     record.deliveryCount++
@@ -174,7 +176,8 @@ export class DeliveryState {
     this.finish(this.#recordAt(this.#availableOffsets.pop()), 'deleted')
   }
 
-  renew({ offset }: InFlightRecord): void {
+  renew({ offset, memberHash }: InFlightRecord): void {
+    assert(memberHash !== 0, 'only an acquired record has a lock')
     const expiryMs = this.#now.monotonicMs + this.#options.settings().lockDurationMs
     this.#locks.set(offset, expiryMs)
     this.#expiryMs = Math.min(this.#expiryMs, expiryMs)
@@ -229,6 +232,7 @@ export class DeliveryState {
 
   /** Releases an acquired record that the member never began to process, without counting the delivery. */
   undoDelivery(record: InFlightRecord): void {
+    assert(record.deliveryCount > 0, 'only a counted delivery is undone')
     record.deliveryCount--
     this.#unlock(record)
   }
@@ -365,6 +369,7 @@ export class DeliveryState {
 
   #enqueue(record: InFlightRecord): void {
     const { offset, archiveCause, dueMs } = record
+    assert(!this.#locks.has(offset), 'an acquired record is not offered to another member')
     if (archiveCause !== null) this.#archiving.add(offset)
     else if (dueMs <= this.#now.wallMs) this.#makeAvailable(offset)
     else (isBackoff(record) ? this.#backoffOffsets : this.#delayedOffsets).push(dueMs, offset)

@@ -1,5 +1,5 @@
 // Holds back responses until their records are committed or a timeout has passed.
-import type { Clock, Timer } from '@streambus/base'
+import { assert, type Clock, type Timer } from '@streambus/base'
 
 /** A response that waits for the high watermark to reach `endOffset`. Exactly one callback is called. */
 export interface DeferredResponse {
@@ -33,6 +33,8 @@ export class DeferredResponses {
   }
 
   push(response: DeferredResponse): void {
+    const lastOffset = this.isEmpty ? 0 : (this.#entries.at(-1) as QueuedResponse).response.endOffset
+    assert(response.endOffset >= lastOffset, 'responses wait in log order')
     const timeoutMs = this.#timeoutMs()
     this.#entries.push({ response, dueMs: this.#clock.monotonicMs() + timeoutMs })
     this.#timer ??= this.#clock.after(timeoutMs, () => this.#expire())

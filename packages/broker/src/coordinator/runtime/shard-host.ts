@@ -1,5 +1,5 @@
 // Connects a coordinator shard to its partition: loads its state, writes its records and sends its responses.
-import { ageMs, type Clock, DiskError } from '@streambus/base'
+import { AssertionError, ageMs, assert, type Clock, DiskError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendError } from '@streambus/storage-log'
@@ -176,9 +176,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       return
     }
     if (this.#state !== 'active') return
-    this.execute(run).catch((error: unknown) => {
-      if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
-    })
+    this.execute(run).catch(this.#onBackgroundError)
   }
 
   /**
@@ -232,6 +230,11 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   wake(): void {
     if (this.leadership.endedBy !== null) return this.close('NOT_COORDINATOR')
     this.#deferredResponses.advance(this.leadership.replica.highWatermark)
+  }
+
+  readonly #onBackgroundError = (error: unknown): void => {
+    if (error instanceof AssertionError) throw error
+    if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
   }
 
   #checkActive(): void {
@@ -289,6 +292,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
 
   /** Appends the records as one batch, and returns their timestamp. */
   #append(records: readonly R[], transaction: TransactionalWrite | undefined): number {
+    assert(this.#state !== 'loading', 'a shard loads its whole log before it writes')
     const { clock, format } = this.#options
     const rejection = this.leadership.replica.directory.rejection
     if (rejection !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', rejection)
@@ -307,9 +311,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#skippableTimers.delete(key)
     this.#timers.set(key, delayMs, () => {
       if (this.#state !== 'active') return
-      this.#runTimer(key, operation).catch((error: unknown) => {
-        if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
-      })
+      this.#runTimer(key, operation).catch(this.#onBackgroundError)
     })
   }
 

@@ -4,6 +4,7 @@ import type { ErrorName } from '@streambus/protocol'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type CoordinatorResult, type CoordinatorShard, nothing, respond, type ShardTimers } from '../runtime/shard.ts'
 import {
+  assertTransition,
   hasAll,
   isEnding,
   isEndTxnRetry,
@@ -140,7 +141,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (txn === undefined) {
       if (newProducerId === null) return respond('needs-id')
       const producer = { producerId: newProducerId, producerEpoch: 0 }
-      return write({ ...emptyTxn, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 }, producer)
+      return this.#write(
+        { ...emptyTxn, ...producer, previousProducerId: -1, updatedMs: nowMs, resumedEpoch: -1 },
+        producer
+      )
     }
     const { producerId, producerEpoch, previousProducerId, resumedEpoch } = txn
     const isRetry =
@@ -158,11 +162,11 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const retryFields = { updatedMs: nowMs, resumedEpoch: current === null ? -1 : producerEpoch }
     if (!isExhausted(producerEpoch)) {
       const bumpedProducer = { producerId, producerEpoch: producerEpoch + 1 }
-      return write({ ...emptyTxn, ...bumpedProducer, previousProducerId, ...retryFields }, bumpedProducer)
+      return this.#write({ ...emptyTxn, ...bumpedProducer, previousProducerId, ...retryFields }, bumpedProducer)
     }
     if (newProducerId === null) return respond('needs-id')
     const newProducer = { producerId: newProducerId, producerEpoch: 0 }
-    return write({ ...emptyTxn, ...newProducer, previousProducerId: producerId, ...retryFields }, newProducer)
+    return this.#write({ ...emptyTxn, ...newProducer, previousProducerId: producerId, ...retryFields }, newProducer)
   }
 
   /** Adds partitions to the transaction, and starts it if none is ongoing. */
@@ -179,7 +183,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       .filter(topic => !baseTxn.partitions.has(topic))
       .flatMap(topic => this.#options.topicIdToStore?.(topic) ?? [])
     const topicIds = newIds.length === 0 ? txn.topicIds : [...(txn.topicIds ?? []), ...newIds]
-    const result = write<'added'>(
+    const result = this.#write<'added'>(
       { ...baseTxn, state: 'Ongoing', partitions: allPartitions, topicIds, updatedMs: nowMs, version },
       'added'
     )
@@ -288,7 +292,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     // No other producer instance has taken over, so this one may get the new epoch with InitProducerId (KIP-360).
     const resumedEpoch = mustFence && txn.resumedEpoch < 0 ? producerEpoch : txn.resumedEpoch
     const fields = { partitions: NO_PARTITIONS, topicIds: undefined, resumedEpoch }
-    return { ...write({ ...txn, ...nextProducer, ...fields, state, updatedMs: nowMs }, undefined), committed }
+    return { ...this.#write({ ...txn, ...nextProducer, ...fields, state, updatedMs: nowMs }, undefined), committed }
   }
 
   /** Aborts the transaction as if it had timed out, unless it has changed or is not ongoing. */
@@ -325,7 +329,13 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const failed = (): void => {
       timers.set(`decided ${transaction.transactionalId}`, RETRY_MS, () => ({ ...nothing(), committed, failed }))
     }
-    return { ...write(transaction, response), committed, failed }
+    return { ...this.#write(transaction, response), committed, failed }
+  }
+
+  #write<T>(transaction: Transaction, response: T): ShardResult<T> {
+    const { transactionalId } = transaction
+    assertTransition(this.#transactions.get(transactionalId), transaction)
+    return { records: [{ transactionalId, transaction }], response }
   }
 
   #onStateChange(transactionalId: string, transaction: Transaction | null): void {
@@ -414,8 +424,4 @@ function checkProducer(txn: Transaction, { producerId, producerEpoch }: Producer
   if (producerEpoch === txn.producerEpoch) return
   const message = `epoch ${producerEpoch} of ${transactionalId} is not ${txn.producerEpoch}: the producer was fenced by a newer instance`
   throw new CoordinatorError('PRODUCER_FENCED', message)
-}
-
-function write<T>(transaction: Transaction, response: T): ShardResult<T> {
-  return { records: [{ transactionalId: transaction.transactionalId, transaction }], response }
 }

@@ -1,5 +1,6 @@
 // The state of one transactional id, and its encoding in __transaction_state.
 
+import { assert } from '@streambus/base'
 import type { TransactionRecord, TransactionValue } from '@streambus/protocol/transaction-records'
 import { TRANSACTION_STATES, type TransactionState } from './transaction-probe.ts'
 
@@ -57,6 +58,23 @@ export interface Transaction extends ProducerIdAndEpoch {
 export interface TransactionChange {
   readonly transactionalId: string
   readonly transaction: Transaction | null
+}
+
+const IDLE_STATES: readonly TransactionState[] = ['Empty', 'CompleteCommit', 'CompleteAbort']
+
+/** Asserts the rules of the state machine, before `after` is written. A decision is final, and epochs never go back. */
+export function assertTransition(before: Transaction | undefined, after: Transaction): void {
+  const from = before?.state ?? 'Empty'
+  const { state, partitions } = after
+  assert((state === 'CompleteCommit') === (from === 'PrepareCommit'), 'only a commit follows PrepareCommit')
+  assert((state === 'CompleteAbort') === (from === 'PrepareAbort'), 'only an abort follows PrepareAbort')
+  assert(state !== 'PrepareCommit' || from === 'Ongoing', 'only an open transaction is committed')
+  assert(!IDLE_STATES.includes(state) || partitions.size === 0, 'an ended transaction has no partitions')
+  if (before === undefined) return
+  const keepsPartitions = state !== 'Empty' && hasAll(partitions, before.partitions)
+  assert(from !== 'Ongoing' || keepsPartitions, 'each partition of an open transaction gets its marker')
+  const isSameProducer = after.producerId === before.producerId
+  assert(!isSameProducer || after.producerEpoch >= before.producerEpoch, 'a producer epoch never decreases')
 }
 
 export function toRecord({ transactionalId, transaction }: TransactionChange): TransactionRecord {

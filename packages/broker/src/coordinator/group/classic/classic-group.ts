@@ -12,6 +12,13 @@ import { ClassicMember, type MemberProtocol, subscribedTopics } from './classic-
  */
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable'
 
+const NEXT_STATES: Readonly<Record<ClassicState, readonly ClassicState[]>> = {
+  Empty: ['PreparingRebalance'],
+  PreparingRebalance: ['CompletingRebalance', 'Empty'],
+  CompletingRebalance: ['PreparingRebalance', 'Stable'],
+  Stable: ['PreparingRebalance']
+}
+
 /** Holds state only. Request handling is in ClassicGroupManager, and timers are in Rebalance. */
 export class ClassicGroup implements Group {
   readonly type = 'classic'
@@ -97,6 +104,9 @@ export class ClassicGroup implements Group {
   }
 
   transitionTo(state: ClassicState, nowMs: number): void {
+    assert(NEXT_STATES[this.#state].includes(state), 'a classic group passes through each phase of a rebalance')
+    const hasLeader = this.leaderId !== null && this.members.has(this.leaderId)
+    assert(state !== 'CompletingRebalance' || hasLeader, 'the leader of a generation is one of its members')
     this.#previousState = this.#state
     this.#state = state
     this.stateSinceMs = nowMs

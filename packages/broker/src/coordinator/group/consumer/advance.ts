@@ -1,5 +1,6 @@
 // Decides what one heartbeat changes: the group's epoch, its target assignment and the member's partitions.
 
+import { assert } from '@streambus/base'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import { rangeAssignor } from '../assignor/range.ts'
 import { uniformAssignor } from '../assignor/uniform.ts'
@@ -171,7 +172,17 @@ function reconcileMember(
     owned,
     ownerEpoch: (topicId, partition) => group.ownerEpoch(topicId, partition)
   })
-  return member === after ? after : withEpochs(member, after)
+  if (member === after) return after
+  assert(isGrantedFreely(group, after, member), 'a member receives only partitions without another owner')
+  assert(member.state === 'unrevoked' || member.pendingRevocation.size === 0, 'a revocation ends before the next step')
+  return withEpochs(member, after)
+}
+
+function isGrantedFreely(group: ConsumerGroup, before: ConsumerMember, after: ConsumerMember): boolean {
+  return [...after.assigned].every(([topicId, partitions]) => {
+    const own = new Set([...(before.assigned.get(topicId) ?? []), ...(before.pendingRevocation.get(topicId) ?? [])])
+    return partitions.every(partition => own.has(partition) || group.ownerEpoch(topicId, partition) === -1)
+  })
 }
 
 function isSameSubscription(a: ConsumerMember, b: ConsumerMember): boolean {
