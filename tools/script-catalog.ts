@@ -52,15 +52,23 @@ const LONG_TESTS: readonly Script[] = [
   script('minio', 'tests/remote/minio-main.ts', 'tiered storage and restore against a real MinIO'),
   script('raft-kills', 'packages/raft/test/process/main.ts', 'three Raft processes under kill -9'),
   script('raft', 'packages/raft/test/sim/main.ts', 'simulation: a Raft cluster'),
-  script('groups-sim', 'tests/sim/main.ts', 'simulation: consumer groups'),
-  script('transactions', 'tests/sim/transactions/main.ts', 'simulation: transactions'),
   script('cluster-sim', 'tests/sim/cluster/main.ts', 'simulation: whole brokers under faults and admin operations'),
   script('safety-sim', 'tests/sim/cluster/main.ts --scenario safety', 'another name for cluster-sim'),
   script('remote-sim', 'tests/sim/cluster/main.ts --scenario remote', 'simulation: cluster-sim with an object store'),
   script('diagnosis-sim', 'tests/sim/cluster/main.ts --scenario diagnosis', 'simulation: the diagnosis under faults'),
-  script('registry-sim', 'tests/sim/cluster/main.ts --scenario registry', 'simulation: schema registry failover'),
   script('mirror-sim', 'tests/sim/cluster/main.ts --scenario mirror', 'simulation: a mirror between two clusters'),
-  script('queues-sim', 'tests/sim/cluster/main.ts --scenario queues', 'simulation: job queues under faults'),
+  script('groups-sim', 'tests/sim/cluster/main.ts --scenario groups', 'simulation: cluster-sim with a consumer group'),
+  script(
+    'transactions',
+    'tests/sim/cluster/main.ts --scenario transactions',
+    'simulation: cluster-sim with read-process-write'
+  ),
+  script('queues-sim', 'tests/sim/cluster/main.ts --scenario queues', 'simulation: cluster-sim with job queues'),
+  script(
+    'registry-sim',
+    'tests/sim/cluster/main.ts --scenario registry',
+    'simulation: cluster-sim with the schema registry'
+  ),
   script('observability', 'tests/observability/main.ts', 'metrics, dashboards and alerts in a real Prometheus'),
   script('incidents', 'tests/incidents/main.ts', 'the diagnosis and the pages for incidents and healthy workloads'),
   script('stack', 'tests/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),

@@ -1,5 +1,6 @@
 // The named mutants: known faults that random seeds must find. Those named r and f each revert a fix.
 import type { Mutant, NamedMutant } from './mutant.ts'
+import { COORDINATOR_MUTANTS } from './named-coordinators.ts'
 import { MIRROR_RECORD_MUTANTS } from './named-mirror-records.ts'
 import { MIRROR_RESOURCE_MUTANTS } from './named-mirror-resources.ts'
 import { RECOVERY_MUTANTS } from './named-recovery.ts'
@@ -7,6 +8,7 @@ import { REPLICA_MUTANTS } from './named-replicas.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
+  ...COORDINATOR_MUTANTS,
   ...RECOVERY_MUTANTS,
   ...REPLICA_MUTANTS,
   ...MIRROR_RECORD_MUTANTS,

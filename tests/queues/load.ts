@@ -122,7 +122,7 @@ export class QueueLoad {
     await drain(this.#session, this.#groups)
     await this.healed()
     await this.workers.killAll()
-    return verify(this.#session, this.#groups, this.#sources, [...this.workers.events(), ...this.#calls])
+    return verify(this.#session, this.#groups, this.#sources, { events: [...this.workers.events(), ...this.#calls] })
   }
 
   async healed(): Promise<void> {

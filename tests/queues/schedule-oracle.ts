@@ -8,8 +8,15 @@ export function cronOf({ periodSeconds }: Definition): string {
   return `*/${periodSeconds} * * * * *`
 }
 
-/** Each schedule's last call must remove it. Throws the first Violation, and returns counts. */
-export function checkSchedules(allCalls: readonly ScheduleCall[], log: readonly LoggedJob[]): Record<string, number> {
+/**
+ * Each schedule's last call must remove it. The clocks of the coordinator and of a leader differ by at most `skewMs`.
+ * Throws the first Violation, and returns counts.
+ */
+export function checkSchedules(
+  allCalls: readonly ScheduleCall[],
+  log: readonly LoggedJob[],
+  skewMs = 0
+): Record<string, number> {
   const counts = { added: 0, required: 0, late: 0 }
   for (const [name, calls] of Map.groupBy(allCalls, call => call.name)) {
     const report = (ms: number, what: string) => (): string =>
@@ -20,10 +27,10 @@ export function checkSchedules(allCalls: readonly ScheduleCall[], log: readonly 
       if (!id?.startsWith(`${name}@`)) continue
       const ms = Date.parse(id.slice(name.length + 1))
       holds(!added.has(ms), 'OCCURRENCE_TWICE', report(ms, 'was added twice'))
-      const isDue = ms <= timestamp && definitionsIn(ms, ms).some(each => occursAt(each, ms))
+      const isDue = ms <= timestamp + skewMs && definitionsIn(ms, ms).some(each => occursAt(each, ms))
       holds(isDue, 'OCCURRENCE_EXTRA', report(ms, `was added at ${timestamp}, but was not due`))
       // An occurrence that is added late may have the data of a later definition.
-      const hasData = definitionsIn(ms, timestamp).some(each => JSON.stringify(each?.data) === value)
+      const hasData = definitionsIn(ms, timestamp + skewMs).some(each => JSON.stringify(each?.data) === value)
       holds(hasData, 'OCCURRENCE_DATA', report(ms, `has the data of another definition: ${value}`))
       added.add(ms)
       if (timestamp > ms + 1_000) counts.late++

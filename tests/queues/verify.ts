@@ -13,6 +13,12 @@ const POLL_MS = 250
 /** A backlog that does not change for this long is stuck. */
 const STUCK_MS = 60_000
 
+export interface Recording {
+  readonly events: readonly QueueEvent[]
+  /** The most by which a broker's clock differs from that of the clients. */
+  readonly clockSkewMs?: number
+}
+
 /** The producers must have stopped, and the workers must be running. */
 export async function drain(session: Session, groups: readonly Group[]): Promise<void> {
   const { clock } = session
@@ -27,13 +33,14 @@ export async function drain(session: Session, groups: readonly Group[]): Promise
   }
 }
 
-/** Throws the first Violation. Resolves with the sums of the oracle's counts. */
+/** Throws the first Violation, and resolves with the sums of the oracle's counts. */
 export async function verify(
   session: Session,
   groups: readonly Group[],
   sources: readonly JobSource[],
-  events: readonly QueueEvent[]
+  { events: recorded, clockSkewMs = 0 }: Recording
 ): Promise<Map<string, number>> {
+  const events = recorded.map(event => widened(event, clockSkewMs))
   const totals = new Map<string, number>()
   const count = (counts: Record<string, number>): void => {
     for (const [name, times] of Object.entries(counts)) totals.set(name, (totals.get(name) ?? 0) + times)
@@ -45,7 +52,7 @@ export async function verify(
     const adds = topicEvents.filter(event => event.kind === 'add')
     const declarations = topicEvents.filter(event => event.kind === 'schedule')
     count(checkIds(adds, log, topic.windowMs))
-    count(checkSchedules(declarations, log))
+    count(checkSchedules(declarations, log, 2 * clockSkewMs))
     for (const group of topicGroups) {
       count(checkGroup({ group, added, log, events, letters: await readDeadLetters(session, group) }))
     }
@@ -54,4 +61,11 @@ export async function verify(
     if ('result' in event && event.error !== null) count({ [`${event.kind} calls failed with ${event.error}`]: 1 })
   }
   return totals
+}
+
+/** Extends an event's period, so that it includes the time at which the broker has acted by its own clock. */
+function widened(event: QueueEvent, skewMs: number): QueueEvent {
+  if ('atMs' in event) return { ...event, atMs: event.atMs + (event.kind === 'started' ? skewMs : -skewMs) }
+  const sentMs = event.sentMs - skewMs
+  return event.kind === 'sent' ? { ...event, sentMs } : { ...event, sentMs, receivedMs: event.receivedMs + skewMs }
 }

@@ -7,7 +7,7 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
     name,
     file: `packages/broker/src/${file}`,
     edits: [edit],
-    test: 'tests/sim/cluster/queues/planted.test.ts'
+    test: 'tests/sim/cluster/workloads/queues/planted.test.ts'
   }
 }
 

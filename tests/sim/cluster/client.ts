@@ -9,11 +9,18 @@ const CONNECT_TIMEOUT_MS = 10_000
 
 type Dial = (address: Address) => Promise<Socket>
 
+export interface Login {
+  readonly mechanism: 'SCRAM-SHA-256'
+  readonly username: string
+  readonly password: string
+}
+
 export interface ClientOptions {
   readonly id: number
   readonly clock: Clock
   readonly sockets: Sockets
   readonly bootstrap: readonly string[]
+  readonly login: Login | null
 }
 
 /** Clients connect to the inter-broker listener, where the same requests reach the same handlers. */
@@ -43,7 +50,7 @@ export function withWireErrors(dial: Dial, clock: Clock): Dial {
     })
 }
 
-export function openClient({ id, clock, sockets, bootstrap }: ClientOptions): ClusterClient {
+export function openClient({ id, clock, sockets, bootstrap, login }: ClientOptions): ClusterClient {
   const dial = dialerOf(id, sockets)
   return new ClusterClient({
     bootstrap: parseBootstrap(bootstrap.join()),
@@ -53,6 +60,7 @@ export function openClient({ id, clock, sockets, bootstrap }: ClientOptions): Cl
         address,
         clientId: `client-${id}`,
         clock,
+        security: { tls: null, login },
         connectTimeoutMs: REQUEST_TIMEOUT_MS,
         requestTimeoutMs: REQUEST_TIMEOUT_MS,
         dial: () => dial(address)

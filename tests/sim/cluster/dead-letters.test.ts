@@ -6,9 +6,9 @@ import { readDeadLetterOrigin } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { retrying } from '../../safety/session.ts'
 import { KafkaStore } from './parts.ts'
-import { clientOf } from './queues/workers.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
+import { clientOf } from './workloads/queues/workers.ts'
 
 const FIVE = { brokers: 5, settings: { 'offsets.topic.num.partitions': '1' } }
 const OPT_IN = { 'errors.deadletterqueue.group.enable': 'true' }

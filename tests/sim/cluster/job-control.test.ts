@@ -4,9 +4,9 @@ import { controlJobApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { nameOf } from './machine.ts'
-import { clientOf } from './queues/workers.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'
+import { clientOf } from './workloads/queues/workers.ts'
 
 const FIVE = { brokers: 5, settings: { 'offsets.topic.num.partitions': '1' } }
 const FAILOVER_MS = 10_000

@@ -1,6 +1,7 @@
 // Enables and lists the broker's coverage marks and fault injection sites. Import the broker afterwards.
+import crypto from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
-import { registerHooks } from 'node:module'
+import { registerHooks, syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -10,9 +11,22 @@ const POINTS = new URL('../kit/points.ts', import.meta.url).href
 const MIRROR_POINT = /mirror|rewind|promotion|standby|old primary/
 
 export function loadPoints(): void {
+  deriveKeysAtOnce()
   registerHooks({
     resolve: (specifier, context, next) => next(specifier === './simulation-points.ts' ? POINTS : specifier, context)
   })
+}
+
+/** A SCRAM login must not wait for the thread pool, during which simulated time would pass. */
+function deriveKeysAtOnce(): void {
+  const keys = new Map<string, Buffer>()
+  crypto.pbkdf2 = (...args) => {
+    const [password, salt, iterations, length, digest, done] = args
+    const id = JSON.stringify([password, salt, iterations, length, digest])
+    if (!keys.has(id)) keys.set(id, crypto.pbkdf2Sync(password, salt, iterations, length, digest))
+    done(null, Buffer.from(keys.get(id) as Buffer))
+  }
+  syncBuiltinESMExports()
 }
 
 /** The names of the coverage marks and fault injection sites, either of the mirror or of all other sources. */

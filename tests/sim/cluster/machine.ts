@@ -83,6 +83,7 @@ export class Machine {
   /** Whether compaction makes no progress, as if the log cleaner were busy with other logs. */
   isCleanerStalled = false
   #openFault: { readonly fault: OpenFault; end: () => void } | null = null
+  #clockSkewMs = 0
   #registering: RunningSubsystems | null = null
 
   constructor(options: MachineOptions) {
@@ -115,6 +116,7 @@ export class Machine {
   start(): void {
     const { timeline, random, tcp } = this.#options
     const life = new ProcessClock(timeline)
+    life.skewMs = this.#clockSkewMs
     tcp.powered(nameOf(this.id))
     for (const other of this.#otherNetworks()) other.powered(remoteNameOf(this.id))
     this.#trace('starts')
@@ -173,6 +175,13 @@ export class Machine {
     const starts = this.startCount
     this.isRestartDue = true
     timeline.after(RESTART_MS, () => this.startCount === starts && this.isRestartDue && this.start())
+  }
+
+  /** Sets the wall clock ahead of the true time, or behind it, also for the running broker. */
+  setClockSkew(ms: number): void {
+    this.#trace(`has a clock skew of ${ms} ms`)
+    this.#clockSkewMs = ms
+    if (this.#process !== null) this.#process.skewMs = ms
   }
 
   /** Makes `open` fail for files whose path contains `fault.path`. Pass null to clear the fault. */
@@ -328,7 +337,14 @@ export class Machine {
 /** Log fields that the trace omits, because they vary between runs or are only noise. */
 const OMIT: ReadonlySet<string> = new Set(['event', 'pid', 'node_version', 'log_dir', 'log_dirs', 'admin', 'kafka'])
 
-const BUG_EVENTS: ReadonlySet<string> = new Set(['handler_failed', 'partition_change_rejected', 'diagnosis_failed'])
+const BUG_EVENTS: ReadonlySet<string> = new Set([
+  'handler_failed',
+  'partition_change_rejected',
+  'diagnosis_failed',
+  'group_timer_failed',
+  'transaction_failed',
+  'schema_registry_failed'
+])
 
 const LOG_CONTROL = {
   rootLevel: 'info',

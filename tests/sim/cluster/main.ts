@@ -8,11 +8,11 @@ import type { Feature } from './safety/plan.ts'
 import { runSeed, SCENARIOS, type SeedRequest, type SeedResult } from './scenarios.ts'
 
 // A static import would load the base package before its coverage marks are enabled.
-const { FEATURES, TRIPLES } = await import('./safety/plan.ts')
+const { FEATURES, INDEPENDENT_FEATURES, TRIPLES } = await import('./safety/plan.ts')
 const { MIRROR_FEATURES } = await import('./mirror/random/plan.ts')
 
-const COMMANDS = 'cluster-sim|safety-sim|remote-sim|registry-sim|diagnosis-sim|queues-sim|mirror-sim'
-const USAGE = `usage: npm run test:long ${COMMANDS} -- [options]
+const COMMANDS = ['safety-sim', ...Object.values(SCENARIOS).map(({ script }) => script)]
+const USAGE = `usage: npm run test:long ${COMMANDS.join('|')} -- [options]
 
   --seed S         the first seed (default 1); S,S,… runs only those
   --seeds N        the number of seeds (default: 100 to 20000, by scenario; 1 with --seed)
@@ -20,13 +20,16 @@ const USAGE = `usage: npm run test:long ${COMMANDS} -- [options]
   --quiet          prints one line per failing seed
   --bail           stops at the first failing seed
   --jobs N         child processes (default: one per core for more than 200 seeds, otherwise none)
-  --only A,B       for cluster-sim, remote-sim and mirror-sim, replaces the features of each seed
+  --only A,B       replaces the features of each seed; diagnosis-sim has none
   --with A,B       adds features to each seed
   --without A,B    removes features from each seed
   --scenario NAME  ${Object.keys(SCENARIOS).join(', ')}; implied by the name of the test
 
 Any ${TRIPLES.length} consecutive seeds of cluster-sim have every triple of these features:
 ${FEATURES.join(', ')}
+
+Its workloads and other features are independent of these:
+${INDEPENDENT_FEATURES.join(', ')}
 
 The features of mirror-sim:
 ${MIRROR_FEATURES.join(', ')}`
@@ -63,8 +66,8 @@ const listed = (values.seed ?? '1').split(',').map(Number)
 const count = Number(values.seeds ?? (values.seed === undefined ? scenario.seeds : 1))
 const jobs = Number(values.jobs ?? (count > SEEDS_IN_PROCESS_MAX ? availableParallelism() : 0))
 if (![...listed, count, jobs].every(Number.isSafeInteger) || count < 1 || jobs < 0) exitWithUsage(USAGE)
-const [only, added = [], without] = [values.only, values.with, values.without].map(featuresOf)
-const choice = { only, with: scenario === SCENARIOS.remote ? [...added, 'restore' as const] : added, without }
+const [only, added, without] = [values.only, values.with, values.without].map(featuresOf)
+const choice = { only, with: added, without }
 const chosen = (['only', 'with', 'without'] as const).flatMap(name =>
   values[name] ? ` --${name} ${values[name]}` : []
 )
@@ -84,7 +87,8 @@ function newChild(): SeedProcess<SeedRequest, SeedResult> {
 
 function featuresOf(list: string | undefined): Feature[] | undefined {
   const features = list?.split(',') as Feature[] | undefined
-  const known: readonly string[] = scenario === SCENARIOS.mirror ? MIRROR_FEATURES : FEATURES
+  const known: readonly string[] =
+    scenario === SCENARIOS.mirror ? MIRROR_FEATURES : [...FEATURES, ...INDEPENDENT_FEATURES]
   if (features?.every(feature => known.includes(feature)) === false) exitWithUsage(USAGE)
   return features
 }

@@ -72,10 +72,15 @@ export { CoordinatorError } from '../../../packages/broker/src/rpc/coordinator-e
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export {
   BALANCING_VERSION,
+  JOB_CONTROL_VERSION,
   LATEST_VERSION,
   metadataLevelOf,
+  SHARE_GROUP_VERSION,
   TOPIC_RECOVERY_VERSION
 } from '../../../packages/broker/src/rpc/table.ts'
+export { Authentication } from '../../../packages/broker/src/security/sasl/authentication.ts'
+export { scram } from '../../../packages/broker/src/security/sasl/scram.ts'
+export type { Session as ClientSession } from '../../../packages/broker/src/security/session.ts'
 export type { RunningSubsystems } from '../../../packages/broker/src/server/wiring/running.ts'
 export { restorePlanner } from '../../../packages/cli/src/backup/broker-metadata.ts'
 export { clusterElect } from '../../../packages/cli/src/commands/cluster-elect.ts'

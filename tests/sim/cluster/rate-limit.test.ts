@@ -2,9 +2,9 @@
 import { alterShareOffsets, HandlerSlices, RateLimiter } from '@streambus/client'
 import { sleep } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
-import { clientOf } from './queues/workers.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'
+import { clientOf } from './workloads/queues/workers.ts'
 
 const FIVE = { brokers: 5, settings: { 'offsets.topic.num.partitions': '1' } }
 const LIMIT = { groupId: 'workers', limit: 20, windowMs: 10_000 }

@@ -2,28 +2,31 @@
 import { serveSeeds } from '../kit/seed-process.ts'
 import { loadPoints } from './load-points.ts'
 import type { ClusterOutcome } from './outcome.ts'
+import type { Feature } from './safety/plan.ts'
 import type { SafetyOptions } from './safety/simulate-safety.ts'
 
 loadPoints()
 
-const loadCluster = async () => (await import('./safety/simulate-safety.ts')).simulateSafety
+/** The cluster simulator, with features that all its seeds have. */
+function clusterWith(script: string, seeds: number, ...features: readonly Feature[]) {
+  const load = async () => {
+    const { simulateSafety } = await import('./safety/simulate-safety.ts')
+    return (options: SafetyOptions) => simulateSafety({ ...options, with: [...(options.with ?? []), ...features] })
+  }
+  return { script, seeds, load }
+}
+
 export const SCENARIOS = {
-  safety: { script: 'cluster-sim', seeds: 20_000, load: loadCluster },
-  remote: { script: 'remote-sim', seeds: 1_000, load: loadCluster },
-  registry: {
-    script: 'registry-sim',
-    seeds: 100,
-    load: async () => (await import('./registry/simulate-registry.ts')).simulateRegistry
-  },
+  safety: clusterWith('cluster-sim', 20_000),
+  remote: clusterWith('remote-sim', 1_000, 'restore'),
+  groups: clusterWith('groups-sim', 1_000, 'groups'),
+  transactions: clusterWith('transactions', 1_000, 'exactly-once'),
+  queues: clusterWith('queues-sim', 1_000, 'queues'),
+  registry: clusterWith('registry-sim', 100, 'registry'),
   diagnosis: {
     script: 'diagnosis-sim',
     seeds: 200,
     load: async () => (await import('./simulate-diagnosis.ts')).simulateDiagnosis
-  },
-  queues: {
-    script: 'queues-sim',
-    seeds: 2_000,
-    load: async () => (await import('./queues/simulate-queues.ts')).simulateQueues
   },
   mirror: {
     script: 'mirror-sim',

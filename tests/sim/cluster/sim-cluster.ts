@@ -18,7 +18,7 @@ import { SimTcp } from '../kit/tcp.ts'
 import type { Timeline } from '../kit/timeline.ts'
 import { holds, Violation } from '../kit/violation.ts'
 import type { TraceView } from '../trace.ts'
-import { dialerOf, openClient, withWireErrors } from './client.ts'
+import { dialerOf, type Login, openClient, withWireErrors } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
 import { Machine, type MachineOptions, nameOf } from './machine.ts'
 import { type Body, clusterLeave, type RunningSubsystems, Sink } from './parts.ts'
@@ -37,6 +37,8 @@ export interface ClientProcess extends Session {
   readonly name: string
   readonly cluster: SimCluster
   readonly clock: ProcessClock
+  /** Null for an anonymous client. */
+  readonly login: Login | null
   readonly dial: ReturnType<typeof dialerOf>
   readonly end: (how: 'kill' | 'power') => void
 }
@@ -286,9 +288,9 @@ export class SimCluster {
   }
 
   /** Waits until `problem` returns null. Throws the last problem as a Violation after `timeoutMs`. */
-  async until(problem: () => string | null, timeoutMs = HEAL_MS_MAX): Promise<void> {
+  async until(problem: () => Promise<string | null> | string | null, timeoutMs = HEAL_MS_MAX): Promise<void> {
     const untilMs = this.nowMs + timeoutMs
-    for (let found = problem(); found !== null; found = problem()) {
+    for (let found = await problem(); found !== null; found = await problem()) {
       holds(this.nowMs < untilMs, 'NOT_HEALED', () => `after ${timeoutMs} ms, ${found}`)
       await this.sleep(POLL_MS)
     }
@@ -309,7 +311,7 @@ export class SimCluster {
   }
 
   /** A client with connections of its own. */
-  session(): ClientProcess {
+  session(login: Login | null = null): ClientProcess {
     const id = this.world.clientCount++
     const clock = this.newProcess()
     const name = `client ${id}`
@@ -322,8 +324,10 @@ export class SimCluster {
       clock.isOver = true
       this.tcp.ended(name, clock, how)
     }
-    const client = openClient({ id, clock, sockets, bootstrap: brokers.map(each => addressOf(each, this.#port)) })
-    return { name, cluster: this, client, clock, random: this.random.fork(name), dial: dialerOf(id, sockets), end }
+    const bootstrap = brokers.map(each => addressOf(each, this.#port))
+    const client = openClient({ id, clock, sockets, bootstrap, login })
+    const random = this.random.fork(name)
+    return { name, cluster: this, client, clock, random, login, dial: dialerOf(id, sockets), end }
   }
 
   /** Sends one request on a new connection, by default to the first broker that serves clients. Does not retry. */

@@ -4,10 +4,10 @@ import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { applyDamage } from '../../safety/damage.ts'
 import { localOffset, type Replica } from './parts.ts'
-import { clientOf } from './queues/workers.ts'
 import { logged, nextCut } from './remote/backup-script.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { TieredPartition, withTiering } from './tiered-topic.ts'
+import { clientOf } from './workloads/queues/workers.ts'
 
 const GROUP_RESOURCE = 32
 const ONE_COORDINATOR = { 'offsets.topic.num.partitions': '1' }

@@ -14,9 +14,9 @@ import { expect, test } from 'vitest'
 import { initProducerId, produce } from '../../safety/producers.ts'
 import { errorName, retrying } from '../../safety/session.ts'
 import { NO_REMOTE_TIER, type RunningSubsystems } from './parts.ts'
-import { clientOf } from './queues/workers.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { STORE_URL, TieredPartition, withTiering } from './tiered-topic.ts'
+import { clientOf } from './workloads/queues/workers.ts'
 
 const SETTINGS = { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' }
 const GROUP_RESOURCE = 32

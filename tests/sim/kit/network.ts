@@ -1,17 +1,12 @@
-// The simulated network: latency, loss, duplication and partitions, for messages, requests and ordered streams.
+// The simulated network: latency, loss, duplication and partitions, for messages and ordered streams.
 import type { Random } from './random.ts'
 import type { Timeline } from './timeline.ts'
-
-/** How late the duplicate of a request may arrive. */
-const LATE_DUPLICATE_MS_MAX = 30_000
 
 /** Probabilities are per message and default to 0. Streams only have latency, because TCP hides the other faults. */
 export interface NetworkFaults {
   latencyMs(random: Random): number
   readonly loss?: number
   readonly duplication?: number
-  /** The probability that a request's duplicate arrives up to 30 seconds later. */
-  readonly lateDuplication?: number
 }
 
 export interface NetworkOptions {
@@ -20,20 +15,6 @@ export interface NetworkOptions {
   readonly faults: NetworkFaults
   /** The backoff of a stream whose link is down. It doubles after each attempt. Default: TCP's. */
   readonly retransmitMs?: { readonly first: number; readonly max: number }
-}
-
-export interface SimRequest<Response> {
-  readonly timeoutMs: number
-  /** Runs at the server for each copy that arrives. A null response is a closed connection. */
-  readonly serve: (respond: (response: Response | null) => void, isDuplicate: boolean) => void
-  /** Called once. With null there was no response, and the server may or may not have executed the request. */
-  readonly done: (response: Response | null) => void
-  /**
-   * `race` (default): a duplicate may overtake the original, and the client takes the first response. `ignored`: the
-   * duplicate's response is dropped. `retry`: like `ignored`, but the duplicate never overtakes the original.
-   */
-  readonly duplicates?: 'race' | 'ignored' | 'retry'
-  readonly onLost?: (what: 'request' | 'response') => void
 }
 
 export interface StreamOptions<T> {
@@ -57,7 +38,6 @@ export class SimNetwork {
   /** Machines without power, which neither send nor receive. */
   readonly unpowered = new Set<string>()
   faults: NetworkFaults
-  #isHealed = false
 
   constructor(options: NetworkOptions) {
     this.#options = options
@@ -76,11 +56,10 @@ export class SimNetwork {
     this.cuts.delete(`${from}>${to}`)
   }
 
-  /** Ends all partitions and switches to `faults`. Duplicates and abandoned retries in flight no longer arrive. */
+  /** Ends all partitions and switches to `faults`. */
   heal(faults: NetworkFaults = this.faults): void {
     this.cuts.clear()
     this.faults = faults
-    this.#isHealed = true
   }
 
   /** A one-way message. Messages overtake each other, and a partition drops them. */
@@ -91,36 +70,6 @@ export class SimNetwork {
     }
     this.#afterLatency(arrive)
     if (this.#shouldInject('duplication')) this.#afterLatency(arrive)
-  }
-
-  /** A client's request. Requests overtake each other, as on several connections; partitions do not affect them. */
-  request<Response>({ timeoutMs, serve, done, duplicates = 'race', onLost }: SimRequest<Response>): void {
-    const { timeline, random } = this.#options
-    let isDone = false
-    const finish = (response: Response | null): void => {
-      if (isDone) return
-      isDone = true
-      timer.cancel()
-      done(response)
-    }
-    const timer = timeline.after(timeoutMs, () => finish(null))
-    const respond = (response: Response | null): void => {
-      if (this.#shouldInject('loss') && response !== null) onLost?.('response')
-      else this.#afterLatency(() => finish(response))
-    }
-    let originalMs = 0
-    if (this.#shouldInject('loss')) onLost?.('request')
-    else {
-      originalMs = this.#afterLatency(() => {
-        if (!(this.#isHealed && isDone && duplicates === 'retry')) serve(respond, false)
-      })
-    }
-    const duplicate = (delayMs: number): void =>
-      void timeline.after(delayMs + (duplicates === 'retry' ? originalMs : 0), () => {
-        if (!this.#isHealed) serve(duplicates === 'race' ? respond : () => {}, true)
-      })
-    if (this.#shouldInject('duplication')) duplicate(random.between(1, 500))
-    if (this.#shouldInject('lateDuplication')) duplicate(random.between(500, LATE_DUPLICATE_MS_MAX))
   }
 
   /**
@@ -156,15 +105,12 @@ export class SimNetwork {
   }
 
   /** Consumes a random number even for a disabled fault, so that disabling one fault does not change the others. */
-  #shouldInject(fault: 'loss' | 'duplication' | 'lateDuplication'): boolean {
+  #shouldInject(fault: 'loss' | 'duplication'): boolean {
     return this.#options.random.chance(this.faults[fault] ?? 0)
   }
 
-  /** Returns the latency. */
-  #afterLatency(run: () => void): number {
-    const latencyMs = this.faults.latencyMs(this.#options.random)
-    this.#options.timeline.after(latencyMs, run)
-    return latencyMs
+  #afterLatency(run: () => void): void {
+    this.#options.timeline.after(this.faults.latencyMs(this.#options.random), run)
   }
 }
 

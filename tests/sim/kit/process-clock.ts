@@ -9,6 +9,8 @@ export class ProcessClock implements Clock {
   #isPaused = false
   #aheadMs: number
   isOver = false
+  /** How far the wall clock is ahead of the true time. */
+  skewMs = 0
   /** CPU time that passes for this process between two readings of its clock, so that time-sliced work yields. */
   msPerReading = 0
   /** Simulates overload: each clock reading delays the simulation by `lookMs`, and each turn is `turnMs` late. */
@@ -31,7 +33,7 @@ export class ProcessClock implements Clock {
   }
 
   wallMs(): number {
-    return this.#timeline.wallStartMs + this.#timeline.nowMs
+    return this.#timeline.wallStartMs + this.#timeline.nowMs + this.skewMs
   }
 
   after(delayMs: number, run: () => void): Timer {

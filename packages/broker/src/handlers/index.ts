@@ -138,7 +138,7 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
   ]
 }
 
-export function groupHandlers({
+function groupHandlers({
   groups,
   mayBeFenced = () => false,
   controller,
@@ -185,7 +185,7 @@ function jobControlHandlers(services: HandlerServices): AnyHandler[] {
   return [controlJobHandler({ ...services, shares, jobIds }), countJobsHandler({ ...services, leaderQueues })]
 }
 
-export function transactionHandlers(
+function transactionHandlers(
   services: Services<'transactions' | 'groups' | 'partitions' | 'image' | 'clock'>
 ): AnyHandler[] {
   return [

@@ -5,6 +5,8 @@ import type { MetadataChecks } from './metadata-checks.ts'
 import type { Model } from './model.ts'
 import type { Oracle } from './oracle.ts'
 import type { Feature, Plan } from './plan.ts'
+import type { TopicNames } from './topic-names.ts'
+import type { Users } from './users.ts'
 
 export interface Context {
   readonly cluster: SimCluster
@@ -12,8 +14,10 @@ export interface Context {
   readonly model: Model
   readonly checks: MetadataChecks
   readonly oracle: Oracle
+  readonly topicNames: TopicNames
+  readonly users: Users
   readonly random: Random
   readonly has: (feature: Feature) => boolean
   /** Counts a fault or operation, so that the summary shows that it was exercised. */
-  readonly count: (what: string) => void
+  readonly count: (what: string, times?: number) => void
 }

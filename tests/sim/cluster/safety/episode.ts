@@ -1,6 +1,7 @@
 // One episode: random events around one partition, with at most one bad disk. It ends by repairing every fault.
 
 import { shuffled } from '../../kit/random.ts'
+import type { Workloads } from '../workloads/workloads.ts'
 import { balanceSteps } from './balance-steps.ts'
 import { DiskFaults } from './disk-fault.ts'
 import { playOpening } from './election-openings.ts'
@@ -21,7 +22,7 @@ import { undeleteStep } from './undelete.ts'
 const PAUSES_MS = [0, 0, 0, 5, 5, 30, 30, 30, 100, 100, 100, 300, 300, 300, 300, 2_200]
 
 /** Leaves all brokers started. `forfeits` fills with the partitions that lose their only complete replica. */
-export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): Promise<void> {
+export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[], workloads: Workloads): Promise<void> {
   const { cluster, random, has, plan, processes, workload, ledger } = scene
   const disks = new DiskFaults(scene)
   const steps: Step[] = [
@@ -32,6 +33,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
     ...balanceSteps(scene, disks),
     ...disks.steps(),
     ...topicRestoreSteps(scene),
+    ...workloads.steps,
     journalStep(scene),
     undeleteStep(scene),
     purgeStep(scene),
@@ -52,6 +54,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[]): P
   }
   if (forfeits.length === 0 && random.chance(0.5)) await checkProgress(scene, disks.troubled)
   cluster.trace.add('HEALING')
+  workloads.calm()
   cluster.reconnect()
   disks.endOpenErrors()
   disks.endPressure()

@@ -1,4 +1,5 @@
 // Runs random admin operations in the background, and keeps the model up to date.
+import { BATCH_LIMIT } from '../../../queues/groups.ts'
 import { Admin, type BalanceChange, type Configs } from '../../../safety/admin.ts'
 import { PartitionLedger } from '../../../safety/ledger.ts'
 import { labelOf } from '../../../safety/session.ts'
@@ -355,6 +356,7 @@ export class Operator {
     const segmentBytes = has('bandwidth') ? '65536' : has('throttle') ? '9000' : random.pick(['1024', '1024', '4096'])
     const configs: Configs = {
       'segment.bytes': segmentBytes,
+      ...(plan.hasTightQueueLimits && BATCH_LIMIT),
       ...(has('unclean') && random.chance(0.25) && { 'unclean.leader.election.enable': 'true' }),
       ...(plan.mayLoseUnflushed && (random.chance(0.5) || commitsOnAppend) && { 'flush.policy': 'os' }),
       ...(isCompacted && {
@@ -398,7 +400,9 @@ export class Operator {
     this.#run(topic, { kind, details, isExclusive: false }, run)
   }
 
+  /** Skips a workload's own topics, whose settings and partitions only the workload may change. */
   #startAlone(topic: TopicModel, kind: string, details: string, run: () => Promise<void>): void {
+    if (!this.#context.model.topics.has(topic.ref.id)) return
     if (![...topic.running].some(({ isExclusive }) => isExclusive))
       this.#run(topic, { kind, details, isExclusive: true }, run)
   }

@@ -1,6 +1,9 @@
 // Picks a seed's cluster and its features (the kinds of faults and operations that it may use). Short runs with few
 // features find bugs that long runs with all of them miss, so consecutive seeds enumerate all triples.
+import { BROKER_SETTINGS as QUEUE_SETTINGS } from '../../../queues/groups.ts'
 import { Random, shuffled } from '../../kit/random.ts'
+import { AUTHORIZER_SETTINGS } from '../acls.ts'
+import { GROUP_SETTINGS } from '../workloads/groups/timing.ts'
 
 export const FEATURES = [
   'crashes',
@@ -35,7 +38,15 @@ export const FEATURES = [
   'old-version',
   'restore'
 ] as const
-export type Feature = (typeof FEATURES)[number]
+
+/** The probability that a seed runs each workload. */
+const WORKLOAD_CHANCES = { groups: 0.15, 'exactly-once': 0.2, 'share-groups': 0.08, queues: 0.07, registry: 0.07 }
+export type WorkloadName = keyof typeof WORKLOAD_CHANCES
+
+/** These do not depend on a seed's triple, so that each workload meets each fault and operation. */
+const INDEPENDENT_CHANCES = { ...WORKLOAD_CHANCES, 'clock-skew': 0.2, sasl: 0.3 }
+export const INDEPENDENT_FEATURES = Object.keys(INDEPENDENT_CHANCES) as (keyof typeof INDEPENDENT_CHANCES)[]
+export type Feature = (typeof FEATURES)[number] | (typeof INDEPENDENT_FEATURES)[number]
 
 /** All sets of three features, in a fixed random order so that any range of seeds covers the features evenly. */
 export const TRIPLES: readonly (readonly Feature[])[] = shuffled(
@@ -57,6 +68,12 @@ export const THROTTLED_BYTES_PER_SECOND = 3_000
 
 /** No racks, racks of equal size, racks of unequal size, and a second rack that only joining brokers are in. */
 const RACK_LAYOUTS = ['', '', 'abababab', 'abcabcde', 'abaaabab', 'aaabbbab']
+
+const TIGHT_QUEUE_LIMITS = {
+  'group.share.partition.max.waiting.records': '150',
+  'group.share.partition.max.blocked.records': '100',
+  'message.max.bytes': '2048'
+}
 
 export interface Plan {
   readonly features: readonly Feature[]
@@ -93,6 +110,16 @@ export interface Plan {
   readonly purgeWaitMsMax: number
   /** Whether `__consumer_offsets` has one replica. Its coordinator then responds without asking the controller. */
   readonly hasSingleOffsetsReplica: boolean
+  /** The most by which a broker's wall clock differs from that of the clients. */
+  readonly clockSkewMs: number
+  /** Sets limits so low that a queue's backlog reaches them, and that a share state write holds only a few pages. */
+  readonly hasTightQueueLimits: boolean
+  /** `offsets.commit.timeout.ms`. With a short one, a coordinator's writes fail while their records stay in its log. */
+  readonly commitTimeoutMs: number
+  /** `connections.max.reauth.ms` */
+  readonly reauthMs: number
+  /** The transaction version of the workload `exactly-once`. In version 1, its producers identify topics by name. */
+  readonly processorVersion: 1 | 2
 }
 
 export interface FeatureChoice {
@@ -108,8 +135,12 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   const extras = FEATURES.filter(feature => random.chance(EXTRA_FEATURE_CHANCES[feature] ?? 0))
   // Protocol versions differ most in how they treat a bad disk.
   if (triple.includes('old-version') && random.chance(0.5)) extras.push('damage')
-  const drawn = [...(choice.only ?? [...triple, ...extras]), ...(choice.with ?? [])]
-  const features = FEATURES.filter(feature => drawn.includes(feature) && choice.without?.includes(feature) !== true)
+  const independent = INDEPENDENT_FEATURES.filter(each => random.fork(each).chance(INDEPENDENT_CHANCES[each]))
+  const drawn = [...(choice.only ?? [...triple, ...extras, ...independent]), ...(choice.with ?? [])]
+  const features = [...FEATURES, ...INDEPENDENT_FEATURES].filter(
+    feature => drawn.includes(feature) && choice.without?.includes(feature) !== true
+  )
+  const forWorkloads = random.fork('workloads')
   const has = (...any: readonly Feature[]): boolean => any.some(feature => features.includes(feature))
   // A cluster that balances starts small, so that brokers can join.
   const brokerCounts = has('balance') ? [1, 2, 2, 3, 3, 3, 3, 4] : [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]
@@ -136,7 +167,13 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
     isFetchOnly: !has('push') && new Random(seed).fork('push').chance(0.35),
     purgeWaitMsMax: random.pick([-1, 700]),
-    hasSingleOffsetsReplica: has('undelete') && !has('damage', 'metadata-damage', 'rollback') && random.chance(0.3)
+    hasSingleOffsetsReplica: has('undelete') && !has('damage', 'metadata-damage', 'rollback') && random.chance(0.3),
+    // The checks of a queue and of a backup's age allow for the skew, so a large one would blunt them.
+    clockSkewMs: has('clock-skew') ? forWorkloads.pick(has('queues', 'restore') ? [300] : [300, 5_000, 120_000]) : 0,
+    hasTightQueueLimits: has('queues') && forWorkloads.chance(0.3),
+    commitTimeoutMs: has('registry', 'groups', 'exactly-once') ? forWorkloads.pick([200, 5_000, 5_000]) : 5_000,
+    reauthMs: forWorkloads.pick([0, 3_000]),
+    processorVersion: has('exactly-once') ? forWorkloads.pick([1, 2, 2] as const) : 2
   }
 }
 
@@ -149,10 +186,17 @@ export function settingsOf({
   lagMsMax,
   isFetchOnly,
   purgeWaitMsMax,
-  hasSingleOffsetsReplica
+  hasSingleOffsetsReplica,
+  hasTightQueueLimits,
+  commitTimeoutMs
 }: Plan): Record<string, string> {
   return {
+    ...QUEUE_SETTINGS,
+    ...GROUP_SETTINGS,
+    ...(features.includes('sasl') && AUTHORIZER_SETTINGS),
+    ...(hasTightQueueLimits && TIGHT_QUEUE_LIMITS),
     'auto.create.topics.enable': 'false',
+    'offsets.commit.timeout.ms': String(commitTimeoutMs),
     'delete.topic.retention.ms': features.includes('undelete') ? '3600000' : '0',
     'log.cleaner.backoff.ms': '300',
     'log.cleaner.io.buffer.size': '4096',

@@ -1,6 +1,8 @@
-// Injects the process faults of the features `crashes`, `blackouts`, `pauses`, `old-version` and `membership`.
+// Injects the process faults of the features `crashes`, `blackouts`, `pauses`, `clock-skew`, `old-version` and
+// `membership`.
 
 import { shuffled } from '../../kit/random.ts'
+import type { Context } from './context.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
 const SLOW_DISK_MS = 300
@@ -28,9 +30,15 @@ export function processSteps(scene: Scene): Step[] {
     [4, 'pauses', () => cluster.pause(drawVictim(scene))],
     [1, 'pauses', () => cluster.pause(cluster.controllerId ?? drawVictim(scene))],
     [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)],
+    [2, 'clock-skew', () => skewClock(scene, drawVictim(scene))],
     [3, 'old-version', upgrade],
     [3, 'membership', () => loseLearnerDuringJoin(scene)]
   ]
+}
+
+export function skewClock({ cluster, random, plan, count }: Context, id: number): void {
+  count('clock step')
+  cluster.machine(id).setClockSkew(random.between(-plan.clockSkewMs, plan.clockSkewMs))
 }
 
 function startOne({ cluster, random, processes }: Scene): void {

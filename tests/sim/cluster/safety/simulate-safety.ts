@@ -8,26 +8,30 @@ import { verifyReplica } from '../../../safety/verify-replica.ts'
 import { collectMarks, enableFaultSites } from '../../kit/points.ts'
 import { Random } from '../../kit/random.ts'
 import { holds, Violation } from '../../kit/violation.ts'
-import { Committer, TOPIC } from '../committer.ts'
 import type { ClusterOutcome } from '../outcome.ts'
 import { HEAL_MS_MAX, SimCluster } from '../sim-cluster.ts'
+import { Workloads } from '../workloads/workloads.ts'
 import { balanceProblem, checkPins } from './balance-checks.ts'
 import type { Context } from './context.ts'
 import { Disaster } from './disaster.ts'
 import { playEpisode } from './episode.ts'
+import { drawFocus } from './focus.ts'
 import { checkSurvivors, type Forfeit, forfeit, isOnlyCopy } from './forfeits.ts'
 import type { PartitionHistory } from './history.ts'
 import { resignLastMember, sendInvalidCommands, unregisterOnlyBroker } from './invalid-commands.ts'
 import { drawCalendar } from './kept-cuts.ts'
 import { MetadataChecks } from './metadata-checks.ts'
-import { Model, type TopicModel } from './model.ts'
+import { Model } from './model.ts'
 import { Operator } from './operator.ts'
 import { Oracle } from './oracle.ts'
 import { drawPlan, type FeatureChoice, settingsOf } from './plan.ts'
+import { skewClock } from './process-steps.ts'
 import { Processes } from './processes.ts'
 import { applyRules } from './rules/watch.ts'
 import { checkService } from './service.ts'
 import { STORE_SETTINGS, storeUrlOf } from './store-faults.ts'
+import { TopicNames } from './topic-names.ts'
+import { Users } from './users.ts'
 import { Workload } from './workload.ts'
 
 /** How long a replica of a healthy cluster may serve less than it should, while it detects corruption. */
@@ -64,19 +68,22 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
     model,
     checks: new MetadataChecks(cluster, model),
     oracle: new Oracle(cluster),
+    topicNames: new TopicNames(cluster),
+    users: new Users(cluster, plan),
     random: new Random(seed).fork('episodes'),
     has: feature => plan.features.includes(feature),
-    count: what => void counts.set(what, (counts.get(what) ?? 0) + 1)
+    count: (what, times = 1) => void counts.set(what, (counts.get(what) ?? 0) + times)
   }
   trace.add(JSON.stringify(plan))
   const marks = collectMarks()
   applyRules(context)
+  const workloads = new Workloads(context)
   let violation: Violation | null = null
   try {
     await cluster.run(async () => {
       const disaster = hasStore ? new Disaster(context) : null
       void disaster?.watch()
-      if (await new SafetyRun(context).play()) await disaster?.play(settings)
+      if (await new SafetyRun(context, workloads).play()) await disaster?.play(settings)
     })
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('CRASH', String((error as Error).stack))
@@ -85,6 +92,7 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
   }
   enableFaultSites(null)
   applyRules(null)
+  workloads[Symbol.dispose]()
   return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts, marks }
 }
 
@@ -102,15 +110,19 @@ function* replicaStates({ machines }: SimCluster): Generator<string> {
 class SafetyRun {
   readonly #context: Context
   readonly #workload: Workload
+  readonly #workloads: Workloads
   readonly #operator: Operator
   readonly #processes: Processes
   readonly #verifier: Session
   readonly #forfeits: Forfeit[] = []
+  /** Resolves when a workload's state has lost its only complete replica, after which its clients may see anything. */
+  readonly #lostWorkload = Promise.withResolvers<false>()
   /** A disk has lost data, or may have left the cluster. */
   #hasLostDisk = false
 
-  constructor(context: Context) {
+  constructor(context: Context, workloads: Workloads) {
     this.#context = context
+    this.#workloads = workloads
     this.#workload = new Workload(context)
     this.#operator = new Operator(context)
     this.#processes = new Processes(context)
@@ -122,39 +134,41 @@ class SafetyRun {
   async play(): Promise<boolean> {
     const { cluster, plan, model, random, has } = this.#context
     if (plan.brokers === 1) await unregisterOnlyBroker(this.#context)
+    if (has('sasl')) await this.#context.users.create()
+    if (has('clock-skew')) for (const id of cluster.ids) skewClock(this.#context, id)
     // Internal topics are created now, so that they have all the replicas that they should.
     if (has('transactions') || has('undelete')) await initProducerId(this.#verifier, 'setup')
     if (has('undelete')) await offsetsOf(this.#verifier, 'setup')
-    const committer = has('consumers') && random.chance(0.5) ? await this.#startCommitter() : null
     if (has('balance')) for (let left = random.between(1, 2); left > 0; left--) this.#operator.createTopic()
     for (let number = 1; number <= plan.episodes; number++) {
       if (model.partitions.length === 0) this.#operator.createTopic()
       await this.#quiesce()
       if (number === 1 && random.chance(0.15)) await sendInvalidCommands(this.#context, random.pick(model.partitions))
       cluster.trace.add(`EPISODE ${number}`)
-      if (!(await this.#playEpisode(random.pick(model.partitions), number))) return false
+      const episode = this.#playEpisode(random.pick(model.partitions), number)
+      if (!(await Promise.race([episode, this.#lostWorkload.promise]))) return false
     }
     if (random.chance(0.5)) await checkService(this.#context, this.#workload, this.#verifier)
     // Checks that every partition accepts writes again.
     for (const ledger of model.partitions) this.#workload.write(ledger, 1)
     await this.#quiesce()
-    if (committer === null) return true
-    committer.isStopped = true
-    await cluster.until(() => (committer.isIdle ? null : 'committed offsets cannot be fetched'))
     return true
   }
 
   async #playEpisode(ledger: PartitionLedger, number: number): Promise<boolean> {
-    const { cluster, plan, model, oracle, has } = this.#context
+    const { cluster, plan, oracle, has } = this.#context
     const parts = { workload: this.#workload, operator: this.#operator, processes: this.#processes }
-    const topic = model.topics.get(ledger.topic.id) as TopicModel
     if (has('consumers')) this.#workload.consume(ledger)
+    await this.#workloads.start(this.#workload)
+    const hasWorkloads = this.#workloads.topicNames.length > 0
+    const focus = drawFocus(this.#context, ledger, this.#workloads.topicNames)
     if (plan.hasFaultSites) enableFaultSites(cluster.random.fork(`fault sites ${number}`))
-    await playEpisode({ ...this.#context, ...parts, ledger, topic }, this.#forfeits)
+    await playEpisode({ ...this.#context, ...parts, ...focus }, this.#forfeits, this.#workloads)
     this.#workload.endTransaction()
     await cluster.sleep(0)
     // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
-    const healMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
+    // Workloads add to the throttled data.
+    const healMs = has('throttle') && (plan.hasFaultSites || hasWorkloads) ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
     // Waits for the scrubber: until it has run, a corrupt log can still become a partition's only complete replica.
     if (oracle.fault !== null) {
       await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
@@ -164,6 +178,7 @@ class SafetyRun {
     enableFaultSites(null)
     if (this.#hasLostInternal) return false
     if (this.#forfeits.length > 0) await this.#deleteLostTopics()
+    await this.#workloads.finish(() => this.#operationProblem())
     if (has('balance')) await this.#finishBalancing()
     await this.#verify()
     cluster.tcp.slowLinks.clear()
@@ -194,24 +209,11 @@ class SafetyRun {
     const isElecting = !isNewFault && leader >= 0 && history.stateOf(leader).leaderEpoch !== leaderEpoch
     if (isElecting || !isOnlyCopy(this.#context, history, fault.id)) return
     const lost = forfeit(this.#context, history, (target, id) => id === fault.id && fault.isDamaged(target))
+    if (this.#workloads.topicNames.includes(history.topic.name)) this.#lostWorkload.resolve(false)
     // An admin operation in flight may remove the other replicas.
     const isChecked = this.#operator.tasks.problem() === null && isNewFault
     history.expectsFurthest = isChecked && lost.survivors.length > 0 && history.stateOf(fault.id).replica === null
     this.#forfeits.push(isChecked ? lost : { ...lost, survivors: [] })
-  }
-
-  async #startCommitter(): Promise<Committer> {
-    const { cluster, count } = this.#context
-    await cluster.admin.createTopic({ name: TOPIC, assignment: [cluster.ids.slice(0, 3)] })
-    let hasCommitted = false
-    const onAcked = (): void => {
-      hasCommitted = true
-      count('offset commits')
-    }
-    const committer = new Committer({ ...cluster.session(), pauseMsMax: 3_000, onAcked })
-    void committer.run()
-    await cluster.until(() => (hasCommitted ? null : 'no offset can be committed'))
-    return committer
   }
 
   /** Deletes topics in which a partition lost its only complete replica. No other fault needs an operator. */
@@ -239,12 +241,15 @@ class SafetyRun {
     if (this.#context.random.chance(0.7)) this.#operator.setBalancing(true)
   }
 
+  #operationProblem(): string | null {
+    return this.#healthProblem(true) ?? this.#operator.tasks.problem() ?? this.#workload.tasks.problem()
+  }
+
   async #quiesce(): Promise<void> {
     const { cluster, model } = this.#context
-    const [operations, workload] = [this.#operator.tasks, this.#workload]
-    await cluster.until(() => this.#healthProblem(true) ?? operations.problem() ?? workload.tasks.problem())
+    await cluster.until(() => this.#operationProblem())
     await cluster.until(() => balanceProblem(this.#context), BALANCE_MS_MAX)
-    await cluster.until(() => this.#healthProblem(false) ?? workload.consumerProblem())
+    await cluster.until(() => this.#healthProblem(false) ?? this.#workload.consumerProblem())
     checkPins(this.#context)
     model.settle(cluster.image)
     this.#operator.isChangingMembers = false

@@ -91,13 +91,14 @@ class RoundTrip {
   }
 
   async run(staleLeaderId: number | null): Promise<void> {
-    const { cluster, random, topic, workload, ledger } = this.#scene
+    const { cluster, random, plan, topic, workload, ledger } = this.#scene
     const { name, id } = this.#ref
     await this.#delete()
     if (random.chance(0.7)) workload.endTransaction()
     await this.#producer.end('commit')
     if (staleLeaderId === null) await this.#pause()
-    const hasNamesake = !workload.writesByName && (staleLeaderId !== null || random.chance(0.5))
+    const isWrittenByName = workload.writesByName || plan.processorVersion === 1
+    const hasNamesake = !isWrittenByName && (staleLeaderId !== null || random.chance(0.5))
     const namesake = hasNamesake ? await this.#createNamesake() : null
     if (namesake !== null && staleLeaderId !== null) {
       // The second transaction has a new producer epoch, so the leader calls the coordinator.
@@ -116,7 +117,7 @@ class RoundTrip {
       await this.#pause()
       await this.#delete()
     }
-    if (this.#scene.plan.hasSingleOffsetsReplica) this.#delayUndeletionAtCoordinator()
+    if (plan.hasSingleOffsetsReplica) this.#delayUndeletionAtCoordinator()
     if (!(await this.#undelete(name))) return this.#abandon()
     // The episode may have ended, and would then not end the transaction.
     workload.endTransaction()

@@ -7,12 +7,11 @@ import { enableFaultSites } from '../../../kit/points.ts'
 import { shuffled } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
 import { replicaOn } from '../../partition-script.ts'
-import { Faults } from '../../queues/faults.ts'
-import type { BrokerFault } from '../../queues/plan.ts'
 import { drawTiering } from '../../safety/store-faults.ts'
 import { Tasks } from '../../safety/tasks.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
+import { type BrokerFault, BrokerFaults } from './broker-faults.ts'
 import { CHANGED_SETTING } from './checks.ts'
 import { addLedger, type Model, partitionIn, type TopicModel } from './model.ts'
 import { control, redefine } from './operator.ts'
@@ -49,10 +48,10 @@ export async function runEvents(model: Model, maxMs: number, lists: readonly (re
 }
 
 export function brokerFaults(model: Model, cluster: SimCluster): Event[] {
-  const faults = new Faults(cluster, model.random)
+  const faults = new BrokerFaults(cluster, model.random)
   const inject = (fault: BrokerFault): Promise<void> => {
     model.count('broker faults', fault)
-    return faults.ofBroker(fault)
+    return faults.inject(fault)
   }
   return BROKER_FAULTS.flatMap(([feature, ...kinds]) => kinds.map((fault): Event => [feature, () => inject(fault)]))
 }

@@ -3,10 +3,10 @@
 import { alterQuotas, createAcls, deleteAcls, readAcls, readQuotas, viaAnyBroker } from '@streambus/admin'
 import { Authorizer, ruleText } from '@streambus/admin/acl'
 import { holds } from '../../../../kit/violation.ts'
+import { aclOf, changeAcls, type Right, requireAccepted } from '../../../acls.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import type { Event } from '../events.ts'
 import { afterMetadataChange, type Model } from '../model.ts'
-import { aclOf, changeAcls, type Right, requireAccepted } from './acls.ts'
 import { inputOf, request, type Workload } from './workload.ts'
 
 const QUOTA = 'producer_byte_rate'

@@ -1,4 +1,5 @@
 // The features of a seed that cover what a mirror copies besides records, and their broker settings.
+import { AUTHORIZER_SETTINGS } from '../../../acls.ts'
 
 /** The probability that a seed has each feature. */
 export const RESOURCE_CHANCES = {
@@ -23,17 +24,13 @@ const QUEUES = {
   'group.share.min.record.lock.duration.ms': '5000',
   'group.share.record.lock.duration.ms': '5000'
 }
-const AUTHORIZER = {
-  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-  'super.users': 'User:ANONYMOUS'
-}
 const EXPIRY = { 'offsets.retention.minutes': '1', 'offsets.retention.check.interval.ms': '1000' }
 
 export function resourceSettings(features: readonly string[], isTarget: boolean): Record<string, string> {
   const has = (feature: string): boolean => features.includes(feature)
   return {
     ...(has('queues') && QUEUES),
-    ...(has('authorizer') && AUTHORIZER),
+    ...(has('authorizer') && AUTHORIZER_SETTINGS),
     ...(isTarget && expiresOffsets(has) && EXPIRY)
   }
 }

@@ -2,10 +2,10 @@
 // report the denial, so the checks of all other workloads still hold.
 import { createAcls, deleteAcls } from '@streambus/admin'
 import { type AclRule, Authorizer, CLUSTER_NAME } from '@streambus/admin/acl'
+import { aclOf, changeAcls, type Right } from '../../../acls.ts'
 import { addTopic, type Event } from '../events.ts'
 import type { Model } from '../model.ts'
 import { expectStatus } from '../operator.ts'
-import { aclOf, changeAcls, type Right } from './acls.ts'
 import { IdleGroup } from './idle-groups.ts'
 import { expectBlocked, inputOf, mayMoveGroups, type Workload } from './workload.ts'
 

@@ -2,7 +2,7 @@
 // primary had acknowledged before, so a cluster that serves the record must resolve their ids.
 import { readReplica } from '../../../../../safety/read-replica.ts'
 import { holds } from '../../../../kit/violation.ts'
-import { callRegistry, type RegistryResponse, schemasLeader } from '../../../registry/client.ts'
+import { callRegistry, type RegistryResponse, schemasLeader } from '../../../registry-client.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import { MIRROR } from '../../sim-mirror.ts'
 import type { Event } from '../events.ts'

@@ -1,0 +1,49 @@
+// Remembers when topics were deleted and which had the same name, because requests by name cannot tell them apart.
+import type { TopicRef } from '../../../safety/session.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+
+export class TopicNames {
+  readonly #cluster: SimCluster
+  readonly #idsByName = new Map<string, Set<string>>()
+  readonly #firstDeletedMs = new Map<string, number>()
+  /** By topic id: when the latest metadata last lacked the topic, or Infinity while it does. */
+  readonly #missingUntilMs = new Map<string, number>()
+  #metadataIndex = -1
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster
+    cluster.loop.afterEach(() => this.#observe())
+  }
+
+  isReused({ name }: TopicRef): boolean {
+    return (this.#idsByName.get(name)?.size ?? 0) > 1
+  }
+
+  firstDeletedMs(topicId: string): number {
+    return this.#firstDeletedMs.get(topicId) ?? Number.POSITIVE_INFINITY
+  }
+
+  /** Whether the topic was deleted or had another name at some time since `sinceMs`. */
+  mayBeMissingSince({ id }: TopicRef, sinceMs: number): boolean {
+    return (this.#missingUntilMs.get(id) ?? -1) >= sinceMs
+  }
+
+  #observe(): void {
+    const { metadataIndex, nowMs } = this.#cluster
+    if (metadataIndex === this.#metadataIndex || metadataIndex < 0) return
+    this.#metadataIndex = metadataIndex
+    const { image } = this.#cluster
+    for (const { name, id } of image.topics()) {
+      const isRenamed = this.#firstDeletedMs.has(id) && this.#idsByName.get(name)?.has(id) !== true
+      if (!isRenamed) this.#idsByName.set(name, (this.#idsByName.get(name) ?? new Set<string>()).add(id))
+    }
+    for (const [name, ids] of this.#idsByName) {
+      for (const id of ids) {
+        const isMissing = image.topicById(id)?.name !== name
+        if (isMissing && !this.#firstDeletedMs.has(id)) this.#firstDeletedMs.set(id, nowMs)
+        if (isMissing) this.#missingUntilMs.set(id, Number.POSITIVE_INFINITY)
+        else if (this.mayBeMissingSince({ name, id }, nowMs)) this.#missingUntilMs.set(id, nowMs)
+      }
+    }
+  }
+}

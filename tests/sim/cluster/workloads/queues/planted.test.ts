@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest'
+import { runSimulation } from '../../simulated.ts'
+
+// Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
+// timing lets a bug survive, plant it and find another seed with `npm run test:long cluster-sim -- --only FEATURES`.
+const SEEDS = [1, 5, 10, 34, 36]
+const FEATURES = 'queues,crashes,blackouts,pauses,partitions'
+let output: string | undefined
+
+function simulate(): string {
+  try {
+    return runSimulation('--only', FEATURES, '--seed', SEEDS.join())
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+function hasNoViolation(): void {
+  output ??= simulate()
+  expect(output).toContain(' 0 with a violation')
+}
+
+test('planted: an acknowledgement is confirmed before the state is committed', hasNoViolation)
+test('planted: jobs are delivered before their locks are committed', hasNoViolation)
+test('planted: the coordinator accepts writes from a replaced owner', hasNoViolation)
+test('planted: a job is finished before its dead letter is durable', hasNoViolation)
+test('planted: a failover releases the locks of a key-ordered group', hasNoViolation)
+test('planted: a disconnect releases the locks of a key-ordered group', hasNoViolation)
+test('planted: a failover ends the delay of a job', hasNoViolation)
+test('planted: a read_committed group gets aborted jobs', hasNoViolation)
+test('planted: a new leader does not know the earlier job ids', hasNoViolation)
+test('planted: a retry adds an occurrence again', hasNoViolation)
+test('planted: a change of a schedule drops its pending occurrences', hasNoViolation)
+test('planted: a job is cancelled although a worker that lost its lock may run it', hasNoViolation)

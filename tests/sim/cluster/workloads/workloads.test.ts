@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import { runSimulation } from '../simulated.ts'
+
+const LIMIT = { timeout: 300_000 }
+
+// `npm run test:long cluster-sim` combines the workloads with all other features.
+test.for([
+  ['groups', /evicted members.*offset commits/],
+  ['exactly-once', /read-process-write \(aborted\).*read-process-write \(committed\)/],
+  ['registry', /failed registrations.* registrations/]
+] as const)('the workload %s violates nothing during failovers, with SASL and clock skew', LIMIT, ([name, work]) => {
+  const summary = runSimulation('--only', `${name},crashes,partitions,sasl,clock-skew`, '--seeds', '4')
+  expect(summary).toContain(' 0 with a violation')
+  expect(summary).toMatch(work)
+})
+
+test('a seed with all workloads is the same run, whatever went before', LIMIT, () => {
+  const flags = ['--only', 'groups,exactly-once,share-groups,queues,registry,sasl,crashes', '--trace', '--seed']
+  const alone = runSimulation(...flags, '2')
+  expect(runSimulation(...flags, '1,2')).toContain(alone.slice(0, alone.lastIndexOf('\n1 seeds')))
+})

@@ -1,0 +1,103 @@
+// Runs the workloads of a seed together, and feeds the topics that they read.
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
+import type { Random } from '../../kit/random.ts'
+import { holds } from '../../kit/violation.ts'
+import type { Context } from '../safety/context.ts'
+import type { WorkloadName } from '../safety/plan.ts'
+import type { Step } from '../safety/scene.ts'
+import { Tasks } from '../safety/tasks.ts'
+import type { Workload as Producers } from '../safety/workload.ts'
+import { GroupWorkload } from './groups/group-workload.ts'
+import { QueueWorkload } from './queues/queue-workload.ts'
+import { ShareWorkload } from './queues/share-workload.ts'
+import { RegistryWorkload } from './registry-workload.ts'
+import type { Workload } from './workload.ts'
+
+const FACTORIES: Record<WorkloadName, (context: Context, random: Random) => Workload> = {
+  groups: (context, random) => new GroupWorkload(context, random, false),
+  'exactly-once': (context, random) => new GroupWorkload(context, random, true),
+  'share-groups': (context, random) => new ShareWorkload(context, random),
+  queues: (context, random) => new QueueWorkload(context, random),
+  registry: (context, random) => new RegistryWorkload(context, random)
+}
+/** These workloads read the topics of the model, so they meet every operation on a topic. */
+const READERS: readonly WorkloadName[] = ['groups', 'exactly-once', 'share-groups']
+const FEED_MS_MAX = 500
+const DISTURBANCE_MS_MAX = 2_000
+
+export class Workloads implements Disposable {
+  readonly #context: Context
+  readonly #random: Random
+  readonly #all: readonly (Workload & Partial<Disposable>)[]
+  readonly #tasks = new Tasks()
+  #isRunning = false
+
+  constructor(context: Context) {
+    const random = context.random.fork('workloads')
+    const names = Object.keys(FACTORIES) as WorkloadName[]
+    this.#context = context
+    this.#random = random
+    this.#all = names.filter(context.has).map(name => FACTORIES[name](context, random.fork(name)))
+  }
+
+  get topicNames(): string[] {
+    return this.#all.flatMap(({ topicNames }) => topicNames)
+  }
+
+  /** Disturbances also happen by themselves. As steps, they coincide with the faults of the cluster. */
+  get steps(): Step[] {
+    return this.#all.map(each => [3, null, () => this.#disturb(each)])
+  }
+
+  async start(producers: Producers): Promise<void> {
+    const { model, has } = this.#context
+    const random = this.#random
+    this.#isRunning = true
+    if (READERS.some(has))
+      this.#repeat(FEED_MS_MAX, () => model.partitions.length > 0 && producers.append(random.pick(model.partitions), 1))
+    await Promise.all(this.#all.map(each => each.start()))
+    if (random.chance(0.3)) await this.#compactState()
+    for (const each of this.#all) this.#repeat(DISTURBANCE_MS_MAX, () => this.#disturb(each))
+  }
+
+  /** Starts no more disturbances, and adds no more work. */
+  calm(): void {
+    this.#isRunning = false
+    for (const each of this.#all) each.calm()
+  }
+
+  /** `problem` names an operation of the cluster that has yet to end. */
+  async finish(problem: () => string | null): Promise<void> {
+    if (this.#all.length === 0) return
+    await this.#context.cluster.until(() => this.#tasks.problem() ?? problem())
+    await Promise.all(this.#all.map(each => each.finish()))
+  }
+
+  [Symbol.dispose](): void {
+    for (const each of this.#all.toReversed()) each[Symbol.dispose]?.()
+  }
+
+  /** Rolls the coordinators' segments often, so that a new coordinator loads a compacted log. */
+  async #compactState(): Promise<void> {
+    const { image, admin } = this.#context.cluster
+    for (const name of [OFFSETS_TOPIC, TRANSACTIONS_TOPIC].filter(each => this.topicNames.includes(each))) {
+      const topic = image.topicByName(name)
+      const error = topic === undefined ? 'NONE' : await admin.setConfig(topic, 'segment.ms', '700')
+      holds(error === 'NONE', 'REJECTED', () => `a setting of ${name} is rejected with ${error}`)
+    }
+  }
+
+  #disturb(workload: Workload): void {
+    this.#tasks.start('a disturbance of a workload', () => workload.disturb())
+  }
+
+  #repeat(pauseMsMax: number, run: () => void): void {
+    this.#tasks.start('a repeated event', async () => {
+      for (;;) {
+        await this.#context.cluster.sleep(this.#random.between(1, pauseMsMax))
+        if (!this.#isRunning) return
+        run()
+      }
+    })
+  }
+}
