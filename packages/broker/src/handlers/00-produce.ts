@@ -2,6 +2,7 @@
 // librdkafka up to 2.11.0 sends uncompressed when the minimum is above 0 (KAFKA-18659). v5: log start offset. v7: zstd.
 // v8: record errors. v9: flexible. v10: the current leader (KIP-951). v11: TRANSACTION_ABORTABLE. v12: partitions are
 // added to the transaction implicitly (KIP-890). v13: topic ids instead of names.
+import { isFaultAt } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import {
   type ErrorName,
@@ -34,7 +35,7 @@ import type { Session } from '../security/session.ts'
 import { delayLeaderHint, isNotLeaderError } from './current-leaders.ts'
 import { type ErrorFields, errorFields, invalidRequestError } from './errors.ts'
 import { type HandlerOf, type HandlerResponse, NoResponse, type RequestContext } from './handler.ts'
-import { type PartitionBatch, partitionBatchOf, RejectedBatches } from './rejected-batches.ts'
+import { mayOvertakeFirstBatch, type PartitionBatch, partitionBatchOf, RejectedBatches } from './rejected-batches.ts'
 import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
 import { beginsTransaction, TransactionStart, type TransactionVerifier } from './transaction-start.ts'
@@ -211,8 +212,8 @@ class ProduceCall {
     const mirrorProblem = mirrorRejection(leader.replica, batch)
     if (mirrorProblem !== null) return this.#reject(write, errorFields('NOT_ENOUGH_REPLICAS', mirrorProblem))
 
-    const orderError = write.sequenced && this.#rejected?.check(write.sequenced, leader.replica.log)
-    if (orderError) return this.#reject(write, orderError, leader.replica)
+    const orderError = this.#validateOrder(leader, write.sequenced)
+    if (orderError !== null) return this.#reject(write, orderError, leader.replica)
 
     try {
       const result = this.#customAppend?.bind(null, leader) ?? this.#append(leader, batch)
@@ -255,6 +256,14 @@ class ProduceCall {
     }
     const diskProblem = leader.replica.directory.rejection
     return diskProblem === null ? null : errorFields('KAFKA_STORAGE_ERROR', diskProblem)
+  }
+
+  /** Rejects a batch that would overtake an earlier one of its producer. */
+  #validateOrder(leader: Leadership, batch: PartitionBatch | null): PartitionError | null {
+    if (batch === null || this.#rejected === undefined) return null
+    const error = this.#rejected.check(batch, leader.replica.log, mayOvertakeFirstBatch(batch, leader))
+    if (error !== null || !isFaultAt('a leader rejects a batch')) return error
+    return errorFields('NOT_ENOUGH_REPLICAS', 'a simulated fault')
   }
 
   #isTransactionAuthorized(): boolean {

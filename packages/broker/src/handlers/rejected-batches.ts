@@ -9,12 +9,15 @@ import {
   readProducerId
 } from '@streambus/protocol/records'
 import type { Log } from '@streambus/storage-log'
+import type { Leadership } from '../replica/leadership.ts'
 import { type ErrorFields, errorFields } from './errors.ts'
 
 /** Per connection. The oldest is forgotten first: its successors have arrived long ago. */
 export const REJECTED_BATCHES_MAX = 4_096
 /** No topic has a longer name. */
 const TOPIC_CHARACTERS_MAX = 249
+/** Twice Java's default request timeout: for this long, a batch may still be in flight to the previous leader. */
+const LEADER_CHANGE_MS = 60_000
 const SEQUENCE_MODULUS = 2 ** 31
 
 /** The partition and the sequence numbers of an idempotent or transactional producer's batch. */
@@ -70,21 +73,22 @@ export class RejectedBatches {
     this.#remember(batch, successorError)
   }
 
-  /** Returns the error for a batch that follows a rejected one, or null if the log may have the batch. */
-  check(batch: PartitionBatch, log: Pick<Log, 'transactionOf'>): ErrorFields | null {
-    if (this.#rejections.size === 0) return null
-    const key = keyOf(batch)
-    const rejection = this.#rejections.get(key)
-    if (rejection === undefined) return null
-    if (!isSuccessor(batch, rejection) || hasPredecessor(log, batch)) {
-      this.#rejections.delete(key)
-      return null
-    }
-    this.#remember(batch, rejection.successorError)
-    return errorFields(
-      rejection.successorError,
-      `an earlier batch of producer ${batch.producerId} must be retried first`
-    )
+  /**
+   * Returns the error for a batch that follows a rejected one, or null if the batch may be appended. With `isSuspect`,
+   * the batch may follow one that another broker has rejected, and is accepted only as a retry.
+   */
+  check(batch: PartitionBatch, log: Pick<Log, 'transactionOf'>, isSuspect = false): ErrorFields | null {
+    const rejection = this.#rejections.size === 0 ? undefined : this.#rejections.get(keyOf(batch))
+    if (rejection === undefined) return isSuspect ? this.#reject(batch, 'NOT_ENOUGH_REPLICAS') : null
+    if (isSuccessor(batch, rejection) && !hasPredecessor(log, batch))
+      return this.#reject(batch, rejection.successorError)
+    this.#rejections.delete(keyOf(batch))
+    return null
+  }
+
+  #reject(batch: PartitionBatch, error: ErrorName): ErrorFields {
+    this.#remember(batch, error)
+    return errorFields(error, `an earlier batch of producer ${batch.producerId} must be retried first`)
   }
 
   #remember(batch: PartitionBatch, successorError: ErrorName): void {
@@ -96,6 +100,16 @@ export class RejectedBatches {
     if (this.#rejections.size > REJECTED_BATCHES_MAX)
       this.#rejections.delete(this.#rejections.keys().next().value ?? '')
   }
+}
+
+/**
+ * Whether the batch may have overtaken its producer's first one, which the log would then reject. Java sends to a new
+ * leader while earlier batches are in flight to the previous one. It retries a batch only after all earlier ones.
+ */
+export function mayOvertakeFirstBatch(batch: PartitionBatch, { replica, epoch, startedMs }: Leadership): boolean {
+  if (epoch === 0 || batch.baseSequence === 0 || replica.log.transactionOf(batch.producerId).producerEpoch >= 0)
+    return false
+  return replica.clock.monotonicMs() - startedMs < LEADER_CHANGE_MS
 }
 
 function keyOf({ topic, index, producerId }: PartitionBatch): string {
@@ -115,10 +129,11 @@ function hasPredecessor(log: Pick<Log, 'transactionOf'>, batch: PartitionBatch):
   return isCurrent && nextSequence === batch.baseSequence
 }
 
-/** The error for the successors of a batch that failed with `errorCode`, or null if no client retries that batch. */
+/** The error for the successors of a batch that failed with `errorCode`, or null if the log's own is safe. */
 function successorErrorOf(errorCode: number): ErrorName | null {
   const { name, retriable } = errorByCode(errorCode)
   // Java retries these batches, a large one in parts. Other clients give them up, and would give up the successor too.
   if (name === 'MESSAGE_TOO_LARGE' || name === 'CORRUPT_MESSAGE') return 'OUT_OF_ORDER_SEQUENCE_NUMBER'
-  return retriable ? name : null
+  // A successor may happen to have the next sequence number, and librdkafka would then confirm both batches.
+  return retriable || name === 'UNKNOWN_PRODUCER_ID' ? name : null
 }

@@ -18,6 +18,7 @@ import {
   type ReadResult
 } from '@streambus/storage-log'
 import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-queue.ts'
+import { checkDuplicate } from './duplicate-check.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
 import { importedProducerId, prepareImport } from './imported-batches.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
@@ -62,6 +63,8 @@ export interface LogEndWatcher {
 export class Leadership {
   readonly replica: Replica
   readonly epoch: number
+  /** The monotonic time at which this broker began to lead in this epoch. */
+  readonly startedMs: number
   readonly #commits = new CommitQueue()
   /** DeleteRecords requests, by the last offset that they deleted. */
   readonly #pendingDeletions = new CommitQueue()
@@ -85,6 +88,7 @@ export class Leadership {
     this.#leadershipsWithWaiters = withWaiters
     this.replica = replica
     this.epoch = epoch
+    this.startedMs = replica.clock.monotonicMs()
     this.#startOffset = replica.log.logEndOffset
     this.#takeoverOffset = this.#startOffset
     this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
@@ -285,8 +289,10 @@ export class Leadership {
     }
     const result = this.#append(bytes, summary, admission)
     const isDuplicate = result.kind === 'duplicate'
-    if (isDuplicate) probe.duplicated()
-    else {
+    if (isDuplicate) {
+      checkDuplicate(this.replica, result.baseOffset, bytes, summary.isTransactional)
+      probe.duplicated()
+    } else {
       this.#notifyFollowers(bytes)
       probe.produced(summary.recordCount, batch.length, codec)
       if (bytes !== batch) probe.recompressed()

@@ -1,6 +1,12 @@
 import { Errors, errorByCode, produceApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { type PartitionBatch, REJECTED_BATCHES_MAX, RejectedBatches } from '../../src/handlers/rejected-batches.ts'
+import {
+  mayOvertakeFirstBatch,
+  type PartitionBatch,
+  REJECTED_BATCHES_MAX,
+  RejectedBatches
+} from '../../src/handlers/rejected-batches.ts'
+import type { Leadership } from '../../src/replica/leadership.ts'
 import { batchOf, openDataPlane } from '../data-plane.ts'
 
 const NOT_LEADER = 'NOT_LEADER_OR_FOLLOWER'
@@ -73,6 +79,22 @@ test('an outdated rejection costs one retry', () => {
   const rejected = new RejectedBatches()
   rejected.add(batch(4), Errors[NOT_LEADER].code)
   expect([check(rejected, batch(100)), check(rejected, batch(100))]).toEqual([NOT_LEADER, 'NONE'])
+})
+
+test("for a minute after a leader change, an unknown producer's later batch is accepted only as a retry", async () => {
+  const { plane, produce } = await setup()
+  await plane.createTopic('t')
+  await produce(0, { producerId: 8 })
+  const { replica, startedMs } = plane.leader('t')
+  const isSuspect = (next: PartitionBatch, epoch = 1) =>
+    mayOvertakeFirstBatch(next, { replica, startedMs, epoch } as Leadership)
+  const batches = [batch(2), batch(0), batch(2, { producerId: 8 })]
+  expect([...batches.map(each => isSuspect(each)), isSuspect(batch(2), 0)]).toEqual([true, false, false, false])
+  const rejected = new RejectedBatches()
+  const attempts = [2, 4, 2].map(sequence => rejected.check(batch(sequence), replica.log, true)?.errorCode)
+  expect(attempts).toEqual([Errors.NOT_ENOUGH_REPLICAS.code, Errors.NOT_ENOUGH_REPLICAS.code, undefined])
+  plane.clock.advance(60_000)
+  expect(isSuspect(batch(2))).toBe(false)
 })
 
 test('a connection remembers a limited number of rejections', () => {

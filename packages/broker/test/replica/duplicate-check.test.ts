@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest'
+import { batchOf, openDataPlane } from '../data-plane.ts'
+
+async function setup(isTransactional = false) {
+  const plane = await openDataPlane()
+  await plane.createTopic('t')
+  const leader = plane.leader('t')
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional }
+  function append(values: readonly string[], timestamp: number, codec: 'none' | 'gzip' = 'none'): string {
+    try {
+      const { isDuplicate } = leader.appendFromClient(batchOf(values, { ...producer, codec }, timestamp), 9, -1)
+      return isDuplicate ? 'duplicate' : 'appended'
+    } catch (error) {
+      return (error as { errorName: string }).errorName
+    }
+  }
+  expect(append(['a', 'b'], 1)).toBe('appended')
+  return { plane, leader, append }
+}
+
+test('a retry keeps its records or its timestamps', async () => {
+  const { append } = await setup()
+  const retries = [append(['a', 'b'], 1), append(['a', 'b'], 2, 'gzip'), append(['x', 'y'], 1)]
+  expect(retries).toEqual(['duplicate', 'duplicate', 'duplicate'])
+})
+
+test.each([
+  [false, 'OUT_OF_ORDER_SEQUENCE_NUMBER'],
+  [true, 'UNKNOWN_PRODUCER_ID']
+])('other records with the same sequence numbers are rejected (transactional: %s)', async (isTransactional, error) => {
+  const { append } = await setup(isTransactional)
+  expect([append(['a', 'c'], 2), append(['a', 'c'], 2, 'gzip')]).toEqual([error, error])
+})
+
+test('a batch whose original is deleted is a duplicate', async () => {
+  const { plane, leader, append } = await setup()
+  leader.replica.log.requestSync()
+  await plane.settle()
+  expect(leader.deleteRecordsBefore(2)).toBe(2)
+  expect(append(['a', 'c'], 2)).toBe('duplicate')
+})
