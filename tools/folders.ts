@@ -225,6 +225,8 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/disaster': 'Real brokers lose all disks under transactional load, and are restored from the object store',
   'tests/docs': 'Checks the manual against the product',
   'tests/durability': 'Real processes on a real file system, and a ledger outside of them',
+  'tests/producer-faults': 'Real producers behind a relay that loses or fails each of their requests',
+  'tests/producer-faults/clients': 'A process for each client, which hosts its producers',
   'tests/exactly-once': 'Real clients in transactions, while the broker is killed',
   'tests/exactly-once/clients': 'Each client with its documented transactional loop',
   'tests/failover': 'Failover time and data loss with real clients',

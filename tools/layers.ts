@@ -412,6 +412,7 @@ function checkEdge(
 const TEST_FACADES: ReadonlySet<string> = new Set([
   'tests/sim/broker-parts.ts',
   'tests/sim/cluster/parts.ts',
+  'tests/producer-faults/parts.ts',
   'tests/remote/parts.ts'
 ])
 

@@ -41,6 +41,7 @@ const LONG_TESTS: readonly Script[] = [
   script('mutants', 'tests/mutants/main.ts', 'mutation testing: random seeds must notice changed safety conditions'),
   script('durability', 'tests/durability/main.ts', 'a real broker under kill -9, full disks, fsync errors, power loss'),
   script('exactly-once', 'tests/exactly-once/main.ts', 'transactional clients while brokers are killed'),
+  script('producer-faults', 'tests/producer-faults/main.ts', 'real producers with a fault at each of their requests'),
   script('failover', 'tests/failover/main.ts', 'real producers during broker, network and disk faults, and upgrades'),
   script('failover-groups', 'tests/failover/read-main.ts', 'real consumer groups while brokers fail'),
   script('failover-many', 'tests/failover/many-main.ts', 'failover with thousands of partitions'),
