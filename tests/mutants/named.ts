@@ -3,6 +3,7 @@ import type { Mutant, NamedMutant } from './mutant.ts'
 import { COORDINATOR_MUTANTS } from './named-coordinators.ts'
 import { MIRROR_RECORD_MUTANTS } from './named-mirror-records.ts'
 import { MIRROR_RESOURCE_MUTANTS } from './named-mirror-resources.ts'
+import { PRODUCER_MUTANTS } from './named-producers.ts'
 import { RECOVERY_MUTANTS } from './named-recovery.ts'
 import { REPLICA_MUTANTS } from './named-replicas.ts'
 import { nodesOf, textOf } from './syntax.ts'
@@ -10,6 +11,7 @@ import { nodesOf, textOf } from './syntax.ts'
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
   ...COORDINATOR_MUTANTS,
   ...RECOVERY_MUTANTS,
+  ...PRODUCER_MUTANTS,
   ...REPLICA_MUTANTS,
   ...MIRROR_RECORD_MUTANTS,
   ...MIRROR_RESOURCE_MUTANTS,

@@ -29,6 +29,7 @@ export class PartitionLedger implements PartitionRef {
   readonly #entries = new Map<string, Entry>()
   readonly #byOffset = new Map<number, Entry>()
   readonly #byKey = new Map<string, Entry[]>()
+  readonly #confirmed = new Set<Entry>()
   /** The highest offset of any DeleteRecords request, whatever its result. */
   deletableBefore = 0
   /** The highest offset of an acknowledged DeleteRecords request. */
@@ -46,6 +47,11 @@ export class PartitionLedger implements PartitionRef {
     this.topic = topic
     this.index = index
     this.isCompacted = isCompacted
+  }
+
+  /** A replica may never have had some batches, and then does not know their sequence numbers. */
+  get mayLackBatches(): boolean {
+    return this.isUnchecked || this.isCompacted || this.deletableBefore > 0
   }
 
   /** Generates the next record. */
@@ -75,6 +81,11 @@ export class PartitionLedger implements PartitionRef {
     if (this.isAbandoned || this.isUnchecked) return
     for (const [i, entry] of entries.entries()) this.#place(entry, baseOffset + i, 'its leader')
     this.endOffset = Math.max(this.endOffset, baseOffset + entries.length)
+  }
+
+  /** The client has reported the records as written, possibly without their offsets. */
+  confirmed(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#confirmed.add(entry)
   }
 
   /** Committed records that neither DeleteRecords nor compaction may have removed. */
@@ -108,7 +119,10 @@ export class PartitionLedger implements PartitionRef {
   /** For a view of a quiescent cluster: the records that should follow its end; null if there are none. */
   missingAfter({ endOffset }: ReplicaView): string | null {
     const missing = this.required().filter(({ offset }) => offset >= endOffset)
-    return missing.length === 0 ? null : this.#offsets(missing)
+    if (missing.length > 0) return this.#offsets(missing)
+    // Reading a record gives it its offset.
+    const unread = this.mayLackBatches ? undefined : [...this.#confirmed].find(({ offset }) => offset < 0)
+    return unread === undefined ? null : `${unread.id} of ${labelOf(this)}, which its producer has confirmed`
   }
 
   /** For a complete view of a quiescent cluster: a key that it shows with a value that was replaced or deleted. */

@@ -4,11 +4,13 @@ import {
   addOffsetsToTxnApi,
   addPartitionsToTxnApi,
   type ErrorName,
+  Errors,
   endTxnApi,
   produceApi,
   txnOffsetCommitApi
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { type Connection, sleep } from '@streambus/wire-client'
 import { holds } from '../sim/kit/violation.ts'
 import type { Entry, PartitionLedger, Transaction } from './ledger.ts'
 import { errorName, finalError, labelOf, type PartitionRef, retrying, type Session } from './session.ts'
@@ -37,6 +39,8 @@ export interface Acknowledgement {
 }
 
 export interface ProducerSession extends Session {
+  /** The timestamp of all records, as an application sets it for event time. Default: the current time. */
+  readonly timestamp?: number | undefined
   readonly onAcknowledged?: (acknowledgement: Acknowledgement) => void
   readonly onError?: (of: PartitionRef, error: ErrorName) => void
 }
@@ -83,6 +87,8 @@ export class TransactionalProducer {
   readonly #session: ProducerSession
   readonly #transactionalId: string
   readonly #sequences = new Map<PartitionLedger, number>()
+  /** The partitions whose next batch may reuse sequence numbers. */
+  readonly #rewound = new Set<PartitionLedger>()
   #id: ProducerId | null = null
   #transaction: Transaction = { outcome: 'open' }
   #hasFailed = false
@@ -94,8 +100,8 @@ export class TransactionalProducer {
     this.#transactionalId = transactionalId
   }
 
-  /** Adds a batch to the open transaction. */
-  async write(ledger: PartitionLedger, count: number): Promise<void> {
+  /** Adds a batch to the open transaction. With stale metadata, the first attempt goes to `staleLeaderId`. */
+  async write(ledger: PartitionLedger, count: number, staleLeaderId?: number): Promise<void> {
     if (this.#hasFailed) return
     const [transactionalId, transaction] = [this.#transactionalId, this.#transaction]
     this.#id ??= await initProducerId(this.#session, transactionalId)
@@ -105,8 +111,49 @@ export class TransactionalProducer {
     this.#hasFailed = isVersion1 && !(await this.#add(this.#id, ledger))
     if (this.#hasFailed) return
     const batch = { ...this.#id, ledger, count, baseSequence, transactionalId, transaction, isVersion1 }
-    const error = await send(this.#session, batch)
+    const error = await send(this.#session, batch, staleLeaderId)
     if (error !== 'NONE') this.#hasFailed = true
+    const isFatal = this.#rewound.delete(ledger) && error === 'OUT_OF_ORDER_SEQUENCE_NUMBER' && !ledger.mayLackBatches
+    holds(
+      !isFatal,
+      'REJECTED',
+      () => `${labelOf(ledger)} returns ${error} after an abort, which is fatal to librdkafka`
+    )
+  }
+
+  /**
+   * Pipelines batches of these sizes without retries, and closes the connection after `lossMs`. If that is null, all
+   * responses are sent and then lost. The transaction must abort. In version 1, the next batch then has the sequence
+   * number of the first unacknowledged one, as in librdkafka and KafkaJS.
+   */
+  async writeAndDisconnect(ledger: PartitionLedger, counts: readonly number[], lossMs: number | null): Promise<void> {
+    const { client, clock, random, timestamp } = this.#session
+    const [transactionalId, isVersion1] = [this.#transactionalId, this.#isVersion1]
+    const id = (this.#id ??= await initProducerId(this.#session, transactionalId))
+    let nextSequence = this.#sequences.get(ledger) ?? 0
+    this.#sequences.set(ledger, nextSequence)
+    this.#hasFailed ||= isVersion1 && !(await this.#add(id, ledger))
+    const leader = await client.leader(ledger.topic.name, ledger.index).catch(() => null)
+    if (this.#hasFailed || leader === null) return
+    const attempts = counts.map(async count => {
+      const baseSequence = nextSequence
+      nextSequence += count
+      const entries = Array.from({ length: count }, () => ledger.newEntry(random, this.#transaction))
+      const records = builderOf(entries, timestamp ?? clock.wallMs()).build({
+        ...id,
+        baseSequence,
+        isTransactional: true
+      })
+      const attempt = produceOn(leader.connection, this.#session, ledger, { records, transactionalId, isVersion1 })
+      const { error } = await attempt.catch(() => ({ error: 'NETWORK_EXCEPTION' as const }))
+      if (lossMs === null) this.#hasFailed ||= error === 'NETWORK_EXCEPTION'
+      else if (error === 'NONE') this.#sequences.set(ledger, baseSequence + count)
+      else if (!Errors[error].retriable) this.#hasFailed = true
+    })
+    await (lossMs === null ? Promise.all(attempts) : sleep(clock, lossMs))
+    leader.connection.destroy()
+    await Promise.all(attempts)
+    this.#rewound.add(ledger)
   }
 
   /** The transaction that the next `end` decides. */
@@ -215,14 +262,18 @@ export function initProducerId(session: Session, transactionalId: string | null)
   return retrying(session, () => requestProducerId(session.client, transactionalId, session.transactionTimeoutMs))
 }
 
-async function send(session: ProducerSession, batch: Batch): Promise<ErrorName> {
+async function send(session: ProducerSession, batch: Batch, firstNodeId?: number): Promise<ErrorName> {
   const { clock, random, onAcknowledged } = session
   const { ledger, count, transaction, transactionalId, isVersion1 = false, ...producer } = batch
   const entries = Array.from({ length: count }, () => ledger.newEntry(random, transaction))
-  const records = builderOf(entries, clock.wallMs()).build({ ...producer, isTransactional: transaction !== null })
+  const records = builderOf(entries, session.timestamp ?? clock.wallMs()).build({
+    ...producer,
+    isTransactional: transaction !== null
+  })
   const sentMs = clock.monotonicMs()
+  const nodeIds = [firstNodeId]
   const { error, baseOffset } = await retrying(session, async () =>
-    ledger.isAbandoned ? ABANDONED : produce(session, ledger, { records, transactionalId, isVersion1 })
+    ledger.isAbandoned ? ABANDONED : produce(session, ledger, { records, transactionalId, isVersion1 }, nodeIds.pop())
   )
   if (error !== 'NONE' || ledger.isAbandoned) return error
   ledger.acknowledged(entries, baseOffset)
@@ -241,25 +292,41 @@ export function builderOf(entries: readonly Entry[], timestamp: number): RecordB
 
 const ABANDONED = { error: 'UNKNOWN_TOPIC_ID', baseOffset: -1 } as const
 
-/** One attempt, by topic id unless `isVersion1`. Throws a retriable error. */
+interface ProduceAttempt extends Pick<Batch, 'transactionalId' | 'isVersion1'> {
+  readonly records: Buffer
+}
+
+interface ProduceResult {
+  readonly error: ErrorName
+  readonly baseOffset: number
+}
+
+/** One attempt, by default at the leader. Throws a retriable error. */
 export async function produce(
-  { client, onError }: ProducerSession,
+  session: ProducerSession,
   to: PartitionRef,
-  {
-    records,
-    transactionalId,
-    isVersion1
-  }: Pick<Batch, 'transactionalId' | 'isVersion1'> & { readonly records: Buffer },
+  attempt: ProduceAttempt,
   nodeId?: number
-): Promise<{ readonly error: ErrorName; readonly baseOffset: number }> {
-  const { topic, index } = to
+): Promise<ProduceResult> {
+  const { client } = session
   const connection =
-    nodeId === undefined ? (await client.leader(topic.name, index)).connection : await client.node(nodeId)
+    nodeId === undefined ? (await client.leader(to.topic.name, to.index)).connection : await client.node(nodeId)
+  const { error, baseOffset } = await produceOn(connection, session, to, attempt)
+  return { error: finalError(Errors[error].code), baseOffset }
+}
+
+/** Sends the request at once, by topic id unless `isVersion1`. Rejects only without a response. */
+export async function produceOn(
+  connection: Connection,
+  { onError }: ProducerSession,
+  to: PartitionRef,
+  { records, transactionalId, isVersion1 }: ProduceAttempt
+): Promise<ProduceResult> {
+  const { topic, index } = to
   const topicData = [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }]
   const request = { transactionalId, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
   const { responses } = await connection.send(produceApi, request, { version: isVersion1 === true ? 11 : 13 })
   const { errorCode, baseOffset = -1 } = responses[0]?.partitionResponses[0] ?? {}
   if (errorCode !== 0) onError?.(to, errorName(errorCode))
-  if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')
-  return { error: finalError(errorCode), baseOffset }
+  return { error: errorName(errorCode), baseOffset }
 }

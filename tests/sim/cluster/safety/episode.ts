@@ -9,6 +9,7 @@ import type { Forfeit } from './forfeits.ts'
 import { journalStep } from './journal-step.ts'
 import { glitch, networkSteps } from './network-steps.ts'
 import { processSteps } from './process-steps.ts'
+import { producerSteps } from './producer-steps.ts'
 import { checkProgress } from './progress.ts'
 import { purgeStep } from './purge.ts'
 import { replicationSteps } from './replication-steps.ts'
@@ -29,6 +30,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[], wo
     ...processSteps(scene),
     ...networkSteps(scene),
     ...replicationSteps(scene),
+    ...producerSteps(scene),
     ...operatorSteps(scene),
     ...balanceSteps(scene, disks),
     ...disks.steps(),

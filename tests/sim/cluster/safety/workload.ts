@@ -1,17 +1,14 @@
-// The clients of a seed: a producer for each partition, a transactional producer, a group, and consumers that probe.
+// The clients of a seed: idempotent producers, a transactional producer, a group, and consumers that probe.
 import { fetchApi } from '@streambus/protocol'
 import { AppendError } from '@streambus/storage-log'
 import type { PartitionLedger } from '../../../safety/ledger.ts'
-import {
-  builderOf,
-  IdempotentProducer,
-  type ProducerSession,
-  TransactionalProducer
-} from '../../../safety/producers.ts'
+import { type ClientKind, PipelinedProducer } from '../../../safety/pipelined-producer.ts'
+import { builderOf, type ProducerSession, TransactionalProducer } from '../../../safety/producers.ts'
 import { errorName, labelOf, type Session } from '../../../safety/session.ts'
 import { probeLeader } from '../../../safety/verify-replica.ts'
 import type { Random } from '../../kit/random.ts'
 import { holds, type Violation } from '../../kit/violation.ts'
+import type { ClientProcess } from '../sim-cluster.ts'
 import type { Context } from './context.ts'
 import { sendInvalidRequests } from './invalid-requests.ts'
 import { SessionConsumer } from './session-consumer.ts'
@@ -24,13 +21,21 @@ const COMMIT_TIMEOUT_MS = 60_000
 /** The data that a slow or throttled follower has to copy. */
 const BULK = { batches: 6, valueBytes: 8_000 }
 
+interface OpenProducer {
+  readonly producer: PipelinedProducer
+  readonly end: () => void
+  /** Resolves when all of its batches so far are acknowledged. */
+  writes: Promise<unknown>
+}
+
 export class Workload {
   readonly #context: Context
   readonly #session: ProducerSession
   readonly #reader: Session
   readonly #invalidRandom: Random
   readonly #transactional: TransactionalProducer
-  readonly #producers = new Map<PartitionLedger, { readonly producer: IdempotentProducer; backlog: number }>()
+  /** The idempotent producer that gets new batches. Earlier ones may still retry theirs. */
+  #idempotent: OpenProducer | null = null
   readonly tasks = new Tasks()
   /** Whether a producer identifies topics by name, and so would write to a re-created topic. */
   readonly writesByName: boolean
@@ -122,16 +127,37 @@ export class Workload {
     await this.#context.cluster.sleep(300)
   }
 
-  /** Writes with an idempotent producer, which retries until its batches are acknowledged. */
+  /** Pipelines batches with an idempotent producer, which retries until they are acknowledged. */
   write(ledger: PartitionLedger, batches: number): void {
-    const state = this.#producers.get(ledger) ?? { producer: new IdempotentProducer(this.#session, ledger), backlog: 0 }
-    this.#producers.set(ledger, state)
-    const isRunning = state.backlog > 0
-    state.backlog = Math.max(state.backlog, batches + Number(isRunning))
-    if (isRunning) return
-    this.tasks.start(`a batch for ${labelOf(ledger)}`, async () => {
-      for (; state.backlog > 0; state.backlog--) await state.producer.write(this.#session.random.between(1, 4))
-    })
+    if (this.#idempotent?.producer.hasFailed(ledger) === true) this.replaceProducer()
+    const current = (this.#idempotent ??= this.#openProducer())
+    for (let left = batches - current.producer.backlogOf(ledger); left > 0; left--) {
+      const written = current.producer.write(ledger, this.#session.random.between(1, 4))
+      current.writes = Promise.all([current.writes, written])
+      this.tasks.start(`a batch for ${labelOf(ledger)}`, () => written)
+    }
+  }
+
+  /** The next `write` uses a producer that no partition knows. */
+  replaceProducer(): void {
+    void this.#idempotent?.writes.then(this.#idempotent.end)
+    this.#idempotent = null
+  }
+
+  /** The idempotent producer loses the responses to the partition's batches in flight. */
+  loseResponses(ledger: PartitionLedger): void {
+    this.#idempotent?.producer.disconnect(ledger)
+  }
+
+  /** A client with connections of its own, whose acknowledgements are checked. */
+  openSession(): ProducerSession & ClientProcess {
+    return { ...this.#session, ...this.#context.cluster.session() }
+  }
+
+  #openProducer(): OpenProducer {
+    const session = this.openSession()
+    const producer = new PipelinedProducer(session, session.random.pick<ClientKind>(['java', 'librdkafka']))
+    return { producer, end: () => session.end('kill'), writes: Promise.resolve() }
   }
 
   /**

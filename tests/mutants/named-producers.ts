@@ -1,0 +1,53 @@
+// The named mutants of the responses to idempotent and transactional producers (pr). Each reverts a fix.
+import type { NamedMutant } from './mutant.ts'
+
+export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
+  {
+    id: 'pr1',
+    name: 'a batch is a duplicate of one whose transaction was aborted',
+    file: '../../storage-log/src/producer/producer-state.ts',
+    within: 'originalOffsetOf',
+    text: 'entry.isInOpenTransaction(original)',
+    replacement: 'true'
+  },
+  {
+    id: 'pr2',
+    name: 'a batch that reuses the sequence numbers of an aborted one is out of order',
+    file: '../../storage-log/src/producer/producer-state.ts',
+    within: 'originalOffsetOf',
+    text: 'entry.hasUsed(baseSequence)',
+    replacement: 'false'
+  },
+  {
+    id: 'pr3',
+    name: 'the successor of a rejected batch reaches the log',
+    file: 'handlers/rejected-batches.ts',
+    within: 'check',
+    text: 'isSuccessor(batch, rejection)',
+    replacement: 'false'
+  },
+  {
+    id: 'pr4',
+    name: "a batch overtakes its producer's first one, which is in flight to the previous leader",
+    file: 'handlers/rejected-batches.ts',
+    within: 'mayOvertakeFirstBatch',
+    text: 'epoch === 0',
+    replacement: 'true'
+  },
+  {
+    id: 'pr5',
+    name: 'a deposed leader acknowledges a transactional duplicate',
+    file: 'handlers/00-produce.ts',
+    within: 'isDoubtfulDuplicate',
+    text: 'leader.inSync !== null',
+    replacement: 'false'
+  },
+  {
+    id: 'pr6',
+    name: 'other records with the sequence numbers of a stored batch are its duplicate',
+    file: 'replica/duplicate-check.ts',
+    within: 'checkDuplicate',
+    text: 'baseOffset < 0',
+    replacement: 'true'
+  }
+]
