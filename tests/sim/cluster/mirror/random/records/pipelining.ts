@@ -22,7 +22,11 @@ export async function sendSecondBatch(model: Model, cluster: SimCluster, ledger:
   if (isSameLeader()) {
     const entry = ledger.newEntry(model.random, { outcome: 'committing' })
     const request = { records: builderOf([entry], session.clock.wallMs()).build(producer), transactionalId: null }
-    const { error } = await produce(session, partition, request, leader).catch(() => ({ error: null }))
+    const attempt = (): ReturnType<typeof produce> => produce(session, partition, request, leader)
+    // A leader with a new epoch rejects the first attempt in any topic.
+    const { error } = await attempt()
+      .catch(attempt)
+      .catch(() => ({ error: null }))
     holds(error !== 'NONE' || !isSameLeader(), 'REORDERED', () => `${labelOf(ledger)} accepts the second batch first`)
   }
   session.end('kill')
