@@ -211,5 +211,13 @@ export const COORDINATOR_MUTANTS: readonly NamedMutant[] = [
     within: 'write',
     text: "state === 'PrepareCommit'",
     replacement: 'true'
+  },
+  {
+    id: 'g27',
+    name: 'a coordinator that misses the erasure of a topic keeps its offsets',
+    file: 'controller/topic-deletion.ts',
+    within: 'deletionRecords',
+    text: 'offsetOwnerRecords(image, topic)',
+    replacement: '[]'
   }
 ]

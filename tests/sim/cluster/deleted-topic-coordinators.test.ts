@@ -105,6 +105,26 @@ test('a single-replica coordinator that has missed the undeletion does not repor
   })
 )
 
+test('a re-created topic inherits no offset from an erased one, although the coordinator was down', LIMIT, () => {
+  const erasing = { ...settings, 'delete.topic.retention.ms': '0', 'offsets.topic.replication.factor': '1' }
+  return withSimCluster({ brokers: 3, settings: erasing }, async cluster => {
+    const session = cluster.session()
+    const topic = await create(cluster, 't')
+    await commitOffset(session, 'g', 't', 5)
+    const { leader = -1 } = cluster.image.topicByName(OFFSETS_TOPIC)?.partitions[0] ?? {}
+    await cluster.stop('kill', leader)
+    await cluster.admin.deleteTopic(topic)
+    await cluster.admin.createTopic({ name: 't', assignment: [cluster.ids] }, [topic.id])
+    cluster.start(leader)
+    await cluster.healed()
+    expect(await offsetsOf(session, 'g')).toEqual([])
+    await commitOffset(session, 'g', 't', 1)
+    await cluster.until(() => (cluster.image.retained.offsetOwners.size === 0 ? null : 'the owner stays'), 200_000)
+    await restartAll(cluster)
+    expect(await offsetsOf(session, 'g')).toEqual(['t=1'])
+  })
+})
+
 test('OffsetFetch by topic id does not report a missing offset if the topic is deleted during the request', LIMIT, () =>
   withSimCluster({ brokers: 3, settings }, async cluster => {
     const session = cluster.session()

@@ -7,7 +7,7 @@ import { replicationFactorOf } from '../metadata/min-in-sync.ts'
 import type { MirrorFields } from '../metadata/mirror-table.ts'
 import type { MetadataRecord, Retention } from '../metadata/records.ts'
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
-import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../metadata/topic-names.ts'
 import { metadataLevelOf, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 import { isAvailable } from './cluster-commands.ts'
 import { type ApiError, apiError } from './command-queue.ts'
@@ -80,7 +80,8 @@ export function deletionRecords(
   retention: Retention | null
 ): MetadataRecord[] {
   const removal = { type: 'topic-removed', topicId: topic.id } as const
-  if (retention === null || INTERNAL_TOPICS.has(topic.name)) return [removal, ...releaseRecords(image, topic)]
+  if (retention === null || INTERNAL_TOPICS.has(topic.name))
+    return [removal, ...offsetOwnerRecords(image, topic), ...releaseRecords(image, topic)]
   const records: MetadataRecord[] = [{ ...removal, retention }, ...releaseRecords(image, topic)]
   let excess = image.retained.partitionCount + topic.partitions.length - RETAINED_PARTITIONS_MAX
   for (const { topic: oldest } of image.retained.all()) {
@@ -89,6 +90,14 @@ export function deletionRecords(
     excess -= oldest.partitions.length
   }
   return records
+}
+
+/** Marks an erased topic's offsets as a purge does, so that a coordinator that misses the deletion removes them. */
+function offsetOwnerRecords(image: MetadataImage, { name, id }: TopicImage): MetadataRecord[] {
+  const mayHaveOffsets = name !== OFFSETS_TOPIC && image.topicByName(OFFSETS_TOPIC) !== undefined
+  if (!mayHaveOffsets || image.protocolVersion < TOPIC_RECOVERY_VERSION) return []
+  // If the name has an owner, this topic's offsets carry its id. Repeating the owner makes the coordinators check them.
+  return [{ type: 'offset-owner', name, ownerId: image.retained.offsetOwners.get(name) ?? id }]
 }
 
 /** Keeps a mirror that still copies other topics from replacing a promoted topic with the source's outdated one. */

@@ -136,7 +136,7 @@ export type MetadataRecord =
   /** With `retention`, the topic is retained: it can be undeleted until it is purged. */
   | { readonly type: 'topic-removed'; readonly topicId: string; readonly retention?: Retention }
   | { readonly type: 'topic-purged'; readonly topicId: string }
-  /** Sets an entry of `RetainedTopics.offsetOwners` in a snapshot or a backup, or with null removes it. */
+  /** Sets an entry of `RetainedTopics.offsetOwners`, or with null removes it. */
   | { readonly type: 'offset-owner'; readonly name: string; readonly ownerId: string | null }
   | ({ readonly type: 'transaction-outcome'; readonly topicId: string } & TransactionOutcome)
   /**

@@ -21,8 +21,8 @@ interface OrphanedOffset {
 }
 
 /**
- * Tracks the offsets of deleted topics until their tombstones are written. As in Kafka, only the coordinator that sees
- * the deletion acts on it. If it crashes first, the offsets remain until they expire.
+ * Tracks the offsets of deleted topics until their tombstones are written. Only the coordinator that sees the deletion
+ * acts on it. From TOPIC_RECOVERY_VERSION on, RetainedOffsets removes the offsets that such a coordinator has missed.
  */
 export class OrphanedOffsets {
   readonly #store: OffsetStore
