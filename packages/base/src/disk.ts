@@ -19,7 +19,7 @@ export interface DiskFile {
    * before `sync` returns.
    */
   sync(done: (error: DiskError | null) => void): void
-  /** A blocking fdatasync, only for startup, shutdown and segment rolls. */
+  /** A blocking fdatasync, only for startup, shutdown and rare events. */
   syncNow(): void
   truncate(sizeBytes: number): void
   sizeBytes(): number

@@ -21,6 +21,7 @@ export {
   syncedFile,
   withFile
 } from './disk.ts'
+export { directoryFsync, type Fsync, type FsyncWork, fileFsync, fsyncOf, runBlocking } from './fsync-work.ts'
 export { numberAmbiguity } from './number-text.ts'
 export type { Prng } from './prng.ts'
 export { delayMsAt, isFaultAt, mark, scaledBytes } from './simulation-points.ts'

@@ -1,5 +1,5 @@
 // Replaces a small file atomically, with its fsyncs off the event loop.
-import { type Disk, DiskError, type DiskWork, parentOf, syncedDirectory, syncedFile, withFile } from '@streambus/base'
+import { type Disk, DiskError, directoryFsync, type FsyncWork, fileFsync, parentOf, withFile } from '@streambus/base'
 
 /** Differs from the suffix of `replaceWhole`, because Windows may not reuse the name of a file that is still open. */
 const TEMPORARY_SUFFIX = '.part.tmp'
@@ -27,7 +27,7 @@ export class BackgroundWriter {
    * Writes the file, and calls `onDurable` once it survives a power loss. Does neither if another write is in flight,
    * or if `settle` cancels this one. Throws DiskError.
    */
-  *replace(path: string, bytes: Uint8Array, onDurable: () => void = () => {}): DiskWork {
+  *replace(path: string, bytes: Uint8Array, onDurable: () => void = () => {}): FsyncWork {
     if (this.#isRunning) return
     this.settle()
     const disk = this.#disk
@@ -38,11 +38,11 @@ export class BackgroundWriter {
     try {
       if (disk.exists(temporaryPath)) disk.unlink(temporaryPath)
       withFile(disk, temporaryPath, { create: true }, file => file.write([bytes], 0))
-      yield () => syncedFile(disk, temporaryPath)
+      yield fileFsync(disk, temporaryPath)
       if (this.#pendingWrite !== write) return
       disk.rename(temporaryPath, path)
       write.isRenamed = true
-      yield () => syncedDirectory(disk, parentOf(path))
+      yield directoryFsync(disk, parentOf(path))
       if (this.#pendingWrite !== write) return
       this.#pendingWrite = null
       onDurable()

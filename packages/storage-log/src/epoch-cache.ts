@@ -1,6 +1,6 @@
 // Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log keeps a backup of
 // that file (compacted-epochs), because its batches no longer show where each epoch began.
-import { assert, type Disk, type DiskWork, readWhole, withFile } from '@streambus/base'
+import { assert, type Disk, type FsyncWork, readWhole, withFile } from '@streambus/base'
 import { BackgroundWriter } from './background-writer.ts'
 import { checkpointBytes, parseCheckpoint, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
@@ -110,7 +110,7 @@ export class EpochCache {
   }
 
   /** The asynchronous form of `save`. */
-  *store(): DiskWork {
+  *store(): FsyncWork {
     if (!this.#hasFile) this.save()
     else if (this.#writtenEpoch > this.#savedEpoch) yield* this.storeDurably()
   }
@@ -121,7 +121,7 @@ export class EpochCache {
   }
 
   /** The asynchronous form of `saveDurably`. A concurrent write of the file may cancel it. */
-  *storeDurably(): DiskWork {
+  *storeDurably(): FsyncWork {
     if (this.#isDurable) return
     // Create the file first, so that `unsavedOffset` holds the recovery point below an epoch that begins meanwhile.
     if (!this.#hasFile) this.save()

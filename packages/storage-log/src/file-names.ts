@@ -14,6 +14,8 @@ export const COMPACTED_EPOCHS_FILE = 'compacted-epochs'
 export const LOST_RANGES_FILE = 'lost-ranges'
 /** The suffixes of files left by an interrupted replacement or deletion. They are safe to delete. */
 export const LEFTOVER_SUFFIXES = ['.tmp', '.part', '.cleaned', '.deleted'] as const
+/** The suffix of the files of a segment roll that is not durable yet. */
+export const PENDING_SUFFIX = '.roll.tmp'
 /** The suffix of a quarantined segment, which an operator must restore or remove. */
 export const CORRUPT_SUFFIX = '.corrupt'
 
@@ -32,6 +34,20 @@ export const STATIC_DEFAULTS_FILE = 'static-defaults'
 /** Builds a file name as Kafka does: the base offset is padded to 20 digits, so that names sort by offset. */
 export function logFileName(baseOffset: number, kind: LogFileKind): string {
   return `${String(baseOffset).padStart(20, '0')}.${kind}`
+}
+
+/**
+ * The name of a new segment's data file until its roll is durable. An earlier release deletes the file as a leftover,
+ * which loses only records that were never reported as durable.
+ */
+export function pendingSegmentName(baseOffset: number): string {
+  return `${logFileName(baseOffset, 'log')}${PENDING_SUFFIX}`
+}
+
+/** The base offset in a `pendingSegmentName`, or null for any other name. */
+export function parsePendingSegmentName(name: string): number | null {
+  const file = name.endsWith(PENDING_SUFFIX) ? parseLogFileName(name.slice(0, -PENDING_SUFFIX.length)) : null
+  return file?.kind === 'log' ? file.baseOffset : null
 }
 
 /** The name of the file in which recovery saves a truncated tail, for inspection by an operator. */

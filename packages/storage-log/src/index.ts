@@ -54,6 +54,7 @@ export {
   STATIC_DEFAULTS_FILE,
   UNFINISHED_RESTORE_FILE
 } from './file-names.ts'
+export { FsyncQueue } from './flush/fsync-queue.ts'
 export { syncLastSegment } from './journal/replay-journal.ts'
 export { fillerFor } from './leader-batches.ts'
 export { Log } from './log.ts'

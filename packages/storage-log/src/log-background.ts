@@ -24,12 +24,22 @@ export class LogBackground {
     return this.#whileOpen(this.#layout.storeSnapshot())
   }
 
+  /** Waits until the segment rolls so far are durable, one of them has failed, or the log is closed. */
+  awaitRolls(): DiskWork {
+    return this.#tail.rolls.whenCompleted()
+  }
+
   /** Implements `Log.prepareDeletion`. With `hasCopy`, it also does the disk work of `Log.copyLogStart`. */
   *storeLogStart(offset: number, hasCopy: boolean): DiskWork {
     if (offset <= this.#layout.logStartOffset || offset > this.#tail.endOffset) return
+    const resetCount = this.#layout.logStartResetCount
     this.#logStartWritesInFlight++
     try {
-      yield* this.#whileOpen(this.#layout.storeLogStart(offset, hasCopy))
+      if (offset >= this.#layout.pendingOffset) yield* this.awaitRolls()
+      // Recovery would discard a pending segment that begins below the log start offset.
+      if (offset > this.#layout.pendingOffset) return
+      if (resetCount === this.#layout.logStartResetCount)
+        yield* this.#whileOpen(this.#layout.storeLogStart(offset, hasCopy))
     } catch (error) {
       // On a full disk, the deletion repeats the write with the reserved space. Any other error has failed the log.
       if (!(error instanceof DiskError)) throw error

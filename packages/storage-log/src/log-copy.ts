@@ -92,7 +92,7 @@ export class LogCopy {
     const copiedFile = this.#validCopy(name, segment) ?? this.#beginCopy(name, segment, Buffer.alloc(0))
     while (copiedFile.sizeBytes < untilBytes && this.#validCopy(name, segment) === copiedFile) {
       const bytes = Math.min(CHUNK_BYTES, chunkBytesMax(), untilBytes - copiedFile.sizeBytes)
-      this.#write(name, this.#read(name, copiedFile.sizeBytes, bytes), copiedFile.sizeBytes)
+      this.#write(name, this.#read(segment, copiedFile.sizeBytes, bytes), copiedFile.sizeBytes)
       copiedFile.sizeBytes += bytes
       yield bytes
     }
@@ -131,8 +131,7 @@ export class LogCopy {
     }
   }
 
-  #read(name: string, position: number, sizeBytes: number): Buffer {
-    const path = `${this.#sourceDirectory}/${name}`
+  #read({ path }: Segment, position: number, sizeBytes: number): Buffer {
     return withFile(this.#disk, path, { readOnly: true }, file => {
       const bytes = Buffer.allocUnsafe(sizeBytes)
       if (file.read(bytes, position) === sizeBytes) return bytes

@@ -12,8 +12,9 @@ import { findAborted, loadProducerState, type ReplayOptions } from './producer/p
 import type { SnapshotFiles } from './producer/producer-snapshot.ts'
 import type { ProducerState } from './producer/producer-state.ts'
 import type { RecoveredLog } from './recovery/recovery.ts'
+import type { PendingRoll } from './segment/pending-roll.ts'
 import { Segment, type SegmentContext } from './segment/segment.ts'
-import { createSegment, deleteSegment, listTornFiles } from './segment/segment-lifecycle.ts'
+import { createPendingSegment, createSegment, deleteSegment, listTornFiles } from './segment/segment-lifecycle.ts'
 import { SegmentList } from './segment/segment-list.ts'
 
 /**
@@ -33,14 +34,17 @@ export interface LogLayoutOptions {
 }
 
 /**
- * A log's files, and all changes to them except appends. Each change is durable when it returns, and a crash during it
- * leaves the old or the new state. The methods named `store…` fsync asynchronously. Methods throw DiskError.
+ * A log's files, and all changes to them except appends. Each change except a roll is durable when it returns, and a
+ * crash during it leaves the old or the new state. The methods named `store…` fsync asynchronously.
+ * Methods throw DiskError.
  */
 export class LogLayout {
   readonly segments: SegmentList
   readonly epochs: EpochCache
   readonly snapshots: SnapshotFiles
   readonly lost: LostRanges
+  /** The rolls that are not durable yet, oldest first. They must be completed before a truncation or a shutdown. */
+  readonly pendingRolls: PendingRoll[] = []
   producers: ProducerState
   /** True while a truncation is unfinished, so that this object may not match the files. */
   isPartlyTruncated = false
@@ -76,8 +80,23 @@ export class LogLayout {
     return this.#logStart.storedOffset
   }
 
+  /** Changes with each truncation, which cancels the `storeLogStart` calls that began before it. */
+  get logStartResetCount(): number {
+    return this.#logStart.resetCount
+  }
+
   get active(): Segment {
     return this.segments.active
+  }
+
+  /** The segment that recovery would treat as the last one: the active segment, unless a roll is pending. */
+  get lastOnDisk(): Segment {
+    return this.pendingRolls[0]?.oldSegment ?? this.segments.active
+  }
+
+  /** The base offset of the oldest segment whose roll is pending, or Infinity. */
+  get pendingOffset(): number {
+    return this.pendingRolls[0]?.oldSegment.endOffset ?? Number.POSITIVE_INFINITY
   }
 
   /** Saves the indexes and leader epochs, and a producer snapshot if one is due, to shorten crash recovery. */
@@ -94,7 +113,7 @@ export class LogLayout {
   }
 
   get #isSnapshotDue(): boolean {
-    return Math.abs(this.segments.sizeBytes - this.#sizeAtSnapshot) > REPLAY_BYTES_MAX
+    return this.pendingRolls.length === 0 && Math.abs(this.segments.sizeBytes - this.#sizeAtSnapshot) > REPLAY_BYTES_MAX
   }
 
   /**
@@ -120,25 +139,27 @@ export class LogLayout {
   }
 
   *storeSnapshot(): DiskWork {
+    // A later snapshot could displace the one that recovery needs if the roll is lost.
+    if (this.pendingRolls.length > 0) return
     const { baseOffset, endOffset, sizeBytes } = this.active
     const logBytes = this.segments.sizeBytes
     yield* this.snapshots.store(endOffset, this.producers, baseOffset, () => {
+      if (this.active.baseOffset !== baseOffset) return
       this.#sizeAtSnapshot = logBytes
       this.#snapshotBytes = sizeBytes
     })
   }
 
-  /**
-   * Rolls a new segment, after saving the producer snapshot, indexes and leader epochs. The old segment must already be
-   * fsynced, so that only the last segment can have a torn tail.
-   */
-  roll(nowMs: number): void {
-    const oldSegment = this.active
+  /** Starts a new segment without an fsync, and adds it to `pendingRolls`. After a DiskError, the old one is active. */
+  beginRoll(nowMs: number): void {
+    const { active: oldSegment, epochs } = this
     oldSegment.dropReserve()
-    this.saveSnapshot()
+    const commitSnapshot = this.snapshots.prepare(oldSegment.endOffset, this.producers, oldSegment.baseOffset)
     oldSegment.saveIndexes(true)
-    this.epochs.save()
-    this.segments.push(createSegment(this.#context, oldSegment.endOffset, nowMs))
+    const newSegment = createPendingSegment(this.#context, oldSegment.endOffset, nowMs)
+    this.segments.push(newSegment)
+    this.pendingRolls.push({ oldSegment, epochs, commitSnapshot, renameNewSegment: () => newSegment.takeFinalName() })
+    this.#sizeAtSnapshot = this.segments.sizeBytes
     this.#snapshotBytes = 0
     oldSegment.seal()
   }
@@ -176,9 +197,9 @@ export class LogLayout {
     this.#logStart.saveCopy()
   }
 
-  /** Whether the oldest segment is inactive and entirely below the log start offset. */
+  /** Whether the oldest segment has a durable successor, and is entirely below the log start offset. */
   get isFirstDeleted(): boolean {
-    return this.segments.count > 1 && this.segments.first.endOffset <= this.logStartOffset
+    return this.segments.first !== this.lastOnDisk && this.segments.first.endOffset <= this.logStartOffset
   }
 
   /**

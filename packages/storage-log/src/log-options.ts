@@ -1,6 +1,7 @@
 // The option and result types for opening, appending to and reading a log.
 import type { ByteSource, Clock, Disk, DiskError } from '@streambus/base'
 import type { LogConfig } from './config.ts'
+import type { FsyncQueue } from './flush/fsync-queue.ts'
 import type { Journal } from './journal/journal.ts'
 import type { LogProbe } from './log-probe.ts'
 import type { OpenFiles } from './segment/open-files.ts'
@@ -111,6 +112,11 @@ export interface LogOptions {
   readonly buffers?: ReadBufferPool
   /** The log directory's shared write-ahead log. If omitted, each flush fsyncs the log's own file. */
   readonly journal?: Journal
+  /**
+   * The queue in which segment rolls are made durable, off the event loop. The logs of a directory share one. If
+   * omitted, the call that rolls a segment blocks for its fsyncs.
+   */
+  readonly fsyncQueue?: FsyncQueue
   /** The open-file cache shared by all logs, which limits their descriptors. Default: 64 files for this log. */
   readonly openFiles?: OpenFiles
   /** Called before a truncation. When it returns, the checkpointed recovery point must be at most `offset`. */

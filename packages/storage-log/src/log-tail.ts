@@ -14,6 +14,7 @@ import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
 import type { AppendOptions, AppendOrigin, AppendResult, LogOptions } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
+import { LogRolls } from './log-rolls.ts'
 import { markerIn } from './producer/producer-replay.ts'
 import type { TransactionMarker } from './producer/producer-state.ts'
 import { MAX_RELATIVE_OFFSET, RollPolicy } from './roll-policy.ts'
@@ -25,6 +26,7 @@ export type MarkerListener = (firstOffset: number, markerOffset: number) => void
 /** The write path of a log. All file changes go through `guarded`, so that no disk error is missed. */
 export class LogTail {
   readonly flusher: Flusher
+  readonly rolls: LogRolls
   readonly #directory: string
   readonly #clock: Clock
   readonly #probe: LogProbe
@@ -54,10 +56,22 @@ export class LogTail {
     this.flusher = new Flusher({
       name,
       journal: options.journal ?? null,
-      source: { logEndOffset: () => this.#endOffset, activeSegment: () => layout.active },
+      source: { logEndOffset: () => layout.lastOnDisk.endOffset, activeSegment: () => layout.lastOnDisk },
       clock: options.clock,
       probe: options.probe,
       durableEndOffset,
+      onFatal: error => this.fail(error)
+    })
+    const queue = options.fsyncQueue ?? null
+    this.rolls = new LogRolls(layout, {
+      clock: options.clock,
+      queue,
+      releaseReserve: this.#releaseReserve,
+      onCompleted: () => {
+        this.flusher.rolled()
+        // Requests during the roll could not cover the new segment.
+        if (queue !== null) this.flusher.request('append')
+      },
       onFatal: error => this.fail(error)
     })
     if (durableEndOffset < this.#endOffset) this.flusher.wrote(options.clock.monotonicMs())
@@ -107,6 +121,7 @@ export class LogTail {
     if (marker !== null) this.#layout.producers.checkMarker(marker)
     const nowMs = this.#clock.wallMs()
     const baseOffset = this.#endOffset
+    this.#retryFailedRoll(origin)
     if (this.#isRollDue(batch, end - start, nowMs)) this.#beforeAppend(() => this.roll(nowMs), origin)
     const { leaderEpoch } = options
     this.#layout.epochs.recordBatch(leaderEpoch, baseOffset)
@@ -158,6 +173,7 @@ export class LogTail {
     const nowMs = this.#clock.wallMs()
     const batch = new StoredBatch()
     batch.read(bytes, start)
+    this.#retryFailedRoll('client')
     if (this.#isRollDue(batch, end - start, nowMs)) this.#beforeAppend(() => this.roll(nowMs), 'client')
     const startedMs = this.#clock.monotonicMs()
     this.#write(bytes, start, end, 'client')
@@ -207,6 +223,8 @@ export class LogTail {
 
   /** Fsyncs the active segment so that its descriptor can be closed. An fsync of the journal is not enough. */
   syncForEviction(): void {
+    // A pending roll fsyncs the old segment, and then requests an fsync of the new one.
+    if (this.#layout.pendingRolls.length > 0) return
     if (this.flusher.durableEndOffset < this.#endOffset) return this.requestCountedSync()
     this.#layout.active.sync(error => {
       if (error !== null) this.fail(error)
@@ -220,14 +238,19 @@ export class LogTail {
     return true
   }
 
-  /** Fsyncs and then rolls the active segment, so that only the last segment can have a torn tail. */
   roll(nowMs: number): void {
-    this.guarded(() => {
-      this.flusher.syncNow()
-      this.#layout.roll(nowMs)
-      this.flusher.rolled()
-    })
+    this.guarded(() => this.rolls.roll(nowMs))
     this.#probe.rolled()
+  }
+
+  /** Completes the pending rolls with blocking fsyncs, before a change that needs all segments on disk. */
+  completeRolls(): void {
+    if (this.isOpen) this.withReserve(() => this.rolls.completeNow())
+  }
+
+  /** Rejects an append while a roll cannot be completed, because its records could not become durable. */
+  #retryFailedRoll(origin: AppendOrigin): void {
+    if (this.rolls.hasFailed) this.#beforeAppend(() => this.guarded(() => this.rolls.completeNow()), origin)
   }
 
   /** Updates the end offset and the flusher after a truncation. */
@@ -239,6 +262,7 @@ export class LogTail {
   /** Stops all further writes and fsyncs. */
   close(): void {
     this.flusher.stop()
+    this.rolls.stop()
     if (this.isOpen) this.#state = 'closed'
   }
 
@@ -330,6 +354,7 @@ export class LogTail {
     if (this.#state === 'failed') return
     this.#state = 'failed'
     this.flusher.stop()
+    this.rolls.stop()
     this.#onFatal(error)
   }
 

@@ -1,5 +1,5 @@
 // One partition's log on disk: append, read, look up offsets, truncate and apply retention.
-import { assert, type Clock, DiskError, type DiskWork } from '@streambus/base'
+import { type Clock, DiskError, type DiskWork } from '@streambus/base'
 import type { BatchSummary } from '@streambus/protocol/records'
 import { type CompactionRound, planRound, type RoundBounds } from './compaction/plan-round.ts'
 import { PurgedOffset } from './compaction/purged-offset.ts'
@@ -20,6 +20,7 @@ import type {
 } from './log-options.ts'
 import type { IndexFault, LogProbe } from './log-probe.ts'
 import { LogReader } from './log-reader.ts'
+import { LogRetention } from './log-retention.ts'
 import { LogTail, type MarkerListener } from './log-tail.ts'
 import type { SegmentView } from './lookup/record-after.ts'
 import { findMaxTimestamp, findTimestamp, type TimestampOffset } from './lookup/time-lookup.ts'
@@ -28,7 +29,7 @@ import type { LostRange } from './lost-ranges.ts'
 import type { ProducerEntry } from './producer/producer-state.ts'
 import type { CorruptionListener } from './read-verifier.ts'
 import { recoverLog } from './recovery/recovery.ts'
-import { countExpired, isWorthUploading, type RetentionLimits } from './retention.ts'
+import type { RetentionLimits } from './retention.ts'
 import { OpenFiles } from './segment/open-files.ts'
 import { emptyRead } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
@@ -38,9 +39,9 @@ import type { IndexFiles } from './segment/segment-list.ts'
 const OPEN_FILES_DEFAULT = 64
 
 /**
- * One partition's log on disk. Everything except the group commit and `background` is synchronous, so a call is a
- * critical section. Offsets below `logEndOffset` are written, below `durableEndOffset` survive a power loss; the caller
- * maintains the high watermark.
+ * One partition's log on disk. Everything except group commits, the fsyncs of rolls and `background` is synchronous, so
+ * a call is a critical section. Offsets below `logEndOffset` are written, below `durableEndOffset` survive a power
+ * loss; the caller maintains the high watermark.
  */
 export class Log {
   readonly directory: string
@@ -55,6 +56,7 @@ export class Log {
   readonly background: LogBackground
   readonly #clock: Clock
   readonly #probe: LogProbe
+  readonly #retention: LogRetention
   readonly #layout: LogLayout
   readonly #tail: LogTail
   readonly #flusher: Flusher
@@ -129,6 +131,7 @@ export class Log {
     this.#reader = new LogReader(this.#layout.segments, options)
     this.#tail = new LogTail(options, this.#layout, recoveredLog.durableEndOffset)
     this.#flusher = this.#tail.flusher
+    this.#retention = new LogRetention(this.#layout, this.#tail, options)
     this.background = new LogBackground(this.#layout, this.#tail)
     this.#purgedOffset = new PurgedOffset(disk, directory)
     probe.opened(options.clock.monotonicMs() - openedMs + (options.checkedMs ?? 0), directory)
@@ -324,7 +327,7 @@ export class Log {
 
   /** How long the fsync in flight has been running, or 0 if there is none. Pass the time of the log's own clock. */
   syncRunningMs(nowMonotonicMs: number): number {
-    return this.#flusher.syncRunningMs(nowMonotonicMs)
+    return Math.max(this.#flusher.syncRunningMs(nowMonotonicMs), this.#tail.rolls.syncRunningMs(nowMonotonicMs))
   }
 
   /** Requests an fsync if `flush.ms` has elapsed. Call it about once a second. */
@@ -372,6 +375,8 @@ export class Log {
 
   /** Durably records that `epoch` starts at the log end offset. Call it on becoming the leader. */
   assignEpoch(epoch: number): void {
+    // Recovery keeps an epoch that begins in a pending segment only if it has records.
+    this.#tail.completeRolls()
     this.#tail.guarded(() => this.#layout.epochs.assign(epoch, this.logEndOffset))
   }
 
@@ -405,9 +410,7 @@ export class Log {
 
   /** Moves the log start up to `offset` (at most the log end). Durable when it returns. Lower values change nothing. */
   deleteRecordsBefore(offset: number): void {
-    assert(offset <= this.logEndOffset, 'records that do not exist yet cannot be deleted')
-    if (offset <= this.logStartOffset) return
-    this.#tail.withReserve(() => this.#layout.moveLogStart(offset))
+    this.#retention.deleteRecordsBefore(offset)
   }
 
   /** Writes a backup copy of the log start offset file, in case the original is lost. Skipped on a full disk. */
@@ -430,25 +433,25 @@ export class Log {
 
   /** The log start offset after the next `retainStep`, unless that step has to roll the active segment. */
   retainedOffset(nowMs: number, highWatermark: number, limits: RetentionLimits): number {
-    if (!this.#tail.isOpen || this.#layout.isFirstDeleted) return this.logStartOffset
-    return this.#layout.startWithout(this.#countExpired(this.#layout.segments.all, nowMs, highWatermark, limits))
+    return this.#retention.retainedOffset(nowMs, highWatermark, limits)
   }
 
   /** Deletes all segments that exceed the retention limits, and returns their number. */
   applyRetention(nowMs: number, highWatermark = Number.POSITIVE_INFINITY): number {
-    for (let count = 0; ; count++) if (!this.retainStep(nowMs, highWatermark)) return count
+    const firstSegment = (): Segment => this.#layout.segments.first
+    let count = 0
+    for (let first = firstSegment(); this.retainStep(nowMs, highWatermark); first = firstSegment())
+      if (first !== firstSegment()) count++
+    return count
   }
 
   /**
    * Deletes the oldest segment if it has expired, and returns whether it did. Records at or above the high watermark or
    * the durable end offset are never deleted. If all records of the active segment have expired, it is rolled first.
+   * With `fsyncQueue`, that is a step of its own: call again after `background.awaitRolls`.
    */
   retainStep(nowMs: number, highWatermark = Number.POSITIVE_INFINITY, limits: RetentionLimits = this.config): boolean {
-    if (!this.#tail.isOpen) return false
-    if (!this.#layout.isFirstDeleted && !this.#advanceLogStart(nowMs, highWatermark, limits)) return false
-    const bytes = this.#tail.withReserve(() => this.#layout.deleteFirst())
-    this.#probe.segmentsDeleted(1, bytes)
-    return true
+    return this.#retention.retainStep(nowMs, highWatermark, limits)
   }
 
   /**
@@ -456,18 +459,15 @@ export class Log {
    * exceed the total retention, or if they exceed the local retention and `isWorthUploading` is true.
    */
   rollIfExpired(nowMs: number, highWatermark: number, localLimits: RetentionLimits): void {
-    if (!this.#tail.isOpen) return
-    const limits = isWorthUploading(this.activeSegment, nowMs, this.#clock.skips) ? localLimits : this.config
-    if (this.#countExpired([this.activeSegment], nowMs, highWatermark, limits) === 0) return
-    this.#tail.withReserve(() => this.#tail.roll(nowMs))
+    this.#retention.rollIfExpired(nowMs, highWatermark, localLimits)
   }
 
   /** Plans a compaction round: its range, and whether it is due. Throws LogCorrupt, DiskError. */
   planRound(bounds: RoundBounds): CompactionRound {
-    const { segments, producers } = this.#layout
-    const generation = this.#generation
-    const { skips } = this.#clock
-    return planRound({ ...bounds, log: this, segments: segments.all, producers: producers.values(), generation, skips })
+    const { producers, pendingOffset } = this.#layout
+    const segments = this.#layout.segments.all.filter(({ baseOffset }) => baseOffset < pendingOffset)
+    const state = { segments, producers: producers.values(), generation: this.#generation }
+    return planRound({ ...bounds, ...state, log: this, skips: this.#clock.skips })
   }
 
   /**
@@ -501,6 +501,7 @@ export class Log {
 
   /** Writes a producer snapshot at the log end, so that crash recovery replays less. Durable when it returns. */
   snapshotProducers(): void {
+    this.#tail.completeRolls()
     if (this.#tail.isOpen) this.#tail.guarded(() => this.#layout.saveSnapshot())
   }
 
@@ -524,6 +525,7 @@ export class Log {
   /** Fsyncs the log, saves its indexes and producer state, and closes it. A DiskError makes the shutdown unclean. */
   closeClean(): void {
     if (!this.#tail.isOpen) return this.closeUnclean()
+    this.#tail.completeRolls()
     this.#tail.guarded(() => {
       this.#flusher.syncNow()
       this.#layout.saveForShutdown()
@@ -537,26 +539,10 @@ export class Log {
     for (const segment of this.#layout.segments.all) segment.closeFile()
   }
 
-  /** Advances the log start offset past the expired segments. Returns false if none has expired. */
-  #advanceLogStart(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
-    const { all: segments } = this.#layout.segments
-    const count = this.#countExpired(segments, nowMs, highWatermark, limits)
-    if (count === 0) return false
-    // Roll only after all inactive segments are deleted, because that frees the space for the new segment.
-    if (segments.length === 1) this.#tail.withReserve(() => this.#tail.roll(nowMs))
-    this.deleteRecordsBefore(this.#layout.startWithout(count))
-    return true
-  }
-
-  #countExpired(segments: readonly Segment[], nowMs: number, highWatermark: number, config: RetentionLimits): number {
-    const { logStartOffset, durableEndOffset } = this
-    const deletableEndOffset = Math.min(highWatermark, durableEndOffset)
-    return countExpired({ segments, config, logStartOffset, deletableEndOffset, nowMs, skips: this.#clock.skips })
-  }
-
   /** Runs a truncation. If it fails partway, the log is closed, because only recovery can determine its contents. */
   #truncate(change: () => void): void {
     if (this.#truncationError !== null) throw this.#truncationError
+    this.#tail.completeRolls()
     try {
       this.#tail.guarded(() => {
         this.#flusher.invalidateJournal()

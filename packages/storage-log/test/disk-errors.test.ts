@@ -160,7 +160,7 @@ test('on a full disk, deletions may use the reserved space once, and producers n
 })
 
 test('the metadata log may use the reserved space for a write and for the roll before it', () => {
-  for (const path of ['00000000000000000000.log', 'snapshot.tmp']) {
+  for (const path of ['00000000000000000000.log', 'snapshot.roll.tmp']) {
     const disk = newDisk()
     let kept = 1
     const { log, fatal } = openLog(disk, { makeRoom: () => kept-- > 0 })

@@ -8,6 +8,7 @@ const LAYOUT = 'packages/storage-log/src/log-layout.ts'
 const REPLACE_WHOLE = 'packages/base/src/disk.ts'
 const MARKER = 'packages/storage-log/src/directory/clean-shutdown.ts'
 const LEADERSHIP = 'packages/broker/src/replica/leadership.ts'
+const ROLLS = 'packages/storage-log/test/planted/rolls.test.ts'
 const SYNCS = 'packages/storage-log/test/planted/syncs.test.ts'
 const NAMES = 'packages/storage-log/test/planted/names.test.ts'
 const JOURNAL = 'packages/storage-log/src/journal/journal.ts'
@@ -171,16 +172,58 @@ export const DURABILITY_BUGS: readonly Bug[] = [
   {
     id: '24b',
     name: 'a failed sync at a roll is tried again',
-    file: TAIL,
-    edits: [['if (error instanceof DiskError && !isResourceExhausted(error)) this.fail(error)', '']],
+    file: 'packages/storage-log/src/log-rolls.ts',
+    edits: [['if (!isResourceExhausted(error)) return this.#options.onFatal(error)', '']],
     test: SYNCS
   },
   {
     id: '37',
     name: 'a roll does not sync the old segment',
-    file: TAIL,
-    edits: [['this.flusher.syncNow()\n      this.#layout.roll(nowMs)', 'this.#layout.roll(nowMs)']],
+    file: 'packages/storage-log/src/segment/pending-roll.ts',
+    edits: [['if (!oldSegment.isSynced) yield fsyncOf(oldSegment)', '']],
     test: SYNCS
+  },
+  {
+    id: '37b',
+    name: 'records count as durable before the roll of their segment is',
+    file: 'packages/storage-log/src/log-layout.ts',
+    edits: [['this.pendingRolls[0]?.oldSegment ?? this.segments.active', 'this.segments.active']],
+    test: ROLLS
+  },
+  {
+    id: '37c',
+    name: 'a process crash loses the records of a pending roll',
+    file: 'packages/storage-log/src/recovery/recovery.ts',
+    edits: [['pendingOffsets.length === 0', 'true']],
+    test: ROLLS
+  },
+  {
+    id: '37d',
+    name: 'a pending segment is adopted after lost records',
+    file: 'packages/storage-log/src/recovery/interrupted-rolls.ts',
+    edits: [['oldSegment.endOffset !== baseOffset || oldSegment.sizeBytes === 0', 'false']],
+    test: ROLLS
+  },
+  {
+    id: '37e',
+    name: 'a discarded pending segment returns after a second power loss',
+    file: 'packages/storage-log/src/recovery/interrupted-rolls.ts',
+    edits: [['disk.syncDirectory(directory)', '']],
+    test: ROLLS
+  },
+  {
+    id: '37f',
+    name: 'the rename of a killed roll is not fsynced at startup',
+    file: 'packages/storage-log/src/recovery/recovery.ts',
+    edits: [['plan.segments.at(-1) ?? 0)', '0)']],
+    test: ROLLS
+  },
+  {
+    id: '37g',
+    name: 'the log start passes a pending roll',
+    file: 'packages/storage-log/src/log-retention.ts',
+    edits: [['if (offset > this.#layout.pendingOffset) this.#tail.completeRolls()', '']],
+    test: ROLLS
   },
   {
     id: '42',

@@ -28,7 +28,7 @@ function replicaDirectories(disk: Disk): string[] {
 
 const settings = { 'log.flush.offset.checkpoint.interval.ms': '500', 'log.retention.check.interval.ms': '700' }
 
-test('across checkpoints, retention and a leader change, only segment rolls fsync on the event loop', () =>
+test('segment rolls, checkpoints, retention and a leader change do not fsync on the event loop', () =>
   withSimCluster({ brokers: 3, settings }, async cluster => {
     const configs = { 'segment.bytes': '8000', 'retention.bytes': '8000' }
     const topic = await cluster.admin.createTopic({ name: 'orders', assignment: [[1, 2, 3]], configs })
@@ -40,21 +40,18 @@ test('across checkpoints, retention and a leader change, only segment rolls fsyn
       }
     }
     await produce(8)
-    const fsyncs = { ofRolls: 0, others: [] as string[] }
+    const fsyncs = [] as string[]
     for (const id of [2, 3]) {
       watchBlockingFsyncs(cluster.machine(id).disk, path => {
         const { stack = '' } = new Error(path)
-        // Recovery expects a torn tail only in the last segment, so an append must wait for the old segment's fsync.
-        if (stack.includes('.roll ')) fsyncs.ofRolls++
         // A Raft vote must be durable before it is sent.
-        else if (!stack.includes('vote-file')) fsyncs.others.push(stack)
+        if (!stack.includes('vote-file')) fsyncs.push(stack)
       })
     }
     await produce(34)
     await cluster.stop('graceful', 1)
     await produce(34)
-    expect(fsyncs.others).toEqual([])
-    expect(fsyncs.ofRolls).toBeGreaterThan(0)
+    expect(fsyncs).toEqual([])
     for (const id of [2, 3]) {
       const { disk } = cluster.machine(id)
       expect(disk.exists('/data/orders-0/00000000000000000000.log')).toBe(false)

@@ -18,7 +18,7 @@ export interface NewPartition {
 interface LocalPartitions {
   /** Whether this broker has the partition. */
   readonly isOpen: (topic: string, index: number) => boolean
-  /** Chooses the log directory of a replica that a reassignment adds, because the controller assigns none. */
+  /** Chooses the log directory of a new replica to which the controller has assigned none. */
   readonly placement: Placement
 }
 
@@ -40,12 +40,13 @@ export function createPartitionDirectories(
     const topic = image.topicByName(name)
     // An empty directory must not take the place of a retained or lost one.
     if (topic?.undeletions !== undefined) continue
-    for (const { index, replicas, adding, directories: ids } of topic?.partitions ?? []) {
+    for (const { index, replicas, isr, adding = [], directories: ids } of topic?.partitions ?? []) {
       if (isOpen(name, index)) continue
       const assignedId = ids?.[replicas.indexOf(nodeId)]
       const isAbsent = (): boolean => directories.every(each => !disk.exists(each.partitionPath(name, index)))
-      const isAdded = assignedId === '' && adding?.includes(nodeId) === true && tryDisk(isAbsent) === true
-      const id = isAdded ? placement(nodeId) : assignedId
+      // Any other replica without a directory id may be on a disk that is not mounted.
+      const isNew = assignedId === '' && (isr.includes(nodeId) || adding.includes(nodeId))
+      const id = isNew && tryDisk(isAbsent) === true ? placement(nodeId) : assignedId
       const logDir = directories.find(directory => idOf(directory) === id)
       if (logDir !== undefined) newPartitions.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
     }

@@ -256,6 +256,7 @@ export class ReplicaOpener {
       syncsLater: this.#options.syncsLater === true && !this.#isSyncingNow,
       openFiles,
       journal: logDir.journal,
+      fsyncQueue: logDir.fsyncQueue,
       lowerRecoveryPoint: offset => logDir.lowerCheckpoints(topic, index, offset),
       makeRoom: () => this.#options.stateOf(logDir).releaseBallast(),
       onTruncationFailed: error => this.#onTruncationFailed(topic, index, error),

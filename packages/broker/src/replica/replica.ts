@@ -94,10 +94,7 @@ export class Replica extends ReplicaState {
   #unrepairableFromOffset = Number.POSITIVE_INFINITY
   #settings: TopicSettings
   #sawTransactions = false
-  /**
-   * Skips the segment roll in the retention run after a remote log change. Otherwise each upload would roll a segment,
-   * which would cause another upload.
-   */
+  /** Skips the roll in the retention run after a remote log change, or each upload would cause another one. */
   #isRollPostponed = false
   #unread: UnreadRecords | null = null
   #cut: PartitionCut | null = null
@@ -553,6 +550,7 @@ export class Replica extends ReplicaState {
 
   /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
   *#retainStep(nowMs: number): Generator<() => Promise<void>, boolean, void> {
+    yield* this.#log.background.awaitRolls()
     const { logStartOffset } = this.#log
     try {
       const deletableEnd = (): number => Math.min(this.#deletableEnd, this.#pinnedOffset)

@@ -3,6 +3,7 @@
 import { assert, type Disk, microtask, readWhole } from '@streambus/base'
 import { computeCrc, HEADER_BYTES, readCrc, readSizeInBytes, summaryOfBuilt } from '@streambus/protocol/records'
 import {
+  FsyncQueue,
   LOG_CONFIG_DEFAULTS,
   Log,
   type LogConfig,
@@ -71,6 +72,7 @@ export class EntryLog {
         ...options,
         config: ENTRY_LOG_CONFIG,
         probe: withoutFalseAlarms(options.probe ?? SILENT_LOG_PROBE, tail => this.#markIfCorrupt(tail)),
+        fsyncQueue: new FsyncQueue(),
         cleanStart: false,
         storesLostRanges: false,
         ...(isNew ? { logStartOffset: options.beginsAt } : {}),

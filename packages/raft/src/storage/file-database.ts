@@ -1,5 +1,5 @@
 // Stores snapshots as plain files, when the `level` database is not wanted or cannot be installed.
-import { type Disk, makeDurableDirectory, readWhole, synced } from '@streambus/base'
+import { type Disk, makeDurableDirectory, readWhole, synced, syncedDirectory } from '@streambus/base'
 import type { SnapshotDatabase } from './snapshot-store.ts'
 
 const TEMPORARY_SUFFIX = '.tmp'
@@ -37,7 +37,7 @@ export class FileDatabase implements SnapshotDatabase {
       if (operation.type === 'put') await this.#write(path, operation.value)
       else if (this.#disk.exists(path)) this.#disk.unlink(path)
     }
-    this.#disk.syncDirectory(this.#directory)
+    await syncedDirectory(this.#disk, this.#directory)
   }
 
   keys({ gt, lt }: { readonly gt: string; readonly lt: string }): { all(): Promise<string[]> } {

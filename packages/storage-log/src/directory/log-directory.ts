@@ -1,6 +1,7 @@
 // One log directory: its lock, clean-shutdown marker, checkpoints and partitions.
 import { type Disk, type DiskWork, makeDurableDirectory } from '@streambus/base'
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../file-names.ts'
+import { FsyncQueue } from '../flush/fsync-queue.ts'
 import { Journal } from '../journal/journal.ts'
 import { hasJournal, removeJournal, replayJournal } from '../journal/replay-journal.ts'
 import type { LogOptions } from '../log-options.ts'
@@ -52,6 +53,8 @@ export class LogDirectory {
   readonly ballast: Ballast
   /** The write-ahead journal that the directory's partitions share. */
   readonly journal: Journal
+  /** Completes the segment rolls of the directory's partitions. */
+  readonly fsyncQueue: FsyncQueue = new FsyncQueue()
   readonly soleReplicas: SoleReplicas
   /** Whether the previous process left journal files. */
   readonly hadJournal: boolean

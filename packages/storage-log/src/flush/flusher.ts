@@ -6,7 +6,7 @@ import type { JournaledLog } from '../journal/journal-file.ts'
 import type { FlushTrigger, LogProbe } from '../log-probe.ts'
 import type { Segment } from '../segment/segment.ts'
 
-/** Accessors for the log's current end offset and active segment. */
+/** Accessors for the log's end offset and active segment. Both exclude the segments of pending rolls. */
 export interface FlushSource {
   readonly logEndOffset: () => number
   readonly activeSegment: () => Segment
@@ -146,13 +146,16 @@ export class Flusher implements JournaledLog {
     this.#journal?.invalidate([this.name])
   }
 
-  /** Called after a segment roll, which has made the old segment durable. */
+  /** Called after a segment roll, which has made the old segment durable. The new one may have records already. */
   rolled(): void {
     // A flush queued in the journal must not read the old segment, whose file may be deleted before the flush runs.
     this.segment = this.#source.activeSegment()
     this.fromBytes = 0
     this.untilBytes = 0
-    this.#markAllDurable()
+    this.#durable = Math.max(this.#durable, this.segment.baseOffset)
+    this.#durableBytes = 0
+    if (this.segment.sizeBytes === 0) this.#markAllDurable()
+    else this.wrote(this.#clock.monotonicMs())
   }
 
   /** Stops the flusher: it starts no more fsyncs and notifies no more listeners. */
@@ -230,7 +233,7 @@ export class Flusher implements JournaledLog {
   }
 }
 
-/** This much unsynced data triggers a background fsync, to shorten the blocking fsync at the next segment roll. */
+/** This much unsynced data triggers a background fsync, to shorten the fsync of the next segment roll. */
 const FLUSH_BEHIND_BYTES = 64 * 1024 * 1024
 
 /** Counts the writes since the last fsync request, to enforce `flush.messages` and `flush.ms`. */

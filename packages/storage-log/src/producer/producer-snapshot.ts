@@ -1,7 +1,16 @@
 // Reads and writes `.snapshot` files, which hold the state of idempotent and transactional producers.
-import { crc32c, type Disk, type DiskWork, readWhole, replaceWhole } from '@streambus/base'
+import {
+  crc32c,
+  type Disk,
+  directoryFsync,
+  type FsyncWork,
+  fileFsync,
+  readWhole,
+  replaceWhole,
+  withFile
+} from '@streambus/base'
 import { BackgroundWriter } from '../background-writer.ts'
-import { logFileName } from '../file-names.ts'
+import { logFileName, PENDING_SUFFIX } from '../file-names.ts'
 import { ProducerState } from './producer-state.ts'
 
 const VERSION = 1
@@ -110,12 +119,35 @@ export class SnapshotFiles {
   }
 
   /** The asynchronous form of `save`. `onDurable` is not called if a concurrent change cancels the snapshot. */
-  *store(offset: number, producers: ProducerState, activeBaseOffset: number, onDurable: () => void): DiskWork {
+  *store(offset: number, producers: ProducerState, activeBaseOffset: number, onDurable: () => void): FsyncWork {
     if (this.#offsets[0] === offset) return onDurable()
     yield* this.#writer.replace(this.#path(offset), encodeSnapshot(producers), () => {
       this.#add(offset, activeBaseOffset)
       onDurable()
     })
+  }
+
+  /**
+   * Writes the snapshot of a segment roll under a temporary name. The returned work makes it durable, always fsyncs the
+   * directory, and may be repeated after a DiskError. No higher snapshot may be started before that work ends.
+   */
+  prepare(offset: number, producers: ProducerState, activeBaseOffset: number): () => FsyncWork {
+    withFile(this.#disk, this.#path(offset) + PENDING_SUFFIX, { create: true }, file => {
+      file.truncate(0)
+      file.write([encodeSnapshot(producers)], 0)
+    })
+    return () => this.#commit(offset, activeBaseOffset)
+  }
+
+  *#commit(offset: number, activeBaseOffset: number): FsyncWork {
+    const disk = this.#disk
+    const temporaryPath = this.#path(offset) + PENDING_SUFFIX
+    if (disk.exists(temporaryPath)) {
+      yield fileFsync(disk, temporaryPath)
+      disk.rename(temporaryPath, this.#path(offset))
+    }
+    yield directoryFsync(disk, this.#directory)
+    this.#add(offset, activeBaseOffset)
   }
 
   /** Completes or cancels a `store` in flight. */
@@ -124,7 +156,7 @@ export class SnapshotFiles {
   }
 
   #add(offset: number, activeBaseOffset: number): void {
-    const allOffsets = [...new Set([offset, ...this.#offsets])]
+    const allOffsets = [...new Set([offset, ...this.#offsets])].sort((a, b) => b - a)
     const retainedOffsets = allOffsets.filter(
       (snapshotOffset, i) => i < RETAINED_SNAPSHOTS || snapshotOffset === activeBaseOffset
     )

@@ -44,7 +44,7 @@ export function planRecovery(input: RecoveryInput): RecoveryPlan {
     segments: retainedOffsets,
     snapshots: offsetsOf(input.names, 'snapshot').reverse(),
     activeMode: activeBaseOffset === undefined ? 'create' : input.cleanStart ? 'trust' : 'scan',
-    // A roll fsyncs the old segment before the new one exists, so only the last one can hold unsynced batches.
+    // A roll fsyncs the old segment before it renames the new one, so only the last one can hold unsynced batches.
     recoveryPoint: Math.max(input.recoveryPoint, activeBaseOffset ?? 0)
   }
 }

@@ -11,6 +11,7 @@ import {
   LOG_START_COPY,
   LOG_START_FILE,
   parseLogFileName,
+  parsePendingSegmentName,
   tornFileName
 } from '../file-names.ts'
 import type { LogOptions } from '../log-options.ts'
@@ -23,6 +24,7 @@ import type { Segment, SegmentContext } from '../segment/segment.ts'
 import { createSegment, deleteSegment, openSegment } from '../segment/segment-lifecycle.ts'
 import { classifyBadTail, isZeroUntil } from './bad-tail.ts'
 import { findHoles } from './find-holes.ts'
+import { completeInterruptedRolls } from './interrupted-rolls.ts'
 import { planRecovery, type RecoveryPlan } from './recovery-plan.ts'
 import { rewrite, type ScanResult, scanSegment } from './recovery-scan.ts'
 
@@ -68,12 +70,23 @@ type LogFiles = Pick<RecoveredLog, 'epochs' | 'snapshots' | 'gaps' | 'lost'>
  * the recovery point. Throws DiskError, or LogCorrupt without truncating anything.
  */
 export function recoverLog(options: RecoverOptions): RecoveredLog {
-  const { context, nowMs } = options
+  const { context } = options
   const { disk, directory } = context
   makeDurableDirectory(disk, directory)
   const initialNames = namesIn(disk, directory)
   // List the directory again only if `recoverSwaps` changed it: thousands of extra listings add seconds to startup.
   const names = recoverSwaps(disk, directory, initialNames) === 0 ? initialNames : namesIn(disk, directory)
+  const pendingOffsets = names.flatMap(name => parsePendingSegmentName(name) ?? [])
+  if (pendingOffsets.length === 0) return recoverSegments(options, names)
+  return completeInterruptedRolls(context, pendingOffsets, () => {
+    const finalNames = namesIn(disk, directory).filter(name => parsePendingSegmentName(name) === null)
+    return recoverSegments({ ...options, cleanStart: false, syncsLater: false }, finalNames)
+  })
+}
+
+function recoverSegments(options: RecoverOptions, names: readonly string[]): RecoveredLog {
+  const { context, nowMs } = options
+  const { disk, directory } = context
   const start = findLogStart(options)
   const deletableOffset = deletableBelow(start, names)
   // Ignore a recovery point at or below the log start offset, so that deleted records are not reported as lost.
@@ -81,7 +94,7 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   const plan = planRecovery({ ...options, recoveryPoint, names, logStartOffset: deletableOffset })
   if (plan.quarantined !== null) throw stillQuarantinedError(directory, plan.quarantined)
   const epochs = new EpochCache(disk, `${directory}/${EPOCH_CHECKPOINT}`)
-  if (mayHaveUnsyncedRename(options, start, epochs)) disk.syncDirectory(directory)
+  if (mayHaveUnsyncedRename(options, plan, start, epochs)) disk.syncDirectory(directory)
   for (const name of plan.deletions) disk.unlink(`${directory}/${name}`)
 
   const segments = plan.segments.map((baseOffset, i) =>
@@ -124,13 +137,19 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
 }
 
 /**
- * Whether a killed process may have replaced the log start offset or leader epoch file without the directory fsync. The
- * log directory's checkpoints reflect either file only after that fsync, so most logs need none at startup.
+ * Whether a killed process may have renamed the last segment, the log start offset file or the leader epoch file
+ * without the directory fsync. The log directory's checkpoints pass each of them only after that fsync, so most logs
+ * need none at startup.
  */
-function mayHaveUnsyncedRename(options: RecoverOptions, start: StoredLogStart, epochs: EpochCache): boolean {
+function mayHaveUnsyncedRename(
+  options: RecoverOptions,
+  plan: RecoveryPlan,
+  start: StoredLogStart,
+  epochs: EpochCache
+): boolean {
   if (options.cleanStart) return false
-  const latestEpochStart = epochs.entries.at(-1)?.startOffset ?? 0
-  return start.offset !== options.logStartOffset || latestEpochStart >= Math.max(1, options.recoveryPoint)
+  const latestStart = Math.max(epochs.entries.at(-1)?.startOffset ?? 0, plan.segments.at(-1) ?? 0)
+  return start.offset !== options.logStartOffset || latestStart >= Math.max(1, options.recoveryPoint)
 }
 
 interface StoredLogStart {

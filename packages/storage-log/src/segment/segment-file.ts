@@ -28,7 +28,7 @@ export interface BorrowedFile {
 export class SegmentFile implements OpenFile, BorrowedFile {
   newer: OpenFile | null = null
   older: OpenFile | null = null
-  readonly path: string
+  path: string
   readonly #options: SegmentFileOptions
   #handle: DiskFile | null = null
   /** The number of writes so far. `#syncedWrites` counts those that a completed fsync covers. */
@@ -106,6 +106,23 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     assert(this.#handle === null, 'a file is created once')
     this.#handle = this.#options.disk.open(this.path, { create: true })
     this.#options.openFiles.opened(this)
+  }
+
+  /** Renames the file, which must have no fsync in flight. Throws DiskError. */
+  rename(path: string): void {
+    const { disk } = this.#options
+    disk.rename(this.path, path)
+    this.path = path
+    const oldHandle = this.#handle
+    if (oldHandle === null) return
+    try {
+      // Errors name the path with which a handle was opened.
+      this.#handle = disk.open(path)
+    } catch (error) {
+      if (error instanceof DiskError) return
+      throw error
+    }
+    oldHandle.close()
   }
 
   /**

@@ -12,6 +12,20 @@ export function createSegment(context: SegmentContext, baseOffset: number, nowMs
   return segment
 }
 
+/** Creates the empty active segment of a roll under its temporary name, without an fsync. Throws DiskError. */
+export function createPendingSegment(context: SegmentContext, baseOffset: number, nowMs: number): Segment {
+  const segment = new Segment(context, {
+    baseOffset,
+    sizeBytes: 0,
+    endOffset: baseOffset,
+    createdMs: nowMs,
+    isPending: true
+  })
+  segment.isActive = true
+  segment.createFile()
+  return segment
+}
+
 /** Opens an existing segment. `nextBaseOffset` is −1 for the last segment. Throws DiskError. */
 export function openSegment(
   context: SegmentContext,

@@ -3,7 +3,7 @@ import { assert, type Disk, type DiskError, type DiskFile } from '@streambus/bas
 import { HEADER_BYTES, readLastOffset, readMaxTimestamp } from '@streambus/protocol/records'
 import type { SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
-import { type LogFileKind, logFileName } from '../file-names.ts'
+import { type LogFileKind, logFileName, pendingSegmentName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import { BatchScanner, LOOKUP_CHUNK_BYTES, SCAN_CHUNK_BYTES } from './batch-scanner.ts'
 import type { OpenFiles } from './open-files.ts'
@@ -30,6 +30,8 @@ export interface SegmentOptions {
   readonly endOffset: number
   /** When the file was created or opened. It determines the age of records that have no timestamps. */
   readonly createdMs: number
+  /** Whether the data file has the temporary name of a pending roll. Default: false. */
+  readonly isPending?: boolean
 }
 
 export interface BatchEnd {
@@ -79,7 +81,9 @@ export class Segment {
     this.createdMs = options.createdMs
     this.writtenMs = options.createdMs
     this.#isMaxTimestampKnown = options.sizeBytes === 0
-    const path = this.pathOf('log')
+    const pendingPath =
+      options.isPending === true ? `${context.directory}/${pendingSegmentName(this.baseOffset)}` : null
+    const path = pendingPath ?? this.pathOf('log')
     this.#file = new SegmentFile({ disk, path, openFiles, onSyncNeeded, onEvicted: () => this.#unloadIndexes() })
     this.#indexes = new SegmentIndexes(this, context)
     if (options.sizeBytes === 0) this.#indexes.reset()
@@ -137,6 +141,11 @@ export class Segment {
 
   createFile(): void {
     this.#file.create()
+  }
+
+  /** Gives the data file of a pending roll its final name, unless it has it already. Throws DiskError. */
+  takeFinalName(): void {
+    if (this.path !== this.pathOf('log')) this.#file.rename(this.pathOf('log'))
   }
 
   /** Like `handle.read`, but uses the tail cache. Throws DiskError. */

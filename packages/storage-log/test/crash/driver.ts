@@ -26,10 +26,18 @@ export interface Recording {
   readonly hasJournal: boolean
 }
 
+export interface DriverOptions {
+  readonly config?: Partial<LogConfig>
+  readonly hasJournal?: boolean
+  /** If true, a roll advances by one fsync with each `endSync` and most appends, so that other steps find it in every state. */
+  readonly hasFsyncQueue?: boolean
+}
+
 /** Runs a workload step by step on a recorded disk and keeps the ledger. */
 export class Driver {
   readonly config: LogConfig
   readonly #hasJournal: boolean
+  readonly #hasFsyncQueue: boolean
   readonly #disk = new MemoryDisk({ syncs: 'manual' })
   readonly #trace: DiskTrace<Expectation>
   #opened: OpenedDisk | null = null
@@ -41,7 +49,9 @@ export class Driver {
   leaderEpoch = 0
 
   /** `sabotage` may modify the disk before anything is written to it. */
-  constructor(config: Partial<LogConfig>, hasJournal = false, sabotage: (disk: MemoryDisk) => void = () => {}) {
+  constructor(options: DriverOptions, sabotage: (disk: MemoryDisk) => void = () => {}) {
+    const { config, hasJournal = false, hasFsyncQueue = false } = options
+    this.#hasFsyncQueue = hasFsyncQueue
     this.#hasJournal = hasJournal
     this.config = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 3000, indexIntervalBytes: 400, ...config }
     this.#trace = this.#disk.record()
@@ -75,6 +85,7 @@ export class Driver {
   append(spec: BatchSpec & Partial<Sequenced>): void {
     const made = makeBatch({ ...spec, tag: this.#tags++ % 10 })
     this.#append(made, spec.timestamps, null)
+    if (this.#hasFsyncQueue && this.#tags % 3 > 0) this.endSync()
   }
 
   /** Ends a transaction, with a control batch as the coordinator writes it. */
@@ -115,6 +126,7 @@ export class Driver {
 
   /** The fsync fails and its pages count as clean from then on, which ends the process. */
   failSync(): void {
+    while (this.#hasFsyncQueue && this.#disk.pendingSyncs > 0) this.endSync()
     if (this.log.durableEndOffset === this.log.logEndOffset) return
     this.#step('a sync fails', () => {
       this.#disk.failNext('sync', { code: 'EIO', path: this.#hasJournal ? '' : '.log', marksClean: true })
@@ -239,7 +251,8 @@ export class Driver {
 
   #open(step: string): void {
     this.#step(step, () => {
-      this.#opened = openDisk(this.#disk, { config: this.config, nowMs: this.nowMs, hasJournal: this.#hasJournal })
+      const features = { hasJournal: this.#hasJournal, hasFsyncQueue: this.#hasFsyncQueue }
+      this.#opened = openDisk(this.#disk, { config: this.config, nowMs: this.nowMs, ...features })
       this.#deferred = null
       this.#opened.directory.journal.batchWith(write => {
         this.#deferred = write

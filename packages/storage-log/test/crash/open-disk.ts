@@ -24,6 +24,8 @@ export interface OpenDiskOptions {
   readonly nowMs: number
   /** Whether the log uses the journal of its directory. Default false. */
   readonly hasJournal?: boolean
+  /** Whether rolls are completed in the background, as in a broker. Default false. */
+  readonly hasFsyncQueue?: boolean
   /** The open-file cache. Default: one for this log alone. */
   readonly openFiles?: OpenFiles
 }
@@ -49,6 +51,7 @@ export function openDisk(disk: MemoryDisk, options: OpenDiskOptions): OpenedDisk
     ...directory.checkpointOf(TOPIC, 0),
     ...shared,
     ...(options.hasJournal === true ? { journal: directory.journal } : {}),
+    ...(options.hasFsyncQueue === true ? { fsyncQueue: directory.fsyncQueue } : {}),
     lowerRecoveryPoint: offset => directory.lowerCheckpoints(TOPIC, 0, offset),
     onFatal: error => fatal.push(error)
   })

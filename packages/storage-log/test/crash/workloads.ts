@@ -1,21 +1,18 @@
 // The workloads of the crash tests, such as appends, transactions, retention, truncation and compaction.
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { SeededPrng } from '../../../testkit/src/seeded-prng.ts'
-import type { LogConfig } from '../../src/index.ts'
 import type { BatchSpec } from '../batches.ts'
-import { Driver, type Recording } from './driver.ts'
+import { Driver, type DriverOptions, type Recording } from './driver.ts'
 import type { WrittenBatch } from './ledger.ts'
 
 /** A deterministic run of a log: the same seed gives the same operations on the disk. */
-export interface Workload {
-  readonly config?: Partial<LogConfig>
-  readonly hasJournal?: boolean
+export interface Workload extends DriverOptions {
   readonly run: (driver: Driver, prng: SeededPrng) => void
 }
 
 /** Records a workload's disk operations. Throws InvariantViolation if the log fails even without a power loss. */
 export function record(workload: Workload, seed: number, sabotage?: (disk: MemoryDisk) => void): Recording {
-  const driver = new Driver(workload.config ?? {}, workload.hasJournal, sabotage)
+  const driver = new Driver(workload, sabotage)
   workload.run(driver, new SeededPrng(seed))
   return driver.finish()
 }
@@ -374,10 +371,13 @@ const OWN_FILE: Readonly<Record<string, Workload>> = {
   overlapping
 }
 
-/** Each workload runs both with and without the journal. */
+/** Each workload runs on a standalone log, and with the journal and background rolls that a broker's logs have. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ...OWN_FILE,
   ...Object.fromEntries(
-    Object.entries(OWN_FILE).map(([name, workload]) => [`journal-${name}`, { ...workload, hasJournal: true }])
+    Object.entries(OWN_FILE).map(([name, workload]) => [
+      `journal-${name}`,
+      { ...workload, hasJournal: true, hasFsyncQueue: true }
+    ])
   )
 }

@@ -65,7 +65,8 @@ test('planted: a failed sync at a roll is tried again', () => {
   while (log.sizeBytes < 1700) append(log, { valueBytes: 100 })
   disk.failNext('sync', { code: 'EIO', path: '.log', marksClean: true })
   for (let i = 0; i < 2; i++) expect(() => append(log, { valueBytes: 900 })).toThrow()
-  expect([fatal.length, log.isFailed, log.segmentCount, log.durableEndOffset]).toEqual([1, true, 1, 0])
+  const finalNames = disk.list(log.directory).filter(({ name }) => name.endsWith('.log'))
+  expect([fatal.length, log.isFailed, finalNames.length, log.durableEndOffset]).toEqual([1, true, 1, 0])
 })
 
 test('planted: a roll does not sync the old segment', () => {

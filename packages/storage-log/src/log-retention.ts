@@ -1,0 +1,67 @@
+// Applies retention to an open log: moves its log start offset, and deletes the segments below it.
+import { assert, type Clock } from '@streambus/base'
+import type { LogLayout } from './log-layout.ts'
+import type { LogOptions } from './log-options.ts'
+import type { LogProbe } from './log-probe.ts'
+import type { LogTail } from './log-tail.ts'
+import { countExpired, isWorthUploading, type RetentionLimits } from './retention.ts'
+import type { Segment } from './segment/segment.ts'
+
+/** Implements the methods of the same names in `Log`. */
+export class LogRetention {
+  readonly #layout: LogLayout
+  readonly #tail: LogTail
+  readonly #clock: Clock
+  readonly #probe: LogProbe
+
+  constructor(layout: LogLayout, tail: LogTail, { clock, probe }: Pick<LogOptions, 'clock' | 'probe'>) {
+    this.#layout = layout
+    this.#tail = tail
+    this.#clock = clock
+    this.#probe = probe
+  }
+
+  deleteRecordsBefore(offset: number): void {
+    assert(offset <= this.#tail.endOffset, 'records that do not exist yet cannot be deleted')
+    if (offset <= this.#layout.logStartOffset) return
+    // Recovery would discard a pending segment that begins below the log start offset.
+    if (offset > this.#layout.pendingOffset) this.#tail.completeRolls()
+    this.#tail.withReserve(() => this.#layout.moveLogStart(offset))
+  }
+
+  retainedOffset(nowMs: number, highWatermark: number, limits: RetentionLimits): number {
+    if (!this.#tail.isOpen || this.#layout.isFirstDeleted) return this.#layout.logStartOffset
+    return this.#layout.startWithout(this.#countExpired(this.#layout.segments.all, nowMs, highWatermark, limits))
+  }
+
+  retainStep(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
+    const layout = this.#layout
+    if (!this.#tail.isOpen) return false
+    if (!layout.isFirstDeleted) {
+      const count = this.#countExpired(layout.segments.all, nowMs, highWatermark, limits)
+      if (count === 0) return false
+      // Roll only after all inactive segments are deleted, because that frees the space for the new segment.
+      if (layout.segments.count === 1) this.#tail.withReserve(() => this.#tail.roll(nowMs))
+      if (layout.segments.first === layout.lastOnDisk) return true
+      this.deleteRecordsBefore(layout.startWithout(count))
+    }
+    const bytes = this.#tail.withReserve(() => layout.deleteFirst())
+    this.#probe.segmentsDeleted(1, bytes)
+    return true
+  }
+
+  rollIfExpired(nowMs: number, highWatermark: number, localLimits: RetentionLimits): void {
+    if (!this.#tail.isOpen) return
+    const { active } = this.#layout
+    const limits = isWorthUploading(active, nowMs, this.#clock.skips) ? localLimits : this.#tail.config
+    if (this.#countExpired([active], nowMs, highWatermark, limits) === 0) return
+    this.#tail.withReserve(() => this.#tail.roll(nowMs))
+  }
+
+  #countExpired(segments: readonly Segment[], nowMs: number, highWatermark: number, config: RetentionLimits): number {
+    const { logStartOffset, pendingOffset } = this.#layout
+    // The segment before a pending roll stays, because recovery would need it.
+    const deletableEndOffset = Math.min(highWatermark, this.#tail.flusher.durableEndOffset, pendingOffset - 1)
+    return countExpired({ segments, config, logStartOffset, deletableEndOffset, nowMs, skips: this.#clock.skips })
+  }
+}

@@ -1,0 +1,127 @@
+// Rolls a log's segments, and completes each roll in the background.
+import { type Clock, DiskError, type DiskWork, mark, runBlocking, type Timer } from '@streambus/base'
+import { isDiskFull, isResourceExhausted } from './errors.ts'
+import { type FsyncQueue, FsyncTask } from './flush/fsync-queue.ts'
+import type { LogLayout } from './log-layout.ts'
+import { completeRoll, type PendingRoll } from './segment/pending-roll.ts'
+
+/** A log that rolls faster than its disk can fsync is slowed down by blocking fsyncs beyond this many pending rolls. */
+const PENDING_ROLLS_MAX = 64
+/** The retry interval for a roll that could not be completed for lack of disk space or file descriptors. */
+const RETRY_MS = 1_000
+
+export interface LogRollsOptions {
+  readonly clock: Clock
+  /** Null if rolls are completed at once, with blocking fsyncs. */
+  readonly queue: FsyncQueue | null
+  /** Frees the reserved disk space. Returns false if there is none. */
+  readonly releaseReserve: () => boolean
+  /** Called after each roll has become durable. */
+  readonly onCompleted: () => void
+  readonly onFatal: (error: DiskError) => void
+}
+
+/** Rolls are completed one at a time, oldest first. No record of a new segment counts as durable before that. */
+export class LogRolls {
+  /** Whether the last attempt to complete a roll has failed. */
+  hasFailed = false
+  readonly #layout: LogLayout
+  readonly #options: LogRollsOptions
+  #task: FsyncTask | null = null
+  #retryTimer: Timer | null = null
+  #waiters: (() => void)[] = []
+  #isStopped = false
+
+  constructor(layout: LogLayout, options: LogRollsOptions) {
+    this.#layout = layout
+    this.#options = options
+  }
+
+  /** Starts a new segment. Throws DiskError. */
+  roll(nowMs: number): void {
+    if (this.#layout.pendingRolls.length >= PENDING_ROLLS_MAX) this.#completeOldestNow()
+    this.#layout.beginRoll(nowMs)
+    if (this.#options.queue === null) this.completeNow()
+    else this.#startNext()
+  }
+
+  /** Completes the pending rolls with blocking fsyncs. Throws DiskError. */
+  completeNow(): void {
+    while (this.#layout.pendingRolls.length > 0) this.#completeOldestNow()
+  }
+
+  /** Waits for the rolls that are pending now. Also ends if one fails, or if the log is closed. */
+  *whenCompleted(): DiskWork {
+    const { pendingRolls } = this.#layout
+    const newestRoll = pendingRolls.at(-1) as PendingRoll
+    const isPending = (): boolean => pendingRolls.includes(newestRoll) && !this.hasFailed && !this.#isStopped
+    while (isPending()) yield () => new Promise(resolve => (isPending() ? this.#waiters.push(resolve) : resolve()))
+  }
+
+  /** How long the fsync in flight has been running, or 0 if there is none. */
+  syncRunningMs(nowMonotonicMs: number): number {
+    return this.#task?.syncRunningMs(nowMonotonicMs) ?? 0
+  }
+
+  /** Abandons the pending rolls. Recovery completes them when the log is opened again. */
+  stop(): void {
+    this.#isStopped = true
+    this.#task?.cancel()
+    this.#task = null
+    this.#retryTimer?.cancel()
+    this.#wakeWaiters()
+  }
+
+  #startNext(): void {
+    const { clock, queue } = this.#options
+    const [roll] = this.#layout.pendingRolls
+    if (roll === undefined || queue === null || this.#task !== null || this.#isStopped) return
+    const onLateError = (error: DiskError): void => {
+      if (error.operation === 'fdatasync' && !this.#isStopped) this.#options.onFatal(error)
+    }
+    this.#task = new FsyncTask(completeRoll(roll), { clock, queue, onLateError, onEnd: error => this.#onEnd(error) })
+    queue.add(this.#task)
+  }
+
+  #onEnd(error: DiskError | null): void {
+    this.#task = null
+    if (error === null) this.#onCompleted()
+    if (error === null || (isDiskFull(error) && this.#options.releaseReserve())) this.#startNext()
+    else this.#onFailed(error)
+  }
+
+  #completeOldestNow(): void {
+    const task = this.#task
+    this.#task = null
+    try {
+      if (task === null) runBlocking(completeRoll(this.#layout.pendingRolls[0] as PendingRoll))
+      else {
+        mark('a segment roll is completed with blocking fsyncs')
+        task.finishNow()
+      }
+    } catch (error) {
+      if (error instanceof DiskError) this.#onFailed(error)
+      throw error
+    }
+    this.#onCompleted()
+  }
+
+  #onCompleted(): void {
+    this.hasFailed = false
+    this.#layout.pendingRolls.shift()
+    this.#options.onCompleted()
+    this.#wakeWaiters()
+  }
+
+  #onFailed(error: DiskError): void {
+    this.hasFailed = true
+    this.#wakeWaiters()
+    if (!isResourceExhausted(error)) return this.#options.onFatal(error)
+    this.#retryTimer?.cancel()
+    if (this.#options.queue !== null) this.#retryTimer = this.#options.clock.after(RETRY_MS, () => this.#startNext())
+  }
+
+  #wakeWaiters(): void {
+    for (const wake of this.#waiters.splice(0)) wake()
+  }
+}
