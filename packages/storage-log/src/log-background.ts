@@ -24,6 +24,16 @@ export class LogBackground {
     return this.#whileOpen(this.#layout.storeSnapshot())
   }
 
+  /** Makes the fsyncs of `Log.closeClean` in advance. A disk error is left for `closeClean` to report. */
+  *prepareClose(): DiskWork {
+    yield* this.awaitRolls()
+    try {
+      if (this.#layout.pendingRolls.length === 0) yield* this.#whileOpen(this.#layout.storeForShutdown())
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+    }
+  }
+
   /** Waits until the segment rolls so far are durable, one of them has failed, or the log is closed. */
   awaitRolls(): DiskWork {
     return this.#tail.rolls.whenCompleted()

@@ -1,5 +1,5 @@
 // Crash-safe changes to a log's files: segment rolls, deletion, truncation and producer snapshots.
-import { assert, type Clock, type DiskWork } from '@streambus/base'
+import { assert, type Clock, type DiskWork, fsyncOf } from '@streambus/base'
 import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapIn } from './compaction/swap.ts'
 import type { CompactionGaps } from './compaction-gaps.ts'
@@ -122,14 +122,27 @@ export class LogLayout {
    * whose records were deleted cannot be rebuilt from the log.
    */
   saveForShutdown(): void {
-    const { baseOffset, sizeBytes } = this.active
     this.active.dropReserve()
     this.snapshots.settle()
     this.#logStart.settle()
-    const hasBaseSnapshot = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
-    if (!hasBaseSnapshot || sizeBytes - this.#snapshotBytes > CLEAN_REPLAY_BYTES_MAX) this.saveSnapshot()
+    if (this.#needsShutdownSnapshot) this.saveSnapshot()
     this.active.saveIndexes(true)
     this.epochs.save()
+  }
+
+  /** Fsyncs the active segment, and does the fsyncs of `saveForShutdown` in advance. */
+  *storeForShutdown(): DiskWork {
+    if (!this.active.isSynced) yield fsyncOf(this.active)
+    // An operator may have removed the directory of a topic that is being deleted.
+    if (!this.#context.disk.exists(this.#context.directory)) return
+    if (this.#needsShutdownSnapshot) yield* this.storeSnapshot()
+    yield* this.epochs.store()
+  }
+
+  get #needsShutdownSnapshot(): boolean {
+    const { baseOffset, sizeBytes } = this.active
+    const hasBaseSnapshot = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
+    return !hasBaseSnapshot || sizeBytes - this.#snapshotBytes > CLEAN_REPLAY_BYTES_MAX
   }
 
   saveSnapshot(): void {

@@ -49,8 +49,9 @@ class UnsafeChange extends ProposalRefused {
 }
 
 /**
- * Executes each command in four steps: decide on the committed image, propose one batch, wait until it is committed and
- * applied locally, respond. Every broker has a queue, but only the active controller's executes commands; the others
+ * Executes each command in four steps: decide on the committed image, propose one batch, wait until it is committed,
+ * and respond once it is applied locally. The next command starts after the commit, so that creating or deleting this
+ * broker's files delays no failover. Every broker has a queue, but only the active controller's executes commands; the others
  * reject them with NOT_CONTROLLER.
  */
 export class CommandQueue implements LeaderChangeListener {
@@ -78,7 +79,8 @@ export class CommandQueue implements LeaderChangeListener {
 
   /** Resolves when all queued commands have finished. */
   async settled(): Promise<void> {
-    await this.#lastCommand.catch(() => {})
+    await this.#lastCommand
+    await this.#options.store.applied().catch(() => {})
   }
 
   /**
@@ -86,7 +88,7 @@ export class CommandQueue implements LeaderChangeListener {
    * records break a partition invariant. Without it, the promise rejects.
    */
   run<T>(event: ControllerEvent, decide: ControllerOperation<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
-    const { clock } = this.#options
+    const { clock, store } = this.#options
     const queuedMs = clock.monotonicMs()
     this.#probe.queued()
     const result = this.#lastCommand.then(async () => {
@@ -99,29 +101,31 @@ export class CommandQueue implements LeaderChangeListener {
       }
     })
     this.#lastCommand = result.catch(() => {})
-    return result
+    return result.then(async ({ response, committedMs }) => {
+      await store.reached(store.knownIndex)
+      if (committedMs !== undefined) this.#probe.applied(clock.monotonicMs() - committedMs)
+      return response
+    })
   }
 
   async #execute<T>(
     event: ControllerEvent,
     decide: ControllerOperation<T>,
     onRejected?: (rejection: ApiError) => T
-  ): Promise<T> {
+  ): Promise<{ readonly response: T; readonly committedMs?: number }> {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
       const { records, respond } = decide()
-      if (records.length === 0) return respond()
+      if (records.length === 0) return { response: respond() }
       requireVersion(records, store.image.protocolVersion)
       this.#checkInvariants(event, records)
       await this.#propose(records)
-      const committedMs = clock.monotonicMs()
-      await store.applied()
-      this.#probe.applied(clock.monotonicMs() - committedMs)
-      return respond()
+      return { response: respond(), committedMs: clock.monotonicMs() }
     } catch (error) {
       if (!(error instanceof ProposalRefused) || onRejected === undefined) throw error
-      return onRejected(apiError(error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName, error.message))
+      const errorName = error instanceof UnsafeChange ? 'POLICY_VIOLATION' : error.errorName
+      return { response: onRejected(apiError(errorName, error.message)) }
     }
   }
 

@@ -11,6 +11,7 @@ interface LocalReplicas {
   applySteps(image: MetadataImage, topics: Iterable<string>): Iterable<void>
   cleanUpDirectories(image: MetadataImage): Iterable<void>
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>): Promise<void> | null
+  applyRolesEarly(image: MetadataImage, topics: Iterable<string>, onApplied: () => void): void
   takeAssignments(): readonly DirectoryAssignment[]
 }
 
@@ -20,7 +21,11 @@ export interface MetadataPublisherOptions {
   readonly controller: {
     readonly image: MetadataImage
     onImage(
-      listener: (changedTopics: ReadonlySet<string>) => Promise<void> | null,
+      listener: (
+        changedTopics: ReadonlySet<string>,
+        image: MetadataImage,
+        onLaterChange?: (handler: (changedTopics: readonly string[]) => void) => void
+      ) => Promise<void> | null,
       knownTopics: readonly TopicImage[]
     ): void
     assignDirectories(nodeId: number, assignments: readonly DirectoryAssignment[]): Promise<unknown>
@@ -71,12 +76,18 @@ export class MetadataPublisher {
       void controller.assignDirectories(nodeId, partitions.takeAssignments())
     }
     partitions.onReopened = onApplied
-    controller.onImage(changedTopics => {
+    const applyRolesEarly = (changedTopics: readonly string[]): void => {
+      applySettings()
+      partitions.applyRolesEarly(image, changedTopics, () => coordinators.onLeadershipChange())
+    }
+    controller.onImage((changedTopics, _, onLaterChange) => {
       applySettings()
       events.changed(changedTopics)
       this.#options.onChanged?.()
       const completion = partitions.applyDelta(image, changedTopics)
       if (completion === null) onApplied()
+      // A failover must not wait for the files of a large topic.
+      else onLaterChange?.(applyRolesEarly)
       return completion?.then(onApplied) ?? null
     }, this.#initialTopics)
     this.#initialTopics = []

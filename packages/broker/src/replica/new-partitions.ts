@@ -25,15 +25,15 @@ interface LocalPartitions {
 /**
  * Creates missing partition directories in advance, because creating one while opening it would block the event loop on
  * several fsyncs. Each is built under a temporary name and renamed when its files are durable; broker startup deletes
- * leftovers. After a failure, opening the partition creates the directory. Resolves to the partitions whose
- * directories it has created. Returns null if none is missing.
+ * leftovers. After a failure, opening the partition creates the directory. Returns the partitions whose
+ * directories it has created.
  */
-export function createPartitionDirectories(
+export function* createPartitionDirectories(
   options: ReplicaOpenerOptions,
   image: MetadataImage,
   topics: Iterable<string>,
   { isOpen, placement }: LocalPartitions
-): Promise<NewPartition[]> | null {
+): Generator<() => Promise<void>, readonly NewPartition[], void> {
   const { disk, directories, idOf, nodeId } = options
   const newPartitions: NewPartition[] = []
   for (const name of topics) {
@@ -51,14 +51,16 @@ export function createPartitionDirectories(
       if (logDir !== undefined) newPartitions.push({ logDir, topic: name, partition: index, topicId: topic?.id ?? '' })
     }
   }
-  return newPartitions.length === 0 ? null : createAll(options, newPartitions)
+  const created: NewPartition[] = []
+  if (newPartitions.length > 0) yield () => createAll(options, newPartitions, created)
+  return created
 }
 
 async function createAll(
   { disk, clock }: ReplicaOpenerOptions,
-  newPartitions: readonly NewPartition[]
-): Promise<NewPartition[]> {
-  const created: NewPartition[] = []
+  newPartitions: readonly NewPartition[],
+  created: NewPartition[]
+): Promise<void> {
   for (const logDir of new Set(newPartitions.map(partition => partition.logDir))) {
     const partitions = newPartitions.filter(partition => partition.logDir === logDir)
     const createdPaths = new Set<string>()
@@ -74,7 +76,6 @@ async function createAll(
       for (const path of createdPaths) tryDisk(() => disk.removeDirectory(path))
     }
   }
-  return created
 }
 
 /** Adds the partition's path to `createdPaths`, unless it exists already or cannot be created. */

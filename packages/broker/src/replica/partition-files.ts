@@ -128,13 +128,15 @@ export function findRetained(disk: Disk, logDirectory: string): RetainedDirector
 /** Marks a directory whose files `moveToRetained` has begun to move one by one. Contains the name of the target. */
 export const RETAINING_MARKER = '.set-aside-retained'
 
-/** Durably renames a directory to its `retainedPath`, or finishes an interrupted move. Throws DiskError. */
+/**
+ * Renames a directory to its `retainedPath`, or finishes an interrupted move. The caller fsyncs the log directory.
+ * Throws DiskError.
+ */
 export function moveToRetained(disk: Disk, from: string, to: string): void {
   const marker = `${from}/${RETAINING_MARKER}`
   if (!disk.exists(marker)) {
     try {
-      disk.rename(from, to)
-      return disk.syncDirectory(parentOf(from))
+      return disk.rename(from, to)
     } catch (error) {
       if (!mayBeInUse(error)) throw error
       replaceWhole(disk, marker, Buffer.from(to.slice(to.lastIndexOf('/') + 1)))

@@ -1,14 +1,15 @@
 // All replicas on this broker: looks them up, and opens, reconfigures and closes them as the metadata changes.
 
-import { DiskError, mark } from '@streambus/base'
-import { runSliced } from '@streambus/base/scheduling'
+import { DiskError, mark, runBlocking } from '@streambus/base'
 import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import { isHidden } from '../metadata/hidden-topics.ts'
 import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
+import { type ApplySteps, withBlockingWaits } from './apply-steps.ts'
 import type { NotLeaderError } from './commit-queue.ts'
 import { nextRepairStep, type RepairStep } from './corruption.ts'
+import { DeltaRunner } from './delta-runner.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import { FollowerReader } from './follower-reader.ts'
 import {
@@ -26,7 +27,6 @@ import {
 import { abortImportedTransactions } from './interrupted-transactions.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
-import { createPartitionDirectories, type NewPartition } from './new-partitions.ts'
 import { partitionCut } from './partition-cut.ts'
 import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionProbe } from './partition-probe.ts'
@@ -36,6 +36,7 @@ import { ReplicaRemover } from './replica-remover.ts'
 import { isNeeded, RetainedReplicas, type RetainedReplicasOptions } from './retained-replicas.ts'
 import { pendingRewind, type RewindHost } from './rewinds.ts'
 import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
+import { TopicApplier } from './topic-applier.ts'
 
 export type { ReplicationHost }
 
@@ -87,6 +88,8 @@ export class ReplicaManager {
   readonly #topicsWithFlushMs = new Set<TopicEntry>()
   readonly #opener: ReplicaOpener
   readonly #remover: ReplicaRemover
+  readonly #applier: TopicApplier
+  readonly #deltaRunner = new DeltaRunner()
   #image: MetadataImage | null = null
   #isClosed = false
 
@@ -103,6 +106,17 @@ export class ReplicaManager {
     }
     this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#takeOffline(...failure))
     this.recoverySyncs = this.#opener.recoverySyncs
+    this.#applier = new TopicApplier(options, {
+      topicsByName: this.#topicsByName,
+      topicsById: this.#topicsById,
+      opener: this.#opener,
+      remover: this.#remover,
+      retained: this.retained,
+      isClosed: () => this.#isClosed,
+      hasCorruptReplica: topic => this.#corruptLogs.size > 0 && topic.partitions.some(p => this.#isCorrupt(topic, p)),
+      update: topic => this.#update(topic),
+      deleteTopic: (entry, isRetained) => this.#deleteTopic(entry, isRetained)
+    })
   }
 
   find(topic: string, index: number): Replica | undefined {
@@ -276,40 +290,23 @@ export class ReplicaManager {
     return longestMs
   }
 
-  /** Creates the files of new partitions, then runs `applySteps` time-sliced. Null if it completed synchronously. */
+  /** Applies a metadata change, time-sliced and without blocking fsyncs. Null if it completed synchronously. */
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
-    // Creating a partition discards the journal entries with its name, which a deleted topic may still need.
-    const newTopics = this.retained.isCurrent(image) ? topics : []
-    const isOpen = (topic: string, index: number): boolean => {
-      const isAssigned = this.#isAssigned(topic, index)
-      if (!isAssigned) this.retained.addCandidate(topic, index)
-      return isAssigned
-    }
-    const placement = this.placement()
-    const directoriesCreated = createPartitionDirectories(this.#options, image, newTopics, { isOpen, placement })
-    const apply = (created: readonly NewPartition[]): Promise<void> | null => {
-      const applied = runSliced(clock, this.#deltaSteps(image, topics, created))
-      // The next change may add a removed replica again, so it waits until the removal is durable.
-      return applied?.then(() => this.#remover.finishDeletions() ?? undefined) ?? this.#remover.finishDeletions()
-    }
-    return directoriesCreated === null ? apply([]) : directoriesCreated.then(apply).then(() => {})
+    this.#image = image
+    return this.#deltaRunner.run(clock, this.#applier.applyDelta(image, topics))
   }
 
-  /** Runs `applySteps`, then deletes the new directories whose reassignment was cancelled before they were opened. */
-  *#deltaSteps(image: MetadataImage, topics: Iterable<string>, created: Iterable<NewPartition>): Generator<void, void> {
-    yield* this.applySteps(image, topics)
-    for (const { logDir, topic, topicId, partition } of created) {
-      const entry = this.#topicsByName.get(topic)
-      if (this.#isClosed || entry?.id !== topicId || this.#isAssigned(topic, partition)) continue
-      yield* this.#remover.deleteReplica(entry, partition, [logDir.partitionPath(topic, partition)])
-    }
+  /**
+   * Applies the leader and ISR changes of `topics` ahead of an unfinished `applyDelta`, which may be creating or
+   * deleting a large topic, and then calls `onApplied`. The next `applyDelta` must still include `topics`.
+   */
+  applyRolesEarly(image: MetadataImage, topics: Iterable<string>, onApplied: () => void): void {
+    this.#deltaRunner.overtake(this.#applier.applyRoles(image, topics), () => this.#isClosed || onApplied())
   }
 
   /** Opens, deletes and reconfigures the replicas of `topics` to match `image`. */
   apply(image: MetadataImage, topics: Iterable<string>): void {
-    const steps = this.applySteps(image, topics)
-    while (steps.next().done !== true);
-    this.#remover.finishDeletionsNow()
+    runBlocking(this.applySteps(image, topics))
   }
 
   /**
@@ -318,25 +315,7 @@ export class ReplicaManager {
    */
   *applySteps(image: MetadataImage, topics: Iterable<string>): Generator<void, void> {
     this.#image = image
-    for (const name of topics) {
-      yield* this.#vacate(image, name)
-      const topic = image.topicByName(name)
-      if (topic !== undefined) yield* this.#update(topic)
-    }
-    yield* this.retained.collect(image)
-    yield* this.retained.sweep(image)
-  }
-
-  /** Closes a deleted topic that had this name, and the topic that has it now if that is open under another name. */
-  *#vacate(image: MetadataImage, name: string): Generator<void, void> {
-    while (!this.#isClosed) {
-      yield* this.retained.collect(image)
-      const id = image.topicByName(name)?.id ?? ''
-      const entries = [this.#topicsByName.get(name), this.#topicsById.get(id)]
-      const stale = entries.find(entry => entry !== undefined && (entry.id !== id || entry.name !== name))
-      if (stale === undefined) return
-      yield* this.#deleteTopic(stale, isNeeded(image, stale.id))
-    }
+    yield* withBlockingWaits(this.#applier.applyTopics(image, topics))
   }
 
   /** See `RetainedReplicas.evict`. */
@@ -536,7 +515,7 @@ export class ReplicaManager {
   }
 
   /** Closes all replicas of the topic before the generator first yields, then retains or deletes their files. */
-  *#deleteTopic(entry: TopicEntry, isRetained: boolean): Generator<void, void> {
+  *#deleteTopic(entry: TopicEntry, isRetained: boolean): ApplySteps {
     this.#topicsByName.delete(entry.name)
     this.#topicsById.delete(entry.id)
     this.#topicsWithFlushMs.delete(entry)

@@ -1,9 +1,10 @@
 // Removes the directories of replicas that were deleted, reassigned or corrupt, in an order that is safe in a crash.
 
-import { type Disk, parentOf, syncedDirectory, type Timer } from '@streambus/base'
+import { type Disk, directoryFsync, parentOf, type Timer } from '@streambus/base'
 import { BackgroundTasks } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
+import type { ApplySteps } from './apply-steps.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
 import type { TopicEntry } from './hosted-partition.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
@@ -33,7 +34,7 @@ export class ReplicaRemover {
   readonly #deletedPartitions: DeletedPartitions
   /** The number of replica directories that still have to be renamed, for each deleted topic id. */
   readonly #pendingRenames = new Map<string, number>()
-  /** The directories that `deleteReplica` has renamed without an fsync. */
+  /** The directories that `deleteDirectory` has renamed without an fsync. */
   readonly #renamedReplicas: { readonly path: string; readonly topicId: string }[] = []
   #isStopped = false
 
@@ -45,9 +46,10 @@ export class ReplicaRemover {
   /** Deleted topics and replicas that still have files on this broker. */
   get pending(): { readonly topics: number; readonly replicas: number } {
     const { remaining } = this.#deletedPartitions
-    let replicas = remaining.size
+    const topicIds = [...remaining.values(), ...this.#renamedReplicas.map(({ topicId }) => topicId)]
+    let replicas = topicIds.length
     for (const count of this.#pendingRenames.values()) replicas += count
-    return { topics: new Set([...remaining.values(), ...this.#pendingRenames.keys()]).size, replicas }
+    return { topics: new Set([...topicIds, ...this.#pendingRenames.keys()]).size, replicas }
   }
 
   /** The directories of a replica, whether it is online or offline. */
@@ -70,58 +72,49 @@ export class ReplicaRemover {
     this.#deletedPartitions.add(path, topicId)
   }
 
-  /** Deletes the closed replicas of a deleted topic, one directory per step. */
-  *deleteTopic(entry: TopicEntry): Generator<void, void> {
-    const { disk, directories } = this.#options
-    this.#pendingRenames.set(entry.id, entry.partitions.filter(partition => partition !== undefined).length)
-    for (const logDir of directories) logDir.forgetFirstDirtyOffsets(entry.name)
-    const renamedPaths: string[] = []
-    for (const path of entry.partitions.flatMap((_, index) => this.removablePathsOf(entry, index))) {
+  /** Renames the closed replicas of a deleted topic, one per step, and starts to delete their files. */
+  *deleteTopic(entry: TopicEntry): ApplySteps {
+    for (const logDir of this.#options.directories) logDir.forgetFirstDirtyOffsets(entry.name)
+    const paths = entry.partitions.flatMap((_, index) => this.removablePathsOf(entry, index))
+    for (const [count, path] of paths.entries()) {
+      this.#pendingRenames.set(entry.id, paths.length - count)
+      yield
       if (this.#isStopped) return
-      renamedPaths.push(setAside(disk, path, entry.id, 'deleted'))
-      yield
+      this.deleteDirectory(path, entry.id)
     }
-    // The renames must be durable first, or a power loss could leave a half-deleted log under its old name.
-    const logDirs = directories.filter(({ path }) => renamedPaths.some(each => each.startsWith(`${path}/`)))
-    for (const { path } of logDirs) disk.syncDirectory(path)
     this.#pendingRenames.delete(entry.id)
-    for (const path of renamedPaths) {
-      this.#deletedPartitions.add(path, entry.id)
-      yield
-    }
+    yield* this.finishDeletions()
   }
 
   /** Renames a closed replica that was reassigned, one directory per step. `finishDeletions` must follow. */
   *deleteReplica(entry: TopicEntry, index: number, paths: readonly string[]): Generator<void, void> {
     this.#forgetCleanerOffset(entry, index)
-    const { disk } = this.#options
-    for (const oldPath of paths) {
-      const path = setAside(disk, oldPath, entry.id, 'deleted')
-      // The unfinished deletion of an earlier replica with this name would not wait for `finishDeletions`.
-      if (this.#deletedPartitions.remaining.has(path)) disk.syncDirectory(parentOf(path))
-      this.#renamedReplicas.push({ path, topicId: entry.id })
+    for (const path of paths) {
+      this.deleteDirectory(path, entry.id)
       yield
     }
   }
 
-  /**
-   * Fsyncs the renames of `deleteReplica` off the event loop, and then deletes the files. Returns null if there are
-   * none. Rejects with DiskError.
-   */
-  finishDeletions(): Promise<void> | null {
-    const replicas = this.#renamedReplicas.splice(0)
-    if (replicas.length === 0) return null
-    const logDirs = new Set(replicas.map(({ path }) => parentOf(path)))
-    return Promise.all(Array.from(logDirs, path => syncedDirectory(this.#options.disk, path))).then(() => {
-      if (!this.#isStopped) for (const { path, topicId } of replicas) this.#deletedPartitions.add(path, topicId, 0)
-    })
+  /** Renames the directory of a closed log for deletion. `finishDeletions` must follow. Throws DiskError. */
+  deleteDirectory(oldPath: string, topicId: string): void {
+    const { disk } = this.#options
+    const path = setAside(disk, oldPath, topicId, 'deleted')
+    // The unfinished deletion of an earlier replica with this name would not wait for `finishDeletions`.
+    if (this.#deletedPartitions.remaining.has(path)) disk.syncDirectory(parentOf(path))
+    this.#renamedReplicas.push({ path, topicId })
   }
 
-  /** The blocking form of `finishDeletions`. Throws DiskError. */
-  finishDeletionsNow(): void {
-    for (const { path, topicId } of this.#renamedReplicas.splice(0)) {
-      this.#options.disk.syncDirectory(parentOf(path))
-      this.#deletedPartitions.add(path, topicId)
+  /**
+   * Fsyncs the renames so far, and then deletes the files. Otherwise a power loss could leave a half-deleted log under
+   * its old name, and the next metadata change may use that name again. Throws DiskError.
+   */
+  *finishDeletions(): ApplySteps {
+    const replicas = this.#renamedReplicas
+    for (const path of new Set(replicas.map(each => parentOf(each.path))))
+      yield directoryFsync(this.#options.disk, path)
+    for (const [count, { path, topicId }] of replicas.splice(0).entries()) {
+      if (this.#isStopped) return
+      this.#deletedPartitions.add(path, topicId, count < SYNC_DELETE_REPLICAS_MAX ? SYNC_DELETE_FILES_MAX : 0)
     }
   }
 
@@ -184,7 +177,8 @@ export class ReplicaRemover {
 
 /** The retry interval for a directory that could not be removed. */
 const RETRY_MS = 10_000
-/** How many files are deleted synchronously, so that a small topic is gone before the DeleteTopics response. */
+/** How much is deleted synchronously, so that a small topic is gone before the DeleteTopics response. */
+const SYNC_DELETE_REPLICAS_MAX = 16
 const SYNC_DELETE_FILES_MAX = 32
 
 /**

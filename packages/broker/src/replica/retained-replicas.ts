@@ -1,8 +1,10 @@
 // Keeps the directories of deleted topics under other names, and puts them back when a topic is undeleted.
 
-import { type DiskError, mark, readWhole } from '@streambus/base'
+import { type DiskError, directoryFsync, mark, readWhole, runBlocking } from '@streambus/base'
+import { runInLockstep } from '@streambus/base/scheduling'
 import { type LogDirectory, syncLastSegment } from '@streambus/storage-log'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import { type ApplySteps, withBlockingWaits } from './apply-steps.ts'
 import { tryDisk } from './log-dirs/disk-failure.ts'
 import {
   findRetained,
@@ -70,6 +72,8 @@ export class RetainedReplicas {
    * a listing of the log directories, which grow with the number of retained topics.
    */
   #candidates: Map<string, PartitionName> | null = null
+  /** The log directories in which a replica was renamed without an fsync. */
+  readonly #unsyncedDirs = new Set<LogDirectory>()
   #isStopped = false
   #isLoaded = false
   #collectedVersion = 0
@@ -110,12 +114,19 @@ export class RetainedReplicas {
   }
 
   /** Fsyncs, closes and renames the logs of a deleted topic, one per step. `collect` retries after `onFailed`. */
-  *retain(replicas: readonly Replica[], onFailed: (replica: Replica) => void): Generator<void, void> {
-    const { directories } = this.#options
-    const renamed: ReplicaDirectory[] = []
+  *retain(replicas: readonly Replica[], onFailed: (replica: Replica) => void): ApplySteps {
+    const { clock, directories } = this.#options
     this.#closing = new Set(replicas)
     // Another replica of the topic may have gone offline since the last `collect`.
     this.#collectedVersion = -1
+    const logs = replicas.map(({ log }) => log).filter(log => log.sizeBytes > 0)
+    const prepareAll = (): Promise<void> =>
+      runInLockstep(
+        clock,
+        logs.map(log => log.background.prepareClose())
+      )
+    // `closeClean` makes any fsync that is still missing.
+    if (logs.length > 0) yield Object.assign(prepareAll, { now() {} })
     for (const replica of this.#closing) {
       const { topic, topicId, index: partition, log, highWatermark } = replica
       const logDir = directories.find(each => each.partitionPath(topic, partition) === log.directory) as LogDirectory
@@ -124,7 +135,6 @@ export class RetainedReplicas {
         if (log.sizeBytes > 0 && this.#options.disk.exists(log.directory)) log.closeClean()
         else log.closeUnclean()
         this.#retain({ logDir, topic, partition }, topicId, { recoveryPoint: log.recoveryPoint, highWatermark })
-        renamed.push({ logDir, topic, partition })
       })
       if (result === null) {
         log.closeUnclean()
@@ -133,10 +143,15 @@ export class RetainedReplicas {
       this.#closing.delete(replica)
       yield
     }
-    if (this.#isStopped) return
-    // One rewrite of the checkpoint files spares an undeletion one for each partition.
-    for (const logDir of directories)
-      tryDisk(() => logDir.forgetCheckpoints(renamed.filter(each => each.logDir === logDir)))
+    yield* this.#syncRenames()
+  }
+
+  /** A rename must be durable before the old name is used again, or the metadata change counts as applied. */
+  *#syncRenames(): ApplySteps {
+    for (const logDir of this.#unsyncedDirs) {
+      this.#unsyncedDirs.delete(logDir)
+      if (!this.#isStopped) yield directoryFsync(this.#options.disk, logDir.path)
+    }
   }
 
   /** Returns the replicas whose logs are still open. The next startup renames their directories. */
@@ -148,7 +163,7 @@ export class RetainedReplicas {
   }
 
   /** Renames the directories that are not open, and whose topic no longer has their name. One directory per step. */
-  *collect(image: MetadataImage): Generator<void, void> {
+  *collect(image: MetadataImage): ApplySteps {
     const { directories } = this.#options
     if (!this.#isLoaded) for (const logDir of directories) yield* this.#load(logDir)
     this.#isLoaded = true
@@ -162,6 +177,7 @@ export class RetainedReplicas {
       if (failure !== null && failure.path !== this.#failure?.path) this.#options.onDirectorySkipped?.(failure)
       this.#failure = failure
       this.#collectedVersion = version
+      yield* this.#syncRenames()
     }
   }
 
@@ -171,11 +187,38 @@ export class RetainedReplicas {
     this.#collectedVersion = -1
     const { clock } = this.#options
     const deadlineMs = clock.monotonicMs() + RETRY_BUDGET_MS
-    for (const _ of this.collect(image)) {
+    for (const _ of withBlockingWaits(this.collect(image))) {
       if (clock.monotonicMs() < deadlineMs) continue
       this.#candidates = null
-      return
+      break
     }
+    runBlocking(withBlockingWaits(this.#syncRenames()))
+  }
+
+  /**
+   * Does the work of `reinstate` for all local replicas of an undeleted topic, with shared fsyncs. It skips a replica
+   * whose name is in use, or whose rename fails: `reinstate` handles that. Throws DiskError.
+   */
+  *reinstateAll(topic: TopicImage, onReinstated: (path: string, offsets: RetainedOffsets) => void): ApplySteps {
+    const { disk, directories, nodeId } = this.#options
+    if (this.#failure !== null || this.of(topic.id).length === 0) return
+    for (const logDir of directories) {
+      const pathOf = (index: number): string => logDir.partitionPath(topic.name, index)
+      const isDue = ({ index, logDir: own }: RetainedReplica): boolean =>
+        own === logDir && topic.partitions[index]?.replicas.includes(nodeId) === true && !disk.exists(pathOf(index))
+      const replicas = this.of(topic.id).filter(isDue)
+      const partitions = replicas.map(({ index }) => ({ topic: topic.name, partition: index }))
+      if (this.#isStopped || tryDisk(() => logDir.forgetCheckpoints(partitions)) === null) continue
+      for (const replica of replicas) {
+        this.addCandidate(topic.name, replica.index)
+        if (this.#isStopped || tryDisk(() => disk.rename(replica.path, pathOf(replica.index))) === null) continue
+        this.#forget(replica)
+        this.#unsyncedDirs.add(logDir)
+        onReinstated(pathOf(replica.index), replica)
+        yield
+      }
+    }
+    yield* this.#syncRenames()
   }
 
   /**
@@ -207,14 +250,20 @@ export class RetainedReplicas {
     return offsetsByPath
   }
 
-  /** Erases or quarantines the directories that the metadata neither retains nor assigns to this broker. */
+  /**
+   * Erases or quarantines the directories that the metadata neither retains nor assigns to this broker.
+   * `ReplicaRemover.finishDeletions` must follow.
+   */
   *sweep(image: MetadataImage): Generator<void, void> {
     for (const [topicId, replicas] of this.#replicasByTopicId) {
       for (const replica of replicas) {
         if (this.#isStopped || image.retained.byId(topicId) !== undefined) break
         const partition = image.topicById(topicId)?.partitions[replica.index]
         if (partition?.replicas.includes(this.#options.nodeId)) continue
-        this.#remove(replica, removalReasonOf(this.#options.disk, image, replica, partition))
+        const reason = removalReasonOf(this.#options.disk, image, replica, partition)
+        const rename = (): void => this.#remover.deleteDirectory(replica.path, topicId)
+        if (reason === 'stray') this.#remove(replica, reason)
+        else if (tryDisk(() => replica.logDir.ballast.withReserve(rename)) !== null) this.#forget(replica)
         yield
       }
     }
@@ -272,6 +321,7 @@ export class RetainedReplicas {
     this.addCandidate(topic, partition)
     if (disk.exists(`${path}/${RETAINING_MARKER}`)) {
       moveToRetained(disk, path, `${logDir.path}/${readWhole(disk, `${path}/${RETAINING_MARKER}`).toString()}`)
+      this.#unsyncedDirs.add(logDir)
       for (const _ of this.#load(logDir));
       return
     }
@@ -290,6 +340,7 @@ export class RetainedReplicas {
     const from = logDir.partitionPath(topic, partition)
     const path = retainedPath(from, topicId, offsets)
     logDir.ballast.withReserve(() => moveToRetained(disk, from, path))
+    this.#unsyncedDirs.add(logDir)
     this.#add(logDir, { ...offsets, path, topicId, index: partition })
   }
 

@@ -118,7 +118,7 @@ export class Flusher implements JournaledLog {
     const segment = this.#source.activeSegment()
     if (this.#durable >= targetOffset && segment.isSynced) return
     try {
-      segment.syncNow()
+      if (!segment.isSynced) segment.syncNow()
     } catch (error) {
       this.#isStopped = true
       throw error

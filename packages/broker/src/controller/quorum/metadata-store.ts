@@ -8,9 +8,14 @@ import type { MetadataBatch, MetadataFollower } from './metadata-stream.ts'
 
 /**
  * Called with the names of the changed topics. The next call waits for the returned promise, and combines all changes
- * committed meanwhile, so a topic may have been deleted and recreated.
+ * committed meanwhile, so a topic may have been deleted and recreated. Until that promise settles, a handler that is
+ * passed to `onLaterChange` receives the topics of each of those changes at once.
  */
-export type ImageListener = (changedTopics: ReadonlySet<string>, image: MetadataImage) => Promise<void> | null
+export type ImageListener = (
+  changedTopics: ReadonlySet<string>,
+  image: MetadataImage,
+  onLaterChange?: (handler: (changedTopics: readonly string[]) => void) => void
+) => Promise<void> | null
 
 /** Follows the metadata log on every broker. The image changes synchronously; listeners apply the changes later. */
 export class MetadataStore implements MetadataFollower {
@@ -22,6 +27,8 @@ export class MetadataStore implements MetadataFollower {
   #appliedIndex = -1
   #unappliedSinceMs: number | null = null
   #changeWaiters: (() => void)[] = []
+  #progressWaiters: (() => void)[] = []
+  #onLaterChange: ((changedTopics: readonly string[]) => void) | null = null
   #applyPromise: Promise<void> = Promise.resolve()
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'after'>) {
@@ -73,7 +80,7 @@ export class MetadataStore implements MetadataFollower {
   /** Resolves when the listeners have applied the log up to `index`. */
   async reached(index: number): Promise<void> {
     while (this.#appliedIndex < index) {
-      await (this.#unappliedSinceMs === null ? this.#nextChange() : this.applied())
+      await (this.#unappliedSinceMs === null ? this.#nextChange() : this.#nextProgress())
     }
   }
 
@@ -88,7 +95,13 @@ export class MetadataStore implements MetadataFollower {
     return promise
   }
 
-  #advanceTo(index: number, topics: Iterable<string>): void {
+  /** Unlike `applied`, also resolves while further changes keep arriving. Rejects if a listener has failed. */
+  #nextProgress(): Promise<void> {
+    return Promise.race([this.#applyPromise, new Promise<void>(resolve => this.#progressWaiters.push(resolve))])
+  }
+
+  #advanceTo(index: number, changedTopics: Iterable<string>): void {
+    const topics = [...changedTopics]
     for (const topic of topics) this.#changedTopics.add(topic)
     this.#knownIndex = index
     for (const resolve of this.#changeWaiters.splice(0)) resolve()
@@ -97,6 +110,7 @@ export class MetadataStore implements MetadataFollower {
       this.#appliedIndex = index
       return
     }
+    if (topics.length > 0) this.#onLaterChange?.(topics)
     this.#notifyListeners()
   }
 
@@ -114,8 +128,12 @@ export class MetadataStore implements MetadataFollower {
         const index = this.#knownIndex
         const changedTopics = this.#changedTopics
         this.#changedTopics = new Set()
-        for (const listener of this.#listeners) await listener(changedTopics, this.#state)
+        for (const listener of this.#listeners) {
+          await listener(changedTopics, this.#state, handler => (this.#onLaterChange = handler))
+          this.#onLaterChange = null
+        }
         this.#appliedIndex = index
+        for (const resolve of this.#progressWaiters.splice(0)) resolve()
       }
     } finally {
       this.#unappliedSinceMs = null

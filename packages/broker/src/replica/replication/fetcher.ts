@@ -40,6 +40,12 @@ export interface LeaderLink {
   close(): void
 }
 
+/**
+ * A truncation blocks for several fsyncs, and a failover can need one for hundreds of partitions. Once those of a
+ * response have taken this long, the others wait as long again.
+ */
+const BLOCKING_BUDGET_MS = 20
+
 export interface FetcherOptions {
   readonly clock: Clock
   /** Creates a connection to the leader. Called again after a timeout. */
@@ -277,16 +283,33 @@ export class Fetcher {
     this.#recordContact()
     this.#sessionId = response.sessionId
     this.#backoffMs = 0
+    let blockedMs = 0
     for (const { topicId, partitions } of response.responses) {
       for (const partition of partitions) {
         const fetchState = this.#followed.get(topicId, partition.partitionIndex)
         // The response is for a partition that was removed, or for an earlier leader epoch.
         if (fetchState === undefined || fetchState.lastRequestNumber > requestNumber) continue
-        this.#onPartitionResponse(fetchState, partition)
+        if (!fetchState.mayBlock(partition)) this.#onPartitionResponse(fetchState, partition)
+        else if (blockedMs > BLOCKING_BUDGET_MS) this.#postpone(fetchState)
+        else blockedMs += this.#timed(() => this.#onPartitionResponse(fetchState, partition))
       }
     }
     this.#catchUpLimit.adjust(sentMs, this.#lastContactMs)
     this.#maybeSend()
+  }
+
+  #timed(run: () => void): number {
+    const startedMs = this.#options.clock.monotonicMs()
+    run()
+    return this.#options.clock.monotonicMs() - startedMs
+  }
+
+  /** Drops a partition's response, and fetches it again after other work has had its turn. */
+  #postpone(fetchState: FollowerFetchState): void {
+    mark('a follower postpones a truncation')
+    this.#duePartitions.delete(fetchState)
+    this.#unsubscribe(fetchState)
+    this.#requestAfter(fetchState, BLOCKING_BUDGET_MS)
   }
 
   #onPartitionResponse(fetchState: FollowerFetchState, response: LeaderResponse): void {

@@ -20,6 +20,8 @@ export type LeaderResponse = Pick<
  */
 export type FollowStep = 'fetch' | 'sync' | 'wait' | 'later' | 'stop'
 
+const REFETCH_BYTES_MAX = 64 * 1024
+
 /** Events for the operator's log. */
 export interface FollowerEvents {
   /** The log was truncated to the point where it diverged from the leader's. */
@@ -175,6 +177,14 @@ export class FollowerFetchState {
       replicaDirectoryId: ZERO_UUID,
       highWatermark
     }
+  }
+
+  /** Whether `accept` would probably truncate or reset the log, or move its start, with blocking fsyncs. */
+  mayBlock({ errorCode, divergingEpoch, logStartOffset, records }: LeaderResponse): boolean {
+    if (errorCode === Errors.OFFSET_OUT_OF_RANGE.code || divergingEpoch.epoch >= 0) return true
+    const { isInIsr, log } = this.replica
+    // A large response is not worth fetching again, and a Fetch response has few of them.
+    return !isInIsr && logStartOffset > log.logStartOffset && (records?.length ?? 0) <= REFETCH_BYTES_MAX
   }
 
   /** Applies the leader's response, and returns the next step. Throws DiskError if the log cannot be truncated. */
