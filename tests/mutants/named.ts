@@ -1,5 +1,6 @@
 // The named mutants: known faults that random seeds must find. Those named r and f each revert a fix.
 import type { Mutant, NamedMutant } from './mutant.ts'
+import { BLOCKING_MUTANTS } from './named-blocking.ts'
 import { COORDINATOR_MUTANTS } from './named-coordinators.ts'
 import { MIRROR_RECORD_MUTANTS } from './named-mirror-records.ts'
 import { MIRROR_RESOURCE_MUTANTS } from './named-mirror-resources.ts'
@@ -12,6 +13,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   ...COORDINATOR_MUTANTS,
   ...RECOVERY_MUTANTS,
   ...PRODUCER_MUTANTS,
+  ...BLOCKING_MUTANTS,
   ...REPLICA_MUTANTS,
   ...MIRROR_RECORD_MUTANTS,
   ...MIRROR_RESOURCE_MUTANTS,

@@ -1,6 +1,8 @@
 // Checks which fsyncs a loaded broker makes on its event loop.
 import type { Disk } from '@streambus/base'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
+import { undelete } from '../../safety/deleted-topics.ts'
 import { withSimCluster } from './scripted.ts'
 
 /** Calls `onFsync` with the path of each blocking fsync of a directory, or of a file that is opened from now on. */
@@ -141,4 +143,53 @@ test('a reassignment that is reverted during the fsync of another log directory 
     await Promise.all(requests)
     await cluster.sleep(1_000)
     expect(disk.list('/second').filter(({ name }) => name.startsWith('orders-0'))).toEqual([])
+  }))
+
+test('a topic is created, deleted, undeleted and purged with a few blocking fsyncs, whatever its size', () =>
+  withSimCluster({ brokers: 3, settings: { 'delete.topic.retention.ms': '4000' } }, async cluster => {
+    const assignment = Array.from({ length: 20 }, () => [1, 2, 3])
+    let paths: string[] = []
+    for (const id of cluster.ids) watchBlockingFsyncs(cluster.machine(id).disk, path => paths.push(path))
+    const topic = await cluster.admin.createTopic({ name: 'orders', assignment })
+    await cluster.healed()
+    expect(paths).toEqual([])
+    await Promise.all(assignment.map((_, index) => cluster.produce({ topic, index }, ['a'])))
+    paths = []
+    await cluster.admin.deleteTopic(topic)
+    await cluster.sleep(500)
+    expect(paths).toEqual([])
+    await undelete(cluster.session(), topic)
+    await cluster.healed()
+    // Each broker invalidates the journal entries of all partitions together.
+    expect(paths.length).toBeLessThanOrEqual(3)
+    paths = []
+    await cluster.admin.deleteTopic(topic)
+    await cluster.until(() => cluster.ids.flatMap(id => replicaDirectories(cluster.machine(id).disk))[0] ?? null)
+    expect(paths).toEqual([])
+  }))
+
+test('a follower that must truncate many partitions keeps its event loop running', () =>
+  withSimCluster({ brokers: 3, diskMsMax: 10 }, async cluster => {
+    const assignment = Array.from({ length: 30 }, () => [1, 2, 3])
+    const topic = await cluster.admin.createTopic({ name: 'orders', assignment })
+    await Promise.all(assignment.map((_, index) => cluster.produce({ topic, index }, ['a'])))
+    const { running, life } = cluster.machine(1)
+    const appendOn = (id: number): void => {
+      for (const leadership of cluster.machine(id).running?.partitions.leaderships() ?? []) {
+        const builder = new RecordBatchBuilder()
+        builder.append({ key: null, value: Buffer.from(`from ${id}`), timestamp: life?.wallMs() ?? 0 })
+        leadership.appendFromClient(builder.build(), 13)
+      }
+    }
+    cluster.isolate(1)
+    appendOn(1)
+    await cluster.until(() => (cluster.partition({ topic, index: 29 })?.leader === 1 ? 'no failover' : null))
+    appendOn(2)
+    let blockedMsMax = 0
+    cluster.loop.afterEach(() => (blockedMsMax = Math.max(blockedMsMax, life?.blockedMs ?? 0)))
+    cluster.reconnect()
+    await cluster.sleep(500)
+    await cluster.healed()
+    expect(Array.from(running?.partitions.all() ?? [], each => each.truncationCount)).toEqual(Array(30).fill(1))
+    expect(blockedMsMax).toBeLessThan(100)
   }))

@@ -121,6 +121,7 @@ export class Machine {
     for (const other of this.#otherNetworks()) other.powered(remoteNameOf(this.id))
     this.#trace('starts')
     this.#process = life
+    this.#disk.onBlocked = ms => life.block(ms)
     this.hasDiskErrors = this.#openFault !== null || this.isHanging || this.#disk.isNearlyFull
     void this.#run(life, random.fork(`life ${++this.startCount}`))
   }
@@ -161,7 +162,12 @@ export class Machine {
   #compactionRunner(life: ProcessClock): ReturnType<typeof inlineRunner> {
     const runner = inlineRunner(this.#disk, life)
     const stopped = { outcome: 'stopped' } as Awaited<ReturnType<typeof runner.run>>
-    return { ...runner, run: job => (this.isCleanerStalled ? Promise.resolve(stopped) : runner.run(job)) }
+    const disk = this.#disk
+    const run: typeof runner.run = job => {
+      const onGroup = disk.onEventLoop(job.onGroup)
+      return this.isCleanerStalled ? Promise.resolve(stopped) : disk.inWorker(() => runner.run({ ...job, onGroup }))
+    }
+    return { ...runner, run }
   }
 
   /** Restarts a broker that exits after a disk error, as a service manager would. Any other exit is a bug. */
@@ -249,6 +255,7 @@ export class Machine {
     this.hasLostPower = how === 'power'
     this.exitedMs = this.#options.timeline.nowMs
     this.#process = null
+    this.#disk.onBlocked = null
     this.#broker = null
     this.isServing = false
     this.#disk.forgetScheduledSyncs()
@@ -269,7 +276,11 @@ export class Machine {
       () => {
         // A response can reach its client between the closing of the logs and the exit.
         this.exitedMs = this.#options.timeline.nowMs
-        this.#options.timeline.after(0, () => this.#process === life && this.end('kill'))
+        // The exit follows the last responses, which may be held up by the fsyncs of the shutdown.
+        this.#options.timeline.after(
+          life.blockedMs + Math.sign(life.blockedMs),
+          () => this.#process === life && this.end('kill')
+        )
       },
       (error: Error) => this.#exit(life, `does not stop: ${error.message}`)
     )

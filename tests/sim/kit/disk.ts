@@ -1,5 +1,5 @@
 // A simulated disk whose fsyncs take simulated time.
-import type { DiskSpace } from '@streambus/base'
+import type { DiskFile, DiskSpace, OpenOptions } from '@streambus/base'
 import { MemoryDisk } from '@streambus/testkit'
 import type { ProcessClock } from './process-clock.ts'
 import type { Timeline } from './timeline.ts'
@@ -10,6 +10,10 @@ export class TimedDisk extends MemoryDisk {
   #scheduled = 0
   /** Reports so little free space that a broker rejects producers. */
   isNearlyFull = false
+  /** The additional duration of each fsync whose path contains `path`. */
+  slowFiles: { readonly path: string; readonly fsyncMs: number } | null = null
+  /** Receives the duration of each blocking fsync, for which the caller's process must stand still. */
+  onBlocked: ((ms: number) => void) | null = null
 
   /** `fsyncMs` draws the duration of each fsync. */
   constructor(timeline: Timeline, fsyncMs: () => number, platform?: MemoryDisk['platform']) {
@@ -20,6 +24,57 @@ export class TimedDisk extends MemoryDisk {
 
   override space(path: string): DiskSpace {
     return { ...super.space(path), ...(this.isNearlyFull && { availableBytes: 100 * 2 ** 20 }) }
+  }
+
+  override open(path: string, options?: OpenOptions): DiskFile {
+    const file = super.open(path, options)
+    const syncNow = file.syncNow.bind(file)
+    file.syncNow = () => {
+      this.#block(path)
+      syncNow()
+    }
+    return file
+  }
+
+  override syncDirectory(path: string): void {
+    this.#block(path)
+    super.syncDirectory(path)
+  }
+
+  override enqueueSync(path: string, end: () => void): void {
+    const { boot } = this
+    const delayMs = this.#extraMs(path)
+    if (delayMs === 0) super.enqueueSync(path, end)
+    else this.#timeline.after(delayMs, () => boot === this.boot && super.enqueueSync(path, end))
+  }
+
+  /** Runs `work` as a worker thread would: its blocking calls do not block the process. */
+  inWorker<T>(work: () => T): T {
+    return this.#withListener(null, work)
+  }
+
+  /** Returns `callback` as it runs on the event loop, for a call from within `inWorker`. */
+  onEventLoop<Args extends unknown[]>(callback: (...args: Args) => void): (...args: Args) => void {
+    const { onBlocked } = this
+    return (...args) => this.#withListener(onBlocked, () => callback(...args))
+  }
+
+  #withListener<T>(listener: TimedDisk['onBlocked'], work: () => T): T {
+    const { onBlocked } = this
+    this.onBlocked = listener
+    try {
+      return work()
+    } finally {
+      this.onBlocked = onBlocked
+    }
+  }
+
+  #block(path: string): void {
+    this.onBlocked?.(this.#fsyncMs() + this.#extraMs(path))
+  }
+
+  #extraMs(path: string): number {
+    return this.slowFiles !== null && path.includes(this.slowFiles.path) ? this.slowFiles.fsyncMs : 0
   }
 
   /** Called after each event. If `owner` is paused, it sees the completions when it resumes. */

@@ -1,12 +1,16 @@
-// The clock and event loop of one simulated process. Its timers stop when it exits, and wait while it is paused.
+// The clock and event loop of one simulated process. Its timers stop when it exits, and wait while it is paused
+// or blocked in a system call.
 import type { Clock, Timer } from '@streambus/base'
 import type { Timeline } from './timeline.ts'
 
 export class ProcessClock implements Clock {
   readonly #timeline: Timeline
-  /** The callbacks queued while the process is paused. Null while it runs. */
+  /** The callbacks queued while the process is paused or blocked. Null while it runs. */
   #queuedTurns: (() => void)[] | null = null
   #isPaused = false
+  /** The time on the timeline at which the last blocking call returns. */
+  #blockedUntilMs = 0
+  #isCatchingUp = false
   #aheadMs: number
   isOver = false
   /** How far the wall clock is ahead of the true time. */
@@ -26,10 +30,28 @@ export class ProcessClock implements Clock {
     return this.#isPaused
   }
 
+  /** How far the process is ahead of the timeline, because the current turn has made blocking calls. */
+  get blockedMs(): number {
+    return Math.max(0, this.#blockedUntilMs - this.#timeline.nowMs)
+  }
+
+  /** Simulates a blocking call: this process sees `ms` pass at once, and runs no other turn until they have passed. */
+  block(ms: number): void {
+    if (ms === 0) return
+    this.#blockedUntilMs = this.#timeline.nowMs + this.blockedMs + ms
+    this.#queuedTurns ??= []
+    this.#catchUp()
+  }
+
+  /** Runs `run` when the blocking calls so far have returned, even if the process is paused by then. */
+  afterBlocking(run: () => void): void {
+    this.#timeline.after(this.blockedMs, () => this.isOver || run())
+  }
+
   monotonicMs(): number {
     if (this.slow !== null) this.#timeline.spend(this.slow.lookMs)
     this.#aheadMs += this.msPerReading
-    return this.#timeline.nowMs + this.#aheadMs
+    return this.#timeline.nowMs + this.blockedMs + this.#aheadMs
   }
 
   wallMs(): number {
@@ -39,7 +61,7 @@ export class ProcessClock implements Clock {
   after(delayMs: number, run: () => void): Timer {
     let isCancelled = false
     const lateMs = delayMs === 0 ? (this.slow?.turnMs ?? 0) : 0
-    const timer = this.#timeline.after(delayMs + lateMs, () => this.turn(() => isCancelled || run()))
+    const timer = this.#timeline.after(this.blockedMs + delayMs + lateMs, () => this.turn(() => isCancelled || run()))
     return {
       cancel() {
         isCancelled = true
@@ -50,7 +72,7 @@ export class ProcessClock implements Clock {
 
   /** Schedules `run` at the current simulated time. A real immediate would run many events later, even after a kill. */
   nextTurn(run: () => void): void {
-    this.#timeline.after(0, () => this.turn(run))
+    this.#timeline.after(this.blockedMs, () => this.turn(run))
   }
 
   /** One turn of the process's event loop. */
@@ -72,8 +94,12 @@ export class ProcessClock implements Clock {
 
   /** Runs the queued turns in order, one per event. New turns queue behind them. */
   #catchUp(): void {
-    this.#timeline.after(0, () => {
+    if (this.#isCatchingUp) return
+    this.#isCatchingUp = true
+    this.#timeline.after(this.blockedMs, () => {
+      this.#isCatchingUp = false
       if (this.#isPaused || this.isOver) return
+      if (this.blockedMs > 0) return this.#catchUp()
       const run = this.#queuedTurns?.shift()
       if (run === undefined) {
         this.#queuedTurns = null

@@ -30,6 +30,8 @@ export class SimSocket extends Duplex {
   /** Segments written before the connection was established. Null afterwards. */
   #pendingSegments: Segment[] | null = []
   #send: ((segment: Segment) => void) | null = null
+  /** Segments written after a blocking call that has not returned yet on the timeline. */
+  readonly #heldSegments: Segment[] = []
   #hasSentEnd = false
   #timeoutMs = 0
   #lastActivityMs = 0
@@ -69,7 +71,8 @@ export class SimSocket extends Duplex {
 
   /** Sends the final FIN or RST, as the kernel does when the process exits. */
   sendLast(segment: Segment): void {
-    if (!this.#hasSentEnd) this.#sendOrQueue(segment)
+    const isEndHeld = this.life.isOver && this.#heldSegments.splice(0).includes('end')
+    if (!this.#hasSentEnd || isEndHeld) this.#sendOrQueue(segment)
     this.#hasSentEnd = true
   }
 
@@ -120,6 +123,13 @@ export class SimSocket extends Duplex {
   }
 
   #sendOrQueue(segment: Segment): void {
+    const isHeld = !this.life.isOver && (this.life.blockedMs > 0 || this.#heldSegments.length > 0)
+    if (!isHeld) return this.#transmit(segment)
+    this.#heldSegments.push(segment)
+    this.life.afterBlocking(() => this.#transmit(this.#heldSegments.shift() as Segment))
+  }
+
+  #transmit(segment: Segment): void {
     if (this.#send !== null) this.#send(segment)
     else this.#pendingSegments?.push(segment)
   }

@@ -36,6 +36,7 @@ export const FEATURES = [
   'balance',
   'undelete',
   'old-version',
+  'wide',
   'restore'
 ] as const
 
@@ -135,6 +136,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   const extras = FEATURES.filter(feature => random.chance(EXTRA_FEATURE_CHANCES[feature] ?? 0))
   // Protocol versions differ most in how they treat a bad disk.
   if (triple.includes('old-version') && random.chance(0.5)) extras.push('damage')
+  // A deleted topic has more files to fsync if it can be undeleted.
+  if (triple.includes('wide') && random.chance(0.5)) extras.push('undelete')
   const independent = INDEPENDENT_FEATURES.filter(each => random.fork(each).chance(INDEPENDENT_CHANCES[each]))
   const drawn = [...(choice.only ?? [...triple, ...extras, ...independent]), ...(choice.with ?? [])]
   const features = [...FEATURES, ...INDEPENDENT_FEATURES].filter(

@@ -27,6 +27,7 @@ import { Oracle } from './oracle.ts'
 import { drawPlan, type FeatureChoice, settingsOf } from './plan.ts'
 import { skewClock } from './process-steps.ts'
 import { Processes } from './processes.ts'
+import { checkRoutineWork } from './routine-work.ts'
 import { applyRules } from './rules/watch.ts'
 import { checkService } from './service.ts'
 import { STORE_SETTINGS, storeUrlOf } from './store-faults.ts'
@@ -149,6 +150,7 @@ class SafetyRun {
       if (!(await Promise.race([episode, this.#lostWorkload.promise]))) return false
     }
     if (random.chance(0.5)) await checkService(this.#context, this.#workload, this.#verifier)
+    if (has('wide')) await checkRoutineWork(this.#context, this.#processes)
     // Checks that every partition accepts writes again.
     for (const ledger of model.partitions) this.#workload.write(ledger, 1)
     await this.#quiesce()
