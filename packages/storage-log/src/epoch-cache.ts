@@ -1,8 +1,14 @@
 // Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log keeps a backup of
 // that file (compacted-epochs), because its batches no longer show where each epoch began.
-import { assert, type Disk, type FsyncWork, readWhole, withFile } from '@streambus/base'
+import { assert, type Disk, type FsyncWork, readWhole, runBlocking, withFile } from '@streambus/base'
 import { BackgroundWriter } from './background-writer.ts'
-import { checkpointBytes, parseCheckpoint, readCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
+import {
+  checkpointBytes,
+  parseCheckpoint,
+  readCheckpoint,
+  storeCheckpoint,
+  writeCheckpoint
+} from './directory/checkpoints.ts'
 import { COMPACTED_EPOCHS_FILE } from './file-names.ts'
 
 export interface EpochEnd {
@@ -284,17 +290,17 @@ export function readCompactedEpochs(disk: Disk, directory: string): EpochStart[]
 }
 
 /** Durably saves the epochs if they have changed. Call it before compaction removes batches. Throws DiskError. */
-export function saveCompactedEpochs(disk: Disk, directory: string, epochs: readonly EpochStart[]): void {
+export function* storeCompactedEpochs(disk: Disk, directory: string, epochs: readonly EpochStart[]): FsyncWork {
   const rows = epochs.map(rowOf)
   if (readCompactedEpochs(disk, directory).map(rowOf).join() === rows.join()) return
-  writeCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, rows)
+  yield* storeCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, rows)
 }
 
 /** Durably removes the epochs that start at or after `endOffset`. Call it before the truncation. Throws DiskError. */
 export function truncateCompactedEpochs(disk: Disk, directory: string, endOffset: number): void {
   const savedEpochs = readCompactedEpochs(disk, directory)
   const retainedEpochs = savedEpochs.filter(({ baseOffset }) => baseOffset < endOffset)
-  if (retainedEpochs.length < savedEpochs.length) saveCompactedEpochs(disk, directory, retainedEpochs)
+  if (retainedEpochs.length < savedEpochs.length) runBlocking(storeCompactedEpochs(disk, directory, retainedEpochs))
 }
 
 function rowOf({ leaderEpoch, baseOffset }: EpochStart): string {

@@ -1,9 +1,9 @@
 // Crash-safe changes to a log's files: segment rolls, deletion, truncation and producer snapshots.
-import { assert, type Clock, type DiskWork, fsyncOf } from '@streambus/base'
+import { assert, type Clock, type DiskWork, type FsyncWork, fsyncOf } from '@streambus/base'
 import type { CleanedGroup } from './compaction/rewrite.ts'
-import { dropCleaned, swapIn } from './compaction/swap.ts'
+import { dropCleaned, swapSteps } from './compaction/swap.ts'
 import type { CompactionGaps } from './compaction-gaps.ts'
-import { type EpochCache, saveCompactedEpochs, truncateCompactedEpochs } from './epoch-cache.ts'
+import { type EpochCache, storeCompactedEpochs, truncateCompactedEpochs } from './epoch-cache.ts'
 import { LogCorrupt } from './errors.ts'
 import { LogStart } from './log-start.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
@@ -300,22 +300,23 @@ export class LogLayout {
    * Replaces segments with their cleaned segment. Returns false and deletes the cleaned files if the segments have
    * changed since compaction read them.
    */
-  swapIn(group: CleanedGroup, nowMs: number): boolean {
+  *swapIn(group: CleanedGroup, nowMs: number): FsyncWork<boolean> {
     const { disk, directory } = this.#context
     const replacedSegments = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
     this.lost.save()
-    this.#compactionGaps.record([group], this.segments.all)
+    yield* this.#compactionGaps.store([group], this.segments.all)
     const earlierEpochs = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
     const epochStarts = earlierEpochs.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
-    saveCompactedEpochs(disk, directory, epochStarts)
-    for (const segment of replacedSegments) segment.release()
-    if (!swapIn(disk, directory, group)) return false
-    const createdMs = replacedSegments[0]?.createdMs ?? nowMs
-    const cleanedSegment = new Segment(this.#context, { ...group, createdMs })
-    cleanedSegment.writtenMs = replacedSegments.at(-1)?.writtenMs ?? createdMs
-    cleanedSegment.lastAppendMs = replacedSegments.at(-1)?.lastAppendMs ?? -1
-    this.segments.replace(replacedSegments, cleanedSegment)
-    return true
+    yield* storeCompactedEpochs(disk, directory, epochStarts)
+    return yield* swapSteps(disk, directory, group, rename => {
+      for (const segment of replacedSegments) segment.release()
+      rename()
+      const createdMs = replacedSegments[0]?.createdMs ?? nowMs
+      const cleanedSegment = new Segment(this.#context, { ...group, createdMs })
+      cleanedSegment.writtenMs = replacedSegments.at(-1)?.writtenMs ?? createdMs
+      cleanedSegment.lastAppendMs = replacedSegments.at(-1)?.lastAppendMs ?? -1
+      this.segments.replace(replacedSegments, cleanedSegment)
+    })
   }
 
   dropCleaned({ baseOffset }: CleanedGroup): void {

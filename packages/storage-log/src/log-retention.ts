@@ -37,6 +37,9 @@ export class LogRetention {
   retainStep(nowMs: number, highWatermark: number, limits: RetentionLimits): boolean {
     const layout = this.#layout
     if (!this.#tail.isOpen) return false
+    const isDue = (): boolean =>
+      layout.isFirstDeleted || this.#countExpired(layout.segments.all, nowMs, highWatermark, limits) > 0
+    if (this.#tail.swap.isRunning && isDue()) this.#tail.swap.completeNow()
     if (!layout.isFirstDeleted) {
       const count = this.#countExpired(layout.segments.all, nowMs, highWatermark, limits)
       if (count === 0) return false

@@ -77,7 +77,7 @@ export class LogRolls {
     const [roll] = this.#layout.pendingRolls
     if (roll === undefined || queue === null || this.#task !== null || this.#isStopped) return
     const onLateError = (error: DiskError): void => {
-      if (error.operation === 'fdatasync' && !this.#isStopped) this.#options.onFatal(error)
+      if (!this.#isStopped) this.#options.onFatal(error)
     }
     this.#task = new FsyncTask(completeRoll(roll), { clock, queue, onLateError, onEnd: error => this.#onEnd(error) })
     queue.add(this.#task)

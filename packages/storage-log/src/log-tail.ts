@@ -7,6 +7,7 @@ import {
   isControl as isControlBatch,
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
+import { BackgroundSwap } from './compaction/background-swap.ts'
 import type { LogConfig } from './config.ts'
 import { AppendError, isDiskFull, isResourceExhausted } from './errors.ts'
 import { Flusher, UnsyncedWrites } from './flush/flusher.ts'
@@ -27,6 +28,7 @@ export type MarkerListener = (firstOffset: number, markerOffset: number) => void
 export class LogTail {
   readonly flusher: Flusher
   readonly rolls: LogRolls
+  readonly swap: BackgroundSwap
   readonly #directory: string
   readonly #clock: Clock
   readonly #probe: LogProbe
@@ -63,6 +65,7 @@ export class LogTail {
       onFatal: error => this.fail(error)
     })
     const queue = options.fsyncQueue ?? null
+    this.swap = new BackgroundSwap({ clock: options.clock, queue, onFatal: error => this.fail(error) })
     this.rolls = new LogRolls(layout, {
       clock: options.clock,
       queue,
@@ -263,6 +266,7 @@ export class LogTail {
   close(): void {
     this.flusher.stop()
     this.rolls.stop()
+    this.swap.stop()
     if (this.isOpen) this.#state = 'closed'
   }
 
@@ -355,6 +359,7 @@ export class LogTail {
     this.#state = 'failed'
     this.flusher.stop()
     this.rolls.stop()
+    this.swap.stop()
     this.#onFatal(error)
   }
 

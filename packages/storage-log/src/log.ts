@@ -1,5 +1,5 @@
 // One partition's log on disk: append, read, look up offsets, truncate and apply retention.
-import { type Clock, DiskError, type DiskWork } from '@streambus/base'
+import { type Clock, DiskError, type DiskWork, type FsyncWork, runBlocking } from '@streambus/base'
 import type { BatchSummary } from '@streambus/protocol/records'
 import { type CompactionRound, planRound, type RoundBounds } from './compaction/plan-round.ts'
 import { PurgedOffset } from './compaction/purged-offset.ts'
@@ -475,10 +475,18 @@ export class Log {
    * segments changed, during the round. The round's first dirty offset must then be discarded.
    */
   swapIn(group: CleanedGroup, generation: number): boolean {
-    if (!this.#tail.isOpen) return false
-    if (generation === this.#generation)
-      return this.#tail.guarded(() => this.#layout.swapIn(group, this.#clock.wallMs()))
-    this.#tail.guarded(() => this.#layout.dropCleaned(group))
+    this.#tail.swap.completeNow()
+    return this.#tail.isOpen && this.#tail.guarded(() => runBlocking(this.#swapSteps(group, generation)))
+  }
+
+  /** Like `swapIn`, with its fsyncs in `fsyncQueue`. Calls must not overlap. Rejects with DiskError. */
+  swapInSoon(group: CleanedGroup, generation: number): Promise<boolean> {
+    return this.#tail.isOpen ? this.#tail.swap.run(this.#swapSteps(group, generation)) : Promise.resolve(false)
+  }
+
+  *#swapSteps(group: CleanedGroup, generation: number): FsyncWork<boolean> {
+    if (generation === this.#generation) return yield* this.#layout.swapIn(group, this.#clock.wallMs())
+    this.#layout.dropCleaned(group)
     return false
   }
 
@@ -525,6 +533,7 @@ export class Log {
   /** Fsyncs the log, saves its indexes and producer state, and closes it. A DiskError makes the shutdown unclean. */
   closeClean(): void {
     if (!this.#tail.isOpen) return this.closeUnclean()
+    this.#tail.swap.completeNow()
     this.#tail.completeRolls()
     this.#tail.guarded(() => {
       this.#flusher.syncNow()
@@ -542,6 +551,7 @@ export class Log {
   /** Runs a truncation. If it fails partway, the log is closed, because only recovery can determine its contents. */
   #truncate(change: () => void): void {
     if (this.#truncationError !== null) throw this.#truncationError
+    this.#tail.swap.completeNow()
     this.#tail.completeRolls()
     try {
       this.#tail.guarded(() => {

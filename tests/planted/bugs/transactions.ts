@@ -121,7 +121,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
     id: '40b',
     name: 'a swap whose manifest is not synced before the renames',
     file: SWAP,
-    edits: [['disk.syncDirectory(directory)\n  const steps', 'const steps']],
+    edits: [['yield directoryFsync(disk, directory)\n  const steps', 'const steps']],
     test: SWAPS
   },
   {

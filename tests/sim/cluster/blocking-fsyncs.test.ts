@@ -193,3 +193,20 @@ test('a follower that must truncate many partitions keeps its event loop running
     expect(Array.from(running?.partitions.all() ?? [], each => each.truncationCount)).toEqual(Array(30).fill(1))
     expect(blockedMsMax).toBeLessThan(100)
   }))
+
+test('compaction swaps its segments in without an fsync on the event loop', () =>
+  withSimCluster({ brokers: 1, settings: { 'log.cleaner.backoff.ms': '200' } }, async cluster => {
+    const configs = { 'cleanup.policy': 'compact', 'segment.bytes': '2000' }
+    const topic = await cluster.admin.createTopic({ name: 'orders', assignment: [[1]], configs })
+    const produce = () => cluster.produce({ topic, index: 0 }, [{ key: 'k', value: 'x'.repeat(700) }])
+    await produce()
+    const { disk, running } = cluster.machine(1)
+    const blockedMs: number[] = []
+    // Unlike `watchBlockingFsyncs`, this ignores the fsyncs of the compaction thread.
+    disk.onBlocked = ms => blockedMs.push(ms)
+    for (let count = 0; count < 12; count++) await produce()
+    await cluster.sleep(1_000)
+    expect(running?.partitions.find('orders', 0)?.log.sizeBytes).toBeLessThan(4_000)
+    expect(running?.directories[0]?.firstDirtyOffsetOf('orders', 0)).toBe(12)
+    expect(blockedMs).toEqual([])
+  }))

@@ -163,10 +163,8 @@ export class Machine {
     const runner = inlineRunner(this.#disk, life)
     const stopped = { outcome: 'stopped' } as Awaited<ReturnType<typeof runner.run>>
     const disk = this.#disk
-    const run: typeof runner.run = job => {
-      const onGroup = disk.onEventLoop(job.onGroup)
-      return this.isCleanerStalled ? Promise.resolve(stopped) : disk.inWorker(() => runner.run({ ...job, onGroup }))
-    }
+    const run: typeof runner.run = job =>
+      this.isCleanerStalled ? Promise.resolve(stopped) : disk.inWorker(() => runner.run(job))
     return { ...runner, run }
   }
 

@@ -50,18 +50,8 @@ export class TimedDisk extends MemoryDisk {
 
   /** Runs `work` as a worker thread would: its blocking calls do not block the process. */
   inWorker<T>(work: () => T): T {
-    return this.#withListener(null, work)
-  }
-
-  /** Returns `callback` as it runs on the event loop, for a call from within `inWorker`. */
-  onEventLoop<Args extends unknown[]>(callback: (...args: Args) => void): (...args: Args) => void {
     const { onBlocked } = this
-    return (...args) => this.#withListener(onBlocked, () => callback(...args))
-  }
-
-  #withListener<T>(listener: TimedDisk['onBlocked'], work: () => T): T {
-    const { onBlocked } = this
-    this.onBlocked = listener
+    this.onBlocked = null
     try {
       return work()
     } finally {

@@ -1,5 +1,13 @@
 // Replaces segments by their compacted version in a crash-safe way.
-import { type Disk, mayBeInUse, readWhole, withFile } from '@streambus/base'
+import {
+  type Disk,
+  directoryFsync,
+  type FsyncWork,
+  mayBeInUse,
+  readWhole,
+  runBlocking,
+  withFile
+} from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
 import { logFileName, SEGMENT_KINDS } from '../file-names.ts'
 import {
@@ -36,8 +44,8 @@ export function writeManifest(disk: Disk, directory: string, baseOffsets: readon
 }
 
 /**
- * Replaces segments with their cleaned segment, synchronously, with three or four directory fsyncs. The caller closes
- * their handles before, and opens new ones afterwards.
+ * Replaces segments with their cleaned segment, with three or four directory fsyncs. `aroundRenames` must call its
+ * argument, which replaces the files: it closes the old segments before, and opens the cleaned one afterwards.
  *
  * Returns false and deletes the cleaned files if a replaced segment has changed size or was deleted by retention. Never
  * swap in a segment that was cleaned before a truncation: new segments may have the same names and sizes.
@@ -45,7 +53,12 @@ export function writeManifest(disk: Disk, directory: string, baseOffsets: readon
  * After a DiskError the log must not be used until `recoverSwaps` has run, because the disk may have the old or the new
  * segments.
  */
-export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes }: Replacement): boolean {
+export function* swapSteps(
+  disk: Disk,
+  directory: string,
+  { replaced, replacedBytes }: Replacement,
+  aroundRenames: (rename: () => void) => void
+): FsyncWork<boolean> {
   const base = replaced[0] as number
   const areUnchanged =
     replaced.every((offset, i) => disk.sizeOf(`${directory}/${logFileName(offset, 'log')}`) === replacedBytes[i]) &&
@@ -55,7 +68,7 @@ export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes 
     return false
   }
   disk.rename(`${directory}/${manifestName(base)}${CLEANED_SUFFIX}`, `${directory}/${manifestName(base)}`)
-  disk.syncDirectory(directory)
+  yield directoryFsync(disk, directory)
   const steps: SwapStep[] = []
   const names = [
     manifestName(base),
@@ -63,7 +76,9 @@ export function swapIn(disk: Disk, directory: string, { replaced, replacedBytes 
   ]
   const candidateNames = [...names, ...names.map(name => name + CLEANED_SUFFIX)]
   planCompletion(replaced, new Set(candidateNames.filter(name => disk.exists(`${directory}/${name}`))), steps)
-  executeSteps(disk, directory, steps)
+  const renameCount = steps.findIndex(step => step.do !== 'rename')
+  aroundRenames(() => runBlocking(executeSteps(disk, directory, steps.slice(0, renameCount))))
+  yield* executeSteps(disk, directory, steps.slice(renameCount))
   return true
 }
 
@@ -91,7 +106,7 @@ export function recoverSwaps(disk: Disk, directory: string, names = namesIn(disk
     const path = `${directory}/${corrupt.name}`
     throw new LogCorrupt({ path, position: 0, reason: corrupt.reason, quarantined: null })
   }
-  executeSteps(disk, directory, steps)
+  runBlocking(executeSteps(disk, directory, steps))
   return steps.length
 }
 
@@ -113,10 +128,10 @@ function replaceFile(disk: Disk, from: string, to: string): void {
   }
 }
 
-function executeSteps(disk: Disk, directory: string, steps: readonly SwapStep[]): void {
+function* executeSteps(disk: Disk, directory: string, steps: readonly SwapStep[]): FsyncWork {
   for (const step of steps) {
     if (step.do === 'rename') replaceFile(disk, `${directory}/${step.from}`, `${directory}/${step.to}`)
     else if (step.do === 'remove') disk.unlink(`${directory}/${step.name}`)
-    else disk.syncDirectory(directory)
+    else yield directoryFsync(disk, directory)
   }
 }

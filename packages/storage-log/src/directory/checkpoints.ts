@@ -1,6 +1,6 @@
 // Reads and writes checkpoint files in Kafka's format, with a checksum added.
 
-import { crc32c, type Disk, type DiskWork, readWhole, replaceWhole } from '@streambus/base'
+import { crc32c, type Disk, type DiskWork, type FsyncWork, readWhole, replaceWhole } from '@streambus/base'
 import { BackgroundWriter } from '../background-writer.ts'
 import { partitionDirectoryName } from '../file-names.ts'
 import type { Ballast } from './ballast.ts'
@@ -65,6 +65,11 @@ export function checkpointBytes(rows: readonly string[]): Buffer {
 /** Atomically replaces the checkpoint file and fsyncs it. Throws DiskError. */
 export function writeCheckpoint(disk: Disk, path: string, rows: readonly string[]): void {
   replaceWhole(disk, path, checkpointBytes(rows))
+}
+
+/** Like `writeCheckpoint`, for a file that nothing else writes until the work has ended. */
+export function storeCheckpoint(disk: Disk, path: string, rows: readonly string[]): FsyncWork {
+  return new BackgroundWriter(disk).replace(path, checkpointBytes(rows))
 }
 
 /**
@@ -132,6 +137,11 @@ export class OffsetCheckpoint {
     this.#settle()
     const name = partitionDirectoryName(topic, partition)
     this.#save(new Map(this.#durableEntries).set(name, { topic, partition, offset }))
+  }
+
+  /** The asynchronous form of `set`. It is abandoned if `isValid` is false after another change has cancelled it. */
+  storeEntry(entry: OffsetEntry, isValid: () => boolean): DiskWork {
+    return this.store(() => [...this.#durableEntries.values(), ...(isValid() ? [entry] : [])])
   }
 
   /** Removes the matching entries, if there are any. `name` is the name of the partition's directory. */

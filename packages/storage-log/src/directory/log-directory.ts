@@ -1,5 +1,6 @@
 // One log directory: its lock, clean-shutdown marker, checkpoints and partitions.
 import { type Disk, type DiskWork, makeDurableDirectory } from '@streambus/base'
+import { isDiskFull } from '../errors.ts'
 import { parsePartitionDirectoryName, partitionDirectoryName } from '../file-names.ts'
 import { FsyncQueue } from '../flush/fsync-queue.ts'
 import { Journal } from '../journal/journal.ts'
@@ -208,6 +209,17 @@ export class LogDirectory {
     if (offset !== null) this.#firstDirtyOffsets.set(topic, partition, offset)
     else if (this.#firstDirtyOffsets.get(topic, partition) !== undefined) {
       this.#firstDirtyOffsets.remove(entry => entry.topic === topic && entry.partition === partition)
+    }
+  }
+
+  /** The asynchronous form of `saveFirstDirtyOffset`. `isValid` must be false once the log is truncated or closed. */
+  *storeFirstDirtyOffset(entry: OffsetEntry, isValid: () => boolean): DiskWork {
+    try {
+      yield* this.#firstDirtyOffsets.storeEntry(entry, isValid)
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      // The blocking form may use the reserve file.
+      if (isValid()) this.saveFirstDirtyOffset(entry.topic, entry.partition, entry.offset)
     }
   }
 

@@ -40,7 +40,7 @@ export interface FsyncTaskOptions {
   readonly queue: FsyncQueue
   /** Receives the work's error, or null. It is not called after `finishNow` or `cancel`. */
   readonly onEnd: (error: DiskError | null) => void
-  /** Receives the error of an fsync that was still in flight when `finishNow` repeated it. */
+  /** Receives the error of an fsync that was still in flight at `finishNow` or `cancel`. */
   readonly onLateError: (error: DiskError) => void
 }
 
@@ -65,7 +65,9 @@ export class FsyncTask {
 
   /** Runs the work up to its next fsync, and starts that. `error` is the result of the previous one. */
   resume(error: DiskError | null): void {
-    if (this.#hasEnded) return error === null ? undefined : this.#options.onLateError(error)
+    // A file or directory that cannot be opened any more was renamed by `finishNow`, or removed after `cancel`.
+    if (this.#hasEnded && error !== null && error.operation !== 'open') this.#options.onLateError(error)
+    if (this.#hasEnded) return
     this.#pendingFsync = undefined
     let step: IteratorResult<Fsync, void>
     try {

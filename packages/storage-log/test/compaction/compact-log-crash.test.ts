@@ -2,10 +2,11 @@ import type { Disk } from '@streambus/base'
 import { describe, expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { compactLog } from '../../src/compaction/compact-log.ts'
-import { recoverSwaps, swapIn } from '../../src/compaction/swap.ts'
+import { recoverSwaps } from '../../src/compaction/swap.ts'
 import { newDisk } from '../helpers.ts'
 import { DIRECTORY, LogFiles } from './log-files.ts'
 import { CLOCK, expectedTable, offsets, put, round, sorted, table } from './round.ts'
+import { swapIn } from './swap-files.ts'
 
 /** Simulates a crash by throwing at the nth operation that changes the disk. */
 function crashingAt(disk: Disk, nth: number): { disk: Disk; count: () => number } {

@@ -3,13 +3,13 @@ import { readAttributes } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
 import { compactLog } from '../../src/compaction/compact-log.ts'
 import { lastRecordsOf } from '../../src/compaction/plan-round.ts'
-import { swapIn } from '../../src/compaction/swap.ts'
 import { logFileName } from '../../src/file-names.ts'
 import { OffsetIndex } from '../../src/lookup/offset-index.ts'
 import { decodeTransactionIndex } from '../../src/lookup/transaction-index.ts'
 import { newDisk } from '../helpers.ts'
 import { type Batch, DIRECTORY, decode, LogFiles, segmentBases } from './log-files.ts'
 import { CLOCK, offsets, put, round } from './round.ts'
+import { swapIn } from './swap-files.ts'
 
 describe('a round', () => {
   test('keeps the last value of every key, at its offset, and drops what has no key', () => {

@@ -2,8 +2,8 @@
 import { expect } from 'vitest'
 import { type CompactionInput, type CompactionResult, compactLog } from '../../src/compaction/compact-log.ts'
 import { planCompaction } from '../../src/compaction/plan.ts'
-import { swapIn } from '../../src/compaction/swap.ts'
 import { type Batch, CONFIG, DIRECTORY, type LogFiles, type RecordSpec } from './log-files.ts'
+import { swapIn } from './swap-files.ts'
 
 /** A clock that never advances. */
 export const CLOCK = { monotonicMs: () => 0 }

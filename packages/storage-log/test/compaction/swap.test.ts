@@ -2,9 +2,10 @@ import { type Disk, readWhole } from '@streambus/base'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { dropCleaned, type Replacement, recoverSwaps, swapIn, writeManifest } from '../../src/compaction/swap.ts'
+import { dropCleaned, type Replacement, recoverSwaps, writeManifest } from '../../src/compaction/swap.ts'
 import { parseManifest, planSwapRecovery, printManifest } from '../../src/compaction/swap-plan.ts'
 import { newDisk } from '../helpers.ts'
+import { swapIn } from './swap-files.ts'
 
 const DIRECTORY = '/data/orders-0'
 

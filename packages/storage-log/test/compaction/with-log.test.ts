@@ -3,10 +3,11 @@ import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { compactLog } from '../../src/compaction/compact-log.ts'
 import { lastRecordsOf } from '../../src/compaction/plan-round.ts'
-import { recoverSwaps, swapIn } from '../../src/compaction/swap.ts'
+import { recoverSwaps } from '../../src/compaction/swap.ts'
 import type { AppendResult, Log } from '../../src/index.ts'
 import { append as appendBatch, CLIENT, newDisk, openLog, readAll, SMALL, TestClock } from '../helpers.ts'
 import { CONFIG, DIRECTORY, decode, metadataOf, type RecordSpec } from './log-files.ts'
+import { swapIn } from './swap-files.ts'
 
 function append(log: Log, producer: { id: number; sequence: number }, records: readonly RecordSpec[]): AppendResult {
   const builder = new RecordBatchBuilder()

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { type CompactionInput, compactLog } from '../../src/compaction/compact-log.ts'
 import { type PlanInput, planCompaction, type SegmentMetadata } from '../../src/compaction/plan.ts'
-import { swapIn } from '../../src/compaction/swap.ts'
 import { CONFIG, DIRECTORY, LogFiles, type RecordSpec } from '../compaction/log-files.ts'
+import { swapIn } from '../compaction/swap-files.ts'
 import { newDisk } from '../helpers.ts'
 
 // Each test detects the planted bug of the same name in tests/planted.

@@ -3,8 +3,9 @@ import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type CompactionInput, compactLog } from '../../src/compaction/compact-log.ts'
 import type { CleanedGroup } from '../../src/compaction/rewrite.ts'
-import { recoverSwaps, swapIn } from '../../src/compaction/swap.ts'
+import { recoverSwaps } from '../../src/compaction/swap.ts'
 import { DIRECTORY, LogFiles } from '../compaction/log-files.ts'
+import { swapIn } from '../compaction/swap-files.ts'
 import { append, newDisk, openLog, settle } from '../helpers.ts'
 
 // Each test detects the planted bug of the same name in tests/planted.

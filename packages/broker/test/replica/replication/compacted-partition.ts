@@ -160,7 +160,10 @@ export class CompactedPartition {
     const clock = new ManualClock()
     const home = {
       firstDirtyOffsetOf: () => node.firstDirtyOffset,
-      saveFirstDirtyOffset: (_topic: string, _index: number, offset: number) => void (node.firstDirtyOffset = offset)
+      storeFirstDirtyOffset({ offset }: { readonly offset: number }) {
+        node.firstDirtyOffset = offset
+        return [].values()
+      }
     }
     const ended = Promise.withResolvers<void>()
     let isIdle = true

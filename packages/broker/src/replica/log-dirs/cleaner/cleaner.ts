@@ -1,5 +1,6 @@
 // Chooses which log to compact next, and replaces old segments with the compacted ones.
 import { type Clock, DiskError, type Prng, type Timer } from '@streambus/base'
+import { runInLockstep } from '@streambus/base/scheduling'
 import {
   type CleanedGroup,
   type CompactionInput,
@@ -18,7 +19,7 @@ const RECORD_BYTES_MIN = 9
 /** The bytes per key in the key map: 24-byte entries at a load factor of 0.9. */
 const KEY_BYTES = 27
 const KEY_MAP_BYTES_MIN = 64 * 1024
-/** Passing this generation to `Log.swapIn` makes the log discard the cleaned segments. */
+/** Passing this generation to `Log.swapInSoon` makes the log discard the cleaned segments. */
 const NO_GENERATION = -1
 
 export interface CleanerSettings {
@@ -201,7 +202,8 @@ export class LogCleaner {
   }
 
   /** Runs one compaction round. Returns false if the cleaner should back off before the next round. */
-  async #runRound({ partition, logDir, round }: Candidate): Promise<boolean> {
+  async #runRound(candidate: Candidate): Promise<boolean> {
+    const { partition, logDir, round } = candidate
     const { runner, probe, settings } = this.#options
     const { log } = partition
     const sizeBefore = log.sizeBytes
@@ -213,26 +215,19 @@ export class LogCleaner {
     const compactedOffset = logDir.firstDirtyOffsetOf(partition.topic, partition.index)
     const input = { ...baseInput, purgeLimit: partition.purgeLimit, compactedOffset, spareBytes }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
-    let isComplete = true
+    let swaps = Promise.resolve(true)
     const onGroup = (group: CleanedGroup): void => {
-      try {
-        const canSwap = !this.#isStopped && !partition.isClosed && !this.#options.isStalled(logDir)
-        // Once a group of cleaned segments is discarded, all later groups must be discarded too: they may lack the
-        // tombstone or marker of a record that remains.
-        isComplete &&= canSwap && !isTruncated() && partition.admitPurge(group.purgedOffset)
-        isComplete = canSwap && log.swapIn(group, isComplete ? round.generation : NO_GENERATION)
-      } catch (error) {
-        // The log has reported the error, and has called onFatal unless the disk was merely full.
-        if (!(error instanceof DiskError)) throw error
-        isComplete = false
-      }
+      // Once a group of cleaned segments is discarded, all later groups must be discarded too: they may lack the
+      // tombstone or marker of a record that remains.
+      swaps = swaps.then(isComplete => this.#swapIn(candidate, log, group, isComplete && !isTruncated()))
     }
     probe.started()
     try {
       const { bytesPerSecond } = settings()
-      const result = await runner.run({ input, bytesPerSecond, onGroup })
-      if (result.outcome !== 'done' || !isComplete || isTruncated() || partition.isClosed || this.#isStopped)
-        return false
+      const result = await runner.run({ input, bytesPerSecond, onGroup }).finally(() => swaps)
+      const isComplete = await swaps
+      const isValid = (): boolean => !isTruncated() && !partition.isClosed && !this.#isStopped
+      if (result.outcome !== 'done' || !isComplete || !isValid()) return false
       if (result.stats.segmentsSkipped > 0) {
         // Segments were skipped for lack of disk space. If this round freed some space, the next can compact more of
         // them.
@@ -244,7 +239,8 @@ export class LogCleaner {
         this.#skippedReplicas.add(partition)
         return true
       }
-      logDir.saveFirstDirtyOffset(partition.topic, partition.index, result.endOffset)
+      const checkpoint = { topic: partition.topic, partition: partition.index, offset: result.endOffset }
+      await runInLockstep(this.#options.clock, [logDir.storeFirstDirtyOffset(checkpoint, isValid)])
       this.#uncleanableLogs.delete(partition)
       this.#lowSpaceReplicas.delete(partition)
       this.#deleteHorizons.set(partition, result.stats.nextHorizonMs)
@@ -259,6 +255,24 @@ export class LogCleaner {
       return true
     } finally {
       probe.ended()
+    }
+  }
+
+  /** Replaces segments with their cleaned segment, or discards that. Resolves with true if it has replaced them. */
+  async #swapIn(
+    { partition, logDir, round }: Candidate,
+    log: Log,
+    group: CleanedGroup,
+    isWanted: boolean
+  ): Promise<boolean> {
+    if (this.#isStopped || partition.isClosed || this.#options.isStalled(logDir)) return false
+    try {
+      const isAdmitted = isWanted && partition.admitPurge(group.purgedOffset)
+      return await log.swapInSoon(group, isAdmitted ? round.generation : NO_GENERATION)
+    } catch (error) {
+      // The log has reported the error, and has called onFatal unless the disk was merely full.
+      if (!(error instanceof DiskError)) throw error
+      return false
     }
   }
 
