@@ -51,8 +51,8 @@ class UnsafeChange extends ProposalRefused {
 /**
  * Executes each command in four steps: decide on the committed image, propose one batch, wait until it is committed,
  * and respond once it is applied locally. The next command starts after the commit, so that creating or deleting this
- * broker's files delays no failover. Every broker has a queue, but only the active controller's executes commands; the others
- * reject them with NOT_CONTROLLER.
+ * broker's files delays no failover. Every broker has a queue, but only the active controller's executes commands;
+ * the others reject them with NOT_CONTROLLER.
  */
 export class CommandQueue implements LeaderChangeListener {
   readonly #options: CommandQueueOptions

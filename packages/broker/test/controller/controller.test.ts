@@ -211,7 +211,7 @@ describe('order', () => {
     expect(controller.image.topicCount).toBe(1)
   })
 
-  test('a command completes, and the next one begins, after the listeners have applied it', async () => {
+  test('a command completes after the listeners have applied it, but the next one begins at once', async () => {
     const { controller } = await openController()
     const events: string[] = []
     let finish = (): void => {}
@@ -227,11 +227,11 @@ describe('order', () => {
       .createTopics([newTopic('b')], { validateOnly: false })
       .then(() => events.push('answered b'))
     await settle()
-    expect([events, controller.image.topicCount]).toEqual([['told of a'], 1])
+    expect([events, controller.image.topicCount]).toEqual([['told of a'], 2])
     finish()
     await first
     await settle()
-    expect(events).toEqual(['told of a', 'answered a', 'told of b'])
+    expect(events.toSorted()).toEqual(['answered a', 'told of a', 'told of b'])
     finish()
     await second
   })

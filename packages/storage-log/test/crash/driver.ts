@@ -29,7 +29,7 @@ export interface Recording {
 export interface DriverOptions {
   readonly config?: Partial<LogConfig>
   readonly hasJournal?: boolean
-  /** If true, a roll advances by one fsync with each `endSync` and most appends, so that other steps find it in every state. */
+  /** If true, a roll advances by one fsync at each `endSync` and most appends, so other steps meet all its states. */
   readonly hasFsyncQueue?: boolean
 }
 

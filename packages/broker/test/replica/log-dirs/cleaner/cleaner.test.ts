@@ -279,19 +279,20 @@ test('when a round skips one segment group, no later group is swapped in', async
   const log = plane.partitions.find('orders', 0)?.log as Log
   const inner = inlineRunner(plane.disk, plane.clock)
   let groupCount = 0
-  let isStalled = false
+  /** The disk is stalled only when the first group is about to be swapped in. */
+  const stalls: boolean[] = []
   const runner: CompactionRunner = {
     run: job =>
       inner.run({
         ...job,
         onGroup(group) {
-          isStalled = ++groupCount === 1
+          if (++groupCount === 1) stalls.push(true)
           job.onGroup(group)
         }
       }),
     stop() {}
   }
-  const { cleaner, seen, pass } = cleanerOf(plane, { runner, isStalled: () => isStalled })
+  const { cleaner, seen, pass } = cleanerOf(plane, { runner, isStalled: () => stalls.pop() ?? false })
   const before = contents(log)
   cleaner.start()
   await pass()
