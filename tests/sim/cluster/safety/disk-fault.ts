@@ -133,7 +133,9 @@ export class DiskFaults {
     const { cluster, random, operator, topic, count } = this.#scene
     const machine = cluster.machine(random.pick(cluster.ids))
     const index = topic.partitions.length
-    if (this.#openErrors.has(machine.id) || machine.isLeaving) return
+    if (machine.isLeaving) return
+    // With a second faulty broker, the others are rarely enough for a commit.
+    this.endOpenErrors()
     // Without a final slash, the path also matches the temporary name of a new directory.
     const fault = { code: random.pick(['EMFILE', 'EACCES']), path: `/${topic.ref.name}-${index}` }
     count('failing creation')
@@ -141,7 +143,7 @@ export class DiskFaults {
     this.#openErrors.add(machine.id)
     machine.failOpen(fault)
     operator.addPartition(topic, random.chance(0.7) ? machine.id : undefined)
-    await cluster.sleep(300)
+    for (let left = 10; left > 0 && topic.partitions.length === index; left--) await cluster.sleep(100)
     const ledger = topic.partitions[index]
     if (ledger !== undefined) await checkProgress({ ...this.#scene, ledger }, this.troubled)
   }
