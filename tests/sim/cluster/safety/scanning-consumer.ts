@@ -13,9 +13,11 @@ import { holds } from '../../kit/violation.ts'
 import { nameOf } from '../machine.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
-const SCAN = { durationMs: 1_200, pauseMs: 40 }
+const SCAN = { durationMs: 1_200, pauseMs: 25 }
 /** Compaction runs only on a log with new records. */
 const WRITE_INTERVAL_MS = 300
+/** A little more than `log.cleaner.backoff.ms`. */
+const ROUND_MS = 350
 /** The share of `delete.retention.ms` that is checked. The broker counts it from the start of a compaction round. */
 const RETENTION_SHARE = 0.75
 
@@ -33,18 +35,22 @@ export function scanStep(scene: Scene): Step {
 async function scanAfterOutage(scene: Scene): Promise<void> {
   const { cluster, random, processes, workload, ledger, has, count } = scene
   const id = drawVictim(scene)
+  const others = [...cluster.machines.values()].filter(each => each.id !== id && !each.isCleanerStalled)
   if (!ledger.isCompacted) return
   if (random.chance(0.8)) {
     workload.append(ledger, 3)
     if (has('transactions')) workload.transact(ledger)
     await cluster.sleep(200)
     await processes.stop([id])
-    await cluster.sleep(random.pick([0, 1_000, 1_000]))
+    await cluster.sleep(random.pick([0, 1_000, 1_000, 1_000]))
     workload.endTransaction()
-    for (let left = random.between(1, 3); left > 0; left--) {
-      workload.append(ledger, random.pick([3, 8]))
-      await cluster.sleep(random.between(100, 600))
+    for (let left = random.pick([1, 1, 2]); left > 0; left--) {
+      workload.append(ledger, 10)
+      await cluster.sleep(ROUND_MS)
     }
+    // The replica would have to resync if the leader removed the tombstones.
+    for (const machine of others) machine.isCleanerStalled = true
+    await cluster.sleep(random.pick([0, ROUND_MS]))
     processes.start(id)
   }
   count('repeated scans')
@@ -53,6 +59,7 @@ async function scanAfterOutage(scene: Scene): Promise<void> {
     await cluster.sleep(WRITE_INTERVAL_MS)
     workload.append(ledger, 3)
   }
+  for (const machine of others) machine.isCleanerStalled = false
 }
 
 async function scanRepeatedly(scene: Scene, id: number): Promise<void> {
