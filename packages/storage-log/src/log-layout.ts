@@ -168,13 +168,12 @@ export class LogLayout {
     const { active: oldSegment, epochs } = this
     oldSegment.dropReserve()
     const commitSnapshot = this.snapshots.prepare(oldSegment.endOffset, this.producers, oldSegment.baseOffset)
-    oldSegment.saveIndexes(true)
     const newSegment = createPendingSegment(this.#context, oldSegment.endOffset, nowMs)
     this.segments.push(newSegment)
     this.pendingRolls.push({ oldSegment, epochs, commitSnapshot, renameNewSegment: () => newSegment.takeFinalName() })
     this.#sizeAtSnapshot = this.segments.sizeBytes
     this.#snapshotBytes = 0
-    oldSegment.seal()
+    oldSegment.isActive = false
   }
 
   /** Does the disk work of `moveLogStart(offset)` in advance, and with `hasCopy` that of `copyLogStart`. */

@@ -38,7 +38,6 @@ export function completeInterruptedRolls<RecoveredLog extends RollableLog>(
     try {
       // The journal replay does not fsync what it writes.
       oldSegment.markUnsynced()
-      oldSegment.saveIndexes(true)
       const commitSnapshot = snapshots.prepare(baseOffset, producers, oldSegment.baseOffset)
       const renameNewSegment = (): void => disk.rename(path, `${directory}/${logFileName(baseOffset, 'log')}`)
       runBlocking(completeRoll({ oldSegment, epochs, commitSnapshot, renameNewSegment }))

@@ -22,6 +22,9 @@ export interface PendingRoll {
  */
 export function* completeRoll(roll: PendingRoll): FsyncWork {
   const { oldSegment, epochs } = roll
+  // Creating the index files is most of a roll's CPU time, so it is spread over the event loop's turns too.
+  oldSegment.saveIndexes(true)
+  oldSegment.seal()
   if (!oldSegment.isSynced) yield fsyncOf(oldSegment)
   yield* epochs.store()
   // `store` does nothing while a checkpoint is writing the same file, and a leader change can cancel it.

@@ -1,6 +1,7 @@
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
-import { OpenFiles } from '../../src/index.ts'
+import { ManualClock } from '../../../testkit/src/manual-clock.ts'
+import { FsyncQueue, OpenFiles } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, settle } from '../helpers.ts'
 
 // Each test detects the planted bug of the same name in tests/planted.
@@ -59,12 +60,14 @@ test('planted: a sync is tried again after an error', () => {
   expect([heard, log.durableEndOffset, fatal.length, disk.pendingSyncs]).toEqual([[], 0, 1, 0])
 })
 
-test('planted: a failed sync at a roll is tried again', () => {
+test('planted: a failed sync at a roll is tried again', async () => {
   const disk = newDisk()
-  const { log, fatal } = openLog(disk)
+  const { log, fatal } = openLog(disk, { fsyncQueue: new FsyncQueue(), clock: new ManualClock() })
   while (log.sizeBytes < 1700) append(log, { valueBytes: 100 })
   disk.failNext('sync', { code: 'EIO', path: '.log', marksClean: true })
-  for (let i = 0; i < 2; i++) expect(() => append(log, { valueBytes: 900 })).toThrow()
+  append(log, { valueBytes: 900 })
+  await settle()
+  expect(() => append(log, { valueBytes: 900 })).toThrow()
   const finalNames = disk.list(log.directory).filter(({ name }) => name.endsWith('.log'))
   expect([fatal.length, log.isFailed, finalNames.length, log.durableEndOffset]).toEqual([1, true, 1, 0])
 })
