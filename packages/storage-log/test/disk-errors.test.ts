@@ -47,7 +47,8 @@ test('no space for a new segment rejects the append; the next one tries again', 
     const large = { valueBytes: 900 }
     const offset = log.logEndOffset
     expect([path, errorNameOf(() => append(log, large))]).toEqual([path, 'KAFKA_STORAGE_ERROR'])
-    expect([log.logEndOffset, log.segmentCount, fatal.length]).toEqual([offset, 1, 0])
+    const finalNames = disk.list(log.directory).filter(({ name }) => name.endsWith('.log'))
+    expect([log.logEndOffset, finalNames.length, fatal.length]).toEqual([offset, 1, 0])
     expect(append(log, large).baseOffset).toBe(offset)
     expect(log.segmentCount).toBe(2)
   }

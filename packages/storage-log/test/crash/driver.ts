@@ -8,6 +8,7 @@ import { type BatchSpec, makeBatch, makeMarker, type TestBatch } from '../batche
 import { must } from './contents.ts'
 import { type Expectation, emptyLedger, type LedgerState, recordsOf, startingAt, type WrittenBatch } from './ledger.ts'
 import { type OpenedDisk, openDisk, TOPIC } from './open-disk.ts'
+import { hasEnded } from './producer-checks.ts'
 import { survivors } from './survivors.ts'
 
 const START_MS = 1_700_000_000_000
@@ -93,10 +94,11 @@ export class Driver {
     this.#append(makeMarker(producerId, producerEpoch, 0, marker), [5], marker)
   }
 
-  /** Resends the producer's last batch, which must not be written again. */
+  /** Resends the producer's last batch, unless its transaction has ended. It must not be written again. */
   retry(producerId: number): void {
     const last = this.#state.batches.findLast(batch => batch.summary.producerId === producerId && batch.marker === null)
     assert(last !== undefined, `producer ${producerId} has written nothing`)
+    if (hasEnded(last, this.#state.batches)) return
     this.#step('retry', () => {
       const options = { leaderEpoch: this.leaderEpoch, origin: 'client' } as const
       const { kind } = this.log.append(Buffer.from(last.bytes), 0, last.bytes.length, last.summary, options)

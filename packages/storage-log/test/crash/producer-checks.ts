@@ -4,10 +4,21 @@ import { type BatchSpec, makeBatch } from '../batches.ts'
 import { must } from './contents.ts'
 import { replay, type WrittenBatch } from './ledger.ts'
 
-/** A repeated batch is a duplicate at its old offsets, a gap in the sequence is rejected. Writes nothing. */
+/**
+ * A repeated batch is a duplicate at its old offsets, unless its transaction has ended. A gap in the sequence is
+ * rejected. Writes nothing.
+ */
 export function checkProducers(log: Log, batches: readonly WrittenBatch[]): void {
   for (const [producerId, producer] of replay(batches).producers) {
     for (const batch of producer.kept) {
+      if (hasEnded(batch, batches)) {
+        const error = errorOf(() => appendBytes(log, Buffer.from(batch.bytes), batch.summary))
+        must(
+          error === 'UNKNOWN_PRODUCER_ID',
+          () => `producer ${producerId}: a batch of an ended transaction gets ${error}`
+        )
+        continue
+      }
       const retried = appendBytes(log, Buffer.from(batch.bytes), batch.summary)
       must(
         retried.kind === 'duplicate' && retried.baseOffset === batch.baseOffset,
@@ -17,6 +28,13 @@ export function checkProducers(log: Log, batches: readonly WrittenBatch[]): void
     const gap = nextOf(producerId, { ...producer, nextSequence: producer.nextSequence + 1 })
     must(isRejected(log, gap), () => `producer ${producerId}: sequence ${gap.baseSequence} leaves a gap and is taken`)
   }
+}
+
+/** Whether the batch's transaction has a marker. Its sequence numbers then no longer identify a retry. */
+export function hasEnded({ summary, baseOffset }: WrittenBatch, batches: readonly WrittenBatch[]): boolean {
+  const isLaterMarker = (each: WrittenBatch): boolean =>
+    each.marker !== null && each.summary.producerId === summary.producerId && each.baseOffset > baseOffset
+  return summary.isTransactional && batches.some(isLaterMarker)
 }
 
 /** A valid next batch for one of the log's producers, or null if there is none. */
@@ -36,11 +54,16 @@ function nextOf(
 
 function isRejected(log: Log, spec: BatchSpec): boolean {
   const { bytes, summary } = makeBatch(spec)
+  return errorOf(() => appendBytes(log, bytes, summary)) === 'OUT_OF_ORDER_SEQUENCE_NUMBER'
+}
+
+function errorOf(append: () => unknown): string | null {
   try {
-    appendBytes(log, bytes, summary)
-    return false
+    append()
+    return null
   } catch (error) {
-    return error instanceof AppendError && error.errorName === 'OUT_OF_ORDER_SEQUENCE_NUMBER'
+    if (error instanceof AppendError) return error.errorName
+    throw error
   }
 }
 

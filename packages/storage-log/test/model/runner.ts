@@ -195,7 +195,7 @@ function produce(world: World, step: Extract<Step, { do: 'produce' }>): void {
   }
 }
 
-/** Resends the same sequences, which the log must recognize as a duplicate regardless of the records. */
+/** Resends the same sequences, which are a duplicate regardless of the records, unless their transaction has ended. */
 function retry(world: World, producer: OracleProducer, { which, slot }: { which: number; slot: number }): void {
   const producerId = world.producerIds[slot] as number
   const kept = world.thinned.has(producerId) ? producer.kept.slice(-1) : producer.kept
@@ -205,7 +205,10 @@ function retry(world: World, producer: OracleProducer, { which, slot }: { which:
   const count = lastOffset - baseOffset + 1
   const records = Array.from({ length: count }, () => ({ key: 'k0', value: 'again', timestamp: 1 }))
   const spec = { records, codec: 'none', logAppendTimeMs: -1, producerId, producerEpoch, baseSequence } as const
-  const result = append(world, batchOf({ ...spec, isTransactional }))
+  const made = batchOf({ ...spec, isTransactional })
+  const hasEnded = isTransactional && (producer.openSince < 0 || baseOffset < producer.openSince)
+  if (hasEnded) return expectRejected(world, made, 'UNKNOWN_PRODUCER_ID')
+  const result = append(world, made)
   must(result.kind === 'duplicate' && result.baseOffset === baseOffset && result.lastOffset === lastOffset, () => {
     return `producer ${producerId}: the batch ${baseOffset} … ${lastOffset} again is ${JSON.stringify(result)}`
   })

@@ -37,18 +37,21 @@ function put(log: Log, made: TestBatch, options = CLIENT): void {
 }
 
 /** Writes several segments with plain, compressed, idempotent and transactional batches in two leader epochs. */
-export function fill(log: Log, rounds = 24): void {
+export function fill(log: Log, rounds = 24, producerId = 7): void {
   for (let i = 0; i < rounds; i++) {
     const options = { ...CLIENT, leaderEpoch: i < rounds / 2 ? 3 : 5 }
     const codec = (['none', 'gzip', 'zstd'] as const)[i % 3] as 'none' | 'gzip' | 'zstd'
     put(log, recompressed(makeBatch({ timestamps: [1000 + i, 900 + i * 2], valueBytes: 40, tag: i }), codec), options)
-    put(log, makeBatch({ timestamps: [2000 + i], producerId: 7, baseSequence: i, valueBytes: 60 }), options)
-    const transaction = { producerId: 8 + (i % 2), isTransactional: true, timestamps: [3000 + i] }
+    put(log, makeBatch({ timestamps: [2000 + i], producerId, baseSequence: i, valueBytes: 60 }), options)
+    const transaction = { producerId: producerId + 1 + (i % 2), isTransactional: true, timestamps: [3000 + i] }
     put(log, makeBatch({ ...transaction, baseSequence: Math.floor(i / 2) }), options)
     // Transactions of two producers overlap, and some span segments.
     if (i % 3 === 1)
-      put(log, makeMarker(8, 0, 1, i % 2 === 0 ? 'commit' : 'abort'), { ...options, origin: 'coordinator' })
-    if (i % 4 === 2) put(log, makeMarker(9, 0, 1, 'abort'), { ...options, origin: 'coordinator' })
+      put(log, makeMarker(producerId + 1, 0, 1, i % 2 === 0 ? 'commit' : 'abort'), {
+        ...options,
+        origin: 'coordinator'
+      })
+    if (i % 4 === 2) put(log, makeMarker(producerId + 2, 0, 1, 'abort'), { ...options, origin: 'coordinator' })
   }
 }
 

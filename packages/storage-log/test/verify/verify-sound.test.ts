@@ -76,7 +76,7 @@ describe('a valid log', () => {
         log.truncateTo(50)
         append(log, {}, { ...CLIENT, leaderEpoch: 9 })
         log.truncateTo(20)
-        fill(log, 3)
+        fill(log, 3, 10)
       }
     })
     expect((await verify(disk)).findings).toEqual([])
