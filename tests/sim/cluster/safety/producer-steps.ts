@@ -62,16 +62,17 @@ async function abortBlindly(scene: Scene): Promise<void> {
   const isWritten = await Promise.race([written, cluster.sleep(500)])
   const { leader = -1 } = cluster.partition(ledger) ?? {}
   // The leader misses the abort marker, and the producer does not learn of the failover.
-  if (isWritten && has('partitions') && cluster.machines.has(leader) && random.chance(0.5))
-    blockLinks(scene, leader, [ISOLATION_MS])
+  const isIsolated = isWritten && has('partitions') && cluster.machines.has(leader) && random.chance(0.7)
+  if (isIsolated) blockLinks(scene, leader, [ISOLATION_MS])
   scene.count('transactions (abort without a response)')
-  workload.tasks.start('a transaction after an abort', async () => {
-    await written
+  const ended = written.then(async () => {
     await producer.end('abort')
     await producer.write(ledger, size, leader)
     await producer.end('commit')
     session.end('kill')
   })
+  workload.tasks.start('a transaction after an abort', () => ended)
+  if (isIsolated) await Promise.race([ended, cluster.sleep(ISOLATION_MS)])
 }
 
 /** A new Java producer's first batch is stuck on its way to a leader that stops. The next go to its successor. */
