@@ -10,7 +10,7 @@ export const PARTITION_COUNT = 2
 /** The partition of each batch in a round. */
 const BATCHES = [0, 0, 1, 0]
 /** Longer than the clients' linger time, so that they start a new batch. */
-const BATCH_PAUSE_MS = 12
+const BATCH_PAUSE_MS = 15
 const LAST_ROUND_ATTEMPTS = 5
 
 /** `commit` and `abort` are transactional, and say how the transaction that meets a fault ends. */
@@ -33,11 +33,14 @@ export class Application {
   readonly units: Unit[] = []
   producerCount = 0
   readonly #options: ApplicationOptions
+  /** With one size, a batch that reuses sequence numbers looks like a duplicate. */
+  readonly #batchSizes: readonly number[]
   #producer: RunOperation | null = null
   #recordCount = 0
 
   constructor(options: ApplicationOptions) {
     this.#options = options
+    this.#batchSizes = options.prng.pick([[1], [1], [1, 1, 2]])
   }
 
   /** The rounds that meet the faults: a transactional flow commits the first and aborts the second. */
@@ -116,7 +119,7 @@ export class Application {
     const { topic, name: key, prng } = this.#options
     const deliveries: Promise<boolean>[] = []
     for (const partition of BATCHES) {
-      for (let left = prng.pick([1, 1, 1, 2]); left > 0; left--) {
+      for (let left = prng.pick(this.#batchSizes); left > 0; left--) {
         const record = { partition, value: `r${++this.#recordCount}` }
         const onDelivered = note(record)
         // A producer that is closed may never report a record.

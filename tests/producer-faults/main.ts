@@ -14,7 +14,7 @@ const USAGE = `usage: npm run test:long producer-faults -- [options]
   --only REGEXP     runs only the scenarios whose label matches
   --kafka HOST:PORT uses a single Apache Kafka broker instead of StreamBus
   --seed N          the random seed (default: from the clock)
-  --trace           prints the requests and results of each wrong scenario`
+  --trace           prints the requests and results of each scenario that is wrong or needs a new producer`
 
 const { values } = parseOptions(USAGE, {
   options: {
@@ -65,13 +65,13 @@ async function checkClient(client: Client): Promise<boolean> {
   const results = await runClient(client, host, options).finally(stopClient)
   const wrong = results.filter(({ problems }) => problems.length > 0)
   const injected = results.filter(({ isInjected }) => isInjected).length
-  const replaced = results.filter(({ producerCount }) => producerCount > 1).length
+  const replaced = results.filter(({ producerCount }) => producerCount > 1)
   console.log(
     `${client.name}: ${wrong.length === 0 ? 'exact' : `${wrong.length} WRONG`} in ${results.length} scenarios; ` +
-      `${injected} met a fault, ${replaced} needed a new producer`
+      `${injected} met a fault, ${replaced.length} needed a new producer`
   )
-  for (const { label, problems, trace } of wrong) {
-    console.log(`  ${label}: ${problems.join('; ')}`)
+  for (const { label, problems, trace } of values.trace ? new Set([...wrong, ...replaced]) : wrong) {
+    console.log(`  ${label}: ${problems.join('; ') || 'a new producer'}`)
     if (values.trace) console.log(trace.map(line => `      ${line}`).join('\n'))
   }
   return wrong.length === 0 && injected > 0
