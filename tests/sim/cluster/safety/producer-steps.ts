@@ -6,7 +6,7 @@ import { blockLinks } from './network-steps.ts'
 import type { Scene, Step } from './scene.ts'
 
 /** Long enough for a failover. */
-const ISOLATION_MS = 4_500
+const ISOLATION_MS = 6_000
 
 export function producerSteps(scene: Scene): Step[] {
   return [
@@ -59,10 +59,11 @@ async function abortBlindly(scene: Scene): Promise<void> {
   const timestamp = lossMs === null ? session.clock.wallMs() : undefined
   const producer = new TransactionalProducer({ ...session, timestamp }, session.name, 1)
   const written = producer.writeAndDisconnect(ledger, sizes, lossMs).then(() => true)
-  const isWritten = await Promise.race([written, cluster.sleep(500)])
+  const isWritten = await Promise.race([written, cluster.sleep(1_500)])
   const { leader = -1 } = cluster.partition(ledger) ?? {}
   // The leader misses the abort marker, and the producer does not learn of the failover.
-  const isIsolated = isWritten && has('partitions') && cluster.machines.has(leader) && random.chance(0.7)
+  const mayFailOver = (has('partitions') || has('crashes')) && cluster.machines.has(leader)
+  const isIsolated = isWritten && mayFailOver && lossMs === null && sizes[0] === size
   if (isIsolated) blockLinks(scene, leader, [ISOLATION_MS])
   scene.count('transactions (abort without a response)')
   const ended = written.then(async () => {
