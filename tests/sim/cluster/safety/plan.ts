@@ -65,7 +65,9 @@ const EXTRA_FEATURE_CHANCES: Partial<Record<Feature, number>> = {
   reassign: 0.15
 }
 
-export const THROTTLED_BYTES_PER_SECOND = 3_000
+const THROTTLED_BYTES_PER_SECOND = 3_000
+/** Queues write more than the usual throttle lets through, so a replica would never catch up. */
+const THROTTLED_BYTES_PER_SECOND_WITH_QUEUES = 60_000
 
 /** No racks, racks of equal size, racks of unequal size, and a second rack that only joining brokers are in. */
 const RACK_LAYOUTS = ['', '', 'abababab', 'abcabcde', 'abaaabab', 'aaabbbab']
@@ -85,6 +87,8 @@ export interface Plan {
   readonly movesMax: number
   /** `replica.rebalance.bytes.per.second` */
   readonly moveBytesPerSecond: number
+  /** `follower.replication.throttled.rate`, which applies with the feature `throttle`. */
+  readonly throttledBytesPerSecond: number
   readonly episodes: number
   readonly delayMsMax: number
   readonly diskMsMax: number
@@ -145,6 +149,7 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   )
   const forWorkloads = random.fork('workloads')
   const has = (...any: readonly Feature[]): boolean => any.some(feature => features.includes(feature))
+  const throttledBytesPerSecond = has('queues') ? THROTTLED_BYTES_PER_SECOND_WITH_QUEUES : THROTTLED_BYTES_PER_SECOND
   // A cluster that balances starts small, so that brokers can join.
   const brokerCounts = has('balance') ? [1, 2, 2, 3, 3, 3, 3, 4] : [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]
   return {
@@ -153,7 +158,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     brokers: random.pick(has('unclean', 'rollback') ? [4, 5, 5, 5] : brokerCounts),
     racks: has('balance') ? random.pick(RACK_LAYOUTS) : '',
     movesMax: has('balance') ? random.pick([1, 2, 10]) : 10,
-    moveBytesPerSecond: has('balance') && random.chance(0.5) ? THROTTLED_BYTES_PER_SECOND : 2 ** 25,
+    moveBytesPerSecond: has('balance') && random.chance(0.5) ? throttledBytesPerSecond : 2 ** 25,
+    throttledBytesPerSecond,
     // Each round of balancing waits 12 s, which makes its episodes long.
     episodes: random.pick(has('balance') ? [1] : [1, 2]),
     delayMsMax: random.pick([1, 1, 3, 10, 20]),
@@ -184,6 +190,7 @@ export function settingsOf({
   features,
   movesMax,
   moveBytesPerSecond,
+  throttledBytesPerSecond,
   staticMinIsr,
   checkpointMs,
   lagMsMax,
@@ -216,7 +223,7 @@ export function settingsOf({
     ...(hasSingleOffsetsReplica && { 'offsets.topic.replication.factor': '1' }),
     ...(staticMinIsr !== null && { 'min.insync.replicas': String(staticMinIsr) }),
     ...(features.includes('damage') && { 'log.scrub.interval.ms': '3000' }),
-    ...(features.includes('throttle') && { 'follower.replication.throttled.rate': String(THROTTLED_BYTES_PER_SECOND) }),
+    ...(features.includes('throttle') && { 'follower.replication.throttled.rate': String(throttledBytesPerSecond) }),
     ...(features.includes('log-dirs') && { 'log.dirs': '/data,/second' })
   }
 }

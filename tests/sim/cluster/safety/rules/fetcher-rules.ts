@@ -4,7 +4,6 @@ import { errorName } from '../../../../safety/session.ts'
 import type { FollowerFetchState, LeaderLink, MetadataImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
-import { THROTTLED_BYTES_PER_SECOND } from '../plan.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 
 /** Time without a response is counted in timer ticks, so that a process pause counts as only one tick. */
@@ -159,7 +158,7 @@ export class FetcherRules {
     const { has, plan, local } = this.#broker
     const isBalancing = balance.moves.length > 0 && balance === local.store.image.balance
     const bytesPerSecond = Math.min(
-      has('throttle') ? THROTTLED_BYTES_PER_SECOND : Number.POSITIVE_INFINITY,
+      has('throttle') ? plan.throttledBytesPerSecond : Number.POSITIVE_INFINITY,
       isBalancing ? plan.moveBytesPerSecond * balance.throttleFactor : Number.POSITIVE_INFINITY
     )
     return receivedMs + Math.floor((1_000 * bytes) / bytesPerSecond) - 10
