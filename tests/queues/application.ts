@@ -84,7 +84,7 @@ export class Application {
     const actions: Promise<unknown>[] = []
     while (features.includes(feature) && !source.isStopped) {
       actions.push(action())
-      await sleep(clock, random.between(1, pauseMsMax))
+      await sleep(clock, source.drawPauseMs(random, pauseMsMax))
     }
     await Promise.all(actions)
   }

@@ -58,10 +58,17 @@ export class JobSource {
   readonly added = new Map<string, AddedJob>()
   isStopped = false
   readonly #keyCount: number
+  readonly #slowdownJobs: number
 
-  constructor(topic: JobTopic, keyCount: number) {
+  /** The pauses between jobs grow by their initial length with every `slowdownJobs` jobs, to bound a long run's cost. */
+  constructor(topic: JobTopic, keyCount: number, slowdownJobs = Number.POSITIVE_INFINITY) {
     this.topic = topic
     this.#keyCount = keyCount
+    this.#slowdownJobs = slowdownJobs
+  }
+
+  drawPauseMs(random: Random, initialMsMax: number): number {
+    return random.between(1, initialMsMax * (1 + Math.floor(this.added.size / this.#slowdownJobs)))
   }
 
   next(random: Random, kind?: JobData['kind']): NewJob {
@@ -77,7 +84,7 @@ export class JobSource {
   async produce(session: Session, index: number, pauseMsMax: number): Promise<void> {
     const { clock, random } = session
     const id = await initProducerId(session, null)
-    for (let baseSequence = 0; !this.isStopped; await sleep(clock, random.between(1, pauseMsMax))) {
+    for (let baseSequence = 0; !this.isStopped; await sleep(clock, this.drawPauseMs(random, pauseMsMax))) {
       const jobs = this.#batch(random)
       const builder = new RecordBatchBuilder()
       for (const job of jobs) builder.append(recordOf(job, session))
@@ -96,7 +103,7 @@ export class JobSource {
     const { name, partitionCount } = this.topic
     return retrying(session, async () => {
       const producer = await TransactionalProducer.open(client, name)
-      for (; !this.isStopped; await sleep(clock, random.between(1, pauseMsMax))) {
+      for (; !this.isStopped; await sleep(clock, this.drawPauseMs(random, pauseMsMax))) {
         const jobs = this.#batch(random)
         for (const { added } of jobs) added.commitMs = Infinity
         await producer.send(

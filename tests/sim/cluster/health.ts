@@ -8,6 +8,8 @@ export interface HealthOptions {
   readonly isExempt?: (topic: TopicImage, index: number) => boolean
   /** Producers may be writing, so log ends are not compared. */
   readonly isBusy?: boolean
+  /** The same for the topics that a mirror copies. */
+  readonly isMirrorBusy?: boolean
   /** An unclean election may have lost a marker, so that a transaction stays open. */
   readonly mayHang?: boolean
 }
@@ -56,9 +58,9 @@ function isrProblem({ leader, replicas, isr, adding = [], removing = [], directo
 
 function replicaProblem(
   brokers: ReadonlyMap<number, RunningSubsystems>,
-  { name }: TopicImage,
+  { name, mirror }: TopicImage,
   { index, leader, replicas }: PartitionImage,
-  { isBusy = false, mayHang = false }: HealthOptions
+  { isBusy = false, isMirrorBusy = false, mayHang = false }: HealthOptions
 ): string | null {
   const endOffset = brokers.get(leader)?.partitions.find(name, index)?.log.logEndOffset
   for (const id of replicas) {
@@ -66,8 +68,8 @@ function replicaProblem(
     if (replica === undefined) return `is offline on ${nameOf(id)}`
     if (replica.needsRepair) return `is corrupt on ${nameOf(id)}`
     const { lastStableOffset, highWatermark, log } = replica
-    if (isBusy || ((mayHang ? highWatermark : lastStableOffset) === endOffset && log.logEndOffset === endOffset))
-      continue
+    if (isBusy || (isMirrorBusy && mirror !== undefined)) continue
+    if ((mayHang ? highWatermark : lastStableOffset) === endOffset && log.logEndOffset === endOffset) continue
     const has = `LSO ${lastStableOffset}, high watermark ${highWatermark} and log end ${log.logEndOffset}`
     return `has ${has} on ${nameOf(id)}, and log end ${endOffset} on its leader`
   }

@@ -39,9 +39,9 @@ export class Operator {
   }
 
   createTopic(): void {
-    const { random } = this.#context
+    const { random, plan } = this.#context
     if (!this.#mayAddPartitions) return
-    const name = `t${++this.#topicCount}`
+    const name = `${plan.topicPrefix}${++this.#topicCount}`
     this.#start('create topic', name, () =>
       this.#create(random.chance(0.05) ? name.padEnd(NAME_LENGTH_MAX, 'x') : name)
     )

@@ -90,6 +90,10 @@ export interface Plan {
   /** `follower.replication.throttled.rate`, which applies with the feature `throttle`. */
   readonly throttledBytesPerSecond: number
   readonly episodes: number
+  /** Whether the run ends with the checks of an idle cluster's latency and traffic. */
+  readonly checksService: boolean
+  /** Starts the names of the operator's topics. */
+  readonly topicPrefix: string
   readonly delayMsMax: number
   readonly diskMsMax: number
   readonly hasFaultSites: boolean
@@ -162,6 +166,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     throttledBytesPerSecond,
     // Each round of balancing waits 12 s, which makes its episodes long.
     episodes: random.pick(has('balance') ? [1] : [1, 2]),
+    checksService: random.fork('service').chance(0.5),
+    topicPrefix: 't',
     delayMsMax: random.pick([1, 1, 3, 10, 20]),
     diskMsMax: random.pick([1, 5, 30]),
     hasFaultSites: random.chance(0.6),

@@ -114,7 +114,8 @@ export class ReplicaState {
     const name = `${topic}-${index} on broker ${this.id}`
     checkReadsBeforeLoss(replica, name)
     this.#hasHadTransactions ||= log.hasTransactions
-    if (lastStableOffset === highWatermark) return
+    // A standby also withholds the records beyond its cut.
+    if (lastStableOffset === highWatermark || replica.readOnlyMirror !== null) return
     this.#hasHadTransactions ||= [...this.#recordsByKey.values()].some(({ kind }) => kind !== 'plain')
     const what = `${name} has no transactions, but its last stable offset ${lastStableOffset} is not ${highWatermark}`
     holds(this.#hasHadTransactions, 'LAST_STABLE_OFFSET', () => what)

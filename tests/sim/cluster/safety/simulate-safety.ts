@@ -24,7 +24,7 @@ import { MetadataChecks } from './metadata-checks.ts'
 import { Model } from './model.ts'
 import { Operator } from './operator.ts'
 import { Oracle } from './oracle.ts'
-import { drawPlan, type FeatureChoice, settingsOf } from './plan.ts'
+import { drawPlan, type FeatureChoice, type Plan, settingsOf } from './plan.ts'
 import { skewClock } from './process-steps.ts'
 import { Processes } from './processes.ts'
 import { checkRoutineWork } from './routine-work.ts'
@@ -62,19 +62,7 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
   for (const machine of cluster.machines.values()) machine.maxVersion = plan.version
   const { trace, loop } = cluster
   const counts = new Map<string, number>()
-  const model = new Model(plan.staticMinIsr)
-  const context: Context = {
-    cluster,
-    plan,
-    model,
-    checks: new MetadataChecks(cluster, model),
-    oracle: new Oracle(cluster),
-    topicNames: new TopicNames(cluster),
-    users: new Users(cluster, plan),
-    random: new Random(seed).fork('episodes'),
-    has: feature => plan.features.includes(feature),
-    count: (what, times = 1) => void counts.set(what, (counts.get(what) ?? 0) + times)
-  }
+  const context = contextOf(cluster, plan, counts)
   trace.add(JSON.stringify(plan))
   const marks = collectMarks()
   applyRules(context)
@@ -92,9 +80,26 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
     trace.add(`VIOLATION ${violation.message}`)
   }
   enableFaultSites(null)
-  applyRules(null)
+  applyRules()
   workloads[Symbol.dispose]()
   return { seed, hash: trace.digest(), events: loop.eventCount, violation, lines: trace.lines(), counts, marks }
+}
+
+/** Starts to check the cluster after every event. Call it before its brokers start. */
+export function contextOf(cluster: SimCluster, plan: Plan, counts: Map<string, number>): Context {
+  const model = new Model(plan.staticMinIsr)
+  return {
+    cluster,
+    plan,
+    model,
+    checks: new MetadataChecks(cluster, model),
+    oracle: new Oracle(cluster),
+    topicNames: new TopicNames(cluster),
+    users: new Users(cluster, plan),
+    random: cluster.random.fork('episodes'),
+    has: feature => plan.features.includes(feature),
+    count: (what, times = 1) => void counts.set(what, (counts.get(what) ?? 0) + times)
+  }
 }
 
 /** Describes each replica, for the trace of a failing seed. */
@@ -108,7 +113,7 @@ function* replicaStates({ machines }: SimCluster): Generator<string> {
   }
 }
 
-class SafetyRun {
+export class SafetyRun {
   readonly #context: Context
   readonly #workload: Workload
   readonly #workloads: Workloads
@@ -149,7 +154,7 @@ class SafetyRun {
       const episode = this.#playEpisode(random.pick(model.partitions), number)
       if (!(await Promise.race([episode, this.#lostWorkload.promise]))) return false
     }
-    if (random.chance(0.5)) await checkService(this.#context, this.#workload, this.#verifier)
+    if (plan.checksService) await checkService(this.#context, this.#workload, this.#verifier)
     if (has('wide')) await checkRoutineWork(this.#context, this.#processes)
     // Checks that every partition accepts writes again.
     for (const ledger of model.partitions) this.#workload.write(ledger, 1)
@@ -195,7 +200,7 @@ class SafetyRun {
     const { cluster, oracle } = this.#context
     const isExempt = ({ id }: { readonly id: string }, index: number): boolean =>
       this.#forfeits.some(each => each.topic.id === id && each.index === index)
-    return cluster.healthProblem({ isExempt, isBusy, mayHang: oracle.hasUncleanElection })
+    return cluster.healthProblem({ isExempt, isBusy, isMirrorBusy: true, mayHang: oracle.hasUncleanElection })
   }
 
   #onChange(history: PartitionHistory, isNewFault: boolean): void {

@@ -93,7 +93,7 @@ async function acknowledgeMissedRecords(model: Model): Promise<void> {
   )
 }
 
-async function copyProblem(
+export async function copyProblem(
   model: Model,
   topic: TopicModel,
   primary: ClientProcess,
@@ -109,7 +109,7 @@ async function copyProblem(
   )
 }
 
-async function recopyIfFailed(model: Model, name: string): Promise<void> {
+export async function recopyIfFailed(model: Model, name: string): Promise<void> {
   const mirror = model.secondary.image.topicByName(name)?.mirror
   if (mirror?.state !== 'failed') return
   model.count(`failures with ${mirror.failure?.reason}`, name)

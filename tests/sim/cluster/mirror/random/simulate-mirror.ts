@@ -6,6 +6,7 @@ import type { SimCluster } from '../../sim-cluster.ts'
 import { SimMirror } from '../sim-mirror.ts'
 import { Clients } from './clients.ts'
 import { promoteForced, promotePlanned, rejoin, switchRoles } from './cut-over.ts'
+import { simulateEpisodes } from './episodes.ts'
 import {
   addTopic,
   brokerFaults,
@@ -48,6 +49,7 @@ export async function simulateMirror(
   options: FeatureChoice & { seed: number; linesMax: number }
 ): Promise<ClusterOutcome> {
   const plan = drawPlan(options.seed, options)
+  if (plan.features.includes('episodes')) return simulateEpisodes(options, plan)
   const sim = new SimMirror({ ...options, ...plan })
   const model = new Model(sim, plan)
   const { trace, loop } = sim.world

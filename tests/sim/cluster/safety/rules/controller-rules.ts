@@ -139,6 +139,8 @@ function changesOf(broker: WatchedBroker, command: Command, records: readonly Me
   const comparesLogs = image.protocolVersion > 0
   const changes = new Map<string, Change>()
   for (const topic of image.topics()) {
+    // A recopy deletes a topic and undeletes it in one batch.
+    if (records.some(record => record.type === 'topic-removed' && record.topicId === topic.id)) continue
     for (const before of topic.partitions) {
       const key = keyOf({ topicId: topic.id, index: before.index })
       const after = written.get(key) ?? before

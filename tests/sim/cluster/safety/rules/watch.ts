@@ -18,29 +18,35 @@ import { watchWaits } from './wait-rules.ts'
 import { intercept, keyOf, type WatchedBroker } from './watched-broker.ts'
 import { watchWrites } from './write-rules.ts'
 
-let seed: Context | null = null
+interface WatchedCluster {
+  readonly context: Context
+  /** Each broker's latest process, by broker id. */
+  readonly processes: Map<number, { readonly broker: WatchedBroker; readonly fetcher: FetcherRules }>
+}
+
+let clusters: readonly WatchedCluster[] = []
+/** The clusters of a seed use the same broker ids, so the topics of a link's first request identify its cluster. */
+const linkClusters = new WeakMap<TcpLeaderLink, WatchedCluster | undefined>()
 /** Keyed by each broker process's Replication object. */
 const onLeadership = new WeakMap<object, (leadership: Leadership) => LeaderRules>()
-/** The fetcher rules of each broker's latest process, by broker id. */
-const fetchers = new Map<number, FetcherRules>()
-/** Each broker's latest process, by broker id. */
-const brokers = new Map<number, WatchedBroker>()
 /** Set while a broker begins to follow a leader. */
 let onFollowing: ((following: FollowerFetchState) => void) | null = null
 
-/** Applies the rules to broker processes that start from now on. Pass null to stop applying them. */
-export function applyRules(context: Context | null): void {
-  seed = context
-  fetchers.clear()
-  brokers.clear()
+/** Applies the rules to the broker processes that start from now on, in these clusters and no others. */
+export function applyRules(...contexts: readonly Context[]): void {
+  clusters = contexts.map(context => ({ context, processes: new Map() }))
 }
 
-function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['local']): void {
+function clusterOf(topicId = ''): WatchedCluster | undefined {
+  return clusters.find(({ context }) => clusters.length === 1 || context.oracle.find(topicId, 0) !== undefined)
+}
+
+function watch({ context, processes }: WatchedCluster, peers: NetworkPeers, local: WatchedBroker['local']): void {
   const { cluster, oracle } = context
   const { replication } = peers
   const machine = cluster.machines.get(replication.nodeId)
   const life = machine?.life
-  if (machine === undefined || life == null) return
+  if (machine === undefined || life == null || life !== replication.clock) return
   const check = (run: () => void): void => {
     try {
       if (!life.isOver && !oracle.isStopped) run()
@@ -49,7 +55,6 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
     }
   }
   const broker = { ...context, machine, peers, replication, local, check }
-  brokers.set(machine.id, broker)
   watchController(broker)
   watchBalancer(broker)
   watchThrottle(broker)
@@ -57,7 +62,7 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   watchReports(broker)
   watchResignations(broker)
   watchLostRanges(broker)
-  watchFollowers(broker)
+  processes.set(machine.id, { broker, fetcher: watchFollowers(broker) })
   const fetches = new FetchRules(broker)
   watchPushes(broker, fetches)
   const leaders = new Map<string, LeaderRules>()
@@ -80,9 +85,8 @@ function watch(context: Context, peers: NetworkPeers, local: WatchedBroker['loca
   })
 }
 
-function watchFollowers(broker: WatchedBroker): void {
+function watchFollowers(broker: WatchedBroker): FetcherRules {
   const fetcher = new FetcherRules(broker)
-  fetchers.set(broker.machine.id, fetcher)
   intercept(broker.replication, 'follow', (follow, replica, ...leader) => {
     const before = { truncationCount: replica.truncationCount, latestEpoch: replica.log.latestEpoch }
     onFollowing = following => {
@@ -95,6 +99,7 @@ function watchFollowers(broker: WatchedBroker): void {
       onFollowing = null
     }
   })
+  return fetcher
 }
 
 // oxlint-disable-next-line unbound-method -- each is applied to its object below
@@ -106,7 +111,7 @@ const [{ connect }, { update }, { add }, { fetch }, { submit }] = [
   AlterPartitionBatcher.prototype
 ]
 NetworkPeers.prototype.connect = function (this: NetworkPeers, local) {
-  if (seed !== null) watch(seed, this, local)
+  for (const cluster of clusters) watch(cluster, this, local)
   return connect.call(this, local)
 }
 Leadership.prototype.update = function (this: Leadership, roles, host) {
@@ -118,12 +123,14 @@ Fetcher.prototype.add = function (this: Fetcher, following) {
   add.call(this, following)
 }
 AlterPartitionBatcher.prototype.submit = function (this: AlterPartitionBatcher, change) {
-  const broker = brokers.get(change.nodeId)
+  const broker = clusterOf(change.topicId)?.processes.get(change.nodeId)?.broker
   broker?.check(() => checkResignation(broker, change))
   return submit.call(this, change)
 }
 TcpLeaderLink.prototype.fetch = function (this: TcpLeaderLink, request) {
   const response = fetch.call(this, request)
-  fetchers.get(request.replicaState?.replicaId ?? -1)?.sent(this, request, response)
+  const cluster = linkClusters.get(this) ?? clusterOf(request.topics?.[0]?.topicId)
+  linkClusters.set(this, cluster)
+  cluster?.processes.get(request.replicaState?.replicaId ?? -1)?.fetcher.sent(this, request, response)
   return response
 }

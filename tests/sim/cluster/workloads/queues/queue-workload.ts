@@ -25,6 +25,8 @@ import { createOwnTopic, drawFaultMs, drawReplicas, stallClient, type Workload }
 import { drawQueuePlan, type QueuePlan } from './plan.ts'
 import { queueOf, Worker } from './workers.ts'
 
+const SLOWDOWN_JOBS = 150
+
 export class QueueWorkload implements Workload, Disposable {
   readonly #context: Context
   readonly #random: Random
@@ -119,7 +121,7 @@ export class QueueWorkload implements Workload, Disposable {
     for (const [index, { partitions: numPartitions, keys, windowMs }] of topics.entries()) {
       const configs = { ...BATCH_LIMIT, ...windowConfigOf(windowMs) }
       const topic = await createOwnTopic(this.#context, this.#random, { name: `jobs-${index}`, numPartitions, configs })
-      this.#sources.push(new JobSource({ ...topic, partitionCount: numPartitions, windowMs }, keys))
+      this.#sources.push(new JobSource({ ...topic, partitionCount: numPartitions, windowMs }, keys, SLOWDOWN_JOBS))
     }
     for (const [index, settings] of groups.entries()) {
       const { topic } = this.#sources[settings.topicIndex] as JobSource

@@ -37,7 +37,7 @@ export async function recopy(model: Model, name: string): Promise<void> {
   const latest = new Map((await recordsOf(model.secondary, copy)).map(record => [record.key, record]))
   const records = [...latest.values()].filter(({ value }) => value !== null)
   await control(model, 'recopy', [name])
-  const savedName = `${name}-saved-${Buffer.from(copy.topic.id, 'base64url').toString('hex', 0, 4)}`
+  const savedName = `${name.slice(0, 230)}-saved-${Buffer.from(copy.topic.id, 'base64url').toString('hex', 0, 4)}`
   await expectKept(model, { topic: { name: savedName, id: '' }, index: 0 }, records)
 }
 
