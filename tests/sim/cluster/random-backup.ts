@@ -6,7 +6,6 @@ import { WireError } from '@streambus/wire-client'
 import type { Random } from '../kit/random.ts'
 import { type SourceLog, TargetCluster, type TopicSource } from './parts.ts'
 import type { SimCluster } from './sim-cluster.ts'
-import { addressOf } from './world.ts'
 
 /** Live producers have the same ids, because every cluster counts from 0. */
 export const SAVED_PRODUCER_IDS = [0, 1, 2]
@@ -104,7 +103,7 @@ export function sourceOf(
 /** The cluster as the target of a restore. Failed connections are WireErrors, as on a real network. */
 export function targetOf(cluster: SimCluster, { clock, dial } = cluster.session()): TargetCluster {
   const client = createClient({
-    bootstrap: cluster.ids.map(id => addressOf(id)).join(),
+    bootstrap: cluster.ids.map(id => cluster.addressOf(id)).join(),
     clientId: 'restore',
     clock,
     requestTimeoutMs: 2_000,

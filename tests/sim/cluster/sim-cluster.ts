@@ -124,7 +124,7 @@ export class SimCluster {
 
   /** The addresses of the brokers that are not leaving. */
   get bootstrap(): string[] {
-    return this.ids.filter(id => !this.machine(id).isLeaving).map(id => addressOf(id, this.#port))
+    return this.ids.filter(id => !this.machine(id).isLeaving).map(id => this.addressOf(id))
   }
 
   /** The most recent metadata that any broker has had. */
@@ -170,6 +170,10 @@ export class SimCluster {
       await this.healed()
       return script(this)
     })
+  }
+
+  addressOf(id: number): string {
+    return addressOf(id, this.#port)
   }
 
   /** Call after a restore, which starts a new metadata log. */
@@ -324,7 +328,7 @@ export class SimCluster {
       clock.isOver = true
       this.tcp.ended(name, clock, how)
     }
-    const bootstrap = brokers.map(each => addressOf(each, this.#port))
+    const bootstrap = brokers.map(each => this.addressOf(each))
     const client = openClient({ id, clock, sockets, bootstrap, login })
     const random = this.random.fork(name)
     return { name, cluster: this, client, clock, random, login, dial: dialerOf(id, sockets), end }

@@ -9,7 +9,7 @@ import { RESOURCE_CHANCES, resourceSettings } from './resources/features.ts'
 /** The probability that a seed has each feature. */
 const CHANCES = {
   /** Each cluster plays a seed of `cluster-sim`. Of the other features, only `link`, `latency` and `standby` apply. */
-  episodes: 0.3,
+  episodes: 0.25,
   /** The cluster has three or five brokers instead of one, which is much slower to simulate. */
   'source-cluster': 0.6,
   'target-cluster': 0.7,

@@ -6,5 +6,10 @@ test.each([
   ['switches', 'groups,standby,reversal', 'forced,source-cluster,target-cluster'],
   ['rejoins', 'groups,transactions,standby,forced,reversal', 'source-cluster']
 ])('a seed with %s passes', { timeout: 180_000 }, (event, added, removed) => {
-  expect(runSimulation('--scenario', 'mirror', '--seed', '1', '--with', added, '--without', removed)).toContain(event)
+  const features = ['--with', added, '--without', `episodes,${removed}`]
+  expect(runSimulation('--scenario', 'mirror', '--seed', '1', ...features)).toContain(event)
+})
+
+test('a seed in which both clusters play episodes passes', { timeout: 180_000 }, () => {
+  expect(runSimulation('--scenario', 'mirror', '--seed', '21', '--only', 'episodes,link')).toContain('verified copies')
 })
