@@ -24,7 +24,7 @@ const onFetch = (): void => undefined
 async function targetClient(sim: SimMirror): Promise<ClusterClient> {
   const { client, clock, dial } = sim.target.session()
   return new ClusterClient({
-    bootstrap: (await client.metadata([])).brokers,
+    bootstrap: (await client.retry(() => client.metadata([]))).brokers,
     clock,
     open: address =>
       Connection.open({ address, clock, clientId: 'verify', dial: () => withWireErrors(dial, clock)(address) })
