@@ -49,6 +49,7 @@ export {
   METADATA_LOG,
   parseLogFileName,
   parsePartitionDirectoryName,
+  parsePendingSegmentName,
   partitionDirectoryName,
   SECURE_DIRECTORY,
   STATIC_DEFAULTS_FILE,

@@ -5,6 +5,7 @@ import type { CopiedMetadata, TaskHost } from '../host.ts'
 import { clusterIdOf } from '../log-directories.ts'
 import { type BrokerManifest, writeManifest } from '../manifest.ts'
 import { makePrivate, requireDiskSpace, requireOutside } from '../target-directory.ts'
+import { completePendingRolls } from './copied-logs.ts'
 import { LogsCopy, verifyLogDirs } from './copy-logs.ts'
 import { emptyPartition } from './excluded-topics.ts'
 import { omissionsOf } from './tiered-copy.ts'
@@ -41,6 +42,7 @@ export async function backupBroker(
     // Verify the copy before opening its logs, because log recovery would repair corruption and so hide it.
     const damage = options.shouldVerify ? await verifyLogDirs(targets, onBytes) : []
     cut?.abortOpenTransactions(() => onBytes(0))
+    completePendingRolls(copy, clock)
     const logDirs = directoryPairs.map(({ from, to }) => ({ name: path.basename(to), path: from }))
     const omissions = await omissionsOf(targets, `${target}/scratch`, metadata)
     const clusterId = clusterIdOf(directories[0] as string) ?? ''

@@ -1,7 +1,7 @@
 // Opens the files of a partition for copying, so that retention and compaction cannot remove them meanwhile.
 import fs from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseLogFileName } from '@streambus/storage-log'
+import { parseLogFileName, parsePendingSegmentName } from '@streambus/storage-log'
 import { classifyFileName } from '@streambus/storage-log/verify'
 
 export interface OpenFile {
@@ -34,6 +34,11 @@ export function closeAll(files: readonly OpenFile[]): void {
   for (const { descriptor } of files) fs.closeSync(descriptor)
 }
 
+/** Whether the file is a segment. Until its roll is durable, a segment is pending, and has a temporary name. */
+export function isSegment(name: string): boolean {
+  return name.endsWith('.log') || parsePendingSegmentName(name) !== null
+}
+
 /** Selects the partition's files to copy. Null if segments are being replaced right now. */
 export function filesToCopy(names: readonly string[]): readonly string[] | null {
   const activeBaseOffset = Math.max(
@@ -42,10 +47,12 @@ export function filesToCopy(names: readonly string[]): readonly string[] | null 
   const classifiedFiles = names.map(name => ({ name, file: classifyFileName(name) }))
   if (classifiedFiles.some(({ file }) => file?.kind === 'manifest' && file.suffixes.length === 0)) return null
   return classifiedFiles
-    .filter(({ file }) => {
+    .filter(({ name, file }) => {
+      // A pending segment may have acknowledged records. It keeps its name, so that recovery completes the roll.
+      if (parsePendingSegmentName(name) !== null) return true
       if (file === null) return false
       // The active segment's indexes may refer to records beyond the copy; recovery rebuilds them.
-      if (file.kind.endsWith('index') && file.baseOffset === activeBaseOffset) return false
+      if (file.kind.endsWith('index') && file.baseOffset >= activeBaseOffset) return false
       return file.suffixes.every(suffix => suffix === 'corrupt')
     })
     .map(({ name }) => name)
@@ -83,7 +90,7 @@ function openAll(directory: string, names: readonly string[]): readonly OpenFile
 
 /** Whether the path still names the open segment. Other files always pass, because they are replaced atomically. */
 function isSameFile(directory: string, { name, descriptor }: OpenFile): boolean {
-  if (!name.endsWith('.log')) return true
+  if (!isSegment(name)) return true
   return fs.statSync(`${directory}/${name}`).ino === fs.fstatSync(descriptor).ino
 }
 

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises'
 import { HEADER_BYTES, readSizeInBytes } from '@streambus/protocol/records'
 import { makeDirectory, modeOf, syncPath } from '../files.ts'
 import type { OnBytes } from '../host.ts'
-import { closeAll, type OpenFile, openPartition } from './partition-files.ts'
+import { closeAll, isSegment, type OpenFile, openPartition } from './partition-files.ts'
 
 const CHUNK_BYTES = 1024 * 1024
 /** If this many bytes at the end of a segment's copy match the original, the segment has only grown. */
@@ -34,8 +34,6 @@ interface CopyTarget {
   readonly mode: number
   readonly onBytes: OnBytes
 }
-
-const isSegment = (name: string): boolean => name.endsWith('.log')
 
 export class PartitionMirror {
   readonly from: string

@@ -3,7 +3,7 @@
 // markers into abort markers in the copy.
 import fs from 'node:fs'
 import type { Clock } from '@streambus/base'
-import { lockHolder, nodeDisk } from '@streambus/base/node'
+import { lockHolder } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
 import { TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import {
@@ -21,9 +21,8 @@ import {
   stampOffsetAndEpoch
 } from '@streambus/protocol/records'
 import { decodeTransactionRecord, encodeTransactionRecord } from '@streambus/protocol/transaction-records'
-import { LogCorrupt, RECOVERY_POINT_CHECKPOINT, readOffsetCheckpoint } from '@streambus/storage-log'
-import { modeOf, restrictTree } from '../files.ts'
-import { appendAsCoordinator, endOpenTransactions, openOfflineLog } from '../offline-log.ts'
+import { appendAsCoordinator, endOpenTransactions } from '../offline-log.ts'
+import { copiedLogEditor } from './copied-logs.ts'
 import type { LogsCopy } from './copy-logs.ts'
 import { type CopiedPartition } from './copy-logs.ts'
 import type { Change, MirroredBatch } from './partition-mirror.ts'
@@ -146,35 +145,20 @@ function replaceMarker({ path, position, bytes }: AbortMarker): void {
     fs.closeSync(descriptor)
   }
   // The transaction index lacks this abort. The log rebuilds the index when it is opened.
-  fs.rmSync(path.replace(/\.log$/, '.txnindex'), { force: true })
+  fs.rmSync(path.replace(/\.log[.a-z]*$/, '.txnindex'), { force: true })
 }
 
 function abortOpenTransactions(copy: LogsCopy, states: TransactionStates, clock: Clock, onStep: () => void): void {
   const timestamp = clock.wallMs()
-  const recoveryPoints = new Map<string, number>(
-    copy.directories.flatMap(({ to }) =>
-      readOffsetCheckpoint(nodeDisk, `${to}/${RECOVERY_POINT_CHECKPOINT}`).entries.map(
-        ({ topic, partition, offset }) => [`${to}/${topic}-${partition}`, offset] as const
-      )
-    )
-  )
+  const editLog = copiedLogEditor(copy, clock)
   for (const partition of copy.partitions) {
-    const { to: directory } = partition.mirror
-    const fileMode = fs.readdirSync(directory).reduce((mode, name) => mode & modeOf(`${directory}/${name}`), 0o777)
-    try {
-      const recoveryPoint = recoveryPoints.get(directory) ?? 0
-      const log = openOfflineLog({ disk: nodeDisk, clock, directory, recoveryPoint })
+    editLog(partition, log => {
       endOpenTransactions(log, timestamp)
       for (const transactionalId of states.idsIn(partition)) {
         const tombstone = { ...encodeTransactionRecord({ transactionalId, value: null }), headers: [], timestamp }
         appendAsCoordinator(log, new RecordBatchBuilder().append(tombstone).build())
       }
-      log.closeClean()
-    } catch (error) {
-      // Skip a corrupt partition: the verification reports it, and a broker keeps it offline.
-      if (!(error instanceof LogCorrupt)) throw error
-    }
-    restrictTree(directory, fileMode)
+    })
     onStep()
   }
 }
