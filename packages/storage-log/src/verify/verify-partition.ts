@@ -1,7 +1,7 @@
 // Checks one partition directory offline: segments, indexes, snapshots, leftover files and the log's end.
 import { basename } from 'node:path'
 import { type Disk, DiskError } from '@streambus/base'
-import { LOG_START_FILE, logFileName } from '../file-names.ts'
+import { LOG_START_FILE, logFileName, PENDING_SUFFIX } from '../file-names.ts'
 import { type DirectoryContext, NO_CONTEXT } from './directory-context.ts'
 import { EpochsCheck } from './epoch-check.ts'
 import { classifyFileName, type StoredFileKind } from './file-kind.ts'
@@ -114,6 +114,10 @@ class PartitionCheck {
   }
 
   #reportLeftover(name: string, kind: StoredFileKind | null): void {
+    if (name.endsWith(PENDING_SUFFIX)) {
+      const message = 'part of an unfinished segment roll, which the broker completes; do not delete it'
+      return this.#addFinding(name, 'info', 'leftover', message)
+    }
     const file = classifyFileName(name)
     if (kind === null || file === null)
       return this.#addFinding(name, 'info', 'unknown-file', 'unknown file in a partition directory')
