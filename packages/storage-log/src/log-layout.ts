@@ -304,7 +304,8 @@ export class LogLayout {
     const replacedSegments = this.segments.all.filter(({ baseOffset }) => group.replaced.includes(baseOffset))
     this.lost.save()
     yield* this.#compactionGaps.store([group], this.segments.all)
-    const earlierEpochs = this.epochs.entries.filter(({ startOffset }) => startOffset < this.active.baseOffset)
+    // A power loss may drop the records from `lastOnDisk` on, and other epochs may then take their offsets.
+    const earlierEpochs = this.epochs.entries.filter(({ startOffset }) => startOffset < this.lastOnDisk.baseOffset)
     const epochStarts = earlierEpochs.map(({ epoch, startOffset }) => ({ leaderEpoch: epoch, baseOffset: startOffset }))
     yield* storeCompactedEpochs(disk, directory, epochStarts)
     return yield* swapSteps(disk, directory, group, rename => {

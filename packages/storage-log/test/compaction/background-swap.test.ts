@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { compactLog } from '../../src/compaction/compact-log.ts'
+import { readCompactedEpochs } from '../../src/epoch-cache.ts'
 import { type CleanedGroup, FsyncQueue, type Log } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, TestClock } from '../helpers.ts'
 
@@ -56,4 +57,19 @@ test('the log stays readable during a swap, and recovery completes or undoes one
     const { log: reopened } = openLog(disk)
     expect([readAll(reopened, 25), reopened.lostRanges]).toEqual([lastRecords, []])
   }
+})
+
+test('a swap saves no leader epoch of records that a pending roll may still lose', () => {
+  const disk = newDisk({ syncs: 'manual' })
+  const { log } = openLog(disk, { fsyncQueue: new FsyncQueue() })
+  for (let i = 0; i < 30; i++) append(log, { valueBytes: 300, keys: ['k'] })
+  while (disk.pendingSyncs > 0) disk.completeSyncs()
+  const round = log.planRound({ checkpointed: -1, lastStableOffset: 30, highWatermark: 30, nowMs: 10_000 })
+  const input = { ...round.input(), keyMapBytes: 24_000, hashSeed: [1, 2, 3, 4] as const }
+  const [group] = compactLog(input, { disk, clock: new TestClock() }).groups
+  for (const leaderEpoch of [7, 7]) append(log, { valueBytes: 1_500 }, { leaderEpoch, origin: 'client' })
+  expect(log.swapIn(group as CleanedGroup, round.generation)).toBe(true)
+  disk.crash()
+  expect(openLog(disk).log.logEndOffset).toBeLessThanOrEqual(30)
+  expect(readCompactedEpochs(disk, DIRECTORY)).toEqual([{ leaderEpoch: 0, baseOffset: 0 }])
 })
