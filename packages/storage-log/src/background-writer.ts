@@ -1,5 +1,15 @@
 // Replaces a small file atomically, with its fsyncs off the event loop.
-import { type Disk, DiskError, directoryFsync, type FsyncWork, fileFsync, parentOf, withFile } from '@streambus/base'
+import {
+  type Disk,
+  DiskError,
+  directoryFsync,
+  type FsyncWork,
+  fileFsync,
+  fsyncOf,
+  parentOf,
+  replaceWhole,
+  withFile
+} from '@streambus/base'
 
 /** Differs from the suffix of `replaceWhole`, because Windows may not reuse the name of a file that is still open. */
 const TEMPORARY_SUFFIX = '.part.tmp'
@@ -38,8 +48,14 @@ export class BackgroundWriter {
     try {
       if (disk.exists(temporaryPath)) disk.unlink(temporaryPath)
       withFile(disk, temporaryPath, { create: true }, file => file.write([bytes], 0))
-      yield fileFsync(disk, temporaryPath)
+      const isStillOpen = yield* syncUnlessOpen(disk, temporaryPath)
       if (this.#pendingWrite !== write) return
+      if (isStillOpen) {
+        // Windows cannot replace an open file, so renaming this one would make the next change of `path` fail.
+        this.settle()
+        replaceWhole(disk, path, bytes)
+        return onDurable()
+      }
       disk.rename(temporaryPath, path)
       write.isRenamed = true
       yield directoryFsync(disk, parentOf(path))
@@ -68,4 +84,23 @@ export class BackgroundWriter {
     this.#pendingWrite = null
     if (write.isRenamed) write.onDurable()
   }
+}
+
+/** Fsyncs a file. Returns true instead if `runBlocking` takes over while the thread pool still has the file open. */
+function* syncUnlessOpen(disk: Disk, path: string): FsyncWork<boolean> {
+  const fsync = fileFsync(disk, path)
+  let isOpen = false
+  yield fsyncOf({
+    sync(done) {
+      isOpen = true
+      fsync.start(error => {
+        isOpen = false
+        done(error)
+      })
+    },
+    syncNow() {
+      if (!isOpen) fsync.now()
+    }
+  })
+  return isOpen
 }

@@ -1,6 +1,6 @@
 // The compaction-gaps file, which lists the segments where compaction left an offset gap before the next segment.
-import { type Disk, type FsyncWork, runBlocking } from '@streambus/base'
-import { readCheckpoint, storeCheckpoint } from './directory/checkpoints.ts'
+import type { Disk, FsyncWork } from '@streambus/base'
+import { readCheckpoint, storeCheckpoint, writeCheckpoint } from './directory/checkpoints.ts'
 import { COMPACTION_GAPS_FILE } from './file-names.ts'
 
 /** A compacted segment's offset range [baseOffset, endOffset), and the size of its data file. */
@@ -55,24 +55,30 @@ export class CompactionGaps {
 
   /** Adds `newExtents` and drops the existing entries that match none of `segments`. Durable when it returns. */
   record(newExtents: readonly SegmentExtent[], segments: readonly SegmentExtent[]): void {
-    runBlocking(this.store(newExtents, segments))
+    this.#write(this.#merged(newExtents, segments))
   }
 
-  /** The steps of `record`. */
-  store(newExtents: readonly SegmentExtent[], segments: readonly SegmentExtent[]): FsyncWork {
+  /** The asynchronous form of `record`. */
+  *store(newExtents: readonly SegmentExtent[], segments: readonly SegmentExtent[]): FsyncWork {
+    const extents = this.#merged(newExtents, segments)
+    yield* storeCheckpoint(this.#disk, this.path, [...new Set(extents.map(rowOf))])
+    this.#extents = extents
+  }
+
+  #merged(newExtents: readonly SegmentExtent[], segments: readonly SegmentExtent[]): SegmentExtent[] {
     const currentRows = new Set(segments.map(rowOf))
     const extents = [...this.#extents.filter(extent => currentRows.has(rowOf(extent))), ...newExtents]
-    return this.#write(extents.map(({ baseOffset, sizeBytes, endOffset }) => ({ baseOffset, sizeBytes, endOffset })))
+    return extents.map(({ baseOffset, sizeBytes, endOffset }) => ({ baseOffset, sizeBytes, endOffset }))
   }
 
   /** Durably removes the entries that end above `endOffset`, because new segments may reuse their base offsets. */
   truncateFromEnd(endOffset: number): void {
     const retainedExtents = this.#extents.filter(extent => extent.endOffset <= endOffset)
-    if (retainedExtents.length < this.#extents.length) runBlocking(this.#write(retainedExtents))
+    if (retainedExtents.length < this.#extents.length) this.#write(retainedExtents)
   }
 
-  *#write(extents: readonly SegmentExtent[]): FsyncWork {
-    yield* storeCheckpoint(this.#disk, this.path, [...new Set(extents.map(rowOf))])
+  #write(extents: readonly SegmentExtent[]): void {
+    writeCheckpoint(this.#disk, this.path, [...new Set(extents.map(rowOf))])
     this.#extents = extents
   }
 }

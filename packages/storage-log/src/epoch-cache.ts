@@ -1,6 +1,6 @@
 // Records which leader epoch wrote which offsets of a log (leader-epoch-checkpoint). A compacted log keeps a backup of
 // that file (compacted-epochs), because its batches no longer show where each epoch began.
-import { assert, type Disk, type FsyncWork, readWhole, runBlocking, withFile } from '@streambus/base'
+import { assert, type Disk, type FsyncWork, readWhole, withFile } from '@streambus/base'
 import { BackgroundWriter } from './background-writer.ts'
 import {
   checkpointBytes,
@@ -300,7 +300,8 @@ export function* storeCompactedEpochs(disk: Disk, directory: string, epochs: rea
 export function truncateCompactedEpochs(disk: Disk, directory: string, endOffset: number): void {
   const savedEpochs = readCompactedEpochs(disk, directory)
   const retainedEpochs = savedEpochs.filter(({ baseOffset }) => baseOffset < endOffset)
-  if (retainedEpochs.length < savedEpochs.length) runBlocking(storeCompactedEpochs(disk, directory, retainedEpochs))
+  if (retainedEpochs.length < savedEpochs.length)
+    writeCheckpoint(disk, `${directory}/${COMPACTED_EPOCHS_FILE}`, retainedEpochs.map(rowOf))
 }
 
 function rowOf({ leaderEpoch, baseOffset }: EpochStart): string {
