@@ -81,7 +81,7 @@ export class RejectedBatches {
     const rejection = this.#rejections.size === 0 ? undefined : this.#rejections.get(keyOf(batch))
     if (rejection === undefined) return isSuspect ? this.#reject(batch, 'NOT_ENOUGH_REPLICAS') : null
     if (isSuccessor(batch, rejection) && !hasPredecessor(log, batch))
-      return this.#reject(batch, rejection.successorError)
+      return this.#reject(batch, errorOfSuccessor(log, batch, rejection))
     this.#rejections.delete(keyOf(batch))
     return null
   }
@@ -127,6 +127,20 @@ function hasPredecessor(log: Pick<Log, 'transactionOf'>, batch: PartitionBatch):
   // Without an open transaction, the preceding sequence number may belong to an aborted batch.
   const isCurrent = producerEpoch === batch.producerEpoch && (!batch.isTransactional || firstOffset >= 0)
   return isCurrent && nextSequence === batch.baseSequence
+}
+
+/**
+ * aiokafka neither retries OUT_OF_ORDER_SEQUENCE_NUMBER nor bumps its epoch, so that error would never end. If the log
+ * would accept the batch, it therefore gets a retriable one. A transactional librdkafka producer needs the original error,
+ * after which it bumps its epoch.
+ */
+function errorOfSuccessor(
+  log: Pick<Log, 'transactionOf'>,
+  batch: PartitionBatch,
+  { successorError }: Rejection
+): ErrorName {
+  if (successorError !== 'OUT_OF_ORDER_SEQUENCE_NUMBER' || batch.isTransactional) return successorError
+  return log.transactionOf(batch.producerId).producerEpoch < 0 ? 'NOT_ENOUGH_REPLICAS' : successorError
 }
 
 /** The error for the successors of a batch that failed with `errorCode`, or null if the log's own is safe. */

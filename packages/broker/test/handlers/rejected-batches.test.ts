@@ -38,8 +38,16 @@ test('a batch does not overtake the parts of a batch that was too large', async 
   const { plane, produce } = await setup()
   await plane.createTopic('t')
   expect(await produce(0, { value: 'v'.repeat(2_000) })).toBe('MESSAGE_TOO_LARGE')
-  expect([await produce(1), await produce(2)]).toEqual(Array(2).fill('OUT_OF_ORDER_SEQUENCE_NUMBER'))
+  expect([await produce(1), await produce(2)]).toEqual(Array(2).fill('NOT_ENOUGH_REPLICAS'))
   expect([await produce(0), await produce(1)]).toEqual(['NONE', 'NONE'])
+})
+
+test('a new producer that gives up a batch that was too large can continue with the next sequence number', async () => {
+  const { plane, produce } = await setup()
+  await plane.createTopic('t')
+  expect(await produce(0, { value: 'v'.repeat(2_000) })).toBe('MESSAGE_TOO_LARGE')
+  expect(await produce(1)).toBe('NOT_ENOUGH_REPLICAS')
+  expect([await produce(1), await produce(2)]).toEqual(['NONE', 'NONE'])
 })
 
 function batch(baseSequence: number, fields: Partial<PartitionBatch> = {}): PartitionBatch {
@@ -73,6 +81,16 @@ test('a successor is accepted if the log has its predecessor, unless that belong
   expect(errorAfter(batch(4), batch(8), state)).toBe(NOT_LEADER)
   expect(errorAfter(batch(4), batch(6, isTransactional), { ...state, firstOffset: 0 })).toBe('NONE')
   expect(errorAfter(batch(4), batch(6, isTransactional), state)).toBe(NOT_LEADER)
+})
+
+test('after a batch that was too large, a known or transactional producer is out of order', () => {
+  function errorOf(next: PartitionBatch, state: object = {}): string {
+    const rejected = new RejectedBatches()
+    rejected.add(batch(4), Errors.MESSAGE_TOO_LARGE.code)
+    return check(rejected, next, state)
+  }
+  expect(errorOf(batch(6), { producerEpoch: 0, nextSequence: 4 })).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
+  expect(errorOf(batch(6, { isTransactional: true }))).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
 })
 
 test('an outdated rejection costs one retry', () => {
