@@ -4,9 +4,11 @@ import {
   type BatchRecord,
   DecompressionLimitError,
   readBaseOffset,
+  readBaseTimestamp,
   readMaxTimestamp,
   readRecordCount,
-  readRecords
+  readRecords,
+  readTimestampType
 } from '@streambus/protocol/records'
 import { AppendError, LogCorrupt, OffsetOutOfRange, SegmentOffline } from '@streambus/storage-log'
 import type { Replica } from './replica.ts'
@@ -46,11 +48,16 @@ function differsFromOriginal(replica: Replica, fromOffset: number, batch: Buffer
 
 /** A retry keeps its timestamps or its contents: KafkaJS sets new timestamps, and a proxy may encrypt it again. */
 function differs(original: Buffer, batch: Buffer): boolean {
-  if (readMaxTimestamp(original, 0) === readMaxTimestamp(batch, 0)) return false
+  if (producerTimestampOf(original) === producerTimestampOf(batch)) return false
   if (readRecordCount(original, 0) !== readRecordCount(batch, 0)) return false
   const limits = { decompressedBytesMax: COMPARED_BYTES_MAX }
   const originals = readRecords(original, limits)
   return readRecords(batch, limits).some((record, i) => !hasSameContent(record, originals[i] as BatchRecord))
+}
+
+/** With LogAppendTime, the broker overwrites the maximum timestamp of each attempt, but keeps the base timestamp. */
+function producerTimestampOf(batch: Buffer): number {
+  return readTimestampType(batch, 0) === 'LogAppendTime' ? readBaseTimestamp(batch, 0) : readMaxTimestamp(batch, 0)
 }
 
 function hasSameContent(one: BatchRecord, other: BatchRecord): boolean {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { batchOf, openDataPlane } from '../data-plane.ts'
+import { batchOf, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
 
-async function setup(isTransactional = false) {
-  const plane = await openDataPlane()
+async function setup(isTransactional = false, options: DataPlaneOptions = {}) {
+  const plane = await openDataPlane(options)
   await plane.createTopic('t')
   const leader = plane.leader('t')
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional }
@@ -22,6 +22,13 @@ test('a retry keeps its records or its timestamps', async () => {
   const { append } = await setup()
   const retries = [append(['a', 'b'], 1), append(['a', 'b'], 2, 'gzip'), append(['x', 'y'], 1)]
   expect(retries).toEqual(['duplicate', 'duplicate', 'duplicate'])
+})
+
+test("with LogAppendTime, the producer's timestamps identify a retry", async () => {
+  const { plane, append } = await setup(false, { settings: { messageTimestampType: 'LogAppendTime' } })
+  plane.clock.advance(100)
+  const attempts = [append(['x', 'y'], 1), append(['a', 'b'], 2), append(['a', 'c'], 2)]
+  expect(attempts).toEqual(['duplicate', 'duplicate', 'OUT_OF_ORDER_SEQUENCE_NUMBER'])
 })
 
 test.each([
