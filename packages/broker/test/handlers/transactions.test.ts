@@ -470,3 +470,28 @@ test.each([12, 13])('Produce v%d returns CONCURRENT_TRANSACTIONS while a marker 
   await plane.settle()
   expect(await produceNext()).toBe('NONE')
 })
+
+test('a request with the epoch that is reserved for markers does not reopen a decided transaction', async () => {
+  const { plane, init, add, produce, finish, read } = await setup()
+  const { producerId } = await init('tx')
+  plane.transactions.runtime.scheduleAll(shard => {
+    const transaction = shard.find('tx')
+    const changes = transaction === undefined ? [] : [{ ...transaction, producerEpoch: 32_766 }]
+    return { records: changes.map(changed => ({ transactionalId: 'tx', transaction: changed })), response: undefined }
+  })
+  const last = { producerId, producerEpoch: 32_766 }
+  await produce('tx', last, 'a', { version: 12 })
+  const appendMarker = vi.spyOn(plane.leader('t'), 'appendMarker').mockImplementation(() => {
+    throw new CoordinatorError('NOT_COORDINATOR', 'the marker is delayed')
+  })
+  await finish('tx', last, true)
+  const reserved = { producerId, producerEpoch: 32_767 }
+  const errors = Promise.all([add('tx', reserved, [1]), finish('tx', reserved, false)])
+  await plane.settle()
+  plane.clock.advance(1_000)
+  expect(await errors).toMatchObject(['CONCURRENT_TRANSACTIONS', { error: 'CONCURRENT_TRANSACTIONS' }])
+  appendMarker.mockRestore()
+  plane.clock.advance(1_000)
+  await plane.settle()
+  expect(await read(1)).toMatchObject({ records: ['0:a'], aborted: [], stable: 2 })
+})

@@ -384,8 +384,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
   #isPreviousCompleting({ producerId, producerEpoch }: ProducerIdAndEpoch, transactionalId: string): boolean {
     const txn = this.#transactions.get(transactionalId)
     if (txn === undefined || !isEnding(txn)) return false
-    const nextProducer = nextProducerOf(txn)
-    return nextProducer.producerId === producerId && nextProducer.producerEpoch === producerEpoch
+    // If the epoch is exhausted, the stored id and epoch differ from the next ones. Neither may change the decision.
+    return [txn, nextProducerOf(txn)].some(
+      producer => producer.producerId === producerId && producer.producerEpoch === producerEpoch
+    )
   }
 
   /** Whether an EndTxn request is the retry of one whose completion has bumped the epoch. */
