@@ -131,8 +131,8 @@ function hasPredecessor(log: Pick<Log, 'transactionOf'>, batch: PartitionBatch):
 
 /**
  * aiokafka neither retries OUT_OF_ORDER_SEQUENCE_NUMBER nor bumps its epoch, so that error would never end. If the log
- * would accept the batch, it therefore gets a retriable one. A transactional librdkafka producer needs the original error,
- * after which it bumps its epoch.
+ * would accept the batch, it therefore gets a retriable one. A transactional librdkafka producer needs the original
+ * error, after which it bumps its epoch.
  */
 function errorOfSuccessor(
   log: Pick<Log, 'transactionOf'>,
