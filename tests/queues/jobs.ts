@@ -60,7 +60,7 @@ export class JobSource {
   readonly #keyCount: number
   readonly #slowdownJobs: number
 
-  /** The pauses between jobs grow by their initial length with every `slowdownJobs` jobs, to bound a long run's cost. */
+  /** Pauses grow by their initial length with every `slowdownJobs` jobs, to bound the cost of a long run. */
   constructor(topic: JobTopic, keyCount: number, slowdownJobs = Number.POSITIVE_INFINITY) {
     this.topic = topic
     this.#keyCount = keyCount

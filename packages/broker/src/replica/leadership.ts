@@ -1,5 +1,6 @@
 // One partition while this broker leads it: appends and reads batches, and wakes the requests that wait for it.
 
+import { assert } from '@streambus/base'
 import {
   type BatchRules,
   type BatchSummary,
@@ -304,6 +305,7 @@ export class Leadership {
   }
 
   #append(bytes: Buffer, summary: BatchSummary, admission: number): AppendResult {
+    this.#assertActive()
     const { log, directory } = this.replica
     try {
       const result = log.append(bytes, 0, bytes.length, summary, {
@@ -335,6 +337,7 @@ export class Leadership {
 
   /** Appends a batch that this broker has built. Throws AppendError, DiskError. */
   appendInternal(batch: Buffer, admission?: number): AppendedBatch {
+    this.#assertActive()
     const { log, settings } = this.replica
     const options = {
       leaderEpoch: this.epoch,
@@ -353,6 +356,7 @@ export class Leadership {
    * log end, and fills gaps. Throws AppendError; batches before the rejected one may have been appended.
    */
   appendImported(batches: Buffer): void {
+    this.#assertActive()
     const { log, settings } = this.replica
     const newBatches = prepareImport(batches, log.logEndOffset, this.epoch)
     if (newBatches.length === 0) return
@@ -457,6 +461,10 @@ export class Leadership {
     this.#pendingDeletions.end(error)
     this.#watchers.wakeAll()
     for (const watcher of this.#logEndWatchers) watcher.ended()
+  }
+
+  #assertActive(): void {
+    assert(this.#endedBy === null, 'a former leader does not append')
   }
 
   /** Advances the high watermark to the offset that all in-sync replicas have reached. */

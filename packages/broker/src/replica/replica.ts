@@ -1,6 +1,6 @@
 // One partition's log on this broker, with its settings and high watermark, as leader or follower.
 
-import { type Clock, type Disk, type DiskWork, mark } from '@streambus/base'
+import { assert, type Clock, type Disk, type DiskWork, mark } from '@streambus/base'
 import type { SteppedWork } from '@streambus/base/scheduling'
 import {
   HEADER_BYTES,
@@ -155,6 +155,7 @@ export class Replica extends ReplicaState {
 
   /** Notifies a Leadership when an fsync completes and when the log start or the cut moves. */
   attachLeader(onDurable: () => void, onLogStart: () => void): void {
+    assert(this.#onLogStart === null, 'a leadership ends before the next one begins')
     this.#onDurable = onDurable
     this.#onLogStart = onLogStart
   }
@@ -166,6 +167,7 @@ export class Replica extends ReplicaState {
 
   /** Notifies a FollowerFetchState when an fsync completes. */
   attachFollower(onDurable: () => void): void {
+    assert(this.#onLogStart === null, 'a leader does not follow')
     this.#onDurable = onDurable
   }
 
@@ -183,10 +185,7 @@ export class Replica extends ReplicaState {
     this.#onCommitted = null
   }
 
-  /**
-   * Switches to the log that was reopened in another log directory. Roles, the high watermark and waiting requests are
-   * not affected.
-   */
+  /** Switches to the log that was reopened in another log directory. Keeps the role, high watermark and waiters. */
   replaceLog(log: Log, directory: DirectoryState): void {
     mark('a replica moves to another log directory')
     const { logStartOffset } = this.#log
@@ -464,6 +463,7 @@ export class Replica extends ReplicaState {
 
   /** Truncates the log. Durable when it returns. Throws DiskError. */
   truncateTo(offset: number): void {
+    assert(this.#onLogStart === null, 'a leader does not truncate its log')
     this.#truncationCount++
     this.#unread = null
     this.#log.truncateTo(offset)
