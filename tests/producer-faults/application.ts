@@ -103,7 +103,7 @@ export class Application {
     let isIntact = await Promise.race([fault.promise, delivered])
     if (isIntact && commitsOffsets) {
       unit.offset = this.units.length
-      const added = await run({ operation: 'offset', group: name, topic, offset: unit.offset })
+      const added = run({ operation: 'offset', group: name, topic, offset: unit.offset })
       isIntact = await Promise.race([fault.promise, added])
     }
     if (isIntact && end === 'commit') {

@@ -62,7 +62,10 @@ async function checkClient(client: Client): Promise<boolean> {
   const host = await LineProcess.open(command)
   if (host === null) throw new Error(`${command.join(' ')} has exited at its start`)
   const stopClient = cleanup.add(client.name, () => host.kill())
-  const results = await runClient(client, host, options).finally(stopClient)
+  const running = runClient(client, host, options)
+  await Promise.allSettled([running])
+  await stopClient()
+  const results = await running
   const wrong = results.filter(({ problems }) => problems.length > 0)
   const injected = results.filter(({ isInjected }) => isInjected).length
   const replaced = results.filter(({ producerCount }) => producerCount > 1)

@@ -22,7 +22,7 @@ export type RunOperation = (operation: Operation) => Promise<boolean>
 /** Operations start in the order of the calls. Each result is added to `trace`. */
 export function producerIn(client: LineProcess, name: string, trace: string[]): RunOperation {
   return async ({ operation, ...fields }) => {
-    const error = await client.ask(operation, { producer: name, ...fields })
+    const error = (await client.ask(operation, { producer: name, ...fields })) as string | null
     trace.push(`${operation}${'value' in fields ? ` ${fields.value}` : ''}: ${error ?? 'ok'}`)
     return error === null
   }

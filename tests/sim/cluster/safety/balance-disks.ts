@@ -38,7 +38,7 @@ export function shrinkDisk(context: Context, machine: Machine): () => void {
   const space = disk.space.bind(disk)
   disk.space = path => ({ ...space(path), totalBytes: SMALL_DISK_BYTES, availableBytes: availableBytes() })
   limitedMachines.add(machine)
-  const stop = watchMoves(context, machine, directories, 'replicas', () => {
+  const stop = watchMoves(context, machine, { directories, field: 'replicas' }, () => {
     const what = `${nameOf(machine.id)} rejects producers, because the balancer has filled its disk`
     holds(availableBytes() > REMAINDER_BYTES, 'DISK_FILLED', () => what)
   })
@@ -65,7 +65,7 @@ export function imposeQuota(context: Context, machine: Machine): () => void {
   limitedMachines.add(machine)
   // A new controller, or a restart of the broker, allows another attempt.
   let fills: unknown[][] = []
-  const stop = watchMoves(context, machine, directories, 'adding', () => {
+  const stop = watchMoves(context, machine, { directories, field: 'adding' }, () => {
     const processes = [machine.life, cluster.machines.get(cluster.controllerId ?? -1)?.life]
     fills = [...fills.filter(each => each.every((life, at) => life === processes[at])), processes]
     const what = `the balancer has made ${nameOf(machine.id)} run out of disk space ${fills.length} times`
@@ -85,8 +85,7 @@ export function imposeQuota(context: Context, machine: Machine): () => void {
 function watchMoves(
   { cluster }: Context,
   machine: Machine,
-  directories: Map<string, PartitionName>,
-  field: 'replicas' | 'adding',
+  { directories, field }: { directories: Map<string, PartitionName>; field: 'replicas' | 'adding' },
   onFull: () => void
 ): () => void {
   let [isWatching, wasFull, metadataIndex] = [true, false, -1]

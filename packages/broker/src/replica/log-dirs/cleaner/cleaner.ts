@@ -224,8 +224,11 @@ export class LogCleaner {
     probe.started()
     try {
       const { bytesPerSecond } = settings()
-      const result = await runner.run({ input, bytesPerSecond, onGroup }).finally(() => swaps)
+      const compaction = runner.run({ input, bytesPerSecond, onGroup })
+      // The next round must not begin before these swaps have ended, even if this one has failed.
+      await Promise.allSettled([compaction])
       const isComplete = await swaps
+      const result = await compaction
       const isValid = (): boolean => !isTruncated() && !partition.isClosed && !this.#isStopped
       if (result.outcome !== 'done' || !isComplete || !isValid()) return false
       if (result.stats.segmentsSkipped > 0) {
