@@ -1,5 +1,6 @@
 import type { AclRule } from '@streambus/admin/acl'
 import { Authorizer, RuleSet } from '@streambus/admin/acl'
+import { runInLockstep } from '@streambus/base/scheduling'
 import { alterClientQuotasApi, Errors } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
 import { nextEpoch } from '../../../src/handlers/fetch/fetch-session.ts'
@@ -144,7 +145,7 @@ test('a log start that DeleteRecords or retention has moved is reported', async 
   consumer.fetch()
   plane.leader('t').deleteRecordsBefore(1)
   expect(partitionsOf(consumer.fetch())).toMatchObject([{ logStartOffset: 1 }])
-  Array.from(plane.leader('t').replica.applyRetention(Number.MAX_SAFE_INTEGER))
+  await runInLockstep(plane.clock, [plane.leader('t').replica.applyRetention(Number.MAX_SAFE_INTEGER)])
   expect(partitionsOf(consumer.fetch())).toMatchObject([{ logStartOffset: 2 }])
   expect(summaryOf(consumer.fetch())).toEqual([])
 })
