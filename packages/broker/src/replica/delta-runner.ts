@@ -1,6 +1,9 @@
 // Runs the work of a metadata change, and lets later leader changes overtake it while it creates or deletes files.
-import type { Clock } from '@streambus/base'
-import { runSliced, type SteppedWork } from '@streambus/base/scheduling'
+import { type Clock, DiskError } from '@streambus/base'
+import { runSliced, type SteppedWork, sleep } from '@streambus/base/scheduling'
+import { isResourceExhausted } from '@streambus/storage-log'
+
+const RETRY_MS = 100
 
 /** Runs one metadata change at a time, time-sliced. */
 export class DeltaRunner {
@@ -15,7 +18,7 @@ export class DeltaRunner {
   /** Returns null if `work` completed synchronously. Throws or rejects with its error. */
   run(clock: Clock, work: SteppedWork): Promise<void> | null {
     this.#isRunning = true
-    const firstSteps = runSliced(clock, this.#steps(work))
+    const firstSteps = runSliced(clock, this.#steps(clock, work))
     return firstSteps === null && !this.#isRunning ? null : this.#finish(clock, work, firstSteps)
   }
 
@@ -30,12 +33,12 @@ export class DeltaRunner {
     await firstSteps
     while (this.#isRunning) {
       if (this.#isWaiting && this.#urgentWork.length === 0) await new Promise<void>(resolve => (this.#wake = resolve))
-      await runSliced(clock, this.#steps(work))
+      await runSliced(clock, this.#steps(clock, work))
     }
   }
 
   /** Ends when `work` is done, or when it waits and no urgent work is left. */
-  *#steps(work: SteppedWork): Generator<void, void> {
+  *#steps(clock: Clock, work: SteppedWork): Generator<void, void> {
     for (;;) {
       for (let urgent = this.#urgentWork.shift(); urgent !== undefined; urgent = this.#urgentWork.shift()) {
         yield* urgent.steps
@@ -46,7 +49,7 @@ export class DeltaRunner {
       this.#waitError = null
       const step = error === null ? work.next() : work.throw(error)
       if (step.done === true) break
-      if (typeof step.value === 'function') this.#waitFor(step.value())
+      if (typeof step.value === 'function') this.#waitFor(completed(clock, step.value))
       else yield
     }
     this.#isRunning = false
@@ -60,5 +63,16 @@ export class DeltaRunner {
     }
     this.#isWaiting = true
     wait.then(() => resume(null), resume)
+  }
+}
+
+/** Repeats an fsync that has found no free file descriptor, because its error would end the broker. */
+async function completed(clock: Clock, wait: () => Promise<void>): Promise<void> {
+  for (; ; await sleep(clock, RETRY_MS)) {
+    try {
+      return await wait()
+    } catch (error) {
+      if (!(error instanceof DiskError && error.operation === 'open' && isResourceExhausted(error))) throw error
+    }
   }
 }
