@@ -206,7 +206,9 @@ test.each(['', 'x', 'xyz'])('a source that loses records without a new epoch and
     await write(sim, from, 'abc')
     const to = await startCopy(sim)
     await sim.target.stop('graceful', 1)
-    replicaOn(sim.source, from, 1)?.truncateTo(1)
+    const { log, watermark } = replicaOn(sim.source, from, 1)!
+    log.truncateTo(1)
+    watermark.truncated(1)
     await write(sim, from, later)
     sim.target.start(1)
     expect(await failureOf(sim)).toBe('diverged')

@@ -36,10 +36,12 @@ test('a new leader whose high watermark cannot advance is cut with all acknowled
     }
     for (let count = 0; count < 3; count++) producing().catch(() => {})
     await cluster.sleep(500)
+    const follower = cluster.machine(b).running!.partitions.find('orders', 0)!
+    while (follower.highWatermark === follower.log.logEndOffset) await cluster.sleep(1)
     await cluster.stop('kill', a)
     await cluster.sleep(1_000)
     const cut = await nextCut(cluster)
-    const { highWatermark, log } = cluster.machine(b).running!.partitions.find('orders', 0)!
+    const { highWatermark, log } = follower
     expect(highWatermark).toBeLessThan(log.logEndOffset)
     expect(cut.partition(orders)).toMatchObject({ endOffset: log.logEndOffset, committedOffset: highWatermark })
     expect(cut.values(orders).length).toBeGreaterThanOrEqual(acknowledged)
