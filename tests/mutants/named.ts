@@ -2,6 +2,7 @@
 import type { Mutant, NamedMutant } from './mutant.ts'
 import { BLOCKING_MUTANTS } from './named-blocking.ts'
 import { COORDINATOR_MUTANTS } from './named-coordinators.ts'
+import { INDEPENDENT_MUTANTS } from './named-independent.ts'
 import { MIRROR_RECORD_MUTANTS } from './named-mirror-records.ts'
 import { MIRROR_RESOURCE_MUTANTS } from './named-mirror-resources.ts'
 import { PRODUCER_MUTANTS } from './named-producers.ts'
@@ -10,6 +11,7 @@ import { REPLICA_MUTANTS } from './named-replicas.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
+  ...INDEPENDENT_MUTANTS,
   ...COORDINATOR_MUTANTS,
   ...RECOVERY_MUTANTS,
   ...PRODUCER_MUTANTS,

@@ -100,7 +100,7 @@ async function limitTarget(scene: Scene, disks: DiskFaults): Promise<void> {
   for (const ledger of model.partitions) workload.append(ledger, 1)
   const [target = -1, leaving] = shuffled(random, cluster.ids)
   const joinedId = leaving === undefined || random.chance(0.6) ? operator.join() : null
-  disks.addPressure(random.pick(['small disk', 'small disk', 'disk quota']), joinedId ?? target)
+  disks.addPressure(random.pick(['small disk', 'small disk', 'disk quota', 'full disk']), joinedId ?? target)
   if (joinedId === null && leaving !== undefined) operator.drain(leaving)
   await cluster.sleep(JOIN_MS)
   const isSettled = (): boolean => cluster.image.balance.lowSpaceIds !== undefined || balanceProblem(scene) === null

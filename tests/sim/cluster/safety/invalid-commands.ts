@@ -37,7 +37,7 @@ export async function sendInvalidCommands({ cluster, count }: Context, ledger: P
   expect(await commands.reassign([{ ...name, topicId: 'unknown', replicas }]), 'UNKNOWN_TOPIC_ID')
   expect(await commands.reassign([{ ...name, index: UNKNOWN, replicas }]), 'UNKNOWN_TOPIC_OR_PARTITION')
   expect(await commands.electLeaders([name], true), 'ELECTION_NOT_NEEDED')
-  expect([errorName((await commands.unregister(leader)).errorCode)], 'INVALID_REQUEST')
+  for (const id of replicas) expect([errorName((await commands.unregister(id)).errorCode)], 'INVALID_REQUEST')
   expect([errorName((await commands.unregister(UNKNOWN)).errorCode)], 'BROKER_ID_NOT_REGISTERED')
   await commands.changeBrokerState({ nodeId: leader, isFenced: false, isStopping: false })
   const proposal = (nodeId: number, members: readonly number[]): IsrChange => {

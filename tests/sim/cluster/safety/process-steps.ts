@@ -6,6 +6,8 @@ import type { Context } from './context.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
 const SLOW_DISK_MS = 300
+/** Longer than the controller waits before it removes a decommissioned broker that is down from the quorum. */
+const LONG_OUTAGE_MS = 38_000
 
 export function processSteps(scene: Scene): Step[] {
   const { cluster, random, processes, operator, count } = scene
@@ -32,7 +34,8 @@ export function processSteps(scene: Scene): Step[] {
     [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)],
     [2, 'clock-skew', () => skewClock(scene, drawVictim(scene))],
     [3, 'old-version', upgrade],
-    [3, 'membership', () => loseLearnerDuringJoin(scene)]
+    [3, 'membership', () => loseLearnerDuringJoin(scene)],
+    [random.chance(0.3) ? 3 : 0, 'membership', () => stayDown(scene)]
   ]
 }
 
@@ -44,6 +47,17 @@ export function skewClock({ cluster, random, plan, count }: Context, id: number)
 function startOne({ cluster, random, processes }: Scene): void {
   const down = [...cluster.machines.values()].filter(({ life }) => life?.isPaused !== false)
   if (down.length > 0) processes.start(random.pick(down).id)
+}
+
+async function stayDown(scene: Scene): Promise<void> {
+  const { cluster, processes, count } = scene
+  const id = drawVictim(scene)
+  count('long outage')
+  cluster.reconnect()
+  processes.start(...cluster.ids)
+  await processes.stop([id])
+  await cluster.sleep(LONG_OUTAGE_MS)
+  processes.start(id)
 }
 
 /** A broker joins before the controller has noticed that a learner has lost power. */

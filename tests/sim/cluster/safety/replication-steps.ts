@@ -19,6 +19,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [1, null, () => operator.elect(topic, ledger, 'preferred')],
     [3, 'crashes', () => rejoinWithDelay(scene)],
     [4, 'tails', () => leaveUncommittedTail(scene)],
+    [3, 'crashes', () => failOverTwice(scene)],
     [4, 'delete-records', () => operator.deleteRecords(topic, ledger)],
     [1, 'delete-records', () => deleteBeforeFailover(scene)],
     [random.chance(0.2) ? 1 : 0, 'delete-records', () => operator.setRetention(topic)],
@@ -62,6 +63,10 @@ async function rejoinWithDelay(scene: Scene): Promise<void> {
   if (random.chance(0.5)) blockDirection(scene, leader, cluster.controllerId ?? leader, 1_100)
   else blockLinks(scene, leader, [1_400, 3_000])
   workload.append(ledger, 1)
+  if (random.chance(0.6)) return
+  // The request then names a process of the follower that has ended (KIP-903).
+  await processes.stop([id], 'kill')
+  await processes.startAndWait(id)
 }
 
 /** Removes and re-adds a replica. A disconnected leader applies both changes at once, before the replica fetches. */
@@ -112,6 +117,29 @@ async function leaveUncommittedTail(scene: Scene): Promise<void> {
   if (random.chance(0.7)) await processes.stop([leader], random.pick(['kill', 'kill', 'power']))
   if (random.chance(0.9)) processes.start(...held)
   await cluster.sleep(random.pick([0, 300]))
+}
+
+/** The next leader inherits uncommitted records, and fails before a third replica has them. That one then takes over. */
+async function failOverTwice(scene: Scene): Promise<void> {
+  const { cluster, random, oracle, processes, workload, ledger, count } = scene
+  const { leader = -1, replicas = [], isr = [] } = cluster.partition(ledger) ?? {}
+  const [second, third] = replicas.filter(id => id !== leader && isr.includes(id) && cluster.machines.has(id))
+  if (!cluster.machines.has(leader) || second === undefined || third === undefined) return
+  const history = oracle.historyOf(ledger)
+  for (const id of [leader, second]) blockDirection(scene, id, third, FENCING_MS)
+  workload.append(ledger, 1)
+  const hasTail = (): boolean => history.stateOf(second).endOffset > history.stateOf(third).endOffset
+  for (let leftMs = 500; leftMs > 0 && !hasTail(); leftMs -= 10) await cluster.sleep(10)
+  await cluster.sleep(random.pick([0, 200]))
+  await processes.stop([leader], 'kill')
+  // The metadata quorum needs the former leader.
+  if (cluster.voterIds.length < 5) processes.start(leader)
+  for (let leftMs = 800; leftMs > 0 && history.image.leader !== second; leftMs -= 10) await cluster.sleep(10)
+  if (history.image.leader !== second) return
+  count('two failovers with uncommitted records')
+  await cluster.sleep(random.between(100, 600))
+  await processes.stop([second], 'kill')
+  cluster.reconnect()
 }
 
 /** The followers hang during a DeleteRecords request, and the leader fails after responding. */

@@ -82,6 +82,10 @@ function watchPromotions({ local, cluster, check }: WatchedBroker): void {
       const hadFailed = learners.some(({ nodeId }) => outagesAtUnfencing.get(nodeId)?.includes(outageOf(id)))
       check(() => holds(!hadFailed, 'ELECTION', () => `broker ${id} is promoted to voter, although it had failed`))
     }
+    const removedId = change.kind === 'remove' ? Number.parseInt(change.id, 10) : -1
+    const isOnlyMember = [...voters, ...learners].filter(({ nodeId }) => nodeId === removedId).length === 1
+    const isNeeded = isOnlyMember && local.store.image.brokers.has(removedId)
+    check(() => holds(!isNeeded, 'ELECTION', () => `broker ${removedId} is registered, and leaves the quorum`))
     return run(change)
   })
 }

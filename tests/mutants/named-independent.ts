@@ -1,0 +1,245 @@
+// Faults in all parts of a cluster, written without reading the simulator.
+import type { NamedMutant } from './mutant.ts'
+
+export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
+  {
+    id: 'b1',
+    name: 'the high watermark ignores a pending ISR expansion',
+    file: 'replica/isr-tracker.ts',
+    within: '#isInMaximalIsr',
+    text: 'this.#proposed?.isr.some(member => member.brokerId === brokerId) ?? false',
+    replacement: 'false'
+  },
+  {
+    id: 'b2',
+    name: 'the leader counts its own records before their fsync',
+    file: 'replica/leadership.ts',
+    within: '#advanceHighWatermark',
+    text: "settings.flushPolicy === 'os' ? log.logEndOffset : log.durableEndOffset",
+    replacement: 'log.logEndOffset'
+  },
+  {
+    id: 'b3',
+    name: "truncation ignores the follower's own end of the epoch",
+    file: 'replica/replication/follower-fetch-state.ts',
+    within: '#truncateDiverged',
+    text: 'localEpochEnd.endOffset < 0 ? log.logEndOffset : localEpochEnd.endOffset',
+    replacement: 'log.logEndOffset'
+  },
+  {
+    id: 'b4',
+    name: 'the leader commits while the ELR is not empty',
+    file: 'replica/isr-tracker.ts',
+    within: 'ackedOffset',
+    text: 'this.size < this.minInSync(minInsync) || this.#hasEligible',
+    replacement: 'this.size < this.minInSync(minInsync)'
+  },
+  {
+    id: 'b5',
+    name: "a follower joins the ISR without the leader's log start",
+    file: 'replica/isr-tracker.ts',
+    within: 'hasCommitted',
+    text: 'follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset',
+    replacement: 'follower.endOffset >= highWatermark'
+  },
+  {
+    id: 'b6',
+    name: 'AlterPartition accepts a stale partition epoch',
+    file: 'controller/alter-partition.ts',
+    within: 'alterPartition',
+    text: "if (partitionEpoch < partition.partitionEpoch) return 'INVALID_UPDATE_VERSION'",
+    replacement: ';'
+  },
+  {
+    id: 'b7',
+    name: 'AlterPartition ignores broker epochs',
+    file: 'controller/cluster-commands.ts',
+    within: 'alterPartition',
+    text: 'context.isAvailable(nodeId) && (epoch === -1 || image.brokers.get(nodeId)?.epoch === epoch)',
+    replacement: 'context.isAvailable(nodeId)'
+  },
+  {
+    id: 'b8',
+    name: 'an election with flush.policy=os compares only two logs',
+    file: 'controller/log-election.ts',
+    within: 'findComplete',
+    text: 'Math.max(2, election.mayLoseUnflushed ? (partition.eligible?.length ?? 0) : 0)',
+    replacement: '2'
+  },
+  {
+    id: 'b9',
+    name: 'an unclean election is not recorded',
+    file: 'controller/log-election.ts',
+    within: 'electByLogs',
+    text: 'withUncleanElection(next, winner)',
+    replacement: 'next'
+  },
+  {
+    id: 'b10',
+    name: 'removing a replica starts no leader epoch',
+    file: 'controller/reassignment.ts',
+    within: 'fenceRemovedReplicas',
+    text: 'before.replicas.every(nodeId => after.replicas.includes(nodeId))',
+    replacement: 'before.replicas.some(nodeId => after.replicas.includes(nodeId))'
+  },
+  {
+    id: 'b11',
+    name: 'a live broker with follower replicas can be unregistered',
+    file: 'controller/cluster-commands.ts',
+    within: 'replicaCount',
+    text: 'each.replicas.includes(nodeId)',
+    replacement: 'each.leader === nodeId'
+  },
+  {
+    id: 'b12',
+    name: 'a drain drops a replica if the other brokers are full',
+    file: 'controller/balance/move-queue.ts',
+    within: '#needsFullBroker',
+    text: 'target.length < replicas.length || rackCount(target) < possibleRacks',
+    replacement: 'rackCount(target) < possibleRacks'
+  },
+  {
+    id: 'b13',
+    name: 'a queued move overwrites a newer assignment',
+    file: 'controller/balance/move-queue.ts',
+    within: 'isCurrent',
+    text: 'partition !== undefined && this.#mayMove(partition) && hasTarget(partition, move.original)',
+    replacement: 'partition !== undefined && this.#mayMove(partition)'
+  },
+  {
+    id: 'b14',
+    name: 'a registered broker that is down is removed from the quorum',
+    file: 'controller/cluster-reconciler.ts',
+    within: '#removeDecommissioned',
+    text: 'each.nodeId === nodeId && isAlive(each)',
+    replacement: 'each.nodeId === nodeId'
+  },
+  {
+    id: 'b15',
+    name: 'a voter is demoted although the rest have no live majority',
+    file: 'controller/quorum/quorum-size.ts',
+    within: 'voterToDemote',
+    text: 'liveVoters.length * 2 > remainingVoters.length',
+    replacement: 'liveVoters.length * 2 >= remainingVoters.length'
+  },
+  {
+    id: 'b16',
+    name: 'a missed marker takes its outcome from the last undeletion',
+    file: 'replica/interrupted-transactions.ts',
+    within: 'missedMarkers',
+    text: 'undeletions.find(({ leaderEpoch }) => leaderEpoch > beganInEpoch)',
+    replacement: 'undeletions.findLast(({ leaderEpoch }) => leaderEpoch > beganInEpoch)'
+  },
+  {
+    id: 'b17',
+    name: 'a stored transaction outcome has the bumped producer epoch',
+    file: 'coordinator/transaction/interrupted.ts',
+    within: 'outcomeRecords',
+    text: 'transaction.producerEpoch - (version >= 2 ? 1 : 0)',
+    replacement: 'transaction.producerEpoch'
+  },
+  {
+    id: 'b18',
+    name: 'an undeletion makes lagging replicas eligible',
+    file: 'controller/topic-deletion.ts',
+    within: 'undeletedPartition',
+    text: 'before.replicas.filter(nodeId => completeReplicas(before).includes(nodeId))',
+    replacement: 'before.replicas'
+  },
+  {
+    id: 'b19',
+    name: "a deleted topic's logs are renamed without an fsync",
+    file: 'replica/retained-replicas.ts',
+    within: 'retain',
+    text: 'log.sizeBytes > 0 && this.#options.disk.exists(log.directory)',
+    replacement: 'false'
+  },
+  {
+    id: 'b20',
+    name: "moving a deleted topic's offset discards a pending transactional commit",
+    file: 'coordinator/group/offsets/retained-offsets.ts',
+    within: '#moveBatch',
+    text: 'offset === undefined || this.#pending.has(groupId, topic, partition)',
+    replacement: 'offset === undefined'
+  },
+  {
+    id: 'b21',
+    name: 'markers are written before the loaded decision is committed',
+    file: 'coordinator/transaction/marker-writer.ts',
+    within: 'write',
+    text: 'this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)',
+    replacement: 'true'
+  },
+  {
+    id: 'b22',
+    name: 'a loaded open transaction gets no timeout',
+    file: 'coordinator/transaction/transaction-shard.ts',
+    within: 'loaded',
+    text: 'this.#onStateChange(transaction.transactionalId, transaction)',
+    replacement: ';'
+  },
+  {
+    id: 'b23',
+    name: 'a new coordinator responds before its loaded log is committed',
+    file: 'coordinator/runtime/shard-host.ts',
+    within: 'load',
+    text: 'this.#endOffset = replica.log.logEndOffset',
+    replacement: 'this.#endOffset = replica.highWatermark'
+  },
+  {
+    id: 'b24',
+    name: 'a partition that is pending revocation has no owner',
+    file: 'coordinator/group/consumer/consumer-group.ts',
+    within: 'replace',
+    text: 'this.#acquire(newMember.pendingRevocation, newMember.memberEpoch)',
+    replacement: ';'
+  },
+  {
+    id: 'b25',
+    name: 'a classic group accepts commits of an old generation',
+    file: 'coordinator/group/classic/classic-group.ts',
+    within: 'checkCommit',
+    text: 'this.checkGeneration(epoch)',
+    replacement: ';'
+  },
+  {
+    id: 'b26',
+    name: 'a job whose lock a failover has released can be cancelled',
+    file: 'share/delivery-state.ts',
+    within: '#restoreRecord',
+    text: '{ memberHash: 0, isProtected: false, mayBeHeld: true }',
+    replacement: '{ memberHash: 0, isProtected: false }'
+  },
+  {
+    id: 'b27',
+    name: 'share state writes are not fenced by owner',
+    file: 'coordinator/group/share-state/share-state-manager.ts',
+    within: 'write',
+    text: 'state?.ownerId !== write.ownerId',
+    replacement: 'state === undefined'
+  },
+  {
+    id: 'b28',
+    name: 'the share progress advances before all pages are written',
+    file: 'share/state-writer.ts',
+    within: '#buildWrite',
+    text: 'table.changedPages === 0',
+    replacement: 'pages.length > 0 || table.changedPages === 0'
+  },
+  {
+    id: 'b29',
+    name: 'an intent for partition 0 gets a new target',
+    file: 'coordinator/group/schedules/scheduler.ts',
+    within: '#addDue',
+    text: 'before.partition >= 0',
+    replacement: 'before.partition > 0'
+  },
+  {
+    id: 'b30',
+    name: 'the job id index is current at the high watermark',
+    file: 'job-ids/id-index.ts',
+    within: '#isBehind',
+    text: 'this.#nextOffset < replica.log.logEndOffset',
+    replacement: 'this.#nextOffset < replica.highWatermark'
+  }
+]
