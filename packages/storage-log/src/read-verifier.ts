@@ -95,7 +95,7 @@ export class ReadVerifier {
     for (const segment of this.#segments.all.slice()) {
       let position = 0
       let before = { endOffset: segment.baseOffset, leaderEpoch: -1 }
-      let isRescan = false
+      let { truncationCount } = segment
       // Retention, compaction and truncation may change the segments between steps.
       while (position < segment.sizeBytes && this.#segments.all.includes(segment)) {
         const scanResult = this.#scan(segment, {
@@ -104,13 +104,12 @@ export class ReadVerifier {
           bytesMax: stepBytes,
           before
         })
-        if (scanResult.reason !== null && isRescan)
-          throw corruptionError(segment, scanResult.position, scanResult.reason)
+        if (scanResult.reason !== null) throw corruptionError(segment, scanResult.position, scanResult.reason)
         yield scanResult.position - position
         position = scanResult.position
-        if (scanResult.reason === null) continue
-        // A truncation may have moved the batch boundaries, so rescan the segment before reporting corruption.
-        isRescan = true
+        if (segment.truncationCount === truncationCount) continue
+        // The truncation may have moved the batch boundaries, so the scan starts over.
+        truncationCount = segment.truncationCount
         position = 0
         before = { endOffset: segment.baseOffset, leaderEpoch: -1 }
       }

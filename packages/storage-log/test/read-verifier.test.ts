@@ -110,9 +110,11 @@ test('a log that is truncated and grows during a check is not reported as corrup
   const reports: [string, number][] = []
   watch(log, reports, true)
   const steps = log.checkAll(1)
-  for (let i = 0; i < 5; i++) steps.next()
-  log.truncateTo(2)
-  for (let i = 0; i < 4; i++) append(log, { valueBytes: 170 })
+  for (const valueBytes of [170, 230, 310]) {
+    for (let i = 0; i < 5; i++) steps.next()
+    log.truncateTo(2)
+    for (let i = 0; i < 6; i++) append(log, { valueBytes })
+  }
   expect([[...steps].length > 0, reports]).toEqual([true, []])
 })
 
