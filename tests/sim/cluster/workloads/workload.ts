@@ -55,7 +55,7 @@ export function createOwnTopic(
   return new Admin(cluster.session()).createTopic({
     name,
     assignment: { numPartitions, replicationFactor },
-    configs: { ...configs, ...(isTiered && { 'segment.bytes': '2048', ...drawTiering(random) }) }
+    configs: { ...(isTiered && { 'segment.bytes': '2048', ...drawTiering(random) }), ...configs }
   })
 }
 

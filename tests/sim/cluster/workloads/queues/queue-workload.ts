@@ -26,6 +26,8 @@ import { drawQueuePlan, type QueuePlan } from './plan.ts'
 import { queueOf, Worker } from './workers.ts'
 
 const SLOWDOWN_JOBS = 150
+/** Holds the largest batch of jobs. */
+const SEGMENT_BYTES = '8192'
 
 export class QueueWorkload implements Workload, Disposable {
   readonly #context: Context
@@ -119,7 +121,7 @@ export class QueueWorkload implements Workload, Disposable {
     await retrying(session, () => findCoordinator(session.client, 'setup'))
     if (topics.some(({ hasTransactions }) => hasTransactions)) await initProducerId(session, 'setup')
     for (const [index, { partitions: numPartitions, keys, windowMs }] of topics.entries()) {
-      const configs = { ...BATCH_LIMIT, ...windowConfigOf(windowMs) }
+      const configs = { ...BATCH_LIMIT, 'segment.bytes': SEGMENT_BYTES, ...windowConfigOf(windowMs) }
       const topic = await createOwnTopic(this.#context, this.#random, { name: `jobs-${index}`, numPartitions, configs })
       this.#sources.push(new JobSource({ ...topic, partitionCount: numPartitions, windowMs }, keys, SLOWDOWN_JOBS))
     }
