@@ -75,6 +75,21 @@ describe('a classic group whose first member of the consumer protocol joins', ()
     expect(new Set([first, second])).toEqual(new Set([0, 1]))
   })
 
+  test('tells a removed member that it has lost its partitions, and lets it join again', async () => {
+    const old = await classicGroup()
+    await modern.join('new')
+    await classic.leave(old)
+    const join = async (memberId: string) => {
+      const reply = classic.join({ memberId, ...range([0, 1, 2, 3]) })
+      await plane.settle()
+      return reply.body as JoinGroupResponse
+    }
+    expect((await join(old)).errorCode).toBe(Errors.UNKNOWN_MEMBER_ID.code)
+    const { errorCode, memberId } = await join('')
+    expect(errorCode).toBe(Errors.MEMBER_ID_REQUIRED.code)
+    expect((await join(memberId)).errorCode).toBe(0)
+  })
+
   test('during a rebalance makes all members rejoin', async () => {
     const old = await classicGroup()
     const { reply } = await classic.member(range())

@@ -43,10 +43,17 @@ export class ClassicMembers {
     if (protocol === undefined || !supportsProtocols(group, request))
       throw inconsistentProtocolError(`of member ${memberId}`)
     if (isUnknown && instanceId === null && apiVersion >= KNOWN_MEMBER_ID_VERSION) {
+      timeouts.expectNewMember(group.groupId, memberId, request.sessionTimeoutMs)
       reply(joinFailure('MEMBER_ID_REQUIRED', memberId))
       return nothing()
     }
     const subscription = readSubscription(protocol.metadata, memberId)
+    const isKnown = isUnknown || group.members.has(memberId) || timeouts.isExpected(group.groupId, memberId)
+    if (!isKnown && instanceId === null && subscription.ownedPartitions.length > 0) {
+      // With a new generation, a removed member could commit offsets of partitions that others own by now.
+      reply(joinFailure('UNKNOWN_MEMBER_ID', memberId))
+      return nothing()
+    }
     const { before, replaced } = resolveMember(group, { memberId, instanceId, isUnknown })
     const after = applyJoinRequest(before, request, subscription)
     const owned = byTopicId(subscription.ownedPartitions, topics)

@@ -54,6 +54,15 @@ export class MemberTimeouts {
     })
   }
 
+  /** Remembers the id of a MEMBER_ID_REQUIRED response, until its member has joined or `timeoutMs` has passed. */
+  expectNewMember(groupId: string, memberId: string, timeoutMs: number): void {
+    this.#context.timers.set(timerKey('session', groupId, memberId), timeoutMs, () => nothing())
+  }
+
+  isExpected(groupId: string, memberId: string): boolean {
+    return this.#context.timers.has(timerKey('session', groupId, memberId))
+  }
+
   /** Starts the timeout within which a classic member must rejoin. */
   expectJoin(groupId: string, { memberId, rebalanceTimeoutMs }: ConsumerMember): void {
     if (this.#context.timers.has(timerKey('join', groupId, memberId))) return
