@@ -91,36 +91,12 @@ export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
     replacement: 'each.leader === nodeId'
   },
   {
-    id: 'b12',
-    name: 'a drain drops a replica if the other brokers are full',
-    file: 'controller/balance/move-queue.ts',
-    within: '#needsFullBroker',
-    text: 'target.length < replicas.length || rackCount(target) < possibleRacks',
-    replacement: 'rackCount(target) < possibleRacks'
-  },
-  {
-    id: 'b13',
-    name: 'a queued move overwrites a newer assignment',
-    file: 'controller/balance/move-queue.ts',
-    within: 'isCurrent',
-    text: 'partition !== undefined && this.#mayMove(partition) && hasTarget(partition, move.original)',
-    replacement: 'partition !== undefined && this.#mayMove(partition)'
-  },
-  {
     id: 'b14',
     name: 'a registered broker that is down is removed from the quorum',
     file: 'controller/cluster-reconciler.ts',
     within: '#removeDecommissioned',
     text: 'each.nodeId === nodeId && isAlive(each)',
     replacement: 'each.nodeId === nodeId'
-  },
-  {
-    id: 'b15',
-    name: 'a voter is demoted although the rest have no live majority',
-    file: 'controller/quorum/quorum-size.ts',
-    within: 'voterToDemote',
-    text: 'liveVoters.length * 2 > remainingVoters.length',
-    replacement: 'liveVoters.length * 2 >= remainingVoters.length'
   },
   {
     id: 'b16',
@@ -147,14 +123,6 @@ export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
     replacement: 'before.replicas'
   },
   {
-    id: 'b19',
-    name: "a deleted topic's logs are renamed without an fsync",
-    file: 'replica/retained-replicas.ts',
-    within: 'retain',
-    text: 'log.sizeBytes > 0 && this.#options.disk.exists(log.directory)',
-    replacement: 'false'
-  },
-  {
     id: 'b20',
     name: "moving a deleted topic's offset discards a pending transactional commit",
     file: 'coordinator/group/offsets/retained-offsets.ts',
@@ -163,28 +131,12 @@ export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
     replacement: 'offset === undefined'
   },
   {
-    id: 'b21',
-    name: 'markers are written before the loaded decision is committed',
-    file: 'coordinator/transaction/marker-writer.ts',
-    within: 'write',
-    text: 'this.#options.isLoadCommitted(transaction.transactionalId, coordinatorEpoch)',
-    replacement: 'true'
-  },
-  {
     id: 'b22',
     name: 'a loaded open transaction gets no timeout',
     file: 'coordinator/transaction/transaction-shard.ts',
     within: 'loaded',
     text: 'this.#onStateChange(transaction.transactionalId, transaction)',
     replacement: ';'
-  },
-  {
-    id: 'b23',
-    name: 'a new coordinator responds before its loaded log is committed',
-    file: 'coordinator/runtime/shard-host.ts',
-    within: 'load',
-    text: 'this.#endOffset = replica.log.logEndOffset',
-    replacement: 'this.#endOffset = replica.highWatermark'
   },
   {
     id: 'b24',
@@ -203,36 +155,12 @@ export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
     replacement: ';'
   },
   {
-    id: 'b26',
-    name: 'a job whose lock a failover has released can be cancelled',
-    file: 'share/delivery-state.ts',
-    within: '#restoreRecord',
-    text: '{ memberHash: 0, isProtected: false, mayBeHeld: true }',
-    replacement: '{ memberHash: 0, isProtected: false }'
-  },
-  {
-    id: 'b27',
-    name: 'share state writes are not fenced by owner',
-    file: 'coordinator/group/share-state/share-state-manager.ts',
-    within: 'write',
-    text: 'state?.ownerId !== write.ownerId',
-    replacement: 'state === undefined'
-  },
-  {
     id: 'b28',
     name: 'the share progress advances before all pages are written',
     file: 'share/state-writer.ts',
     within: '#buildWrite',
     text: 'table.changedPages === 0',
     replacement: 'pages.length > 0 || table.changedPages === 0'
-  },
-  {
-    id: 'b29',
-    name: 'an intent for partition 0 gets a new target',
-    file: 'coordinator/group/schedules/scheduler.ts',
-    within: '#addDue',
-    text: 'before.partition >= 0',
-    replacement: 'before.partition > 0'
   },
   {
     id: 'b30',

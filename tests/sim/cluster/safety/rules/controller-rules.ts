@@ -84,8 +84,10 @@ function watchPromotions({ local, cluster, check }: WatchedBroker): void {
     }
     const removedId = change.kind === 'remove' ? Number.parseInt(change.id, 10) : -1
     const isOnlyMember = [...voters, ...learners].filter(({ nodeId }) => nodeId === removedId).length === 1
-    const isNeeded = isOnlyMember && local.store.image.brokers.has(removedId)
-    check(() => holds(!isNeeded, 'ELECTION', () => `broker ${removedId} is registered, and leaves the quorum`))
+    // A broker that joins with a new disk replaces its own member, so it must have run recently.
+    const isLongDown = isDown(removedId) && (cluster.machines.get(removedId)?.exitedMs ?? 0) < cluster.nowMs - 30_000
+    const isNeeded = isOnlyMember && isLongDown && local.store.image.brokers.has(removedId)
+    check(() => holds(!isNeeded, 'ELECTION', () => `broker ${removedId} leaves the quorum only for being down`))
     return run(change)
   })
 }

@@ -58,12 +58,13 @@ export class FetcherRules {
     intercept(following, 'accept', (accept, response) => {
       const bytes = response.records?.length ?? 0
       this.#failures.delete(following)
+      const receivedMs = this.#nowMs
       const step = accept(response)
       if (step === 'later')
         this.#failures.set(following, { error: errorName(response.errorCode), previousMs: following.backoffMs })
       if (bytes === 0 || !isNew(following)) return step
       const { balance } = this.#broker.local.store.image
-      this.#lastResponses.set(following, { bytes, receivedMs: this.#nowMs, balance })
+      this.#lastResponses.set(following, { bytes, receivedMs, balance })
       if (replica.log.logEndOffset < response.highWatermark)
         this.#measurements.set(leader, (this.#measurements.get(leader) ?? 0) + 1)
       return step
@@ -85,8 +86,9 @@ export class FetcherRules {
     this.#broker.check(() => this.#checkRequest(state.session, request))
   }
 
+  /** Includes the time for which fsyncs have blocked the broker in this event. */
   get #nowMs(): number {
-    return this.#broker.cluster.nowMs
+    return this.#broker.replication.clock.monotonicMs()
   }
 
   #watch(link: LeaderLink): LinkState {
