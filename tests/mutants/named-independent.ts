@@ -83,14 +83,6 @@ export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
     replacement: 'before.replicas.some(nodeId => after.replicas.includes(nodeId))'
   },
   {
-    id: 'b11',
-    name: 'a live broker with follower replicas can be unregistered',
-    file: 'controller/cluster-commands.ts',
-    within: 'replicaCount',
-    text: 'each.replicas.includes(nodeId)',
-    replacement: 'each.leader === nodeId'
-  },
-  {
     id: 'b14',
     name: 'a registered broker that is down is removed from the quorum',
     file: 'controller/cluster-reconciler.ts',

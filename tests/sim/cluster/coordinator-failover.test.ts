@@ -11,7 +11,7 @@ const settings = {
 
 // The replica that lacks the decision could be elected next, and would abort the transaction in the other partitions.
 test.each(['failover', 'reassignment'])(
-  'after a %s, the coordinator writes no marker for an uncommitted decision',
+  'after a %s, the coordinator neither reports an uncommitted decision nor writes its markers',
   cause =>
     withSimCluster({ brokers: 5, settings }, async cluster => {
       await initProducerId(cluster.session(), 'setup')
@@ -36,8 +36,12 @@ test.each(['failover', 'reassignment'])(
       const next = cause === 'failover' ? second : first
       const stateOn = (id: number) => transactionsOn(id)?.runtime.shardOf('a')?.find('a')?.state
       await cluster.until(() => (stateOn(next) === undefined ? 'the next coordinator has not loaded' : null))
+      let isReported = false
+      void transactionsOn(next)
+        ?.coordinator.describe('a')
+        .then(() => (isReported = true))
       await cluster.sleep(500)
-      expect([stateOn(next), endOffset()]).toEqual(['PrepareCommit', 1])
+      expect([stateOn(next), endOffset(), isReported]).toEqual(['PrepareCommit', 1, false])
 
       cluster.reconnect()
       await cluster.until(() => (stateOn(next) === 'CompleteCommit' ? null : 'the commit is not complete'))

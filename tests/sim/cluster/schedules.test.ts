@@ -69,6 +69,21 @@ test('faults in the middle of an occurrence neither lose nor repeat it', () =>
     await queue.expectComplete('keyed', keyed.changedMs)
   }))
 
+test.each([0, 1])('an occurrence in partition %i is not repeated after its coordinator fails', index =>
+  withSimCluster({ brokers: 5, settings }, async cluster => {
+    await retrying(cluster.session(), () => coordinatorOf(cluster.session().client, 'jobs'))
+    const id = coordinatorId(cluster)
+    const leader = cluster.ids.find(each => each !== id) ?? 0
+    const queue = await openQueue(cluster, [[leader], [leader]])
+    const { changedMs } = await queue.declare('keyless')
+    const log = cluster.machine(leader).running!.partitions.find('jobs', index)!.log
+    for (const { logEndOffset } = log; log.logEndOffset === logEndOffset; ) await cluster.sleep(1)
+    await cluster.stop('power', id)
+    await cluster.sleep(4_000)
+    await queue.expectComplete('keyless', changedMs)
+  })
+)
+
 test('the leader appends once per group for concurrent and repeated requests, also after the topic is renamed', () =>
   withSimCluster({ brokers: 1, settings }, async cluster => {
     const { topic, session } = await openQueue(cluster, [[1]])

@@ -94,6 +94,9 @@ test('a broker can be unregistered if it has no replicas or is fenced; its epoch
     errorCode: 42,
     errorMessage: expect.stringContaining('leave 3')
   })
+  // The broker returns as a follower of every partition.
+  for (const isFenced of [true, false]) await change(3, isFenced)
+  expect(await commands.unregister(3)).toMatchObject({ errorCode: 42 })
   await commands.reassign([0, 1, 2].map(index => ({ topicId, index, replicas: [1, 2] })))
   const { epoch = 0 } = image.brokers.get(3) ?? {}
   expect(await commands.unregister(3)).toMatchObject({ errorCode: 0 })

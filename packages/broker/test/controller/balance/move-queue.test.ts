@@ -9,12 +9,12 @@ const PLANNED_BYTES = 100
 const UNLIMITED: SpareBytes = () => Number.POSITIVE_INFINITY
 
 /** Plans the drain of broker 1, whose partitions are on brokers 1 and 0. Brokers 0 and 3 share a rack. */
-function drain(
+function planDrain(
   partitionCount: number,
-  { fullIds = [] as number[], isr = [1, 0], spareBytes = UNLIMITED } = {}
-): MoveQueue {
+  { fullIds = [] as number[], isr = [1, 0], spareBytes = UNLIMITED, racks = 'abca' } = {}
+) {
   const image = new MetadataState()
-  for (const [nodeId, rack] of ['a', 'b', 'c', 'a'].entries())
+  for (const [nodeId, rack] of Array.from(racks).entries())
     image.apply({ type: 'broker', nodeId, rack, host: 'h', port: 1, isClean: true })
   image.apply({ type: 'topic', name: 't', id: 'T' })
   const roles = { leader: 1, leaderEpoch: 0, partitionEpoch: 0, replicas: [1, 0], isr }
@@ -30,8 +30,10 @@ function drain(
   }
   const queue = new MoveQueue(image, survey)
   Array.from(queue.plan(() => PLANNED_BYTES, { balancesBytes: true, spareBytes }))
-  return queue
+  return { queue, image, survey, roles }
 }
+
+const drain = (...args: Parameters<typeof planDrain>): MoveQueue => planDrain(...args).queue
 
 const startsOf = (queue: MoveQueue, sizeBytes: number | undefined) =>
   Array.from({ length: 5 }, () => queue.take(10, () => sizeBytes, UNLIMITED).length)
@@ -44,6 +46,14 @@ test('only partitions that may be active are paced, by their share of the cluste
 
 test('a move waits for a full broker rather than lose a rack or a replica', () => {
   expect([[3], [2], [2, 3]].map(fullIds => drain(1, { fullIds }).length)).toEqual([1, 0, 0])
+  expect([[3], [2, 3]].map(fullIds => drain(1, { fullIds, racks: 'aaaa' }).length)).toEqual([1, 0])
+})
+
+test('a plan is outdated once an operator has changed the replicas of a queued partition', () => {
+  const { queue, image, survey, roles } = planDrain(1)
+  expect(queue.isCurrent(survey)).toBe(true)
+  image.apply({ type: 'partition', topicId: 'T', index: 0, ...roles, partitionEpoch: 1, replicas: [1, 0, 3] })
+  expect(queue.isCurrent(survey)).toBe(false)
 })
 
 test('a move waits until the replicas that stay are in the ISR', () => {
