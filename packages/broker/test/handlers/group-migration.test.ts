@@ -78,7 +78,8 @@ describe('a classic group whose first member of the consumer protocol joins', ()
   test('tells a removed member that it has lost its partitions, and lets it join again', async () => {
     const old = await classicGroup()
     await modern.join('new')
-    await classic.leave(old)
+    classic.leave(old)
+    await plane.settle()
     const join = async (memberId: string) => {
       const reply = classic.join({ memberId, ...range([0, 1, 2, 3]) })
       await plane.settle()
