@@ -119,7 +119,7 @@ async function leaveUncommittedTail(scene: Scene): Promise<void> {
   await cluster.sleep(random.pick([0, 300]))
 }
 
-/** The next leader inherits uncommitted records, and fails before a third replica has them. That one then takes over. */
+/** The next leader inherits uncommitted records, and fails before the third replica has them. */
 async function failOverTwice(scene: Scene): Promise<void> {
   const { cluster, random, oracle, processes, workload, ledger, count } = scene
   const { leader = -1, replicas = [], isr = [] } = cluster.partition(ledger) ?? {}

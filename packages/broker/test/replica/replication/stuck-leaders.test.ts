@@ -25,9 +25,11 @@ function setup({ isr, eligible, live, fetching }: Situation) {
   const isLive = (id: number): boolean => live.includes(id)
   const stuck = new StuckLeaders({ clock, isLive, isFetching: id => fetching.includes(id), onYield() {} })
   let epoch = 0
+  let leadership: Leadership | undefined
   /** Starts a leader epoch. Returns the simulated time until the leader resigns, or null if it never does. */
   const lead = (): number | null => {
-    const leadership = new Leadership(replica, ++epoch)
+    leadership?.end('NOT_LEADER_OR_FOLLOWER')
+    leadership = new Leadership(replica, ++epoch)
     leadership.update({ ...rolesOf(isr, epoch), eligible }, host)
     for (let ms = 0; ms <= LONG_MS; ms += TICK_MS, clock.advance(TICK_MS)) {
       stuck.check(leadership)
