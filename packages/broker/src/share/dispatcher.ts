@@ -98,7 +98,8 @@ export class Dispatcher {
     while (log.bytesRead < bytesLimit && delivery.availableCount < availableCount && this.canScan) {
       bytesLimit -= STEP_BYTES
       const { first, nextOffset } = log.from(delivery.nextOffset, settings().isReadCommitted)
-      if (first === null) delivery.nextOffset = Math.min(nextOffset, this.endOffset)
+      // A batch with a corrupt base offset can end below records that were already delivered.
+      if (first === null) delivery.nextOffset = Math.max(delivery.nextOffset, Math.min(nextOffset, this.endOffset))
       else
         bytesLimit -=
           STEP_BYTES * this.#addRecords(first, Math.max(availableCount - delivery.availableCount, SCAN_RECORDS_MIN))
