@@ -76,7 +76,7 @@ test('a topic with many partitions is evicted in several turns of the event loop
   expect(retained()).toEqual([])
 })
 
-test.for([false, true])('a deletion spreads its fsyncs over event loop turns (after a disk error: %s)', async fails => {
+test.for([false, true])('a deletion blocks for at most one directory fsync (after a disk error: %s)', async fails => {
   const { controller, partitions } = broker.broker.parts ?? expect.fail('the broker is down')
   const topics = [{ name: 'wide', numPartitions: 100, replicationFactor: 1, assignments: [], configs: [] }]
   await connection.send(createTopicsApi, { topics })
@@ -90,18 +90,14 @@ test.for([false, true])('a deletion spreads its fsyncs over event loop turns (af
     await deleteTopic()
     repair()
   }
-  // From now on, each fsync of a directory takes 10 ms.
   const fsyncs = vi.spyOn(disk, 'syncDirectory').mock.calls
-  const nowMs = clock.monotonicMs.bind(clock)
-  vi.spyOn(clock, 'monotonicMs').mockImplementation(() => nowMs() + 10 * fsyncs.length)
   if (fails) partitions.retryOffline()
   else void deleteTopic()
   await expect.poll(retained).not.toEqual([])
-  const countAfterOneTurn = retained().length
   clock.advance(0)
   for (let count = 0; count < 10; count++) partitions.retryOffline()
-  expect(countAfterOneTurn).toBeLessThanOrEqual(10)
   expect(retained()).toHaveLength(100)
+  expect(fsyncs.length).toBeLessThanOrEqual(1)
 })
 
 test('a shortage of inodes evicts too', async () => {

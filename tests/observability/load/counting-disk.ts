@@ -25,7 +25,7 @@ export class CountingDisk {
 
   #counted(file: DiskFile): DiskFile {
     const isJournal = file.path.includes('/.journal-')
-    if (!file.path.endsWith('.log') && !isJournal) return file
+    if (!/\.log(\.roll\.tmp)?$/.test(file.path) && !isJournal) return file
     let written = isJournal ? 0 : 1
     return {
       path: file.path,
@@ -34,12 +34,15 @@ export class CountingDisk {
         if (isJournal) written += logsIn(Buffer.concat(parts))
       },
       read: (target, position) => file.read(target, position),
-      sync: done =>
+      sync: done => {
+        // The fsync of a segment roll, or of a log that is being closed, is no group commit.
+        const isGroupCommit = new Error('fsync').stack?.includes('fsync-work') !== true
         file.sync(error => {
-          if (error === null) this.syncs += written
+          if (error === null && isGroupCommit) this.syncs += written
           if (isJournal) written = 0
           done(error)
-        }),
+        })
+      },
       syncNow: () => file.syncNow(),
       truncate: sizeBytes => file.truncate(sizeBytes),
       sizeBytes: () => file.sizeBytes(),

@@ -89,14 +89,14 @@ function expectSizes(expected: Expectations, batches: readonly Batch[]): void {
   }
 }
 
-function expectFetched(expected: Expectations, { fetched }: WireTally): void {
+function expectFetched(expected: Expectations, { fetched, produced }: WireTally): void {
   const responseCount = fetched.answersWithRecords + fetched.answersWithout
   expected
     .from('batches in fetch answers')
     .is('streambus_messages_consumed_total', fetched.records.total)
     .is('streambus_bytes_consumed_total', fetched.bytes.total)
     .sum('streambus_client_fetched_bytes_total', fetched.bytes.total)
-    .is('streambus_log_read_bytes_total', fetched.bytes.total)
+    .is('streambus_log_read_bytes_total', fetched.bytes.total + produced.duplicateBytes)
     .from('fetch answers')
     .is('streambus_consume_latency_seconds_count', responseCount)
     .sum('streambus_fetches_total', responseCount)

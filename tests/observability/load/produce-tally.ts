@@ -38,6 +38,8 @@ export class ProduceTally {
   readonly taken: Batch[] = []
   /** Retried batches that the broker had already accepted. */
   duplicates = 0
+  /** The broker reads the original of each duplicate, to compare them. */
+  duplicateBytes = 0
   /** Partition writes by existing topic, including those with acks=0. */
   readonly partitions = new Counts()
   /** Rejected partition writes, by topic and error. */
@@ -122,6 +124,7 @@ export class ProduceTally {
     this.partitions.add(1, topic)
     const newBatches = batches.filter(batch => this.#isFirst(topic, partition, batch))
     this.duplicates += batches.length - newBatches.length
+    for (const batch of batches) if (!newBatches.includes(batch)) this.duplicateBytes += batch.bytes
     const { records, bytes } = sumOf(newBatches)
     this.records.add(records, topic)
     this.bytes.add(bytes, topic)
