@@ -67,7 +67,13 @@ test.for(SOURCES)('up to 32 MiB are read from the %s in turns; the lag has the r
 })
 
 test.for<[string, (leadership: Leadership) => void]>([
-  ['truncated', ({ replica }) => replica.truncateTo(3)],
+  [
+    'truncated',
+    ({ replica }) => {
+      replica.detachLeader()
+      replica.truncateTo(3)
+    }
+  ],
   ['moved', ({ replica }) => replica.replaceLog(replica.log, replica.directory)],
   ['trimmed', leadership => void leadership.deleteRecordsBefore(1)],
   ['deleted', leadership => leadership.end('UNKNOWN_TOPIC_OR_PARTITION')]
