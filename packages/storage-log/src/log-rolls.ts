@@ -5,8 +5,8 @@ import { type FsyncQueue, FsyncTask } from './flush/fsync-queue.ts'
 import type { LogLayout } from './log-layout.ts'
 import { completeRoll, type PendingRoll } from './segment/pending-roll.ts'
 
-/** A log that rolls faster than its disk can fsync is slowed down by blocking fsyncs beyond this many pending rolls. */
-const PENDING_ROLLS_MAX = 64
+/** Each pending roll holds a file descriptor, and delays the durability of later records by a few fsyncs. */
+const PENDING_ROLLS_MAX = 8
 /** The retry interval for a roll that could not be completed for lack of disk space or file descriptors. */
 const RETRY_MS = 1_000
 
@@ -37,9 +37,13 @@ export class LogRolls {
     this.#options = options
   }
 
+  /** Whether the log rolls faster than its disk can fsync. The active segment should then grow instead. */
+  get isBacklogged(): boolean {
+    return this.#layout.pendingRolls.length >= PENDING_ROLLS_MAX
+  }
+
   /** Starts a new segment. Throws DiskError. */
   roll(nowMs: number): void {
-    if (this.#layout.pendingRolls.length >= PENDING_ROLLS_MAX) this.#completeOldestNow()
     this.#layout.beginRoll(nowMs)
     if (this.#options.queue === null) this.completeNow()
     else this.#startNext()

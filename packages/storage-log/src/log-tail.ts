@@ -18,7 +18,7 @@ import type { LogProbe } from './log-probe.ts'
 import { LogRolls } from './log-rolls.ts'
 import { markerIn } from './producer/producer-replay.ts'
 import type { TransactionMarker } from './producer/producer-state.ts'
-import { MAX_RELATIVE_OFFSET, RollPolicy } from './roll-policy.ts'
+import { isRollRequired, MAX_RELATIVE_OFFSET, RollPolicy } from './roll-policy.ts'
 import { StoredBatch } from './segment/stored-batch.ts'
 
 /** Receives a transaction's first offset (−1 if unknown) and the offset of its marker. */
@@ -236,7 +236,8 @@ export class LogTail {
 
   /** Rolls the active segment if `segment.ms` has elapsed. Returns true if it rolled. */
   maybeRoll(nowMs: number): boolean {
-    if (!this.isOpen || !this.#rollPolicy.isRollTimeElapsed(this.#layout.active, -1, nowMs)) return false
+    if (!this.isOpen || this.rolls.isBacklogged) return false
+    if (!this.#rollPolicy.isRollTimeElapsed(this.#layout.active, -1, nowMs)) return false
     this.withReserve(() => this.roll(nowMs))
     return true
   }
@@ -326,8 +327,10 @@ export class LogTail {
 
   /** Whether the batch needs a new segment. The first call after a restart reads the segment, and so can fail. */
   #isRollDue(batch: { lastOffsetDelta: number; maxTimestamp: number }, sizeBytes: number, nowMs: number): boolean {
+    const { active } = this.#layout
+    if (this.rolls.isBacklogged && !isRollRequired(active, batch, sizeBytes)) return false
     try {
-      return this.#rollPolicy.isDueBefore(this.#layout.active, batch, sizeBytes, nowMs)
+      return this.#rollPolicy.isDueBefore(active, batch, sizeBytes, nowMs)
     } catch (error) {
       throw error instanceof DiskError ? this.#storageError(error) : error
     }

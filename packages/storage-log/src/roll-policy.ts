@@ -7,6 +7,17 @@ import type { Segment } from './segment/segment.ts'
 /** Indexes hold offsets relative to the segment in 32 bits. */
 export const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
 
+/** Indexes hold file positions in 32 bits. */
+const MAX_SEGMENT_BYTES = 2 ** 31 - 1
+
+/** Whether the segment's indexes could not address the batch, so that a roll cannot be postponed. */
+export function isRollRequired(active: Segment, batch: { lastOffsetDelta: number }, sizeBytes: number): boolean {
+  return (
+    active.sizeBytes + sizeBytes > MAX_SEGMENT_BYTES ||
+    active.endOffset + batch.lastOffsetDelta - active.baseOffset > MAX_RELATIVE_OFFSET
+  )
+}
+
 /** Decides from the active segment and the settings when a log rolls a new segment. */
 export class RollPolicy {
   readonly #jitterShare: number
@@ -34,7 +45,7 @@ export class RollPolicy {
     return (
       active.sizeBytes + sizeBytes > this.#config.segmentBytes ||
       active.indexSizeBytes > this.#config.indexBytesMax ||
-      active.endOffset + batch.lastOffsetDelta - active.baseOffset > MAX_RELATIVE_OFFSET ||
+      isRollRequired(active, batch, sizeBytes) ||
       this.isRollTimeElapsed(active, batch.maxTimestamp, nowMs)
     )
   }

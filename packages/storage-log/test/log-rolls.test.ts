@@ -46,10 +46,16 @@ test('the rolls of many logs have at most eight fsyncs in flight', () => {
   expect(logs.slice(8).map(log => log.durableEndOffset)).toEqual(Array(12).fill(2))
 })
 
-test('a log that rolls faster than its disk fsyncs has at most 64 pending rolls', () => {
-  const { log, disk } = open()
+test('a log that rolls faster than its disk fsyncs grows its active segment, and makes no blocking fsync', () => {
+  const { log, disk, clock } = open()
+  const { sync, syncDirectory } = disk.counts
   appendLarge(log, 100)
-  expect(disk.list(DIRECTORY).filter(({ name }) => name.endsWith('.log.roll.tmp')).length).toBe(64)
+  expect(log.maybeRoll(clock.wallMs() + 2 * log.config.segmentMs)).toBe(false)
+  expect(disk.counts).toMatchObject({ sync, syncDirectory })
+  expect(log.segmentCount).toBe(9)
+  completeAllSyncs(disk)
+  appendLarge(log, 1)
+  expect([log.segmentCount, log.durableEndOffset]).toEqual([10, 100])
 })
 
 test('a hung fsync of a roll counts as a running fsync', () => {
