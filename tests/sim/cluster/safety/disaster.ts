@@ -71,8 +71,9 @@ export class Disaster {
 
   /** Called on a healed cluster without clients. `settings` are those that the brokers start with. */
   async play(settings: Record<string, string>): Promise<void> {
-    const { cluster, checks, oracle, model, count } = this.#context
-    const healedMs = this.#clock.wallMs()
+    const { cluster, plan, checks, oracle, model, count } = this.#context
+    // The controller's clock gives a cut its time.
+    const healedMs = this.#clock.wallMs() + plan.clockSkewMs
     await cluster.until(() => ((cluster.image.remote.store?.lastCutMs ?? 0) > healedMs ? null : 'no cut is taken'))
     this.#isWatching = false
     checks.isStopped = oracle.isStopped = true
@@ -100,14 +101,15 @@ export class Disaster {
       holds(isOffline, 'LOST', () => `${labelOf(ledger)} was not restored, and is served empty`)
       ledger.isAbandoned = true
     }
-    await this.#checkRecords(Date.parse(saved.createdAt))
+    const earliestCutMs = Date.parse(saved.createdAt) - plan.clockSkewMs
+    await this.#checkRecords(earliestCutMs)
     // An offline partition does not copy its remote segments to the new prefix, so the remaining checks are skipped.
     if ([...cluster.image.topics()].some(topic => topic.partitions.some(({ index }) => isLost(topic, index)))) return
     const isCopied = (): boolean =>
       [...cluster.image.remote.all()].every(({ log }) => log.segments.every(({ origin }) => origin === undefined))
     await cluster.until(() => (isCopied() ? null : 'segments are still in the old prefix'))
     for (const key of cluster.store.keys(this.#url)) cluster.store.objects.delete(`${this.#url}/${key}`)
-    await this.#checkRecords(Date.parse(saved.createdAt))
+    await this.#checkRecords(earliestCutMs)
   }
 
   #noteUndeletions(): void {

@@ -313,7 +313,8 @@ export class DiskFaults {
   async rollBack(isBlackout = false, earlyIds: readonly number[] = []): Promise<void> {
     const { cluster, random, oracle, processes, count } = this.#scene
     const { id = -1, disk, records } = this.#copy ?? {}
-    if (!this.#mayLoseData || disk === undefined || cluster.voterIds.length < 3) return
+    const { voterIds } = cluster
+    if (!this.#mayLoseData || disk === undefined || voterIds.length < 3) return
     if (!cluster.isQuorumSettled || !this.#sparesInternalTopics(id, WHOLE_DISK)) return
     for (const earlyId of earlyIds) await processes.stop([earlyId], 'graceful')
     await processes.stop(isBlackout || random.chance(0.6) ? cluster.ids : [id], random.pick(['kill', 'power']))
@@ -321,7 +322,10 @@ export class DiskFaults {
     count('rollback')
     cluster.machine(id).restoreDisk(disk)
     for (const history of oracle.histories) history.stateOf(id).rollBack(records?.get(history) ?? [])
-    await this.#afterStoppedFault(id, [WHOLE_DISK])
+    // A voter that shut down early lacks entries, and must not form a majority with the rolled-back voter.
+    const isBehind = (voterId: number): boolean => earlyIds.includes(voterId)
+    const firstIds = voterIds.includes(id) && voterIds.some(isBehind) ? voterIds.filter(each => each !== id) : []
+    await this.#afterStoppedFault(id, [WHOLE_DISK], firstIds)
   }
 
   async #stop(id: number): Promise<void> {
@@ -363,10 +367,14 @@ export class DiskFaults {
     if (isWhole || targets.some(({ path }) => /start/.test(path))) this.#forgetDeletions(id, targets)
   }
 
-  /** Reports the fault to the oracle. Often starts the faulty broker, once or twice, before the other replicas. */
-  async #afterStoppedFault(id: number, targets: readonly Target[]): Promise<void> {
+  /**
+   * Reports the fault to the oracle. Often starts the faulty broker, once or twice, before the other replicas, but
+   * always after the brokers `firstIds`.
+   */
+  async #afterStoppedFault(id: number, targets: readonly Target[], firstIds: readonly number[] = []): Promise<void> {
     const { cluster, random, processes, ledger } = this.#scene
     this.#reportStoppedFault(id, targets)
+    await Promise.all(firstIds.map(each => processes.startAndWait(each)))
     if (random.chance(0.15)) return
     const { replicas = [] } = cluster.partition(ledger) ?? {}
     const early = cluster.ids.filter(each => each !== id && !replicas.includes(each))

@@ -179,7 +179,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
     mayLoseUnflushed:
       !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : has('transactions') ? 0.2 : 0.04),
-    fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, 600]),
+    // With one batch per fetch, a follower would never catch up with a queue.
+    fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, has('queues') ? 6_000 : 600]),
     isFetchOnly: !has('push') && new Random(seed).fork('push').chance(0.35),
     purgeWaitMsMax: random.pick([-1, 700]),
     hasSingleOffsetsReplica: has('undelete') && !has('damage', 'metadata-damage', 'rollback') && random.chance(0.3),
