@@ -10,6 +10,7 @@ import {
   readBaseOffset,
   readCrc,
   readLastOffset,
+  readLastOffsetDelta,
   readProducerId,
   readRecords,
   walkBatches
@@ -119,7 +120,7 @@ export class ShareLogReader {
     if (read === null) return null
     const allBatches = splitBatches(Buffer.from(read.batches))
     // Remote data is validated too: with replication factor 1, a corrupt batch is uploaded unchanged.
-    const batches = this.#validBatches(allBatches)
+    const batches = this.#validBatches(allBatches, fromOffset)
     const nextOffset =
       batches.length < allBatches.length ? readLastOffset(batches.at(-1) as Buffer, 0) + 1 : read.nextOffset
     return { ...read, batches, nextOffset, bytes: read.batches.length }
@@ -134,7 +135,7 @@ export class ShareLogReader {
     const read = this.#replica.read({ fromOffset, untilOffset: log.logEndOffset, ...READ_LIMITS })
     const buffer = Buffer.from(read.buffer ?? [])
     read.release()
-    const batches = this.#validBatches(splitBatches(buffer))
+    const batches = this.#validBatches(splitBatches(buffer), fromOffset)
     const last = batches.at(-1)
     const nextOffset = last === undefined ? read.nextOffset : readLastOffset(last, 0) + 1
     const hasTransactions = batches.some(batch => isTransactional(batch, 0))
@@ -144,9 +145,12 @@ export class ShareLogReader {
 
   /**
    * Returns the batches before the first corrupt batch, whose wrong flag or offset could skip records permanently. The
-   * CRC does not cover the base offset, so offsets are checked against the next batch and the log end offset.
+   * CRC does not cover the base offset, so offsets are checked against the read offset, the next batch and the log end.
    */
-  #validBatches(batches: Buffer[]): Buffer[] {
+  #validBatches(batches: Buffer[], fromOffset: number): Buffer[] {
+    const [first] = batches
+    if (first !== undefined && readLastOffset(first, 0) < fromOffset)
+      throw this.#corruptionError('its base offset is too low', fromOffset + readLastOffsetDelta(first, 0) + 1)
     const { logEndOffset } = this.#replica.log
     for (const [index, batch] of batches.entries()) {
       const next = batches[index + 1]

@@ -29,6 +29,24 @@ test.each([
   expect(await a.fetch()).toEqual(range(10, 30))
 })
 
+test.each([1, 2])('a base offset below the read offset is a storage error, in the first of %i batches', async count => {
+  const fixture = await openShareFixture()
+  const a = await fixture.member('a')
+  await fixture.add(plain(16))
+  expect(await a.fetch()).toEqual(range(0, 16))
+  const { log } = fixture.plane.leader('t').replica
+  const read = log.read.bind(log)
+  const spy = vi.spyOn(log, 'read').mockImplementation(options => {
+    const result = read(options)
+    result.buffer?.writeBigInt64BE(0n, 0)
+    return result
+  })
+  for (const _ of range(0, count)) await fixture.add(plain(4))
+  expect(errorByCode(firstOf(await a.send()).errorCode).name).toBe('KAFKA_STORAGE_ERROR')
+  spy.mockRestore()
+  expect(await a.fetch()).toEqual(range(16, 16 + 4 * count))
+})
+
 async function openWithOpenTransaction() {
   const fixture = await openShareFixture({ isReadCommitted: true })
   const leader = fixture.plane.leader('t')
