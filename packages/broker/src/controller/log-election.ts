@@ -22,7 +22,7 @@ export interface LogElection {
 interface Candidate extends LogReport {
   readonly nodeId: number
   readonly isEligible: boolean
-  /** Set if this log must not win. See `doubtAbout` for an empty log that may be stale, and `withDisproved`. */
+  /** Set if this log must not win. See `doubtAbout` for a log that may be stale, and `withDisproved`. */
   readonly doubt?: 'outranked' | 'contested' | 'disproved' | undefined
 }
 
@@ -79,16 +79,23 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
 }
 
 /**
- * Judges an ELR member's empty log, whose disk may have been rolled back to before an unclean election. It is compared
- * with the non-empty ELR logs. It is `outranked` by one that has lost nothing (`verified`) or ends no earlier, by two
- * shorter ones, and by any if the election gave up its deleted records. If it has no leader epoch and no other log
- * confirms its end offset, it is `contested`: either it is stale, or the one shorter log has lost its tail.
+ * Judges an ELR member's log, whose disk may have been rolled back to before an unclean election. With records that the
+ * election gave up, it is `outranked` by any ELR log without them.
+ *
+ * An empty log is compared with the non-empty ELR logs. It is `outranked` by one that has lost nothing (`verified`) or
+ * ends no earlier, by two shorter ones, and by any if the election gave up its deleted records. If it has no leader
+ * epoch and no other log confirms its end offset, it is `contested`: either it is stale, or the one shorter log has
+ * lost its tail.
  */
 function doubtAbout(log: Candidate, logs: readonly Candidate[], partition: PartitionImage): Candidate['doubt'] {
   const { uncleanEpoch = -1, uncleanEnd } = partition
   const { isEligible, condition, lastEpoch, deletedEpoch = -1, endOffset } = log
-  if (!isEligible || condition !== 'intact' || lastEpoch >= 0 || deletedEpoch >= uncleanEpoch) return undefined
-  const others = logs.filter(other => other !== log && other.isEligible && isIntact(other))
+  if (!isEligible || condition !== 'intact') return undefined
+  const others = logs.filter(
+    other => other !== log && other.isEligible && isIntact(other) && !hasGivenUpRecords(other, partition)
+  )
+  if (hasGivenUpRecords(log, partition) && others.length > 0) return 'outranked'
+  if (lastEpoch >= 0 || deletedEpoch >= uncleanEpoch) return undefined
   const rivals = others.filter(other => other.lastEpoch >= 0)
   if (rivals.length === 0) return undefined
   if (rivals.some(rival => rival.condition === 'verified' || rival.endOffset >= endOffset)) return 'outranked'
@@ -262,6 +269,13 @@ function extendsLog(log: LogReport, other: LogReport, partition: PartitionImage)
 function isPrefixOfUncleanWinner(log: LogReport, { uncleanEpoch, uncleanEnd }: PartitionImage): boolean {
   if (uncleanEnd === undefined || uncleanEnd.leaderEpoch !== uncleanEpoch) return false
   return log.lastEpoch === uncleanEnd.lastEpoch && log.endOffset <= uncleanEnd.endOffset
+}
+
+/** Whether `log` ends in a record from before the last unclean election that the winner did not have. */
+function hasGivenUpRecords({ lastEpoch, endOffset }: LogReport, { uncleanEpoch, uncleanEnd }: PartitionImage): boolean {
+  if (uncleanEnd === undefined || uncleanEnd.leaderEpoch !== uncleanEpoch) return false
+  if (lastEpoch < 0 || lastEpoch >= uncleanEpoch) return false
+  return lastEpoch > uncleanEnd.lastEpoch || endOffset > uncleanEnd.endOffset
 }
 
 /** Whether the longer `log` has the same leader epoch as `other` at the last offset of `other`. */

@@ -334,3 +334,21 @@ describe('after an unclean election, an empty eligible log that ends beyond a lo
     expect([1, 9].map(leaderAfter)).toEqual([2, 1])
   })
 })
+
+describe('an eligible log from a disk snapshot that predates an unclean election', () => {
+  const partition = { ...ALL, uncleanEpoch: 3, uncleanEnd: { leaderEpoch: 3, lastEpoch: 0, endOffset: 2 } }
+  const kept = reportOf([0, 0])
+  const emptied = { ...reportOf([]), endOffset: 2, deletedEpoch: 0 }
+
+  test.each([
+    ['ends beyond the winner', reportOf([0, 0, 0])],
+    ['has a later epoch than the winner', reportOf([0, 1])]
+  ])('loses if it %s', (_, stale) => {
+    for (const other of [kept, emptied, { ...kept, condition: 'verified' as const }])
+      expect(run(partition, { 1: stale, 2: other })).toMatchObject({ leader: 2, uncleanEpoch: 3 })
+  })
+
+  test('is not assumed if all eligible logs end beyond the recorded end', () => {
+    expect(run(partition, { 1: reportOf([0, 0, 0]), 2: reportOf([0, 0, 0, 0]) }).leader).toBe(2)
+  })
+})
