@@ -48,3 +48,18 @@ test.each(['failover', 'reassignment'])(
       expect(endOffset()).toBe(2)
     })
 )
+
+test('a transaction times out although the former coordinator had a clock that was a day ahead', () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    await initProducerId(cluster.session(), 'setup')
+    const { leader = 0 } = cluster.image.topicByName('__transaction_state')?.partitions[0] ?? {}
+    const other = cluster.ids.find(id => id !== leader) ?? 0
+    const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
+    cluster.machine(leader).setClockSkew(86_400_000)
+    await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)
+    const { timeoutMs = 0 } =
+      (await cluster.machine(leader).running?.coordinators.transactions.coordinator.describe('a')) ?? {}
+    await cluster.stop('graceful', leader)
+    await cluster.sleep(timeoutMs + 1_000)
+    expect(cluster.machine(other).running?.partitions.find('orders', 0)?.lastStableOffset).toBe(2)
+  }))

@@ -327,7 +327,8 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
 
   #remainingMs({ sinceMs, afterMs }: Deadline): number {
     const { clock } = this.#options
-    return Math.max(0, afterMs - ageMs(clock.skips, sinceMs, clock.wallMs()))
+    // The age is negative if the former coordinator's clock was ahead.
+    return Math.max(0, afterMs - Math.max(0, ageMs(clock.skips, sinceMs, clock.wallMs())))
   }
 
   async #runTimer(key: string, operation: TimerOperation<R>): Promise<void> {
