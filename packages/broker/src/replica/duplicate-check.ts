@@ -2,12 +2,15 @@
 import { DiskError } from '@streambus/base'
 import {
   type BatchRecord,
+  computeCrc,
   DecompressionLimitError,
   readBaseOffset,
   readBaseTimestamp,
+  readCrc,
   readMaxTimestamp,
   readRecordCount,
   readRecords,
+  readSizeInBytes,
   readTimestampType
 } from '@streambus/protocol/records'
 import { AppendError, LogCorrupt, OffsetOutOfRange, SegmentOffline } from '@streambus/storage-log'
@@ -28,7 +31,7 @@ export function checkDuplicate(replica: Replica, baseOffset: number, batch: Buff
   throw new AppendError(isTransactional ? 'UNKNOWN_PRODUCER_ID' : 'OUT_OF_ORDER_SEQUENCE_NUMBER', message)
 }
 
-/** Returns false if the original is deleted, compacted or unreadable. */
+/** Returns false if the original is deleted, compacted, corrupt or unreadable. */
 function differsFromOriginal(replica: Replica, fromOffset: number, batch: Buffer): boolean {
   const untilOffset = fromOffset + readRecordCount(batch, 0)
   try {
@@ -50,6 +53,7 @@ function differsFromOriginal(replica: Replica, fromOffset: number, batch: Buffer
 function differs(original: Buffer, batch: Buffer): boolean {
   if (producerTimestampOf(original) === producerTimestampOf(batch)) return false
   if (readRecordCount(original, 0) !== readRecordCount(batch, 0)) return false
+  if (readCrc(original, 0) !== computeCrc(original, 0, readSizeInBytes(original, 0))) return false
   const limits = { decompressedBytesMax: COMPARED_BYTES_MAX }
   const originals = readRecords(original, limits)
   return readRecords(batch, limits).some((record, i) => !hasSameContent(record, originals[i] as BatchRecord))

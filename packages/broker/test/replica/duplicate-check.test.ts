@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { RECORDS_START } from '@streambus/protocol/records'
+import { expect, test, vi } from 'vitest'
 import { batchOf, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
 
 async function setup(isTransactional = false, options: DataPlaneOptions = {}) {
@@ -45,4 +46,19 @@ test('a batch whose original is deleted is a duplicate', async () => {
   await plane.settle()
   expect(leader.deleteRecordsBefore(2)).toBe(2)
   expect(append(['a', 'c'], 2)).toBe('duplicate')
+})
+
+test.each([
+  ['length', RECORDS_START],
+  ['value', RECORDS_START + 6]
+])('a batch whose original has a corrupt record %s is a duplicate', async (_, position) => {
+  const { leader, append } = await setup()
+  const { log } = leader.replica
+  const read = log.read.bind(log)
+  vi.spyOn(log, 'read').mockImplementation(options => {
+    const result = read(options)
+    result.buffer?.writeUInt8(0x7e, position)
+    return result
+  })
+  expect(append(['a', 'b'], 2)).toBe('duplicate')
 })
