@@ -145,7 +145,11 @@ export class Segment {
 
   /** Gives the data file of a pending roll its final name, unless it has it already. Throws DiskError. */
   takeFinalName(): void {
-    if (this.path !== this.pathOf('log')) this.#file.rename(this.pathOf('log'))
+    if (!this.hasFinalName) this.#file.rename(this.pathOf('log'))
+  }
+
+  get hasFinalName(): boolean {
+    return this.path === this.pathOf('log')
   }
 
   /** Like `handle.read`, but uses the tail cache. Throws DiskError. */

@@ -22,6 +22,8 @@ export function locateRange({ log, settings }: Replica, limits: RangeLimits): Fi
   return log.lookUp(segments => {
     try {
       const segment = segments.use(segments.floorIndex(fromOffset))
+      // The file of a pending roll could be renamed before the upload thread opens it.
+      if (!segment.hasFinalName) return null
       const position = segment.positionOf(fromOffset)
       if (position < 0 || segment.sizeBytes - position < bytesMin) return null
       const end = segment.findEnd(position, position + bytesMax, untilOffset)
