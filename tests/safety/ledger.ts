@@ -116,6 +116,13 @@ export class PartitionLedger implements PartitionRef {
     holds(lost.length === 0, 'LOST', () => `${replica} skips ${this.#offsets(lost)}`)
   }
 
+  /** The records that should precede the view's start; null if there are none. */
+  missingBefore({ startOffset }: ReplicaView): string | null {
+    if (this.isAbandoned || this.isUnchecked) return null
+    const missing = this.required().filter(({ offset }) => offset >= 0 && offset < startOffset)
+    return missing.length > 0 ? this.#offsets(missing) : null
+  }
+
   /** For a view of a quiescent cluster: the records that should follow its end; null if there are none. */
   missingAfter({ endOffset }: ReplicaView): string | null {
     const missing = this.required().filter(({ offset }) => offset >= endOffset)

@@ -18,7 +18,10 @@ export async function verifyReplica(session: Session, ledger: PartitionLedger, i
     session.client.forget()
     return new Violation('UNREADABLE', `${labelOf(ledger)} on ${replica}: ${(error as Error).message}`)
   }
-  ledger.checkView(view, replica)
+  ledger.checkView(view, replica, view.startOffset)
+  // A follower reports its local log start until its metadata has the remote segments. Consumers ask the leader.
+  const skipped = ledger.missingBefore(view)
+  if (skipped !== null) return new Violation('LOST', `${replica} starts after ${skipped}`)
   if (view.problem !== null) return new Violation('UNREADABLE', `${labelOf(ledger)} on ${replica}: ${view.problem}`)
   const missing = ledger.missingAfter(view)
   if (missing !== null) return new Violation('LOST', `${replica} lacks ${missing}`)
