@@ -205,6 +205,11 @@ export class Log {
     return this.#layout.epochs.latestEpoch
   }
 
+  /** Whether a segment roll cannot be completed, so that the records of the new segment do not become durable. */
+  get hasFailedRoll(): boolean {
+    return this.#tail.rolls.hasFailed
+  }
+
   get isFailed(): boolean {
     return this.#tail.isFailed
   }

@@ -30,6 +30,18 @@ test('a leader that cannot append yields, and the write commits', () =>
     await cluster.healed()
   }))
 
+test('a leader that cannot complete a segment roll yields, although no further append fails', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2, 3], ROLLING)
+    await cluster.produce(orders, [LARGE])
+    cluster.machine(1).failOpen({ code: 'EMFILE', path: '/orders-0/00000000000000000000.index' })
+    const records = new RecordBatchBuilder().append({ value: Buffer.from(LARGE), timestamp: 0 }).build()
+    produce(cluster.session(), orders, { records, transactionalId: null }).catch(() => {})
+    await untilIsr(cluster, orders, [2, 3], FAILOVER_MS)
+    cluster.machine(1).failOpen(null)
+    await cluster.healed()
+  }))
+
 test('a leader that cannot create its log yields, and rejoins the ISR once it can', () =>
   withSimCluster({ brokers: 4 }, async cluster => {
     const id = cluster.ids.find(each => each !== cluster.controllerId) as number

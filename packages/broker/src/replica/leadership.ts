@@ -119,9 +119,9 @@ export class Leadership {
     return this.#endedBy ?? (isConfirmed ? null : 'NOT_LEADER_OR_FOLLOWER')
   }
 
-  /** The last append has failed for a disk error. A full disk does not count: it is reported for the whole broker. */
+  /** The last append or segment roll has failed. An append to a full disk does not count: the broker reports that. */
   get isAppendFailing(): boolean {
-    return this.#isAppendFailing
+    return this.#isAppendFailing || this.replica.log.hasFailedRoll
   }
 
   /** The ISR size, including the leader. */
