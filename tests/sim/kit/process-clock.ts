@@ -9,6 +9,7 @@ export class ProcessClock implements Clock {
   #queuedTurns: (() => void)[] | null = null
   #isPaused = false
   /** The time on the timeline at which the last blocking call returns. */
+  readonly #immediates: (() => void)[] = []
   #blockedUntilMs = 0
   #isCatchingUp = false
   #aheadMs: number
@@ -70,9 +71,13 @@ export class ProcessClock implements Clock {
     }
   }
 
-  /** Schedules `run` at the current simulated time. A real immediate would run many events later, even after a kill. */
+  /**
+   * Schedules `run` at the current simulated time. A real immediate would run many events later, even after a kill.
+   * As in Node, immediates run in the order of their calls.
+   */
   nextTurn(run: () => void): void {
-    this.#timeline.after(this.blockedMs, () => this.turn(run))
+    this.#immediates.push(run)
+    this.#timeline.after(this.blockedMs, () => this.turn(this.#immediates.shift() as () => void))
   }
 
   /** One turn of the process's event loop. */
