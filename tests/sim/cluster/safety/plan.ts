@@ -66,8 +66,8 @@ const EXTRA_FEATURE_CHANCES: Partial<Record<Feature, number>> = {
 }
 
 const THROTTLED_BYTES_PER_SECOND = 3_000
-/** Queues write more than the usual throttle lets through, so a replica would never catch up. */
-const THROTTLED_BYTES_PER_SECOND_WITH_QUEUES = 60_000
+/** Workloads write more than the usual throttle lets through, so a replica would never catch up. */
+const THROTTLED_BYTES_PER_SECOND_WITH_WORKLOADS = 60_000
 
 /** No racks, racks of equal size, racks of unequal size, and a second rack that only joining brokers are in. */
 const RACK_LAYOUTS = ['', '', 'abababab', 'abcabcde', 'abaaabab', 'aaabbbab']
@@ -153,7 +153,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
   )
   const forWorkloads = random.fork('workloads')
   const has = (...any: readonly Feature[]): boolean => any.some(feature => features.includes(feature))
-  const throttledBytesPerSecond = has('queues') ? THROTTLED_BYTES_PER_SECOND_WITH_QUEUES : THROTTLED_BYTES_PER_SECOND
+  const hasWorkloads = features.some(feature => feature in WORKLOAD_CHANCES)
+  const throttledBytesPerSecond = hasWorkloads ? THROTTLED_BYTES_PER_SECOND_WITH_WORKLOADS : THROTTLED_BYTES_PER_SECOND
   // A cluster that balances starts small, so that brokers can join.
   const brokerCounts = has('balance') ? [1, 2, 2, 3, 3, 3, 3, 4] : [1, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5]
   return {
@@ -179,8 +180,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     version: has('old-version') ? random.pick([0, 0, 1, 2]) : null,
     mayLoseUnflushed:
       !has('restore') && random.chance(has('configs', 'old-version') ? 0.35 : has('transactions') ? 0.2 : 0.04),
-    // With one batch per fetch, a follower would never catch up with a queue.
-    fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, has('queues') ? 6_000 : 600]),
+    // With one batch per fetch, a follower would never catch up with a share group's state.
+    fetchBytesMax: has('bandwidth') ? null : random.pick([null, null, has('queues', 'share-groups') ? 6_000 : 600]),
     isFetchOnly: !has('push') && new Random(seed).fork('push').chance(0.35),
     purgeWaitMsMax: random.pick([-1, 700]),
     hasSingleOffsetsReplica: has('undelete') && !has('damage', 'metadata-damage', 'rollback') && random.chance(0.3),

@@ -166,15 +166,13 @@ export class SafetyRun {
     const parts = { workload: this.#workload, operator: this.#operator, processes: this.#processes }
     if (has('consumers')) this.#workload.consume(ledger)
     await this.#workloads.start(this.#workload)
-    const hasWorkloads = this.#workloads.topicNames.length > 0
     const focus = drawFocus(this.#context, ledger, this.#workloads.topicNames)
     if (plan.hasFaultSites) enableFaultSites(cluster.random.fork(`fault sites ${number}`))
     await playEpisode({ ...this.#context, ...parts, ...focus }, this.#forfeits, this.#workloads)
     this.#workload.endTransaction()
     await cluster.sleep(0)
     // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
-    // Workloads add to the throttled data.
-    const healMs = has('throttle') && (plan.hasFaultSites || hasWorkloads) ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
+    const healMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
     // Waits for the scrubber: until it has run, a corrupt log can still become a partition's only complete replica.
     if (oracle.fault !== null) {
       await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
