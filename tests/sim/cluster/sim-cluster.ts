@@ -266,6 +266,11 @@ export class SimCluster {
     }
   }
 
+  /** Undoes a change of `diskMsMax`. */
+  resetDiskLatency(): void {
+    this.diskMsMax = this.#options.diskMsMax ?? 1
+  }
+
   /** Each of the two brokers can open a connection to the other. */
   isConnected(one: number, other: number): boolean {
     const links = [`n${one}>n${other}`, `n${other}>n${one}`]

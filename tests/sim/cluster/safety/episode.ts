@@ -61,7 +61,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[], wo
   disks.endOpenErrors()
   disks.endPressure()
   healStore(scene)
-  cluster.diskMsMax = plan.diskMsMax
+  cluster.resetDiskLatency()
   for (const id of shuffled(random, cluster.ids)) {
     if (cluster.machines.get(id)?.life === null) await cluster.sleep(random.pick([0, 0, 30, 400]))
     processes.start(id)

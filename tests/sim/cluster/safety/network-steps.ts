@@ -1,12 +1,13 @@
 // Injects the network faults of the features `partitions`, `connections`, `bandwidth` and `push`.
 import { nameOf } from '../machine.ts'
 import { backoffSteps } from './backoff-steps.ts'
-import { drawVictim, type Scene, type Step } from './scene.ts'
+import { drawVictim, type FaultScene, type Scene, type Step } from './scene.ts'
 
 /** The bandwidth of each slow connection. Fetching one segment of bulk data takes three seconds. */
 const SLOW_BYTES_PER_SECOND = 16_000
 
-export function networkSteps(scene: Scene): Step[] {
+/** The steps that need no workload and no operator. Their faults last until the cluster is reconnected. */
+export function networkFaults(scene: FaultScene): Step[] {
   const { cluster, random, count } = scene
   const { tcp, network, trace } = cluster
   const fault = (kind: string, run: (victim: string, other: string) => void): (() => void) => {
@@ -39,20 +40,27 @@ export function networkSteps(scene: Scene): Step[] {
     [2, 'partitions', fault('cut link', cut)],
     [1, 'partitions', fault('cut direction', (a, b) => (random.chance(0.5) ? network.cut(a, b) : network.cut(b, a)))],
     [2, 'partitions', () => isolateFromFollowers(scene), 'lasting'],
-    [cluster.ids.length > 3 ? 2 : 0, 'partitions', () => isolateUnfencedLeader(scene), 'lasting'],
-    [2, 'partitions', () => cluster.reconnect()],
     [3, 'connections', fault('stalled connections', onConnection('stall'))],
     [2, 'connections', fault('reset connections', onConnection('reset'))],
     [2, 'connections', fault('firewall', firewall), 'lasting'],
+    [2, 'push', fault('stalled connections', onConnection('stall'))],
+    [1, 'push', fault('reset connections', onConnection('reset'))]
+  ]
+}
+
+export function networkSteps(scene: Scene): Step[] {
+  const { cluster } = scene
+  return [
+    ...networkFaults(scene),
+    [cluster.ids.length > 3 ? 2 : 0, 'partitions', () => isolateUnfencedLeader(scene), 'lasting'],
+    [2, 'partitions', () => cluster.reconnect()],
     [1, 'connections', () => restartBehindFirewall(scene), 'lasting'],
     [2, 'connections', () => stallReconnection(scene)],
     [2, 'connections', () => cluster.reconnect()],
     ...backoffSteps(scene),
     [4, 'bandwidth', () => fallBehindOnSlowLink(scene)],
     [1, 'push', () => writeSteadily(scene, 1_500)],
-    [4, 'push', () => void writeSteadily(scene, 150)],
-    [2, 'push', fault('stalled connections', onConnection('stall'))],
-    [1, 'push', fault('reset connections', onConnection('reset'))]
+    [4, 'push', () => void writeSteadily(scene, 150)]
   ]
 }
 
@@ -99,7 +107,7 @@ async function stallReconnection(scene: Scene): Promise<void> {
 }
 
 /** Pauses one broker, or blocks one direction between two brokers, for less than the session timeout. */
-export function glitch(scene: Scene): void {
+export function glitch(scene: FaultScene): void {
   const { cluster, random, ledger } = scene
   const { leader = -1 } = cluster.partition(ledger) ?? {}
   const ids = [leader, leader, cluster.controllerId ?? -1, drawVictim(scene), drawVictim(scene)]
@@ -123,7 +131,7 @@ export function blockLinks(scene: Scene, id: number, durationsMs: readonly numbe
   }
 }
 
-export function blockDirection({ cluster }: Scene, from: number, to: number, ms: number): void {
+export function blockDirection({ cluster }: FaultScene, from: number, to: number, ms: number): void {
   if (from === to || cluster.network.cuts.has(`${nameOf(from)}>${nameOf(to)}`)) return
   cluster.trace.add(`GLITCH: nothing passes from ${nameOf(from)} to ${nameOf(to)} for ${ms} ms`)
   cluster.network.cut(nameOf(from), nameOf(to))
@@ -131,7 +139,7 @@ export function blockDirection({ cluster }: Scene, from: number, to: number, ms:
 }
 
 /** Disconnects the leader from its followers. It may still reach the controller. */
-export function isolateFromFollowers({ cluster, ledger, count }: Scene): void {
+export function isolateFromFollowers({ cluster, ledger, count }: FaultScene): void {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   if (leader < 0) return
   count('leader cut from its followers')

@@ -3,35 +3,39 @@
 
 import { shuffled } from '../../kit/random.ts'
 import type { Context } from './context.ts'
-import { drawVictim, type Scene, type Step } from './scene.ts'
+import { drawVictim, type FaultScene, type Scene, type Step } from './scene.ts'
 
 const SLOW_DISK_MS = 300
 /** Longer than the controller waits before it removes a decommissioned broker that is down from the quorum. */
 const LONG_OUTAGE_MS = 38_000
 
+/** The steps that need no workload and no operator. */
+export function processFaults(scene: FaultScene): Step[] {
+  const { cluster, processes } = scene
+  return [
+    [4, 'crashes', () => processes.stop([drawVictim(scene)])],
+    [2, 'crashes', () => processes.restart(drawVictim(scene))],
+    [3, 'blackouts', () => blackout(scene)],
+    [4, 'pauses', () => cluster.pause(drawVictim(scene))],
+    [1, 'pauses', () => cluster.pause(cluster.controllerId ?? drawVictim(scene))],
+    [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)]
+  ]
+}
+
 export function processSteps(scene: Scene): Step[] {
   const { cluster, random, processes, operator, count } = scene
-  const restart = async (id: number): Promise<void> => {
-    await processes.stop([id])
-    await processes.startAndWait(id)
-  }
   const upgrade = async (): Promise<void> => {
     const old = [...cluster.machines.values()].filter(({ maxVersion }) => maxVersion !== null)
     if (old.length === 0) return operator.raiseVersion()
     for (const machine of shuffled(random, old).slice(0, random.between(1, old.length))) {
       count('upgrade')
       machine.maxVersion = null
-      await restart(machine.id)
+      await processes.restart(machine.id)
     }
   }
   return [
     [3, null, () => startOne(scene)],
-    [4, 'crashes', () => processes.stop([drawVictim(scene)])],
-    [2, 'crashes', () => restart(drawVictim(scene))],
-    [3, 'blackouts', () => blackout(scene)],
-    [4, 'pauses', () => cluster.pause(drawVictim(scene))],
-    [1, 'pauses', () => cluster.pause(cluster.controllerId ?? drawVictim(scene))],
-    [1, 'pauses', () => void (cluster.diskMsMax = SLOW_DISK_MS)],
+    ...processFaults(scene),
     [2, 'clock-skew', () => skewClock(scene, drawVictim(scene))],
     [3, 'old-version', upgrade],
     [3, 'membership', () => loseLearnerDuringJoin(scene)],
@@ -73,7 +77,7 @@ async function loseLearnerDuringJoin({ cluster, random, processes, operator }: S
 }
 
 /** All brokers stop. The partition's replicas may return much later than the others. */
-async function blackout({ cluster, random, processes, ledger }: Scene): Promise<void> {
+async function blackout({ cluster, random, processes, ledger }: FaultScene): Promise<void> {
   await processes.stopAll()
   const { replicas = [] } = cluster.partition(ledger) ?? {}
   processes.start(...cluster.ids.filter(id => !replicas.includes(id) || random.chance(0.6)))

@@ -6,10 +6,14 @@ import type { Context } from './context.ts'
 
 const STOP_KINDS: readonly StopKind[] = ['graceful', 'kill', 'power']
 
-export class Processes {
-  readonly #context: Context
+interface ProcessContext extends Pick<Context, 'cluster' | 'random' | 'count'> {
+  readonly plan: Pick<Context['plan'], 'mayLoseUnflushed'>
+}
 
-  constructor(context: Context) {
+export class Processes {
+  readonly #context: ProcessContext
+
+  constructor(context: ProcessContext) {
     this.#context = context
   }
 
@@ -37,6 +41,11 @@ export class Processes {
       await this.stop([id], how)
       await cluster.sleep(random.pick([0, 50]))
     }
+  }
+
+  async restart(id: number): Promise<void> {
+    await this.stop([id])
+    await this.startAndWait(id)
   }
 
   /** Gives the broker time to register and open its logs, unless it lacks a quorum. */

@@ -16,13 +16,13 @@ const RETRY_MS = 500
 
 /** `faultyIds` lists the brokers with a disk fault. */
 export async function checkProgress(scene: Scene, faultyIds: readonly number[]): Promise<void> {
-  const { cluster, random, plan, processes, operator, count } = scene
+  const { cluster, random, processes, operator, count } = scene
   if (operator.isChangingMembers || scene.ledger.isAbandoned) return
   const core = drawCore(scene, faultyIds)
   if (core === null) return
   cluster.trace.add(`PROGRESS with ${core.map(nameOf).join(' ')}`)
   count(core.length < cluster.ids.length ? 'progress during a fault' : 'progress')
-  cluster.diskMsMax = plan.diskMsMax
+  cluster.resetDiskLatency()
   cluster.reconnect(core)
   processes.start(...core)
   await commitWrite(scene, core)

@@ -1,5 +1,6 @@
 // The state that the steps of an episode (one round of faults and repair) share.
 import type { PartitionLedger } from '../../../safety/ledger.ts'
+import type { PartitionRef } from '../../../safety/session.ts'
 import type { Context } from './context.ts'
 import type { TopicModel } from './model.ts'
 import type { Operator } from './operator.ts'
@@ -7,11 +8,16 @@ import type { Feature } from './plan.ts'
 import type { Processes } from './processes.ts'
 import type { Workload } from './workload.ts'
 
+/** What the faults of processes and networks need. They concentrate on the brokers of the partition `ledger`. */
+export interface FaultScene extends Pick<Context, 'cluster' | 'random' | 'count'> {
+  readonly processes: Processes
+  readonly ledger: PartitionRef
+}
+
 /** The events of an episode concentrate on one partition, so that they interact. */
-export interface Scene extends Context {
+export interface Scene extends Context, FaultScene {
   readonly workload: Workload
   readonly operator: Operator
-  readonly processes: Processes
   readonly ledger: PartitionLedger
   readonly topic: TopicModel
 }
@@ -23,7 +29,7 @@ export interface Scene extends Context {
 export type Step = readonly [weight: number, feature: Feature | null, run: () => Promise<void> | void, kind?: 'lasting']
 
 /** Picks the broker for a fault, usually the partition's leader or one of its followers. */
-export function drawVictim({ cluster, random, ledger }: Scene): number {
+export function drawVictim({ cluster, random, ledger }: FaultScene): number {
   const { leader = -1, replicas = [] } = cluster.partition(ledger) ?? {}
   const ids = [leader, ...replicas, ...replicas, ...replicas, random.pick(cluster.ids)]
   return random.pick(ids.filter(id => cluster.machines.has(id)))

@@ -79,11 +79,9 @@ async function writeLate(model: Model, source: SimCluster, ledger: PartitionLedg
 async function slowMetadataCommit(cluster: SimCluster): Promise<void> {
   await cluster.sleep(PROMOTION_CHECKS_MS)
   const untilMs = cluster.nowMs + FAULTS_MS_MAX
-  const { diskMsMax } = cluster
-  if (diskMsMax >= SLOW_DISK_MS) return
   cluster.diskMsMax = SLOW_DISK_MS
   while (cluster.isQuorumSettled && cluster.nowMs < untilMs) await cluster.sleep(5)
-  cluster.diskMsMax = diskMsMax
+  cluster.resetDiskLatency()
 }
 
 /** The old primary's clients keep writing for as long as that cluster runs. */

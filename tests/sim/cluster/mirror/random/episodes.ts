@@ -1,4 +1,5 @@
-// Mirrors one cluster of `cluster-sim` into another, while each plays its own episodes with its own checks.
+// Mirrors one cluster of `cluster-sim` into another, while each plays its own episodes with its own checks. The
+// copies are then promoted, and must still serve what the source's clients wrote.
 import { DELETION_PROTECTION } from '@streambus/protocol'
 import { collectMarks, enableFaultSites } from '../../../kit/points.ts'
 import { Random } from '../../../kit/random.ts'
@@ -12,9 +13,10 @@ import type { SimClusterOptions } from '../../sim-cluster.ts'
 import { Workloads } from '../../workloads/workloads.ts'
 import type { WorldOptions } from '../../world.ts'
 import { SimMirror } from '../sim-mirror.ts'
+import { replicaProblem } from './checks.ts'
 import { linkFaults, runEvents } from './events.ts'
 import { Model, type TopicModel } from './model.ts'
-import { TOPIC_PATTERN } from './operator.ts'
+import { promote, TOPIC_PATTERN } from './operator.ts'
 import type { Plan } from './plan.ts'
 import { copyProblem, recopyIfFailed } from './settle.ts'
 
@@ -68,6 +70,7 @@ async function script(model: Model, contexts: readonly [Context, Context]): Prom
   for (const { ref, partitions, isDeleted } of source.model.topics.values()) {
     if (isDeleted || !ref.name.startsWith('app.')) continue
     const topic: TopicModel = { ...ref, kind: 'plain', ledgers: partitions, causes: new Set() }
+    model.topics.push(topic)
     await model.eventually('MIRROR_DIFFERS', async () => {
       const failure = model.secondary.image.topicByName(topic.name)?.mirror?.failure
       holds(failure == null || MAY_FAIL_COPY.some(source.has), 'NO_CAUSE', () => JSON.stringify(failure))
@@ -77,6 +80,9 @@ async function script(model: Model, contexts: readonly [Context, Context]): Prom
     })
     model.count('verified copies')
   }
+  await promote(model, model.secondary, false)
+  for (const topic of model.topics) await model.eventually('LOST', () => replicaProblem(model, secondary, topic))
+  model.count('planned promotions')
 }
 
 async function play(context: Context): Promise<boolean> {

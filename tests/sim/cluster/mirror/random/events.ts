@@ -2,16 +2,19 @@
 
 import type { Configs, NewTopic } from '../../../../safety/admin.ts'
 import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { labelOf, retrying } from '../../../../safety/session.ts'
+import { labelOf, type PartitionRef, retrying } from '../../../../safety/session.ts'
 import { enableFaultSites } from '../../../kit/points.ts'
 import { shuffled } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
 import { replicaOn } from '../../partition-script.ts'
+import { glitch, networkFaults } from '../../safety/network-steps.ts'
+import type { Feature as ClusterFeature } from '../../safety/plan.ts'
+import { processFaults } from '../../safety/process-steps.ts'
+import { Processes } from '../../safety/processes.ts'
 import { drawTiering } from '../../safety/store-faults.ts'
 import { Tasks } from '../../safety/tasks.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { nameOf, remoteNameOf } from '../../world.ts'
-import { type BrokerFault, BrokerFaults } from './broker-faults.ts'
 import { CHANGED_SETTING } from './checks.ts'
 import { addLedger, type Model, partitionIn, type TopicModel } from './model.ts'
 import { control, redefine } from './operator.ts'
@@ -19,12 +22,14 @@ import type { Feature } from './plan.ts'
 
 export type Event = readonly [Feature, () => Promise<void> | void]
 
-const BROKER_FAULTS: readonly (readonly [Feature, ...BrokerFault[]])[] = [
-  ['crashes', 'kill', 'kill', 'stop', 'pause'],
-  ['power-loss', 'power', 'blackout', 'slow disk'],
-  ['network', 'isolate', 'cut', 'cut from controller'],
-  ['reassignment', 'reassign', 'reassign']
+/** The features of `cluster-sim` whose faults each feature injects. */
+const BROKER_FAULTS: readonly (readonly [Feature, ...ClusterFeature[]])[] = [
+  ['crashes', 'crashes', 'crashes', 'crashes', 'pauses'],
+  ['power-loss', 'crashes', 'blackouts', 'pauses'],
+  ['network', 'partitions', 'partitions', 'connections']
 ]
+/** Longer than a failover. */
+const FAULT_MS_MAX = 7_000
 const TOPICS_MAX = 6
 const PARTITIONS_MAX = 3
 
@@ -48,12 +53,41 @@ export async function runEvents(model: Model, maxMs: number, lists: readonly (re
 }
 
 export function brokerFaults(model: Model, cluster: SimCluster): Event[] {
-  const faults = new BrokerFaults(cluster, model.random)
-  const inject = (fault: BrokerFault): Promise<void> => {
-    model.count('broker faults', fault)
-    return faults.inject(fault)
-  }
-  return BROKER_FAULTS.flatMap(([feature, ...kinds]) => kinds.map((fault): Event => [feature, () => inject(fault)]))
+  const reassignment: Event = ['reassignment', () => reassign(model, cluster)]
+  const faults = BROKER_FAULTS.flatMap(([feature, ...kinds]) =>
+    kinds.map((kind): Event => [feature, () => injectFault(model, cluster, kind)])
+  )
+  return [...faults, reassignment, reassignment]
+}
+
+/** Injects a fault of `cluster-sim`, and repairs it after a while. */
+async function injectFault(model: Model, cluster: SimCluster, kind: ClusterFeature): Promise<void> {
+  const { random } = model
+  const context = { cluster, random, count: (what: string) => model.count('broker faults', what) }
+  const processes = new Processes({ ...context, plan: { mayLoseUnflushed: false } })
+  const scene = { ...context, processes, ledger: drawPartition(model, cluster) }
+  const steps = [...processFaults(scene), ...networkFaults(scene)].filter(([, feature]) => feature === kind)
+  if (model.has('network') && random.chance(0.3)) glitch(scene)
+  await random.pick(steps)[2]()
+  await model.pause(random.pick([500, FAULT_MS_MAX, FAULT_MS_MAX]))
+  if (kind === 'partitions' || kind === 'connections') cluster.reconnect()
+  cluster.resetDiskLatency()
+  processes.start(...cluster.ids)
+}
+
+async function reassign(model: Model, cluster: SimCluster): Promise<void> {
+  const partition = drawPartition(model, cluster)
+  const { replicas = [] } = cluster.partition(partition) ?? {}
+  const target = shuffled(model.random, cluster.ids).slice(0, Math.min(replicas.length, 3))
+  model.count('reassignments', `${labelOf(partition)} to ${target.join()}`)
+  await cluster.admin.reassign(partition, target)
+  await cluster.admin.elect(partition)
+}
+
+/** A partition of any topic, including the internal ones. */
+function drawPartition({ random }: Model, cluster: SimCluster): PartitionRef {
+  const { name, id, partitions } = random.pick([...cluster.image.topics()])
+  return { topic: { name, id }, index: random.pick(partitions).index }
 }
 
 export function linkFaults(model: Model): Event[] {

@@ -90,7 +90,9 @@ function checkLeader({ command, before, after, brokers, rule }: Change): void {
   rule(!isDecided || !isFull(after.leader) || after.isr.every(isFull), 'FAILOVER', 'a broker with a full disk leads')
   const hasRemoved = after.leader >= 0 && before.replicas.some(id => !after.replicas.includes(id))
   const isNewEpoch = after.leaderEpoch > before.leaderEpoch
-  rule(isNewEpoch === (!isSame || hasRemoved), 'LEADER_EPOCH', 'an epoch begins with a new leader or a removed replica')
+  const isPromotion = isNewEpoch && command.event === 'change_mirror'
+  const hasEpochCause = !isSame || hasRemoved || isPromotion
+  rule(isNewEpoch === hasEpochCause, 'LEADER_EPOCH', 'an epoch begins with a new leader or a removed replica')
   const hasLogStart = ({ logStart, leaderEpoch }: PartitionImage): boolean => logStart?.leaderEpoch === leaderEpoch
   rule(!isSame || hasLogStart(after) === hasLogStart(before), 'LEADER_EPOCH', 'the log start of the election changes')
 }
