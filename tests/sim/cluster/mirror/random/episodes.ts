@@ -22,8 +22,8 @@ import { copyProblem, recopyIfFailed } from './settle.ts'
 
 /** A mirror needs the latest protocol version and a login. The other two check a cluster that is otherwise idle. */
 const EXCLUDED: readonly Feature[] = ['old-version', 'sasl', 'restore', 'wide']
-/** These workloads record the requests of all clients, and so run in one cluster. */
-const SOURCE_ONLY: readonly Feature[] = ['queues', 'share-groups']
+/** The first two record the requests of all clients. The target's own schemas would conflict with the copied ones. */
+const SOURCE_ONLY: readonly Feature[] = ['queues', 'share-groups', 'registry']
 /** The source's features that can make a copy fail, until the operator copies it again. */
 const MAY_FAIL_COPY: readonly Feature[] = ['unclean', 'topics', 'undelete', 'topic-restore', 'compaction']
 const LINK_FAULTS_MS_MAX = 7_000
@@ -80,6 +80,9 @@ async function script(model: Model, contexts: readonly [Context, Context]): Prom
     })
     model.count('verified copies')
   }
+  // The copy of a topic that the source has deleted blocks a planned promotion.
+  const copies = [...model.secondary.image.topics()].filter(({ name }) => name.startsWith('app.'))
+  if (copies.length > model.topics.length) return
   await promote(model, model.secondary, false)
   for (const topic of model.topics) await model.eventually('LOST', () => replicaProblem(model, secondary, topic))
   model.count('planned promotions')

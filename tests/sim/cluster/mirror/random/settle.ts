@@ -23,6 +23,8 @@ export function watchTopics(model: Model, cluster: SimCluster): void {
       const { reason = '', message } = mirror.failure ?? {}
       // The pattern also selects a topic that a rejoin has saved under a new name.
       const causes = [...(model.topics.find(topic => topic.name === name.split('-saved-')[0])?.causes ?? [])]
+      // A restore also stops the topics that the model has dropped at a forced promotion.
+      if (model.topics[0]?.causes.has('restore') === true) causes.push('restore')
       holds(
         causes.some(cause => REASONS[cause].includes(reason)),
         'NO_CAUSE',
