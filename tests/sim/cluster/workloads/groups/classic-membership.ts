@@ -28,7 +28,7 @@ export class ClassicMembership extends Membership {
   readonly #isCooperative: boolean
   readonly #joinVersion: number
   /** The subscribed topics at the last JoinGroup. The member joins again when they change. */
-  #layout = ''
+  #layout: string | null = null
 
   constructor(options: MembershipOptions, isCooperative: boolean) {
     super(options)
@@ -97,7 +97,7 @@ export class ClassicMembership extends Membership {
     if (isRevoking) await this.revocation()
     this.own(assigned, sentMs, receivedMs)
     // A static leader that restarts does not know for which topics its predecessor has assigned.
-    if (skipAssignment) this.#layout = ''
+    if (skipAssignment) this.#layout = null
     return isRevoking ? 'REBALANCE_IN_PROGRESS' : null
   }
 
