@@ -41,9 +41,9 @@ async function giveUpBatch({ random, oracle, workload, ledger }: Scene): Promise
     const entry = ledger.newEntry(random, null)
     const request = { records: builderOf([entry], timestamp).build(producer), transactionalId: null }
     const result = await produce(session, ledger, request).catch(() => null)
-    // The leader can tell the batches apart only if it can read the first.
-    if (result?.error === 'NONE' && !ledger.mayLackBatches && oracle.faultyId < 0)
-      ledger.acknowledged([entry], result.baseOffset)
+    // The leader can tell the batches apart only if its local log has the first.
+    const mayLackFirst = ledger.mayLackBatches || oracle.faultyId >= 0 || oracle.historyOf(ledger).isExpiring
+    if (result?.error === 'NONE' && !mayLackFirst) ledger.acknowledged([entry], result.baseOffset)
   }
   session.end('kill')
 }

@@ -85,11 +85,13 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
   const batchesMax = scene.random.pick([1, 6])
   let writtenEpoch: number | undefined
   let isCommitted = false
-  for (let waitedMs = 0; !isCommitted; waitedMs += POLL_MS) {
+  const isCatchingUp = watchBacklog(scene, core)
+  for (let waitedMs = 0, sinceMs = 0; !isCommitted; waitedMs += POLL_MS) {
+    if (isCatchingUp()) sinceMs = waitedMs
     // An operation in flight, or an ISR change before the failover, can leave the core unable to commit.
     if (!canCommit(scene, core)) return
     const what = `no write to ${scene.oracle.historyOf(ledger).label} commits within ${limitMs} ms`
-    holds(waitedMs < limitMs, 'NO_PROGRESS', () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`)
+    holds(waitedMs - sinceMs < limitMs, 'NO_PROGRESS', () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`)
     if (waitedMs % RETRY_MS === 0) {
       // Retries are small, or they would outrun a follower that fetches one batch at a time.
       const { leaderEpoch } = cluster.partition(ledger) ?? {}
@@ -100,6 +102,24 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
     await cluster.sleep(POLL_MS)
   }
   await checkDirectories(scene, core)
+}
+
+/**
+ * Returns a function that tells whether, since its last call, a replica has copied some of the records that it lacks
+ * now, while it is outside the ISR. With small fetches and segments, a long backlog takes longer than a failover.
+ */
+function watchBacklog({ cluster, oracle, ledger }: Scene, core: readonly number[]): () => boolean {
+  const { isr = [] } = cluster.partition(ledger) ?? {}
+  const states = core.map(id => oracle.historyOf(ledger).stateOf(id))
+  const backlogEnd = Math.max(...states.map(({ endOffset }) => endOffset))
+  const backlog = (): number =>
+    states.reduce((sum, { id, endOffset }) => sum + (isr.includes(id) ? 0 : Math.max(0, backlogEnd - endOffset)), 0)
+  let lowest = backlog()
+  return () => {
+    const previous = lowest
+    lowest = Math.min(lowest, backlog())
+    return lowest < previous
+  }
 }
 
 /** Checks that the metadata has each replica's log directory. Otherwise a lost replica would count as new. */
