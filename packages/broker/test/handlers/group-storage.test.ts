@@ -1,3 +1,4 @@
+import { encodeSubscription } from '@streambus/protocol/consumer-protocol'
 import { decodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
 import { readRecords, walkBatches } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
@@ -73,4 +74,28 @@ test('if a static member is replaced before its new id is stored, each instance 
   expect([second.body?.errorCode, third.body?.errorCode]).toEqual([82, 0])
   const memberId = third.body?.memberId ?? ''
   expect(await client.heartbeat(memberId, 1, 'i')).toBe(0)
+})
+
+test.each([
+  { topics: ['b', 'a'], generationId: 1 },
+  { topics: ['a', 'b', 'c'], generationId: 2 },
+  { topics: ['a'], generationId: 2 }
+])('a static member of a and b that restarts with $topics gets generation $generationId', async expected => {
+  const plane = await openDataPlane()
+  await plane.groups.topic.ensure()
+  await plane.settle()
+  const client = new GroupClient(plane)
+  const join = (topics: string[]) => {
+    const protocols = [{ name: 'range', metadata: encodeSubscription({ version: 0, topics }) }]
+    return client.join({ groupInstanceId: 'i', protocols })
+  }
+  const first = join(['a', 'b'])
+  plane.clock.advance(3_000)
+  plane.clock.advance(3_000)
+  await plane.settle()
+  client.sync(first.body?.memberId ?? '', 1, {}, 'i')
+  await plane.settle()
+  const second = join(expected.topics)
+  await plane.settle()
+  expect(second.body?.generationId).toBe(expected.generationId)
 })

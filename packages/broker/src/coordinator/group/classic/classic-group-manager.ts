@@ -249,6 +249,8 @@ export class ClassicGroupManager {
   ): GroupResult {
     this.#report(group, 'fenced', member.memberId)
     const { leaderId } = group
+    const subscription = (): string | undefined => group.topicsOf(member)?.toSorted().join()
+    const formerSubscription = subscription()
     this.#rebalance.cancelSessionTimeout(group, member.memberId)
     member.completeJoin(joinFailure('FENCED_INSTANCE_ID', member.memberId))
     member.completeSync({ errorCode: Errors.FENCED_INSTANCE_ID.code, assignment: Buffer.alloc(0) })
@@ -258,7 +260,9 @@ export class ClassicGroupManager {
     this.#report(group, 'joined', memberId)
     const cause = { reason: 'static_member_replaced', nowMs } as const
     if (group.state === 'CompletingRebalance') return this.#rebalance.prepare(group, cause)
-    if (group.state !== 'Stable' || group.selectProtocol() !== group.protocol) {
+    // Kafka keeps the assignment if only the subscription has changed, so no member reads an added topic.
+    const hasOtherTopics = subscription() !== formerSubscription
+    if (group.state !== 'Stable' || group.selectProtocol() !== group.protocol || hasOtherTopics) {
       return this.#rebalance.memberChanged(group, cause)
     }
     // No rebalance is needed, but the new member id must be stored to survive a failover.

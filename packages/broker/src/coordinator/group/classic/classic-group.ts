@@ -340,12 +340,17 @@ export class ClassicGroup implements Group {
     return counts
   }
 
+  /** The member's subscription. Null if it is no consumer, or if its metadata cannot be decoded. */
+  topicsOf(member: ClassicMember): readonly string[] | null {
+    return this.protocolType === CONSUMER_PROTOCOL_TYPE ? subscribedTopics(member.metadataFor(this.protocol)) : null
+  }
+
   #readTopics(): void {
     this.#topics = null
     if (this.protocolType !== CONSUMER_PROTOCOL_TYPE) return
     const topics = new Set<string>()
     for (const member of this.members.values()) {
-      const names = subscribedTopics(member.metadataFor(this.protocol))
+      const names = this.topicsOf(member)
       if (names === null) return
       for (const name of names) topics.add(name)
     }
