@@ -59,15 +59,19 @@ export class FetcherRules {
       const bytes = response.records?.length ?? 0
       this.#failures.delete(following)
       const receivedMs = this.#nowMs
-      const step = accept(response)
-      if (step === 'later')
-        this.#failures.set(following, { error: errorName(response.errorCode), previousMs: following.backoffMs })
-      if (bytes === 0 || !isNew(following)) return step
-      const { balance } = this.#broker.local.store.image
-      this.#lastResponses.set(following, { bytes, receivedMs, balance })
-      if (replica.log.logEndOffset < response.highWatermark)
-        this.#measurements.set(leader, (this.#measurements.get(leader) ?? 0) + 1)
-      return step
+      const isMeasured = bytes > 0 && isNew(following)
+      try {
+        const step = accept(response)
+        if (step === 'later')
+          this.#failures.set(following, { error: errorName(response.errorCode), previousMs: following.backoffMs })
+        const { balance } = this.#broker.local.store.image
+        if (isMeasured) this.#lastResponses.set(following, { bytes, receivedMs, balance })
+        return step
+      } finally {
+        // A response measures the bandwidth even if the disk rejects its records.
+        if (isMeasured && replica.log.logEndOffset < response.highWatermark)
+          this.#measurements.set(leader, (this.#measurements.get(leader) ?? 0) + 1)
+      }
     })
   }
 
