@@ -289,9 +289,9 @@ export class Log {
   /** Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. Throws DiskError. */
   checkOrder(offset: number): void {
     const { segments } = this.#layout
-    const { baseOffset } = segments.all[segments.floorIndex(offset)] as Segment
-    // A search for `offset` skips a batch whose base offset is too low, so the check starts one offset earlier.
-    if (offset > baseOffset) this.#layout.checkTruncation(offset)
+    const segment = segments.all[segments.floorIndex(offset)] as Segment
+    segment.checkSearch(offset)
+    if (offset > segment.baseOffset) this.#layout.checkTruncation(offset)
     this.#layout.checkTruncation(offset + 1)
   }
 

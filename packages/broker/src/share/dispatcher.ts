@@ -1,6 +1,6 @@
 // Reads records from the log into the delivery state, and chooses those that a member acquires.
 
-import { assert, type Clock } from '@streambus/base'
+import type { Clock } from '@streambus/base'
 import { forEachRecord, HEADER_BYTES, type IndexedBatch, type RecordView } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
 import { holdsBackRecords } from '../config/share-group.ts'
@@ -98,7 +98,6 @@ export class Dispatcher {
     while (log.bytesRead < bytesLimit && delivery.availableCount < availableCount && this.canScan) {
       bytesLimit -= STEP_BYTES
       const { first, nextOffset } = log.from(delivery.nextOffset, settings().isReadCommitted)
-      assert(nextOffset > delivery.nextOffset, 'a scan of the log moves forward')
       if (first === null) delivery.nextOffset = Math.min(nextOffset, this.endOffset)
       else
         bytesLimit -=

@@ -136,11 +136,23 @@ export class ShareLogReader {
     const buffer = Buffer.from(read.buffer ?? [])
     read.release()
     const batches = this.#validBatches(splitBatches(buffer), fromOffset)
-    const last = batches.at(-1)
-    const nextOffset = last === undefined ? read.nextOffset : readLastOffset(last, 0) + 1
+    const [first, last] = [batches[0], batches.at(-1)]
+    const gapEnd = first === undefined ? log.logEndOffset : readBaseOffset(first, 0)
+    if (gapEnd > fromOffset) this.#checkGap(fromOffset, gapEnd)
+    const nextOffset = last === undefined ? Math.max(fromOffset, gapEnd) : readLastOffset(last, 0) + 1
     const hasTransactions = batches.some(batch => isTransactional(batch, 0))
     const aborted = hasTransactions ? log.abortedTransactions(fromOffset, nextOffset) : []
     return { batches, nextOffset, aborted, bytes: buffer.length }
+  }
+
+  /** A read skips a batch whose base offset is too low, and that looks like a compaction gap or a lost range. */
+  #checkGap(fromOffset: number, untilOffset: number): void {
+    try {
+      this.#replica.log.checkOrder(fromOffset)
+    } catch (error) {
+      if (!(error instanceof LogCorrupt)) throw error
+      throw this.#corruptionError('its offsets overlap the previous batch', untilOffset)
+    }
   }
 
   /**

@@ -1,7 +1,9 @@
 // How a share partition handles corrupt, aborted and scattered batches.
+import { withFile } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import { ATTRIBUTES_AT, CONTROL_BIT, RECORDS_START, readBaseOffset, walkBatches } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
+import { ShareLogReader, WindowCache } from '../../src/share/share-log-reader.ts'
 import { firstOf, openShareFixture, plain, range } from './share-fixture.ts'
 
 test.each([
@@ -83,4 +85,29 @@ test('one acquisition decompresses a bounded number of batches', async () => {
   for (let count = 0; count < 24; ) count += (await a.fetch({ maxWaitMs: 100 })).length
   await fixture.advance(1000)
   expect((await a.fetch()).length).toSatisfy(count => count > 0 && count < 24)
+})
+
+/** Three batches of four records. The batch `index` gets base offset 0 in the file. */
+async function openWithLowBaseOffset(index: number) {
+  const fixture = await openShareFixture()
+  for (const _ of range(0, 3)) await fixture.add(plain(4))
+  const { replica } = fixture.plane.leader('t')
+  const { path, sizeBytes } = replica.log.activeSegment
+  withFile(fixture.plane.disk, path, {}, file => file.write([Buffer.alloc(8)], (index * sizeBytes) / 3))
+  return new ShareLogReader(replica, new WindowCache())
+}
+
+test.each([1, 2])('batch %i is not taken for a gap if its base offset in the file is too low', async index => {
+  const reader = await openWithLowBaseOffset(index)
+  expect(() => reader.from(4 * index, false)).toThrow('overlap')
+  expect(() => reader.find(4 * index + 1)).toThrow('overlap')
+})
+
+test('a search moves past offsets at the log end that no segment has', async () => {
+  const fixture = await openShareFixture()
+  await fixture.add(plain(4))
+  const { replica } = fixture.plane.leader('t')
+  const emptyRead = { buffer: null, late: null, bytes: 0, nextOffset: 0, release() {} }
+  vi.spyOn(replica.log, 'read').mockReturnValue(emptyRead)
+  expect(new ShareLogReader(replica, new WindowCache()).from(0, false)).toEqual({ first: null, nextOffset: 4 })
 })

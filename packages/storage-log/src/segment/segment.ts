@@ -234,6 +234,18 @@ export class Segment {
     return -1
   }
 
+  /** Throws LogCorrupt if `positionOf(offset)` skips a batch whose base offset is too low. */
+  checkSearch(offset: number): void {
+    const scanner = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
+    for (let endOffset = this.baseOffset; this.advance(scanner) && scanner.batch.lastOffset < offset; ) {
+      if (scanner.batch.baseOffset < endOffset) {
+        const reason = 'the offsets of two batches overlap'
+        throw new LogCorrupt({ path: this.path, position: scanner.position, reason, quarantined: null })
+      }
+      endOffset = scanner.batch.lastOffset + 1
+    }
+  }
+
   /**
    * Uses the index to shorten the search for the last whole batch below `untilOffset` in `bytes`, which were read at
    * the batch boundary `position`. Returns the number of bytes to skip, or 0 if no index entry matches its batch.
