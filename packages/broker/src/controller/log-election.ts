@@ -80,7 +80,7 @@ function candidatesOf(partition: PartitionImage, reports: LogElection['reports']
 
 /**
  * Judges an ELR member's log, whose disk may have been rolled back to before an unclean election. With records that the
- * election gave up, it is `outranked` by any ELR log without them.
+ * election gave up, it is `outranked` by an ELR log that lacks them, and has all that the election kept.
  *
  * An empty log is compared with the non-empty ELR logs. It is `outranked` by one that has lost nothing (`verified`) or
  * ends no earlier, by two shorter ones, and by any if the election gave up its deleted records. If it has no leader
@@ -94,7 +94,8 @@ function doubtAbout(log: Candidate, logs: readonly Candidate[], partition: Parti
   const others = logs.filter(
     other => other !== log && other.isEligible && isIntact(other) && !hasGivenUpRecords(other, partition)
   )
-  if (hasGivenUpRecords(log, partition) && others.length > 0) return 'outranked'
+  const keptEnd = uncleanEnd?.endOffset ?? 0
+  if (hasGivenUpRecords(log, partition) && others.some(other => other.endOffset >= keptEnd)) return 'outranked'
   if (lastEpoch >= 0 || deletedEpoch >= uncleanEpoch) return undefined
   const rivals = others.filter(other => other.lastEpoch >= 0)
   if (rivals.length === 0) return undefined

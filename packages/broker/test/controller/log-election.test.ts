@@ -348,6 +348,10 @@ describe('an eligible log from a disk snapshot that predates an unclean election
       expect(run(partition, { 1: stale, 2: other })).toMatchObject({ leader: 2, uncleanEpoch: 3 })
   })
 
+  test('does not lose to a log that lacks records of the winner', () => {
+    expect(run(partition, { 1: reportOf([0, 0, 0]), 2: reportOf([0, 0, 0]), 3: reportOf([]) }).leader).toBe(1)
+  })
+
   test('is not assumed if all eligible logs end beyond the recorded end', () => {
     expect(run(partition, { 1: reportOf([0, 0, 0]), 2: reportOf([0, 0, 0, 0]) }).leader).toBe(2)
   })
