@@ -1,4 +1,7 @@
+import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
+import { produce } from '../../safety/producers.ts'
+import { createPartition, replicaOn, untilIsr } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 
 test('a leader without partition 0 also rejects DeleteRecords for a compacted topic', () =>
@@ -11,4 +14,27 @@ test('a leader without partition 0 also rejects DeleteRecords for a compacted to
     }
     expect(await accepts('events', 'compact,delete')).toBe(true)
     expect(await accepts('state', 'compact')).toBe(false)
+  }))
+
+test("a former ISR member whose uncommitted tail ends at the leader's log start forgets that tail's producer", () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
+    const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
+    await cluster.produce(orders, ['committed'])
+    await cluster.healed()
+    cluster.network.cut(`n${first}`, `n${second}`)
+    cluster.network.cut(`n${third}`, `n${second}`)
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
+    const records = new RecordBatchBuilder().append({ value: Buffer.from('lost'), timestamp: 0 }).build(producer)
+    produce(cluster.session(), orders, { records, transactionalId: null }).catch(() => {})
+    await cluster.sleep(100)
+    expect(replicaOn(cluster, orders, third)?.log.logEndOffset).toBe(2)
+    await cluster.stop('kill', first)
+    await untilIsr(cluster, orders, [second])
+    expect(await cluster.produce(orders, ['deleted'])).toBe(1)
+    expect(await cluster.admin.deleteRecords(orders, 2)).toBe(true)
+    cluster.reconnect()
+    cluster.start(first)
+    await cluster.healed()
+    expect([...replicaOn(cluster, orders, third)!.log.activeProducers()]).toEqual([])
   }))

@@ -100,7 +100,7 @@ export class FollowerFetchState {
     this.leaderEpoch = options.leaderEpoch
     this.#events = options.events
     this.#onDurable = () => options.onDurable(this)
-    this.#isUnmatched = !replica.isInIsr
+    this.#isUnmatched = !replica.isInIsr || replica.highWatermark < replica.log.logEndOffset
     if (this.#hasStaleProducers) replica.truncateFullyAndStartAt(replica.log.logEndOffset)
     replica.log.removeEmptyEpochs()
     replica.attachFollower(this.#onDurable)
