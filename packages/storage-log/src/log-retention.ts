@@ -54,7 +54,7 @@ export class LogRetention {
   }
 
   rollIfExpired(nowMs: number, highWatermark: number, localLimits: RetentionLimits): void {
-    if (!this.#tail.isOpen) return
+    if (!this.#tail.isOpen || this.#tail.rolls.isBacklogged) return
     const { active } = this.#layout
     const limits = isWorthUploading(active, nowMs, this.#clock.skips) ? localLimits : this.#tail.config
     if (this.#countExpired([active], nowMs, highWatermark, limits) === 0) return
