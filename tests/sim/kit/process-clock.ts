@@ -8,8 +8,8 @@ export class ProcessClock implements Clock {
   /** The callbacks queued while the process is paused or blocked. Null while it runs. */
   #queuedTurns: (() => void)[] | null = null
   #isPaused = false
-  /** The time on the timeline at which the last blocking call returns. */
   readonly #immediates: (() => void)[] = []
+  /** The time on the timeline at which the last blocking call returns. */
   #blockedUntilMs = 0
   #isCatchingUp = false
   #aheadMs: number

@@ -33,7 +33,7 @@ async function writeStream(scene: Scene): Promise<void> {
 }
 
 /** KafkaJS gives up a batch whose response is lost, and gives its sequence number to the next one. */
-async function giveUpBatch({ random, oracle, workload, ledger }: Scene): Promise<void> {
+async function giveUpBatch({ cluster, random, oracle, workload, ledger }: Scene): Promise<void> {
   const session = workload.openSession()
   const producer = { ...(await initProducerId(session, null)), baseSequence: 0 }
   for (const timestamp of [session.clock.wallMs() - 1, session.clock.wallMs()]) {
@@ -41,9 +41,10 @@ async function giveUpBatch({ random, oracle, workload, ledger }: Scene): Promise
     const entry = ledger.newEntry(random, null)
     const request = { records: builderOf([entry], timestamp).build(producer), transactionalId: null }
     const result = await produce(session, ledger, request).catch(() => null)
+    if (result?.error !== 'NONE' || ledger.mayLackBatches || oracle.faultyId >= 0) continue
     // The leader can tell the batches apart only if its local log has the first.
-    const mayLackFirst = ledger.mayLackBatches || oracle.faultyId >= 0 || oracle.historyOf(ledger).isExpiring
-    if (result?.error === 'NONE' && !mayLackFirst) ledger.acknowledged([entry], result.baseOffset)
+    const isLocal = cluster.ids.every(id => oracle.historyOf(ledger).stateOf(id).startOffset <= result.baseOffset)
+    if (isLocal) ledger.acknowledged([entry], result.baseOffset)
   }
   session.end('kill')
 }

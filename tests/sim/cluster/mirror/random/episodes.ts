@@ -1,6 +1,7 @@
 // Mirrors one cluster of `cluster-sim` into another, while each plays its own episodes with its own checks. The
 // copies are then promoted, and must still serve what the source's clients wrote.
 import { DELETION_PROTECTION } from '@streambus/protocol'
+import type { TopicImage } from '../../../broker-parts.ts'
 import { collectMarks, enableFaultSites } from '../../../kit/points.ts'
 import { Random } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
@@ -81,8 +82,9 @@ async function script(model: Model, contexts: readonly [Context, Context]): Prom
     model.count('verified copies')
   }
   // The copy of a topic that the source has deleted blocks a planned promotion.
-  const copies = [...model.secondary.image.topics()].filter(({ name }) => name.startsWith('app.'))
-  if (copies.length > model.topics.length) return
+  const isOrphan = ({ name }: TopicImage): boolean =>
+    name.startsWith('app.') && model.primary.image.topicByName(name) === undefined
+  if ([...model.secondary.image.topics()].some(isOrphan)) return model.count('promotions blocked by a deleted topic')
   await promote(model, model.secondary, false)
   for (const topic of model.topics) await model.eventually('LOST', () => replicaProblem(model, secondary, topic))
   model.count('planned promotions')

@@ -79,7 +79,7 @@ function checkIsr({ before, after, proposals, isLive, rule }: Change): void {
   )
 }
 
-function checkLeader({ command, before, after, brokers, rule }: Change): void {
+function checkLeader({ command, topic, before, after, brokers, rule }: Change): void {
   const isFull = (id: number): boolean => brokers.get(id)?.isFull === true
   const isSame = after.leader === before.leader
   rule(after.leader >= 0 || after.isr.length === 0, 'FAILOVER', 'no member of the ISR is elected')
@@ -90,7 +90,7 @@ function checkLeader({ command, before, after, brokers, rule }: Change): void {
   rule(!isDecided || !isFull(after.leader) || after.isr.every(isFull), 'FAILOVER', 'a broker with a full disk leads')
   const hasRemoved = after.leader >= 0 && before.replicas.some(id => !after.replicas.includes(id))
   const isNewEpoch = after.leaderEpoch > before.leaderEpoch
-  const isPromotion = isNewEpoch && command.event === 'change_mirror'
+  const isPromotion = isNewEpoch && command.event === 'change_mirror' && topic.mirror !== undefined
   const hasEpochCause = !isSame || hasRemoved || isPromotion
   rule(isNewEpoch === hasEpochCause, 'LEADER_EPOCH', 'an epoch begins with a new leader or a removed replica')
   const hasLogStart = ({ logStart, leaderEpoch }: PartitionImage): boolean => logStart?.leaderEpoch === leaderEpoch
