@@ -236,7 +236,10 @@ export class Segment {
 
   /** Throws LogCorrupt if `positionOf(offset)` skips a batch whose base offset is too low. */
   checkSearch(offset: number): void {
-    const scanner = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
+    const indexed = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
+    if (!this.advance(indexed)) return
+    // A rebuilt index can point to the corrupt batch itself, so the check begins at the entry before.
+    const scanner = this.scanNear(this.#floorPosition(Math.max(this.baseOffset, indexed.batch.baseOffset - 1)))
     for (let endOffset = this.baseOffset; this.advance(scanner) && scanner.batch.lastOffset < offset; ) {
       if (scanner.batch.baseOffset < endOffset) {
         const reason = 'the offsets of two batches overlap'
