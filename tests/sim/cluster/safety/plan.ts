@@ -187,7 +187,8 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     hasSingleOffsetsReplica: has('undelete') && !has('damage', 'metadata-damage', 'rollback') && random.chance(0.3),
     // The checks of a queue and of a backup's age allow for the skew, so a large one would blunt them.
     clockSkewMs: has('clock-skew') ? forWorkloads.pick(has('queues', 'restore') ? [300] : [300, 5_000, 120_000]) : 0,
-    hasTightQueueLimits: has('queues') && forWorkloads.chance(0.3),
+    // A classic group stores all its assignments in one batch, which can exceed the tight `message.max.bytes`.
+    hasTightQueueLimits: has('queues') && forWorkloads.chance(0.3) && !has('groups', 'exactly-once'),
     commitTimeoutMs: has('registry', 'groups', 'exactly-once') ? forWorkloads.pick([200, 5_000, 5_000]) : 5_000,
     reauthMs: forWorkloads.pick([0, 3_000]),
     processorVersion: has('exactly-once') ? forWorkloads.pick([1, 2, 2] as const) : 2
