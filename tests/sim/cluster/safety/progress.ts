@@ -106,14 +106,14 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
 
 /**
  * Returns a function that tells whether, since its last call, a replica has copied some of the records that it lacks
- * now, while it is outside the ISR. With small fetches and segments, a long backlog takes longer than a failover.
+ * now. With small fetches and segments, that takes longer than a failover. A new replica must delay no write.
  */
 function watchBacklog({ cluster, oracle, ledger }: Scene, core: readonly number[]): () => boolean {
-  const { isr = [] } = cluster.partition(ledger) ?? {}
-  const states = core.map(id => oracle.historyOf(ledger).stateOf(id))
-  const backlogEnd = Math.max(...states.map(({ endOffset }) => endOffset))
-  const backlog = (): number =>
-    states.reduce((sum, { id, endOffset }) => sum + (isr.includes(id) ? 0 : Math.max(0, backlogEnd - endOffset)), 0)
+  const { replicas = [], adding = [] } = cluster.partition(ledger) ?? {}
+  const endOf = (id: number): number => oracle.historyOf(ledger).stateOf(id).endOffset
+  const backlogEnd = Math.max(...replicas.map(endOf))
+  const needed = replicas.filter(id => core.includes(id) && !adding.includes(id))
+  const backlog = (): number => needed.reduce((sum, id) => sum + Math.max(0, backlogEnd - endOf(id)), 0)
   let lowest = backlog()
   return () => {
     const previous = lowest
