@@ -78,16 +78,18 @@ export class PartitionLocator {
 
   /**
    * Locates a partition, or returns null if it may be created in any directory. `directoryId` is its assignment: '' if
-   * there is none yet, undefined if the metadata predates assignments. Throws PartitionMissing or DiskError.
+   * there is none yet, undefined if the metadata predates assignments. `isNew` marks a replica that a reassignment is
+   * adding, whose records no election needs. Throws PartitionMissing or DiskError.
    */
-  find(topic: TopicImage, index: number, directoryId: string | undefined): PartitionLocation | null {
+  find(topic: TopicImage, index: number, directoryId: string | undefined, isNew = false): PartitionLocation | null {
     const { directories, idOf, lostIds } = this.#options
     const copies = this.#findCopies(topic, index)
     const assignedDir = directories.find(directory => idOf(directory) === directoryId)
-    const location = copies.find(({ directory }) => directory === assignedDir)
+    // A log directory keeps its copy if it is offline while the replica is removed, and added in another directory.
+    const location = isNew && directoryId === '' ? copies[0] : copies.find(({ directory }) => directory === assignedDir)
     if (location !== undefined) {
       for (const { directory } of copies) {
-        if (directory !== assignedDir) this.#quarantine(directory.partitionPath(topic.name, index), topic.id)
+        if (directory !== location.directory) this.#quarantine(directory.partitionPath(topic.name, index), topic.id)
       }
       return location
     }

@@ -266,10 +266,11 @@ export class ReplicaOpener {
 
   /** The directory that holds the partition, or the one to create it in. Throws PartitionMissing or DiskError. */
   #locate(topic: TopicImage, partition: PartitionImage): PartitionLocation {
-    const { index, replicas, directories } = partition
+    const { index, replicas, directories, isr, eligible = [], adding = [] } = partition
     const { nodeId, idOf } = this.#options
     const assignedId = directories?.[replicas.indexOf(nodeId)]
-    const existingLocation = this.#locator.find(topic, index, assignedId)
+    const isNew = adding.includes(nodeId) && ![...isr, ...eligible].includes(nodeId)
+    const existingLocation = this.#locator.find(topic, index, assignedId, isNew)
     if (existingLocation === null && assignedId === '') this.#throwIfUnmounted(topic, partition)
     const location = existingLocation ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }
     const directoryId = idOf(location.directory)

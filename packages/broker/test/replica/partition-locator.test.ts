@@ -29,7 +29,8 @@ function setUp(
     lostIds: new Set(options.lost),
     onStray: path => strays.push(path)
   })
-  return { disk, strays, find: (id: string | undefined) => homes.find(TOPIC, 0, id)?.directory.path ?? null }
+  const find = (id: string | undefined, isNew = false) => homes.find(TOPIC, 0, id, isNew)?.directory.path ?? null
+  return { disk, strays, find }
 }
 
 test('the directory that the metadata assigns is used, and a second copy is quarantined', () => {
@@ -79,6 +80,12 @@ test('two copies of which the metadata names neither are left alone', () => {
     expect(() => find(known)).toThrow('/a and /b both contain t-0')
     expect(strays).toEqual([])
   }
+})
+
+test('of two copies of a replica that is being added, one is used and the other is quarantined', () => {
+  const { find, strays } = setUp({ a: ID, b: ID })
+  expect(find('', true)).toBe('/a')
+  expect(strays).toEqual([`/b/t-0.${ID}-stray`])
 })
 
 test('an older topic of the same name is quarantined, not served', () => {
