@@ -91,7 +91,11 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
     // An operation in flight, or an ISR change before the failover, can leave the core unable to commit.
     if (!canCommit(scene, core)) return
     const what = `no write to ${scene.oracle.historyOf(ledger).label} commits within ${limitMs} ms`
-    holds(waitedMs - sinceMs < limitMs, 'NO_PROGRESS', () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`)
+    holds(
+      waitedMs - sinceMs < limitMs,
+      'NO_PROGRESS',
+      () => `${what}, although ${core.map(nameOf).join(' ')} are healthy`
+    )
     if (waitedMs % RETRY_MS === 0) {
       // Retries are small, or they would outrun a follower that fetches one batch at a time.
       const { leaderEpoch } = cluster.partition(ledger) ?? {}

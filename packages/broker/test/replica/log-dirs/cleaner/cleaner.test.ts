@@ -135,7 +135,11 @@ test('on a full disk a log is compacted at any dirty ratio, in the space of the 
   const settings = { ...COMPACTED, log: { ...COMPACTED.log, segmentBytes: 100_000, minCleanableDirtyRatio: 1 } }
   const plane = await openDataPlane({ settings, disk: new MemoryDisk({ capacityBytes: 8 << 20 }) })
   await plane.createTopic('orders')
-  for (let i = 0; i < 2_000; i++) plane.leader('orders').appendFromClient(keyed(`${i % 900}`, `${i}`.padEnd(1_000)), 11)
+  for (let i = 0; i < 2_000; i++) {
+    plane.leader('orders').appendFromClient(keyed(`${i % 900}`, `${i}`.padEnd(1_000)), 11)
+    // A log stops rolling while too many of its rolls wait for the disk.
+    if (i % 500 === 0) await plane.settle()
+  }
   const log = plane.partitions.find('orders', 0)?.log as Log
   log.requestSync()
   await plane.settle()
