@@ -85,7 +85,7 @@ export class PartitionLocator {
     const { directories, idOf, lostIds } = this.#options
     const copies = this.#findCopies(topic, index)
     const assignedDir = directories.find(directory => idOf(directory) === directoryId)
-    // A log directory keeps its copy if it is offline while the replica is removed, and added in another directory.
+    // A new replica can have a stale second copy, in a log directory that was offline when an earlier one was removed.
     const location = isNew && directoryId === '' ? copies[0] : copies.find(({ directory }) => directory === assignedDir)
     if (location !== undefined) {
       for (const { directory } of copies) {
