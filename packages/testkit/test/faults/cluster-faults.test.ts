@@ -1,7 +1,7 @@
 import { apis, Errors } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
 import { Kafka, type KafkaConfig, logLevel } from 'kafkajs'
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   beginTransaction,
   type ClusterBroker,
@@ -104,8 +104,12 @@ describe.each([
     expect((await metadata('orders')).topics[0]?.partitions[0]?.leaderId).not.toBe(before.nodeId)
     const produces = async (): Promise<number> => (await cluster.requests({ api: 'Produce' })).length
     const earlier = await produces()
-    const stale = produce(await connected(before), 'orders', 'stale').catch(String)
-    await expect.poll(produces).toBe(earlier + 1)
+    // The isolated broker repeatedly closes its client connections, so an attempt may fail before it arrives.
+    const { stale } = await vi.waitFor(async () => {
+      const attempt = { stale: produce(await connected(before), 'orders', 'stale').catch(String) }
+      await expect.poll(produces).toBeGreaterThan(earlier)
+      return attempt
+    }, POLL)
     await cut.clear()
     expect(await stale).not.toBe('NONE')
     expect((await metadata()).brokers).toHaveLength(count)
