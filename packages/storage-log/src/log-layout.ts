@@ -4,7 +4,6 @@ import type { CleanedGroup } from './compaction/rewrite.ts'
 import { dropCleaned, swapSteps } from './compaction/swap.ts'
 import type { CompactionGaps } from './compaction-gaps.ts'
 import { type EpochCache, storeCompactedEpochs, truncateCompactedEpochs } from './epoch-cache.ts'
-import { LogCorrupt } from './errors.ts'
 import { LogStart } from './log-start.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
 import type { LostRanges } from './lost-ranges.ts'
@@ -224,29 +223,6 @@ export class LogLayout {
     this.#delete(first)
     this.segments.removeFirst()
     return first.sizeBytes
-  }
-
-  /**
-   * Throws LogCorrupt if the batches around `offset` overlap, which means that a base offset is corrupt. With a base
-   * offset that is too high, `truncateTo(offset)` would remove earlier records; with one that is too low, it would keep
-   * a batch that must be removed.
-   */
-  checkTruncation(offset: number): void {
-    const index = this.segments.floorIndex(offset - 1)
-    const segment = this.segments.all[index] as Segment
-    const position = segment.positionOf(offset - 1)
-    if (position < 0) return
-    const scanner = segment.scanNear(position)
-    const segmentEnd = this.segments.all[index + 1]?.baseOffset ?? segment.endOffset
-    for (let hasBatch = segment.advance(scanner); hasBatch; ) {
-      const { lastOffset } = scanner.batch
-      hasBatch = scanner.next() === 'batch'
-      if (lastOffset >= (hasBatch ? scanner.batch.baseOffset : segmentEnd)) {
-        const reason = 'the offsets of two batches overlap'
-        throw new LogCorrupt({ path: segment.path, position, reason, quarantined: null })
-      }
-      if (lastOffset >= offset) return
-    }
   }
 
   /** Truncates the log from the batch that contains `offset`, which must be above the first segment's base offset. */

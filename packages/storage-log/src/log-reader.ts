@@ -5,6 +5,7 @@ import { LogCorrupt } from './errors.ts'
 import type { LogOptions, ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
 import { type CorruptionListener, ReadVerifier } from './read-verifier.ts'
+import { checkOrder } from './segment/batch-order.ts'
 import { emptyRead, type ReadHost, readBatches, UNPOOLED_BUFFERS } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
@@ -32,7 +33,7 @@ export class LogReader implements ReadHost {
   /** Reads from the first segment with a batch at or after `fromOffset`. Throws the errors of `attempt`. */
   read(options: ReadOptions): ReadResult {
     const result = this.attempt(() => this.#read(options))
-    if (this.#verification !== null && result.buffer !== null) this.#verifyLastRead(result, result.buffer)
+    if (this.#verification !== null) this.#verifyLastRead(result, options)
     return result
   }
 
@@ -85,21 +86,36 @@ export class LogReader implements ReadHost {
   }
 
   /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
-  #verifyLastRead(result: ReadResult, batches: Buffer): void {
-    // If offsets are out of order, verify even recently written or verified batches. A consumer's CRC check would miss
-    // this corruption, because the CRC does not cover the base offset.
-    if (!isInOrder(batches, this.#lastSegment as Segment)) this.distrust()
-    const position = this.#lastPosition
-    const check = (): LogCorrupt | null =>
-      this.#verification?.verifier.findCorruption(this.#lastSegment as Segment, position, position + result.bytes) ??
-      null
+  #verifyLastRead(result: ReadResult, options: ReadOptions): void {
     try {
-      const corruption = this.attempt(check)
+      const corruption = this.attempt(() => this.#findOverlap(result, options) ?? this.#findCorruption(result))
       if (corruption !== null && this.#reportCorruption(corruption)) throw corruption
     } catch (error) {
       result.release()
       throw error
     }
+  }
+
+  /** A read that does not begin at `fromOffset` is inside a batch, at a gap, or at a corrupt base offset. */
+  #findOverlap({ buffer }: ReadResult, { fromOffset, minOneBatch }: ReadOptions): LogCorrupt | null {
+    const isAsExpected = buffer === null ? !minOneBatch : readBaseOffset(buffer, 0) === fromOffset
+    try {
+      if (!isAsExpected) checkOrder(this.#segments, fromOffset)
+      return null
+    } catch (error) {
+      if (error instanceof LogCorrupt) return error
+      throw error
+    }
+  }
+
+  #findCorruption({ buffer, bytes }: ReadResult): LogCorrupt | null {
+    if (buffer === null) return null
+    const segment = this.#lastSegment as Segment
+    const position = this.#lastPosition
+    // If offsets are out of order, verify even recently written or verified batches. A consumer's CRC check would miss
+    // this corruption, because the CRC does not cover the base offset.
+    if (!isInOrder(buffer, segment)) this.distrust()
+    return this.#verification?.verifier.findCorruption(segment, position, position + bytes) ?? null
   }
 
   #reportCorruption(error: LogCorrupt | DiskError): boolean {

@@ -30,6 +30,7 @@ import type { ProducerEntry } from './producer/producer-state.ts'
 import type { CorruptionListener } from './read-verifier.ts'
 import { recoverLog } from './recovery/recovery.ts'
 import type { RetentionLimits } from './retention.ts'
+import { checkBoundary, checkOrder } from './segment/batch-order.ts'
 import { OpenFiles } from './segment/open-files.ts'
 import { emptyRead } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
@@ -288,11 +289,7 @@ export class Log {
 
   /** Throws LogCorrupt if the batches around `offset` overlap, which shows a corrupt base offset. Throws DiskError. */
   checkOrder(offset: number): void {
-    const { segments } = this.#layout
-    const segment = segments.all[segments.floorIndex(offset)] as Segment
-    segment.checkSearch(offset)
-    if (offset > segment.baseOffset) this.#layout.checkTruncation(offset)
-    this.#layout.checkTruncation(offset + 1)
+    checkOrder(this.#layout.segments, offset)
   }
 
   /** Forces CRC verification at the next read of each batch, even if it was recently written or verified. */
@@ -403,7 +400,7 @@ export class Log {
     if (offset >= this.logEndOffset) return
     if (offset <= this.#layout.segments.first.baseOffset) return this.restartAt(offset)
     this.#truncate(() => {
-      this.#reader.attempt(() => this.#layout.checkTruncation(offset))
+      this.#reader.attempt(() => checkBoundary(this.#layout.segments, offset))
       this.#layout.truncateTo(offset, this.#clock.wallMs())
     })
   }

@@ -229,24 +229,9 @@ export class Segment {
     if (offset <= this.baseOffset) return this.sizeBytes === 0 ? -1 : 0
     const cachedPosition = this.cursors.find(offset)
     if (cachedPosition >= 0) return cachedPosition < this.sizeBytes ? cachedPosition : -1
-    const scanner = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
+    const scanner = this.scannerAt(this.floorPosition(offset), LOOKUP_CHUNK_BYTES)
     while (this.advance(scanner)) if (scanner.batch.lastOffset >= offset) return scanner.position
     return -1
-  }
-
-  /** Throws LogCorrupt if `positionOf(offset)` skips a batch whose base offset is too low. */
-  checkSearch(offset: number): void {
-    const indexed = this.scannerAt(this.#floorPosition(offset), LOOKUP_CHUNK_BYTES)
-    if (!this.advance(indexed)) return
-    // A rebuilt index can point to the corrupt batch itself, so the check begins at the entry before.
-    const scanner = this.scanNear(this.#floorPosition(Math.max(this.baseOffset, indexed.batch.baseOffset - 1)))
-    for (let endOffset = this.baseOffset; this.advance(scanner) && scanner.batch.lastOffset < offset; ) {
-      if (scanner.batch.baseOffset < endOffset) {
-        const reason = 'the offsets of two batches overlap'
-        throw new LogCorrupt({ path: this.path, position: scanner.position, reason, quarantined: null })
-      }
-      endOffset = scanner.batch.lastOffset + 1
-    }
   }
 
   /**
@@ -301,7 +286,7 @@ export class Segment {
   scanBefore(offset: number): BatchScanner {
     if (offset <= this.baseOffset) return this.scanNear(0)
     const cachedPosition = this.cursors.find(offset)
-    return this.scanNear(cachedPosition >= 0 ? Math.min(cachedPosition, this.sizeBytes) : this.#floorPosition(offset))
+    return this.scanNear(cachedPosition >= 0 ? Math.min(cachedPosition, this.sizeBytes) : this.floorPosition(offset))
   }
 
   /** Like `scan`, but starts with small reads, for a batch that is probably close to `position`. */
@@ -424,7 +409,8 @@ export class Segment {
     this.#file.close()
   }
 
-  #floorPosition(offset: number): number {
+  /** The position of the last indexed batch that a search for `offset` can begin at. */
+  floorPosition(offset: number): number {
     if (this.#isSealed) {
       const position = this.#sealedLookup.floorPosition(offset)
       if (position !== UNKNOWN) return position

@@ -1,11 +1,13 @@
-import { withFile } from '@streambus/base'
+import { type Disk, withFile } from '@streambus/base'
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogCorrupt } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog } from '../helpers.ts'
 
 const FIRST_SEGMENT = `${DIRECTORY}/00000000000000000000`
 
-test.each([2, 3, 4, 5])('a low base offset of batch %i shows at each of its offsets after an index rebuild', index => {
+/** A closed log with batches of three records. `positions` are those of its appends. */
+function closedLog() {
   const disk = newDisk()
   const { log } = openLog(disk)
   const positions: number[] = []
@@ -14,9 +16,50 @@ test.each([2, 3, 4, 5])('a low base offset of batch %i shows at each of its offs
     append(log, { timestamps: [1, 2, 3] })
   }
   log.closeClean()
-  withFile(disk, `${FIRST_SEGMENT}.log`, {}, file => file.write([Buffer.alloc(8)], positions[index] ?? 0))
+  return { disk, positions }
+}
+
+function setBaseOffset(disk: Disk, position: number, baseOffset: number): void {
+  const bytes = Buffer.alloc(8)
+  bytes.writeBigInt64BE(BigInt(baseOffset))
+  withFile(disk, `${FIRST_SEGMENT}.log`, {}, file => file.write([bytes], position))
+}
+
+test.each([2, 3, 4, 5])('a low base offset of batch %i shows at each of its offsets after an index rebuild', index => {
+  const { disk, positions } = closedLog()
+  setBaseOffset(disk, positions[index] ?? 0, 0)
   disk.unlink(`${FIRST_SEGMENT}.index`)
   const reopened = openLog(disk, { cleanStart: true }).log
   for (const delta of [0, 1, 2]) expect(() => reopened.checkOrder(3 * index + delta)).toThrow(LogCorrupt)
   expect(() => reopened.checkOrder(1)).not.toThrow()
+})
+
+const corruptBatch = fc.record({
+  index: fc.nat(),
+  shift: fc.integer({ min: -9, max: 9 }).filter(shift => shift !== 0),
+  keepsIndex: fc.boolean(),
+  bytesMax: fc.constantFrom(1, 200, 10_000),
+  bytesAtOnce: fc.constantFrom(0, Number.POSITIVE_INFINITY),
+  seeks: fc.boolean()
+})
+
+test('a reader gets an error instead of skipping a batch with a corrupt base offset', () => {
+  const check = fc.property(corruptBatch, ({ index, shift, keepsIndex, bytesMax, bytesAtOnce, seeks }) => {
+    const { disk, positions } = closedLog()
+    // The last append went to the second segment.
+    const corruptIndex = 3 + (index % (positions.length - 4))
+    if (!keepsIndex) disk.unlink(`${FIRST_SEGMENT}.index`)
+    const { log } = openLog(disk, { cleanStart: true })
+    let isReported = false
+    log.onCorruption(() => (isReported = true))
+    const read = (fromOffset: number) =>
+      log.read({ fromOffset, untilOffset: log.logEndOffset, bytesMax, minOneBatch: true, bytesAtOnce })
+    // The read before the corruption verifies the batches, and without a seek it leaves a cursor at the corrupt one.
+    const offset = 3 * corruptIndex
+    log.read({ fromOffset: 0, untilOffset: seeks ? log.logEndOffset : offset, bytesMax: 10_000, minOneBatch: true })
+    setBaseOffset(disk, positions[corruptIndex] ?? 0, offset + shift)
+    expect(() => read(offset)).toThrow(LogCorrupt)
+    expect(isReported).toBe(true)
+  })
+  fc.assert(check, { seed: 1, numRuns: 300 })
 })

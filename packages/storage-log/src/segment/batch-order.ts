@@ -1,0 +1,48 @@
+// Detects a corrupt base offset. No CRC covers that field, but a wrong value makes two batches overlap.
+import { LogCorrupt } from '../errors.ts'
+import { LOOKUP_CHUNK_BYTES } from './batch-scanner.ts'
+import type { Segment } from './segment.ts'
+import type { SegmentList } from './segment-list.ts'
+
+/** Throws LogCorrupt if the batches around `offset` overlap, so that a gap there is not real. Throws DiskError. */
+export function checkOrder(segments: SegmentList, offset: number): void {
+  const segment = segments.all[segments.floorIndex(offset)] as Segment
+  checkSearch(segment, offset)
+  if (offset > segment.baseOffset) checkBoundary(segments, offset)
+  checkBoundary(segments, offset + 1)
+}
+
+/**
+ * Throws LogCorrupt if the batches on both sides of `offset` overlap. With a base offset that is too high, a truncation
+ * at `offset` would remove earlier records; with one that is too low, it would keep a batch that must be removed.
+ */
+export function checkBoundary(segments: SegmentList, offset: number): void {
+  const index = segments.floorIndex(offset - 1)
+  const segment = segments.all[index] as Segment
+  const position = segment.positionOf(offset - 1)
+  if (position < 0) return
+  const scanner = segment.scanNear(position)
+  const segmentEnd = segments.all[index + 1]?.baseOffset ?? segment.endOffset
+  for (let hasBatch = segment.advance(scanner); hasBatch; ) {
+    const { lastOffset } = scanner.batch
+    hasBatch = scanner.next() === 'batch'
+    if (lastOffset >= (hasBatch ? scanner.batch.baseOffset : segmentEnd)) throw overlapError(segment, position)
+    if (lastOffset >= offset) return
+  }
+}
+
+/** Throws LogCorrupt if the search for `offset` skips a batch whose base offset is too low. */
+function checkSearch(segment: Segment, offset: number): void {
+  const indexed = segment.scannerAt(segment.floorPosition(offset), LOOKUP_CHUNK_BYTES)
+  if (!segment.advance(indexed)) return
+  // A rebuilt index can point to the corrupt batch itself, so the check begins at the entry before.
+  const scanner = segment.scanNear(segment.floorPosition(Math.max(segment.baseOffset, indexed.batch.baseOffset - 1)))
+  for (let endOffset = segment.baseOffset; segment.advance(scanner); endOffset = scanner.batch.lastOffset + 1) {
+    if (scanner.batch.baseOffset < endOffset) throw overlapError(segment, scanner.position)
+    if (scanner.batch.lastOffset >= offset) return
+  }
+}
+
+function overlapError({ path }: Segment, position: number): LogCorrupt {
+  return new LogCorrupt({ path, position, reason: 'the offsets of two batches overlap', quarantined: null })
+}
