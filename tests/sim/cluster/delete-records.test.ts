@@ -38,3 +38,35 @@ test("a former ISR member whose uncommitted tail ends at the leader's log start 
     await cluster.healed()
     expect([...replicaOn(cluster, orders, third)!.log.activeProducers()]).toEqual([])
   }))
+
+test('an ISR member keeps the producer state of committed records that its new leader has deleted', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
+    const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
+    await cluster.produce(orders, ['first'])
+    await cluster.healed()
+    const batch = () => ({
+      records: new RecordBatchBuilder()
+        .append({ value: Buffer.from('once'), timestamp: 0 })
+        .build({ producerId: 7, producerEpoch: 0, baseSequence: 0 }),
+      transactionalId: null
+    })
+    cluster.pause(second)
+    const sent = produce(cluster.session(), orders, batch())
+    await cluster.sleep(100)
+    cluster.network.cut(`n${first}`, `n${third}`)
+    cluster.start(second)
+    expect(await sent).toMatchObject({ error: 'NONE', baseOffset: 1 })
+    cluster.admin.deleteRecords(orders, 2).catch(() => {})
+    await cluster.sleep(700)
+    expect(replicaOn(cluster, orders, second)?.log.logStartOffset).toBe(2)
+    expect(replicaOn(cluster, orders, third)?.highWatermark).toBe(1)
+    await cluster.stop('kill', first)
+    cluster.reconnect()
+    await untilIsr(cluster, orders, [second, third])
+    await cluster.sleep(1000)
+    await cluster.stop('kill', second)
+    await untilIsr(cluster, orders, [third])
+    await cluster.sleep(500)
+    expect(await produce(cluster.session(), orders, batch())).toMatchObject({ error: 'NONE', baseOffset: 1 })
+  }))

@@ -74,8 +74,10 @@ export class FollowerFetchState {
   #isCopiedFromStart = false
   /** The offset at which a corrupt follower reports its empty log, if its own log start is out of range. */
   #withdrawnOffset: number | null = null
-  /** True until the log is known to be a prefix of the leader's log, as an ISR member's committed records are. */
+  /** True while the leader may have committed other records than this log has, until a response matches the logs. */
   #isUnmatched: boolean
+  /** True while the log has an uncommitted tail from an earlier leader, which no response has confirmed yet. */
+  #hasFormerTail: boolean
   /** The log end offset at which the follower last dropped a response because of an unexplained offset gap. */
   #refetchedGapOffset = -1
   #quarantineCopy: DiscardedRecords | null = null
@@ -100,7 +102,8 @@ export class FollowerFetchState {
     this.leaderEpoch = options.leaderEpoch
     this.#events = options.events
     this.#onDurable = () => options.onDurable(this)
-    this.#isUnmatched = !replica.isInIsr || replica.highWatermark < replica.log.logEndOffset
+    this.#isUnmatched = !replica.isInIsr
+    this.#hasFormerTail = replica.highWatermark < replica.log.logEndOffset
     if (this.#hasStaleProducers) replica.truncateFullyAndStartAt(replica.log.logEndOffset)
     replica.log.removeEmptyEpochs()
     replica.attachFollower(this.#onDurable)
@@ -116,6 +119,11 @@ export class FollowerFetchState {
     if (!this.#isUnmatched || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
     const [producer] = log.activeProducers()
     return log.firstUndecidedOffset >= 0 || (producer !== undefined && log.latestEpoch < uncleanEpoch)
+  }
+
+  /** Once the follower has left the ISR, the leader can commit other records at the offsets of its tail. */
+  #checkIsr(): void {
+    this.#isUnmatched ||= this.#hasFormerTail && !this.replica.isInIsr
   }
 
   /** The offset that the follower may acknowledge: what is fsynced, or with `flush.policy=os` what is written. */
@@ -146,6 +154,7 @@ export class FollowerFetchState {
     const { log, index, highWatermark } = this.replica
     const { logEndOffset, logStartOffset } = log
     if (this.isWithdrawn) return this.#withdrawalRequest()
+    this.#checkIsr()
     const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
     // An epoch above the leader's is corrupt, and the leader could not look up its end offset.
     if (lastEpoch > this.leaderEpoch) {
@@ -194,8 +203,10 @@ export class FollowerFetchState {
     if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#onOutOfRange(response)
     if (response.errorCode !== Errors.NONE.code) return 'later'
     if (response.divergingEpoch.epoch >= 0) return this.#truncateDiverged(response)
+    this.#checkIsr()
     if (this.#isUnmatched && this.#endsAtLeaderStart(response)) return this.#restart(response.logStartOffset)
     this.#isUnmatched = false
+    this.#hasFormerTail = false
     if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
     const { records } = response
     if (records !== null && this.#shouldRefetchGap(records, response.highWatermark)) return 'fetch'
