@@ -9,6 +9,7 @@ import {
   readRecordCount
 } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
+import { checkSuccessors } from '../segment/batch-order.ts'
 import type { BatchScanner } from '../segment/batch-scanner.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
@@ -24,7 +25,7 @@ export function findTimestamp(list: SegmentList, logStartOffset: number, timesta
     // Check the cached maximum timestamp first: opening every segment would evict open files that are in use.
     const candidate = list.all[i] as Segment
     if (candidate.sizeBytes === 0 || candidate.maxTimestampMs < timestamp) continue
-    const record = findInSegment(list.use(i), logStartOffset, timestamp)
+    const record = findInSegment(list, i, logStartOffset, timestamp)
     if (record !== null) return record
   }
   return null
@@ -57,7 +58,13 @@ function findNewest(list: SegmentList, logStartOffset: number, untilOffset: numb
   return maxTimestamp < 0 ? null : findTimestamp(list, logStartOffset, maxTimestamp)
 }
 
-function findInSegment(segment: Segment, logStartOffset: number, timestamp: number): TimestampOffset | null {
+function findInSegment(
+  list: SegmentList,
+  index: number,
+  logStartOffset: number,
+  timestamp: number
+): TimestampOffset | null {
+  const segment = list.use(index)
   const startPosition = segment.positionOf(logStartOffset)
   if (startPosition < 0) return null
   const scanner = segment.scanNear(Math.max(startPosition, segment.positionForTimestamp(timestamp)))
@@ -65,7 +72,10 @@ function findInSegment(segment: Segment, logStartOffset: number, timestamp: numb
     const { batch } = scanner
     if (batch.maxTimestamp < timestamp) continue
     const record = firstRecordSince(segment, scanner, { fromOffset: logStartOffset, timestamp })
-    if (record !== null) return { ...record, leaderEpoch: batch.leaderEpoch }
+    if (record === null) continue
+    // With a base offset that is too high, a consumer that seeks by time would skip records.
+    checkSuccessors(list, index, scanner.position, record.offset)
+    return { ...record, leaderEpoch: batch.leaderEpoch }
   }
   return null
 }

@@ -18,9 +18,16 @@ export function checkOrder(segments: SegmentList, offset: number): void {
  */
 export function checkBoundary(segments: SegmentList, offset: number): void {
   const index = segments.floorIndex(offset - 1)
+  const position = (segments.all[index] as Segment).positionOf(offset - 1)
+  if (position >= 0) checkSuccessors(segments, index, position, offset)
+}
+
+/**
+ * Throws LogCorrupt if a batch overlaps its successor. Checks the segment at `index`, from the batch at `position` to
+ * the first batch that reaches `offset`.
+ */
+export function checkSuccessors(segments: SegmentList, index: number, position: number, offset: number): void {
   const segment = segments.all[index] as Segment
-  const position = segment.positionOf(offset - 1)
-  if (position < 0) return
   const scanner = segment.scanNear(position)
   const segmentEnd = segments.all[index + 1]?.baseOffset ?? segment.endOffset
   for (let hasBatch = segment.advance(scanner); hasBatch; ) {

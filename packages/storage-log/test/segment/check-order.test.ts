@@ -12,8 +12,9 @@ function closedLog() {
   const { log } = openLog(disk)
   const positions: number[] = []
   while (log.segmentCount === 1) {
+    const timestamps = [1, 2, 3].map(delta => 10 * positions.length + delta)
     positions.push(log.activeSegment.sizeBytes)
-    append(log, { timestamps: [1, 2, 3] })
+    append(log, { timestamps })
   }
   log.closeClean()
   return { disk, positions }
@@ -62,4 +63,13 @@ test('a reader gets an error instead of skipping a batch with a corrupt base off
     expect(isReported).toBe(true)
   })
   fc.assert(check, { seed: 1, numRuns: 300 })
+})
+
+test.each([4, -2])('a timestamp lookup does not return the too high base offset of batch %i', index => {
+  const { disk, positions } = closedLog()
+  const { log } = openLog(disk, { cleanStart: true })
+  const timestamp = 10 * (index < 0 ? positions.length + index : index) + 1
+  const offset = log.offsetForTimestamp(timestamp)?.offset ?? 0
+  setBaseOffset(disk, positions.at(index) ?? 0, offset + 16)
+  expect(() => log.offsetForTimestamp(timestamp)).toThrow(LogCorrupt)
 })
