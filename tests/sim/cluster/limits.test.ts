@@ -117,6 +117,25 @@ limitTest('a classic group whose every text is as long as allowed', async (clust
   await restart(cluster)
 })
 
+limitTest("a classic group whose assignment exceeds one batch of the coordinator's log", async (_, session) => {
+  const groupId = 'large'
+  let memberId = ''
+  const rebalance = (assignment: Buffer) =>
+    inGroup(session, groupId, async connection => {
+      const member = { groupId, groupInstanceId: 'one', protocolType: 'consumer' }
+      const protocols = [{ name: 'range', metadata: Buffer.of(1) }]
+      const join = { ...member, memberId, protocols, sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 1_000, reason: null }
+      const joined = await connection.send(joinGroupApi, join, { version: 9 })
+      expect(finalError(joined.errorCode)).toBe('NONE')
+      memberId = joined.memberId
+      const assignments = [{ memberId, assignment }]
+      const sync = { ...member, memberId, generationId: joined.generationId, protocolName: 'range', assignments }
+      return finalError((await connection.send(syncGroupApi, sync, { version: 5 })).errorCode)
+    })
+  expect(await rebalance(Buffer.alloc(BATCH_BYTES_MAX))).toBe('RECORD_LIST_TOO_LARGE')
+  expect(await rebalance(Buffer.alloc(BATCH_BYTES_MAX - 1_000))).toBe('NONE')
+})
+
 limitTest('a consumer group with the longest ids and topic pattern', async (cluster, session) => {
   await cluster.admin.createTopic({ name: LONGEST_TOPIC, assignment: [[1, 2, 3]] })
   const [groupId = '', memberId = '', rackId = ''] = ['g', 'm', 'r'].map(each => each.repeat(TEXT_BYTES_MAX))
