@@ -1,5 +1,6 @@
 // Checks liveness during faults: only some brokers (the core) are repaired, and writes must still commit.
 
+import type { PartitionImage } from '../../broker-parts.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
 import { nameOf } from '../machine.ts'
@@ -46,7 +47,8 @@ function drawCore(scene: Scene, faultyIds: readonly number[]): number[] | null {
 }
 
 /** Whether `core` has a metadata quorum, a minimum ISR, and replicas among which an election is safe. */
-function canCommit({ cluster, model, oracle, ledger, plan }: Scene, core: readonly number[]): boolean {
+function canCommit(scene: Scene, core: readonly number[]): boolean {
+  const { cluster, oracle, ledger, plan } = scene
   const partition = cluster.partition(ledger)
   const voters = cluster.voterIds
   if (partition === undefined || ledger.isAbandoned) return false
@@ -60,19 +62,20 @@ function canCommit({ cluster, model, oracle, ledger, plan }: Scene, core: readon
   // A throttled or slow catch-up has no time limit, and the core's replicas may have to fetch from any leader.
   const isQuick = cluster.tcp.slowLinks.size === 0 || able.every(id => isr.includes(id))
   const present = able.filter(id => !adding.includes(id) || isr.includes(id))
-  // In protocol version 0, a topic stores the default minimum ISR for its original replication factor.
-  const stored = Number(cluster.image.topicById(ledger.topic.id)?.configs.get('min.insync.replicas') ?? 1)
-  const minIsr = Math.max(
-    model.highestMinIsr(ledger.topic.id, partition),
-    Math.min(stored, replicas.length - adding.length)
-  )
-  if (!isQuick || present.length < minIsr) return false
+  if (!isQuick || present.length < minIsrOf(scene, partition)) return false
   const complete = completeReplicas(partition).filter(id => present.includes(id) && isIntact(id))
   const isRunning = (id: number): boolean => isr.includes(id) && cluster.machine(id).isServing
   const needed = Math.max(2, plan.mayLoseUnflushed ? completeReplicas(partition).length : 0)
   return (
     complete.some(isRunning) || complete.length >= needed || (complete.length > 0 && able.length === replicas.length)
   )
+}
+
+function minIsrOf({ cluster, model, ledger }: Scene, partition: PartitionImage): number {
+  const { replicas, adding = [] } = partition
+  // In protocol version 0, a topic stores the default minimum ISR for its original replication factor.
+  const stored = Number(cluster.image.topicById(ledger.topic.id)?.configs.get('min.insync.replicas') ?? 1)
+  return Math.max(model.highestMinIsr(ledger.topic.id, partition), Math.min(stored, replicas.length - adding.length))
 }
 
 async function commitWrite(scene: Scene, core: readonly number[]): Promise<void> {
@@ -109,20 +112,26 @@ async function commitWrite(scene: Scene, core: readonly number[]): Promise<void>
 }
 
 /**
- * Returns a function that tells whether, since its last call, a replica has copied some of the records that it lacks
- * now. With small fetches and segments, that takes longer than a failover. A new replica must delay no write.
+ * Returns a function that tells whether, since its last call, a replica that a commit needs has copied some of the
+ * records that it lacks now. With small fetches and segments, that takes longer than a failover.
  */
-function watchBacklog({ cluster, oracle, ledger }: Scene, core: readonly number[]): () => boolean {
+function watchBacklog(scene: Scene, core: readonly number[]): () => boolean {
+  const { cluster, oracle, ledger } = scene
   const { replicas = [], adding = [] } = cluster.partition(ledger) ?? {}
   const endOf = (id: number): number => oracle.historyOf(ledger).stateOf(id).endOffset
   const backlogEnd = Math.max(...replicas.map(endOf))
-  const needed = replicas.filter(id => core.includes(id) && !adding.includes(id))
-  const backlog = (): number => needed.reduce((sum, id) => sum + Math.max(0, backlogEnd - endOf(id)), 0)
-  let lowest = backlog()
+  const copiedUntil = new Map(
+    replicas.filter(id => core.includes(id) && !adding.includes(id)).map(id => [id, endOf(id)])
+  )
   return () => {
-    const previous = lowest
-    lowest = Math.min(lowest, backlog())
-    return lowest < previous
+    const advanced = [...copiedUntil]
+      .filter(([id, offset]) => Math.min(endOf(id), backlogEnd) > offset)
+      .map(([id]) => id)
+    for (const id of advanced) copiedUntil.set(id, endOf(id))
+    const partition = cluster.partition(ledger)
+    if (partition === undefined) return false
+    const isr = partition.isr.filter(id => core.includes(id))
+    return advanced.some(id => isr.includes(id) || isr.length < minIsrOf(scene, partition))
   }
 }
 
