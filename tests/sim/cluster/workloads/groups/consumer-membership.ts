@@ -38,6 +38,7 @@ export class ConsumerMembership extends Membership {
   async run(): Promise<void> {
     for (;;) {
       const sentMs = this.context.cluster.nowMs
+      const hasRevoked = this.#target === null
       const response = await this.send(consumerGroupHeartbeatApi, this.#nextHeartbeat(), { version: this.#version })
       const error = response && errorName(response.errorCode)
       if (response === null || error !== 'NONE') {
@@ -67,7 +68,7 @@ export class ConsumerMembership extends Membership {
         this.#checkVisible(partitions)
         void this.#reconcile()
       }
-      this.heartbeatSucceeded(this.#target === null && assignment === null ? sentMs : null)
+      this.heartbeatSucceeded(hasRevoked && assignment === null ? sentMs : null)
       this.process.clock.after(heartbeatIntervalMs, resolve)
       await promise
     }
