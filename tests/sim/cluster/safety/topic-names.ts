@@ -1,11 +1,13 @@
 // Remembers when topics were deleted and which had the same name, because requests by name cannot tell them apart.
 import type { TopicRef } from '../../../safety/session.ts'
+import { TOPIC_RECOVERY_VERSION } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 
 export class TopicNames {
   readonly #cluster: SimCluster
   readonly #idsByName = new Map<string, Set<string>>()
   readonly #firstDeletedMs = new Map<string, number>()
+  readonly #deletedAtOldVersion = new Set<string>()
   /** By topic id: when the latest metadata last lacked the topic, or Infinity while it does. */
   readonly #missingUntilMs = new Map<string, number>()
   #metadataIndex = -1
@@ -21,6 +23,11 @@ export class TopicNames {
 
   firstDeletedMs(topicId: string): number {
     return this.#firstDeletedMs.get(topicId) ?? Number.POSITIVE_INFINITY
+  }
+
+  /** Whether the topic was deleted at a metadata version at which its offsets outlive a coordinator's failover. */
+  mayLeaveOffsets(topicId: string): boolean {
+    return this.#deletedAtOldVersion.has(topicId)
   }
 
   /** Whether the topic was deleted or had another name at some time since `sinceMs`. */
@@ -40,7 +47,10 @@ export class TopicNames {
     for (const [name, ids] of this.#idsByName) {
       for (const id of ids) {
         const isMissing = image.topicById(id)?.name !== name
-        if (isMissing && !this.#firstDeletedMs.has(id)) this.#firstDeletedMs.set(id, nowMs)
+        if (isMissing && !this.#firstDeletedMs.has(id)) {
+          this.#firstDeletedMs.set(id, nowMs)
+          if (image.protocolVersion < TOPIC_RECOVERY_VERSION) this.#deletedAtOldVersion.add(id)
+        }
         if (isMissing) this.#missingUntilMs.set(id, Number.POSITIVE_INFINITY)
         else if (this.mayBeMissingSince({ name, id }, nowMs)) this.#missingUntilMs.set(id, nowMs)
       }

@@ -130,10 +130,16 @@ export class GroupHistory {
     holds(later === undefined, 'OFFSET_LOST', () => `${what}, and later committed ${JSON.stringify(later)}`)
   }
 
+  /** Whether the offset is that of a deleted topic, which an old metadata version cannot always remove. */
+  isLeftover(ledger: PartitionLedger, { metadata }: FetchedOffset): boolean {
+    const [topicId = ''] = (metadata ?? '').split(' ')
+    return topicId !== ledger.topic.id && this.#context.topicNames.mayLeaveOffsets(topicId)
+  }
+
   /** A topic that takes the name of a deleted one has none of the offsets that were committed before the deletion. */
-  fetchedForNamesake(ledger: PartitionLedger, { committedOffset, metadata }: FetchedOffset): void {
-    const [topicId = '', number] = (metadata ?? '').split(' ')
-    if (committedOffset === NO_OFFSET || topicId === ledger.topic.id) return
+  fetchedForNamesake(ledger: PartitionLedger, fetched: FetchedOffset): void {
+    const [topicId = '', number] = (fetched.metadata ?? '').split(' ')
+    if (fetched.committedOffset === NO_OFFSET || topicId === ledger.topic.id || this.isLeftover(ledger, fetched)) return
     const { doneMs = 0 } = listOf(this.#writes, topicId, ledger.index)[Number(number)] ?? {}
     const isLate = doneMs >= this.#context.topicNames.firstDeletedMs(topicId)
     holds(isLate, 'ORPHAN', () => `${labelOf(ledger)} has an offset of ${this.groupId} for the deleted ${topicId}`)

@@ -35,7 +35,8 @@ export class Processed {
   resumes(ledger: PartitionLedger, fetched: FetchedOffset, sentMs: number): void {
     const { topicNames } = this.#context
     const isHidden = fetched.committedOffset === NO_OFFSET && topicNames.mayBeMissingSince(ledger.topic, sentMs)
-    if (!this.#hasTopicIds && (isHidden || topicNames.isReused(ledger.topic))) this.#misled.add(ledger)
+    const isAmbiguous = !this.#hasTopicIds && (isHidden || topicNames.isReused(ledger.topic))
+    if (isAmbiguous || this.#history.isLeftover(ledger, fetched)) this.#misled.add(ledger)
     else if (!ledger.isAbandoned) this.#history.fetched(ledger, fetched, sentMs)
   }
 
