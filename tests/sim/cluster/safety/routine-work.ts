@@ -17,7 +17,7 @@ const WRITE_PAUSE_MS = 150
 
 /** Call it on a healthy cluster. */
 export async function checkRoutineWork(context: Context, processes: Processes): Promise<void> {
-  const { cluster, random, count } = context
+  const { cluster, oracle, random, count } = context
   count('wide topics')
   // The leader is not the controller, so that its failover needs no Raft election.
   const ids = cluster.ids.toSorted((a, b) => Number(a === cluster.controllerId) - Number(b === cluster.controllerId))
@@ -28,7 +28,7 @@ export async function checkRoutineWork(context: Context, processes: Processes): 
     assignment: [replicas],
     configs: { 'min.insync.replicas': '1' }
   })
-  await cluster.healed()
+  await cluster.healed({ mayHang: oracle.hasUncleanElection })
   const watcher = new Watcher(context, processes, { topic: bystander, index: 0 })
   const failover = cluster.voterIds.length < 3 ? null : random.pick(['creation', 'deletion'] as const)
   const assignment = Array.from({ length: WIDE.partitions }, () => replicas)
@@ -58,7 +58,7 @@ class Watcher {
 
   /** Runs `work` while the wide topic's fsyncs are slow. With `hasFailover`, the partition's leader is killed. */
   async during<T>(what: string, work: () => Promise<T>, hasFailover: boolean): Promise<T> {
-    const { cluster, plan } = this.#context
+    const { cluster, oracle, plan } = this.#context
     await this.#write()
     cluster.trace.add(`WIDE: ${what}`)
     const machines = [...cluster.machines.values()]
@@ -79,7 +79,7 @@ class Watcher {
     } while (!isDone)
     for (const { disk } of machines) disk.slowFiles = null
     this.#processes.start(...victims)
-    await cluster.healed()
+    await cluster.healed({ mayHang: oracle.hasUncleanElection })
     return result
   }
 
