@@ -418,5 +418,13 @@ function directoryOf({ topic, index }: PartitionRef): string {
 /** Whether losing `target` can lose records. Indexes, checkpoints and producer snapshots can be rebuilt. */
 function destroys(target: Target, partition: PartitionRef): boolean {
   if (target.class === 'journal' || target === WHOLE_DISK) return true
-  return target.directory === directoryOf(partition) && target.class !== 'other'
+  return isDirectoryOf(partition, target.directory ?? '') && target.class !== 'other'
+}
+
+/** The name of the directory has the topic id while the topic is deleted, or undeleted under another name. */
+function isDirectoryOf(partition: PartitionRef, name: string): boolean {
+  const { topic, index } = partition
+  return (
+    name === directoryOf(partition) || name.endsWith(`${topic.id}-${index}`) || name.includes(`-${index}.${topic.id}.`)
+  )
 }
