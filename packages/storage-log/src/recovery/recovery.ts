@@ -10,6 +10,7 @@ import {
   EPOCH_CHECKPOINT,
   LOG_START_COPY,
   LOG_START_FILE,
+  logFileName,
   parseLogFileName,
   parsePendingSegmentName,
   tornFileName
@@ -105,7 +106,11 @@ function recoverSegments(options: RecoverOptions, names: readonly string[]): Rec
   const files = { epochs, snapshots, lost, gaps: new CompactionGaps(disk, directory, names) }
   const active = segments.at(-1)
   if (active === undefined) {
-    if (recoveryPoint > start.offset) recordLostTail({ ...options, lost }, start.offset, recoveryPoint)
+    if (recoveryPoint > start.offset) {
+      const path = `${directory}/${logFileName(start.offset, 'log')}`
+      options.probe.holeFound({ path, fromOffset: start.offset, untilOffset: recoveryPoint })
+      recordLostTail({ ...options, lost }, start.offset, recoveryPoint)
+    }
     segments.push(createSegment(context, start.offset, nowMs))
   } else active.isActive = true
   const isTailUntouched = active !== undefined && plan.activeMode === 'trust' && endsAtCheckpoint(active, plan, options)

@@ -59,6 +59,14 @@ describe('lostRanges', () => {
     expect(reopened(disk, options).lostRanges).toEqual([{ fromOffset: 0, untilOffset: RECORDS }])
   })
 
+  test('the loss of all segments is reported as a hole', () => {
+    const disk = storedLog()
+    removeFiles(disk, /\.log$/)
+    const holes: unknown[] = []
+    reopened(disk, { ...CLEAN, probe: { ...SILENT_LOG_PROBE, holeFound: hole => holes.push(hole) } })
+    expect(holes).toEqual([{ path: segmentPath(0), fromOffset: 0, untilOffset: RECORDS }])
+  })
+
   test('a quarantined last segment is listed once its file has been moved away', () => {
     const disk = storedLog()
     const fromOffset = basesOf(disk).at(-1) ?? 0
