@@ -402,3 +402,23 @@ test('an undeletion does not commit aborted records of a former leader outside t
     expect((await cluster.read(ledger)).records).toHaveLength(1)
   })
 )
+
+test("a follower's last stable offset passes an interrupted transaction that its leader does not know", LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const ledger = new PartitionLedger({ topic: await create(cluster, 't', [1]), index: 0 }, false)
+    await openTransaction(cluster, ledger.topic)
+    expect(await cluster.admin.deleteRecords(ledger, 1)).toBe(true)
+    // The new replica copies no record of the transaction.
+    await cluster.admin.reassign(ledger, [2, 1])
+    await cluster.healed({ mayHang: true })
+    await cluster.stop('graceful', 1)
+    await cluster.admin.deleteTopic(ledger.topic)
+    expect(await undelete(cluster.session(), ledger.topic)).toBe('NONE')
+    cluster.start(1)
+    await cluster.healed({ mayHang: true })
+    await cluster.produce(ledger, ['later'])
+    await cluster.sleep(1_000)
+    expect(cluster.partition(ledger)?.leader).toBe(2)
+    expect(cluster.machine(1).running?.partitions.find('t', 0)?.lastStableOffset).toBe(2)
+  })
+)

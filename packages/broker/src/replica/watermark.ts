@@ -86,3 +86,19 @@ export function initialWatermark(log: Log, committedOffset = log.logEndOffset): 
   watermark.recovered(undecidedOffset >= 0 ? undecidedOffset : highWatermark, logEndOffset)
   return watermark
 }
+
+/**
+ * The start of the oldest open transaction that holds back the last stable offset, or −1. A follower ignores those
+ * whose records are all deleted: a leader that copied its log after the deletion does not know them, and so writes no
+ * marker when it ends the transactions that an undeletion or a promotion has interrupted.
+ */
+export function firstUndecidedOffset(replica: { log: Log; isLeader: boolean; clientLogStart: number }): number {
+  const { log } = replica
+  const offset = log.firstUndecidedOffset
+  if (offset < 0 || offset >= log.logStartOffset || replica.isLeader) return offset
+  for (const entry of log.openTransactions()) {
+    const isDeleted = entry.batchCount > 0 && entry.lastOffsetOf(entry.batchCount - 1) < replica.clientLogStart
+    if (!isDeleted) return entry.txnFirstOffset
+  }
+  return -1
+}
