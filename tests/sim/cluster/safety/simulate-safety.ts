@@ -171,14 +171,12 @@ export class SafetyRun {
     await playEpisode({ ...this.#context, ...parts, ...focus }, this.#forfeits, this.#workloads)
     this.#workload.endTransaction()
     await cluster.sleep(0)
-    // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
-    const healMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
     // Waits for the scrubber: until it has run, a corrupt log can still become a partition's only complete replica.
     if (oracle.fault !== null) {
-      await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
+      await this.#heal()
       await cluster.sleep(SCRUB_MS)
     }
-    await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
+    await this.#heal()
     enableFaultSites(null)
     if (this.#hasLostInternal) return false
     if (this.#forfeits.length > 0) await this.#deleteLostTopics()
@@ -187,6 +185,24 @@ export class SafetyRun {
     await this.#verify()
     cluster.tcp.slowLinks.clear()
     return true
+  }
+
+  /** Waits until the cluster is healthy. Throttled replicas get more time for as long as their backlog shrinks. */
+  async #heal(): Promise<void> {
+    const { cluster, plan, oracle, has } = this.#context
+    // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
+    const healMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
+    const backlog = (): number =>
+      oracle.histories
+        .flatMap(history => history.image.replicas.map(id => history.endOffset - history.stateOf(id).endOffset))
+        .reduce((sum, lag) => sum + Math.max(0, lag), 0)
+    for (let before = backlog(); ; before = backlog()) {
+      try {
+        return await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
+      } catch (error) {
+        if (!has('throttle') || backlog() === 0 || backlog() >= before) throw error
+      }
+    }
   }
 
   get #hasLostInternal(): boolean {
