@@ -31,7 +31,7 @@ export class TopicNames {
   }
 
   /** Whether the topic was deleted or had another name at some time since `sinceMs`. */
-  mayBeMissingSince({ id }: TopicRef, sinceMs: number): boolean {
+  mayBeMissingSince({ id }: Pick<TopicRef, 'id'>, sinceMs: number): boolean {
     return (this.#missingUntilMs.get(id) ?? -1) >= sinceMs
   }
 
@@ -52,7 +52,7 @@ export class TopicNames {
           if (image.protocolVersion < TOPIC_RECOVERY_VERSION) this.#deletedAtOldVersion.add(id)
         }
         if (isMissing) this.#missingUntilMs.set(id, Number.POSITIVE_INFINITY)
-        else if (this.mayBeMissingSince({ name, id }, nowMs)) this.#missingUntilMs.set(id, nowMs)
+        else if (this.mayBeMissingSince({ id }, nowMs)) this.#missingUntilMs.set(id, nowMs)
       }
     }
   }

@@ -100,7 +100,9 @@ export class GroupHistory {
       other.epoch >= epoch &&
       other.sentMs > tenure.receivedMs &&
       other.receivedMs < sentMs
-    const other = listOf(this.#tenures, topicId, index).find(isSuccessor)
+    // A classic member owns a topic name. The coordinator of a mixed group may have resolved it to another topic.
+    const isAmbiguous = this.#isMixed && this.#context.topicNames.mayBeMissingSince({ id: topicId }, tenure.sentMs)
+    const other = isAmbiguous ? undefined : listOf(this.#tenures, topicId, index).find(isSuccessor)
     const what = `${memberId} of ${this.groupId} has owned ${topicId}-${index} since epoch ${epoch}, and commits`
     holds(other === undefined, 'ZOMBIE', () => `${what} after ${other?.memberId} got it in epoch ${other?.epoch}`)
     const wasEmpty = this.#emptyPeriods.some(each => each.sentMs > tenure.receivedMs && each.doneMs < sentMs)
