@@ -200,7 +200,9 @@ export class SafetyRun {
       try {
         return await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
       } catch (error) {
-        if (!has('throttle') || backlog() === 0 || backlog() >= before) throw error
+        // Workloads can write more than a slow link carries.
+        if (cluster.tcp.slowLinks.size > 0 && this.#workloads.topicNames.length > 0) cluster.tcp.slowLinks.clear()
+        else if (!has('throttle') || backlog() === 0 || backlog() >= before) throw error
       }
     }
   }
