@@ -133,7 +133,11 @@ export class Machine {
     const log = this.#createLog(life)
     const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }
     try {
-      const config = await identified(await configOf({ ...this.#options, settings }), { ...common, log: () => log })
+      // A process that is killed while it starts must not use the disk any more.
+      const loaded = await configOf({ ...this.#options, settings })
+      if (life.isOver) return
+      const config = await identified(loaded, { ...common, log: () => log })
+      if (life.isOver) return
       const broker = new Broker({
         ...common,
         config,
