@@ -66,6 +66,11 @@ export class PartitionHistory implements PartitionRef {
     return this.#committed.length
   }
 
+  /** The number of committed offsets that the replicas lack in total. */
+  get backlog(): number {
+    return this.image.replicas.reduce((sum, id) => sum + Math.max(0, this.endOffset - this.stateOf(id).endOffset), 0)
+  }
+
   get uncleanEpoch(): number {
     return this.image.uncleanEpoch ?? -1
   }

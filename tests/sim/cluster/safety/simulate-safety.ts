@@ -40,6 +40,8 @@ const VERIFY = { attempts: 20, pauseMs: 250 }
 const FORFEIT_MS = 1_000
 /** The scrubber verifies all logs of a seed within this time. */
 const SCRUB_MS = 4_000
+/** Ends a wait for a throttled replica that copies, but never catches up. */
+const THROTTLED_MS_MAX = 10 * HEAL_MS_MAX
 /** Covers the balancer's wait for stable brokers, and throttled moves that run one at a time. */
 const BALANCE_MS_MAX = 120_000
 
@@ -180,31 +182,38 @@ export class SafetyRun {
     enableFaultSites(null)
     if (this.#hasLostInternal) return false
     if (this.#forfeits.length > 0) await this.#deleteLostTopics()
-    await this.#workloads.finish(() => this.#operationProblem())
+    await this.#workloads.finish(problem => this.#until(() => problem() ?? this.#operationProblem()))
     if (has('balance')) await this.#finishBalancing()
     await this.#verify()
     cluster.tcp.slowLinks.clear()
     return true
   }
 
-  /** Waits until the cluster is healthy. Throttled replicas get more time for as long as their backlog shrinks. */
-  async #heal(): Promise<void> {
-    const { cluster, plan, oracle, has } = this.#context
+  #heal(): Promise<void> {
+    const { plan, has } = this.#context
     // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
-    const healMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
-    const backlog = (): number =>
-      oracle.histories
-        .flatMap(history => history.image.replicas.map(id => history.endOffset - history.stateOf(id).endOffset))
-        .reduce((sum, lag) => sum + Math.max(0, lag), 0)
-    for (let before = backlog(); ; before = backlog()) {
-      try {
-        return await cluster.until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), healMs)
-      } catch (error) {
-        // Workloads can write more than a slow link carries.
-        if (cluster.tcp.slowLinks.size > 0 && this.#workloads.topicNames.length > 0) cluster.tcp.slowLinks.clear()
-        else if (!has('throttle') || backlog() === 0 || backlog() >= before) throw error
-      }
-    }
+    const limitMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
+    return this.#until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), limitMs)
+  }
+
+  /** Like `SimCluster.until`, but the time limit restarts whenever a throttled replica has copied some of its backlog. */
+  #until(problem: () => string | null, limitMs = HEAL_MS_MAX): Promise<void> {
+    const { cluster, oracle, has } = this.#context
+    const { slowLinks } = cluster.tcp
+    let sinceMs = cluster.nowMs
+    let backlog = 0
+    return cluster.until(() => {
+      const previous = backlog
+      backlog = has('throttle') ? oracle.histories.reduce((sum, history) => sum + history.backlog, 0) : 0
+      // Workloads can write more than a slow link carries.
+      const isSaturated =
+        cluster.nowMs - sinceMs >= limitMs && slowLinks.size > 0 && this.#workloads.topicNames.length > 0
+      if (isSaturated) slowLinks.clear()
+      if (isSaturated || backlog < previous) sinceMs = cluster.nowMs
+      const found = problem()
+      holds(found === null || cluster.nowMs - sinceMs < limitMs, 'NOT_HEALED', () => `after ${limitMs} ms, ${found}`)
+      return found
+    }, THROTTLED_MS_MAX)
   }
 
   get #hasLostInternal(): boolean {
@@ -269,7 +278,7 @@ export class SafetyRun {
 
   async #quiesce(): Promise<void> {
     const { cluster, model } = this.#context
-    await cluster.until(() => this.#operationProblem())
+    await this.#until(() => this.#operationProblem())
     await cluster.until(() => balanceProblem(this.#context), BALANCE_MS_MAX)
     await cluster.until(() => this.#healthProblem(false) ?? this.#workload.consumerProblem())
     checkPins(this.#context)

@@ -66,10 +66,10 @@ export class Workloads implements Disposable {
     for (const each of this.#all) each.calm()
   }
 
-  /** `problem` names an operation of the cluster that has yet to end. */
-  async finish(problem: () => string | null): Promise<void> {
+  /** `until` waits for the cluster's operations, and until its argument reports no problem. */
+  async finish(until: (problem: () => string | null) => Promise<void>): Promise<void> {
     if (this.#all.length === 0) return
-    await this.#context.cluster.until(() => this.#tasks.problem() ?? problem())
+    await until(() => this.#tasks.problem())
     await Promise.all(this.#all.map(each => each.finish()))
   }
 
