@@ -196,7 +196,7 @@ export class SafetyRun {
     return this.#until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), limitMs)
   }
 
-  /** Like `SimCluster.until`, but the time limit restarts whenever a throttled replica has copied some of its backlog. */
+  /** Like `SimCluster.until`, but the time limit restarts whenever a throttled replica copies some of its backlog. */
   #until(problem: () => string | null, limitMs = HEAL_MS_MAX): Promise<void> {
     const { cluster, oracle, has } = this.#context
     const { slowLinks } = cluster.tcp
