@@ -55,6 +55,7 @@ export { localOffset } from '../../../packages/broker/src/replica/across-tiers.t
 export type { CommitWaiter } from '../../../packages/broker/src/replica/commit-queue.ts'
 export { NO_REMOTE_TIER } from '../../../packages/broker/src/replica/remote-tier.ts'
 export type { Replica } from '../../../packages/broker/src/replica/replica.ts'
+export { ReplicaOpener } from '../../../packages/broker/src/replica/replica-opener.ts'
 export type {
   FollowedPartition,
   FollowStep,

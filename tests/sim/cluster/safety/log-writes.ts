@@ -2,6 +2,7 @@
 // and opens files, which would change what the broker does next.
 import { HEADER_BYTES, walkBatches } from '@streambus/protocol/records'
 import { Log } from '@streambus/storage-log'
+import { ReplicaOpener } from '../parts.ts'
 
 /** An `append` moved the log end from `fromOffset` to `untilOffset`. A `reset` emptied the log. */
 export type LogWrite =
@@ -50,4 +51,20 @@ Log.prototype.appendAsFollower = function (this: Log, ...args) {
 Log.prototype.restartAt = function (this: Log, offset) {
   restartAt.call(this, offset)
   recordWrite(this, { kind: 'reset' })
+}
+
+/** The log that a broker process opened last, by partition. */
+const lastLogs = new WeakMap<ReplicaOpener, Map<string, Log>>()
+
+// A log can be opened, written and closed within one event. Its successor inherits the writes that the oracle missed.
+// oxlint-disable-next-line unbound-method -- it is applied to its opener below
+const { open } = ReplicaOpener.prototype
+ReplicaOpener.prototype.open = function (this: ReplicaOpener, ...args) {
+  const replica = open.apply(this, args)
+  const logs = lastLogs.get(this) ?? new Map<string, Log>()
+  const key = `${replica.topicId}/${replica.index}`
+  const previous = logs.get(key)
+  for (const write of previous === undefined ? NONE : takeWrites(previous)) recordWrite(replica.log, write)
+  lastLogs.set(this, logs.set(key, replica.log))
+  return replica
 }
