@@ -325,10 +325,8 @@ test('a session that closes reports no partition as a success', async () => {
   expect((await parked).responses).toEqual([])
 })
 
-test.each([
-  { batch: 'last', index: 1, bytesMax: 2 * batchOf('a').length },
-  { batch: 'only', index: 0, bytesMax: 1 }
-])('a flipped bit in the base offset of the $batch batch of a response is not taken for a gap', async each => {
+/** A leader with five batches. `flip` corrupts the base offset of one, which stays within the segment. */
+function corruptibleLeader() {
   const clock = new ManualClock()
   const { disk, replica } = newReplica(clock)
   withRoles(replica, { isSoleReplica: false })
@@ -336,17 +334,33 @@ test.each([
   const leadership = new Leadership(replica, 1)
   leadership.update(rolesOf([1, 2]), hostOf(clock))
   for (const value of 'abcde') leadership.appendInternal(batchOf(value))
-  // The offset stays within the segment, or the leader would reject the first request already.
-  disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, each.index * batchOf('a').length + 7, 1)
+  const flip = (index: number) => disk.flipBit(`/data/t-0/${'0'.repeat(20)}.log`, index * batchOf('a').length + 7, 1)
+  return { replica, flip, sessions: followerSessionsFor(clock, leadership) }
+}
+
+test('a flipped bit in the base offset of the last batch of a response is not taken for a gap', async () => {
+  const { replica, flip, sessions } = corruptibleLeader()
+  flip(1)
   const { following, follower } = setup()
-  const sessions = followerSessionsFor(clock, leadership)
-  const response = await sendFetch(sessions, [following.request(each.bytesMax)])
+  const request = () => [following.request(2 * batchOf('a').length)]
+  const response = await sendFetch(sessions, request())
   following.accept(responseIn(response)!)
   expect(follower.log.logEndOffset).toBe(0)
-  const retry = sendFetch(sessions, [following.request(each.bytesMax)], {
-    sessionId: response.sessionId!,
-    sessionEpoch: 1
-  })
+  const retry = sendFetch(sessions, request(), { sessionId: response.sessionId!, sessionEpoch: 1 })
   await expect(retry).rejects.toThrow(LogCorrupt)
   expect(replica.needsRepair).toBe(true)
+})
+
+test('a leader does not send a first batch with a flipped bit in its base offset', async () => {
+  const { replica, flip, sessions } = corruptibleLeader()
+  flip(0)
+  await expect(sendFetch(sessions, [setup().following.request(1)])).rejects.toThrow(LogCorrupt)
+  expect(replica.needsRepair).toBe(true)
+})
+
+test('a follower does not append such a batch from a leader of an earlier release', async () => {
+  const { following, follower } = setup()
+  const response = responseIn(await sendFetch(corruptibleLeader().sessions, [following.request(1)]))!
+  response.records!.writeBigInt64BE(2n)
+  expect([following.accept(response), follower.log.logEndOffset]).toEqual(['fetch', 0])
 })
