@@ -33,7 +33,7 @@ import type { TopicProbe } from './partition-probe.ts'
 import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
 import { ReplicaState } from './replica-state.ts'
 import { UnreadRecords } from './unread-records.ts'
-import { firstUndecidedOffset, initialWatermark, type Watermark } from './watermark.ts'
+import { firstBlockingOffset, initialWatermark, type Watermark } from './watermark.ts'
 
 export interface ReplicaOptions {
   readonly topic: string
@@ -211,7 +211,7 @@ export class Replica extends ReplicaState {
   }
 
   get lastStableOffset(): number {
-    return this.#limitToCut(this.watermark.lastStableOffset(firstUndecidedOffset(this)), this.#cut?.stableOffset)
+    return this.#limitToCut(this.watermark.lastStableOffset(firstBlockingOffset(this)), this.#cut?.stableOffset)
   }
 
   #limitToCut(offset: number, cutOffset: number | undefined): number {

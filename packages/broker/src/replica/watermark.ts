@@ -92,7 +92,7 @@ export function initialWatermark(log: Log, committedOffset = log.logEndOffset): 
  * whose records are all deleted: a leader that copied its log after the deletion does not know them, and so writes no
  * marker when it ends the transactions that an undeletion or a promotion has interrupted.
  */
-export function firstUndecidedOffset(replica: { log: Log; isLeader: boolean; clientLogStart: number }): number {
+export function firstBlockingOffset(replica: { log: Log; isLeader: boolean; clientLogStart: number }): number {
   const { log } = replica
   const offset = log.firstUndecidedOffset
   if (offset < 0 || offset >= log.logStartOffset || replica.isLeader) return offset
