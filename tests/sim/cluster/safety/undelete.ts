@@ -202,8 +202,9 @@ class RoundTrip {
 
   /** The first cut after the undeletion must have the group's offset. */
   async #checkCut(): Promise<void> {
-    const { cluster, count } = this.#scene
-    const sinceMs = this.#session.clock.wallMs()
+    const { cluster, plan, count } = this.#scene
+    // A cut has the time of its broker's clock, which may be ahead.
+    const sinceMs = this.#session.clock.wallMs() + plan.clockSkewMs
     const isTaken = (): boolean => (cluster.image.remote.store?.lastCutMs ?? 0) > sinceMs
     for (let left = 100; left > 0 && cluster.image.remote.store != null && !isTaken(); left--) await cluster.sleep(25)
     if (!isTaken()) return
