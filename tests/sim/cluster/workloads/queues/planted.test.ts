@@ -3,7 +3,7 @@ import { runSimulation } from '../../simulated.ts'
 
 // Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
 // timing lets a bug survive, plant it and find another seed with `npm run test:long cluster-sim -- --only FEATURES`.
-const SEEDS = [1, 5, 10, 34, 36]
+const SEEDS = [1, 5, 10, 14, 16, 34, 36, 38, 205, 337]
 const FEATURES = 'queues,crashes,blackouts,pauses,partitions'
 let output: string | undefined
 
