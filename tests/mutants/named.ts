@@ -176,8 +176,16 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     name: "a follower that ends at the leader's log start keeps its producer state",
     file: 'replica/replication/follower-fetch-state.ts',
     within: 'accept',
-    text: 'this.#isUnmatched && this.#endsAtLeaderStart(response)',
+    text: '!this.#isMatched && this.#mayHideDivergence(response)',
     replacement: 'false'
+  },
+  {
+    id: 'f25',
+    name: 'a follower trusts its own metadata on whether it has left the ISR',
+    file: 'replica/replication/follower-fetch-state.ts',
+    within: '#mayHideDivergence',
+    text: 'isInIsr && !isOutsideIsr',
+    replacement: 'isInIsr'
   },
   {
     id: 'f5',

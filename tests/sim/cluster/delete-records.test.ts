@@ -16,7 +16,10 @@ test('a leader without partition 0 also rejects DeleteRecords for a compacted to
     expect(await accepts('state', 'compact')).toBe(false)
   }))
 
-test("a former ISR member whose uncommitted tail ends at the leader's log start forgets that tail's producer", () =>
+test.each([
+  ['knows', false],
+  ['does not know', true]
+])("a follower that %s it has left the ISR forgets a tail that ends at its leader's log start", (_, isStale) =>
   withSimCluster({ brokers: 5 }, async cluster => {
     const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
     const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
@@ -30,14 +33,19 @@ test("a former ISR member whose uncommitted tail ends at the leader's log start 
     await cluster.sleep(100)
     expect(replicaOn(cluster, orders, third)?.log.logEndOffset).toBe(2)
     await cluster.stop('kill', first)
+    await cluster.until(() => (cluster.partition(orders)?.leader === second ? null : 'no failover'))
+    await cluster.sleep(200)
+    if (isStale) cluster.isolate(third)
     await untilIsr(cluster, orders, [second])
     expect(await cluster.produce(orders, ['deleted'])).toBe(1)
     expect(await cluster.admin.deleteRecords(orders, 2)).toBe(true)
+    expect(replicaOn(cluster, orders, third)?.isInIsr).toBe(isStale)
     cluster.reconnect()
     cluster.start(first)
     await cluster.healed()
     expect([...replicaOn(cluster, orders, third)!.log.activeProducers()]).toEqual([])
-  }))
+  })
+)
 
 test('an ISR member keeps the producer state of committed records that its new leader has deleted', () =>
   withSimCluster({ brokers: 5 }, async cluster => {

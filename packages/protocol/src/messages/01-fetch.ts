@@ -116,6 +116,8 @@ export const fetchResponse = responseTo(fetchRequest, [
       ),
       // Sent with records if `includePurgedOffset` is set. Compaction has removed no tombstone or marker from here on.
       int64('purgedOffset', { since: 12, tag: 10_001, fallback: -1 }),
+      // Sent to a StreamBus follower, whose own metadata may be stale.
+      boolean('isOutsideIsr', { since: 12, tag: 10_002, fallback: false }),
       array('abortedTransactions', [int64('producerId'), int64('firstOffset')], { nullable: '0+', ignorable: true }),
       int32('preferredReadReplica', { since: 11, fallback: -1 }),
       records('records', { nullable: '0+' })

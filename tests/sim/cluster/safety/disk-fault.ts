@@ -341,7 +341,7 @@ export class DiskFaults {
       const { replicas = [] } = cluster.partition(ledger) ?? {}
       await processes.stop(replicas.filter(each => each !== id && cluster.machines.has(each)))
       await cluster.sleep(300)
-      if (has('delete-records') && random.chance(0.6)) operator.deleteRecords(topic, ledger, true)
+      if (has('delete-records') && random.chance(0.6)) operator.deleteRecords(topic, ledger, 'partial')
       // Several segments then exist only on the bad disk.
       if (random.chance(0.4)) workload.append(ledger, 24)
       await cluster.sleep(100)

@@ -109,7 +109,7 @@ async function shortenAfterShutdown(opening: Opening): Promise<void> {
   for (const id of others) await processes.stop([id], 'graceful')
   if (has('delete-records')) {
     // With a minimum ISR of 1, only the shortened log has the new log start offset.
-    operator.deleteRecords(topic, ledger, true)
+    operator.deleteRecords(topic, ledger, 'partial')
     await cluster.sleep(SETTLE_MS)
   }
   await processes.stop([first], 'graceful')

@@ -210,7 +210,7 @@ export class Operator {
   }
 
   /** Usually empties the log, which leaves it without a leader epoch; or deletes up to a lagging replica's end. */
-  deleteRecords(topic: TopicModel, ledger: PartitionLedger, isPartial = false): void {
+  deleteRecords(topic: TopicModel, ledger: PartitionLedger, before?: number | 'partial'): void {
     const { cluster, random, oracle } = this.#context
     const history = oracle.historyOf(ledger)
     const { endOffset, uncleanEpoch } = history
@@ -224,7 +224,8 @@ export class Operator {
     const ends = history.image.replicas.map(id => history.stateOf(id).endOffset)
     const behind = ends.filter(end => end > 0 && end < endOffset)
     const partial = random.between(1, endOffset)
-    const offset = isPartial ? partial : random.pick([endOffset, endOffset, endOffset, partial, ...behind, ...behind])
+    const offsets = [endOffset, endOffset, endOffset, partial, ...behind, ...behind]
+    const offset = before === 'partial' ? partial : (before ?? random.pick(offsets))
     this.#startOn(topic, 'DeleteRecords', `partition ${ledger.index} before ${offset}`, async () => {
       ledger.deletableBefore = Math.max(ledger.deletableBefore, offset)
       const { deposedLeaders } = history

@@ -1,6 +1,7 @@
 // Simulation steps on a partition: writes, uncommitted tails, deletions, elections and reassignments.
 
 import { shuffled } from '../../kit/random.ts'
+import { nameOf } from '../machine.ts'
 import { completeReplicas } from './model.ts'
 import { blockDirection, blockLinks, isolateFromFollowers } from './network-steps.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
@@ -22,6 +23,7 @@ export function replicationSteps(scene: Scene): Step[] {
     [3, 'crashes', () => failOverTwice(scene)],
     [4, 'delete-records', () => operator.deleteRecords(topic, ledger)],
     [1, 'delete-records', () => deleteBeforeFailover(scene)],
+    [scene.has('tails') && random.fork('hidden tail').chance(0.5) ? 3 : 0, 'delete-records', () => hideTail(scene)],
     [random.chance(0.2) ? 1 : 0, 'delete-records', () => operator.setRetention(topic)],
     [4, 'unclean', () => electUnclean(scene)],
     [scene.has('delete-records') ? 5 : 0, 'unclean', () => reuseDeletedOffsets(scene)],
@@ -152,6 +154,46 @@ async function deleteBeforeFailover({ cluster, processes, operator, topic, ledge
   await cluster.sleep(150)
   await processes.stop([leader])
   processes.start(...followers)
+}
+
+/**
+ * A follower has an uncommitted tail that the next leader lacks. While the follower is isolated, that leader commits
+ * other records at the tail's offsets, and deletes them.
+ */
+async function hideTail(scene: Scene): Promise<void> {
+  const { cluster, random, oracle, processes, workload, operator, topic, ledger, count } = scene
+  const history = oracle.historyOf(ledger)
+  const waitFor = async (limitMs: number, isDone: () => boolean): Promise<boolean> => {
+    for (let leftMs = limitMs; leftMs > 0 && !isDone(); leftMs -= 10) await cluster.sleep(10)
+    return isDone()
+  }
+  cluster.reconnect()
+  processes.start(...cluster.ids)
+  await waitFor(FENCING_MS, () => history.image.isr.length === history.image.replicas.length)
+  const { leader, replicas, isr } = history.image
+  const [second, third] = replicas.filter(id => id !== leader && isr.includes(id) && cluster.machines.has(id))
+  if (!cluster.machines.has(leader) || second === undefined || third === undefined) return
+  const [next, follower] = [history.stateOf(second), history.stateOf(third)]
+  blockDirection(scene, leader, second, 300)
+  cluster.network.cut(nameOf(third), nameOf(second))
+  workload.append(ledger, 1)
+  await waitFor(200, () => follower.endOffset > next.endOffset)
+  await processes.stop([leader], 'power')
+  processes.start(leader)
+  if (await waitFor(2 * FENCING_MS, () => next.leaderEpoch >= 0)) {
+    await cluster.sleep(100)
+    if (random.chance(0.8)) cluster.isolate(third)
+    // One record per batch, so that a batch begins where the tail ends.
+    workload.append(ledger, 3, undefined, 10)
+    if (await waitFor(2 * FENCING_MS, () => history.endOffset >= follower.endOffset)) {
+      operator.deleteRecords(topic, ledger, follower.endOffset)
+      if (await waitFor(500, () => next.startOffset === follower.endOffset)) count('hidden tail')
+    }
+  }
+  cluster.reconnect()
+  // The follower then fetches before it learns that it has left the ISR.
+  if (random.chance(0.5)) blockDirection(scene, cluster.controllerId ?? third, third, 1_100)
+  await cluster.sleep(1_100)
 }
 
 /** Elects a stale replica uncleanly while all other replicas are down. */

@@ -12,7 +12,7 @@ export type FollowedPartition = FetchRequest['topics'][number]['partitions'][num
 export type LeaderResponse = Pick<
   FetchResponse['responses'][number]['partitions'][number],
   'errorCode' | 'highWatermark' | 'logStartOffset' | 'divergingEpoch' | 'compaction' | 'records'
->
+> & { readonly isOutsideIsr?: boolean }
 
 /**
  * The follower's next action: `fetch` from a new offset; fsync first (`sync`); `wait` for the leader to send more for
@@ -74,10 +74,8 @@ export class FollowerFetchState {
   #isCopiedFromStart = false
   /** The offset at which a corrupt follower reports its empty log, if its own log start is out of range. */
   #withdrawnOffset: number | null = null
-  /** True while the leader may have committed other records than this log has, until a response matches the logs. */
-  #isUnmatched: boolean
-  /** True while the log has an uncommitted tail from an earlier leader, which no response has confirmed yet. */
-  #hasFormerTail: boolean
+  /** Whether a response has shown that this log is a prefix of the leader's. */
+  #isMatched = false
   /** The log end offset at which the follower last dropped a response because of an unexplained offset gap. */
   #refetchedGapOffset = -1
   #quarantineCopy: DiscardedRecords | null = null
@@ -102,8 +100,6 @@ export class FollowerFetchState {
     this.leaderEpoch = options.leaderEpoch
     this.#events = options.events
     this.#onDurable = () => options.onDurable(this)
-    this.#isUnmatched = !replica.isInIsr
-    this.#hasFormerTail = replica.highWatermark < replica.log.logEndOffset
     if (this.#hasStaleProducers) replica.truncateFullyAndStartAt(replica.log.logEndOffset)
     replica.log.removeEmptyEpochs()
     replica.attachFollower(this.#onDurable)
@@ -115,15 +111,10 @@ export class FollowerFetchState {
    * the first fetch, which could already put the replica into the ISR.
    */
   get #hasStaleProducers(): boolean {
-    const { log, uncleanEpoch } = this.replica
-    if (!this.#isUnmatched || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
+    const { log, uncleanEpoch, isInIsr } = this.replica
+    if (isInIsr || uncleanEpoch < 0 || log.logStartOffset < log.logEndOffset) return false
     const [producer] = log.activeProducers()
     return log.firstUndecidedOffset >= 0 || (producer !== undefined && log.latestEpoch < uncleanEpoch)
-  }
-
-  /** Once the follower has left the ISR, the leader can commit other records at the offsets of its tail. */
-  #checkIsr(): void {
-    this.#isUnmatched ||= this.#hasFormerTail && !this.replica.isInIsr
   }
 
   /** The offset that the follower may acknowledge: what is fsynced, or with `flush.policy=os` what is written. */
@@ -154,7 +145,6 @@ export class FollowerFetchState {
     const { log, index, highWatermark } = this.replica
     const { logEndOffset, logStartOffset } = log
     if (this.isWithdrawn) return this.#withdrawalRequest()
-    this.#checkIsr()
     const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
     // An epoch above the leader's is corrupt, and the leader could not look up its end offset.
     if (lastEpoch > this.leaderEpoch) {
@@ -203,10 +193,8 @@ export class FollowerFetchState {
     if (response.errorCode === Errors.OFFSET_OUT_OF_RANGE.code) return this.#onOutOfRange(response)
     if (response.errorCode !== Errors.NONE.code) return 'later'
     if (response.divergingEpoch.epoch >= 0) return this.#truncateDiverged(response)
-    this.#checkIsr()
-    if (this.#isUnmatched && this.#endsAtLeaderStart(response)) return this.#restart(response.logStartOffset)
-    this.#isUnmatched = false
-    this.#hasFormerTail = false
+    if (!this.#isMatched && this.#mayHideDivergence(response)) return this.#restart(response.logStartOffset)
+    this.#isMatched = true
     if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
     const { records } = response
     if (records !== null && this.#shouldRefetchGap(records, response.highWatermark)) return 'fetch'
@@ -252,12 +240,14 @@ export class FollowerFetchState {
   }
 
   /**
-   * Whether this log ends at the leader's log start, so that no common record could show a divergence. If the logs have
-   * diverged, the follower's producer state could keep a transaction open whose marker it never gets.
+   * Whether the leader may have committed and deleted other records at the last offsets of this log, so that no common
+   * record shows the divergence. The follower's producer state would then be that of records that were never committed.
+   * Nothing is committed without an ISR member, so its log cannot differ. An older leader does not send `isOutsideIsr`.
    */
-  #endsAtLeaderStart({ logStartOffset: leaderStart }: LeaderResponse): boolean {
-    const { logStartOffset, logEndOffset } = this.replica.log
-    if (logEndOffset !== leaderStart || logStartOffset === logEndOffset) return false
+  #mayHideDivergence({ logStartOffset: leaderStart, isOutsideIsr = false }: LeaderResponse): boolean {
+    const { log, isInIsr } = this.replica
+    if (isInIsr && !isOutsideIsr) return false
+    if (log.logEndOffset !== leaderStart || log.logStartOffset === log.logEndOffset) return false
     mark('a follower ends at the log start of its leader')
     return true
   }

@@ -481,6 +481,7 @@ class SessionPartition implements LogEndWatcher {
       highWatermark: this.#sentHighWatermark,
       lastStableOffset: replica?.lastStableOffset ?? -1,
       logStartOffset: this.#sentLogStart,
+      isOutsideIsr: this.leadership?.inSync?.members.includes(this.#session.brokerId) === false,
       abortedTransactions: null,
       records
     }

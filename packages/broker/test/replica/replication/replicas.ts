@@ -199,6 +199,7 @@ export const EMPTY_RESPONSE: PartitionResponse = {
   snapshotId: { endOffset: -1, epoch: -1 },
   compaction: { purgeLimit: 0, purgedOffset: 0, divergingGapEnd: -1 },
   purgedOffset: -1,
+  isOutsideIsr: false,
   abortedTransactions: null,
   preferredReadReplica: -1,
   records: null
