@@ -176,10 +176,12 @@ export class EpochCache {
   }
 
   /**
-   * Removes the epochs that end before `startOffset`, and moves the first remaining epoch's start there. In memory
-   * only, because recovery does the same after loading the file.
+   * Removes the epochs that end before `logStartOffset`, and moves the first remaining epoch's start there. In memory
+   * only, because recovery does the same after loading the file. The epochs from `undecidedOffset` on, the start of the
+   * oldest open transaction, are kept: they show a new leader whether an undeletion has interrupted that transaction.
    */
-  truncateFromStart(startOffset: number): void {
+  truncateFromStart(logStartOffset: number, undecidedOffset = -1): void {
+    const startOffset = undecidedOffset < 0 ? logStartOffset : Math.min(logStartOffset, undecidedOffset)
     let epochIndex = this.#startOffsets.length - 1
     while (epochIndex > 0 && (this.#startOffsets[epochIndex] as number) > startOffset) epochIndex--
     if (epochIndex < 0 || (this.#startOffsets[epochIndex] as number) >= startOffset) return

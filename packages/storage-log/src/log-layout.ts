@@ -200,7 +200,7 @@ export class LogLayout {
   moveLogStart(offset: number): void {
     this.epochs.saveDurably()
     this.#logStart.raise(offset)
-    this.epochs.truncateFromStart(offset)
+    this.epochs.truncateFromStart(offset, this.producers.firstUndecidedOffset)
     this.lost.truncateFromStart(offset)
   }
 

@@ -403,7 +403,7 @@ test('an undeletion does not commit aborted records of a former leader outside t
   })
 )
 
-test("a follower's last stable offset passes an interrupted transaction that its leader does not know", LIMIT, () =>
+test("a replica's last stable offset passes an interrupted transaction that its leader did not know", LIMIT, () =>
   withSimCluster({ brokers: 3, settings }, async cluster => {
     const ledger = new PartitionLedger({ topic: await create(cluster, 't', [1]), index: 0 }, false)
     await openTransaction(cluster, ledger.topic)
@@ -419,6 +419,14 @@ test("a follower's last stable offset passes an interrupted transaction that its
     await cluster.produce(ledger, ['later'])
     await cluster.sleep(1_000)
     expect(cluster.partition(ledger)?.leader).toBe(2)
-    expect(cluster.machine(1).running?.partitions.find('t', 0)?.lastStableOffset).toBe(2)
+    const replica = () => cluster.machine(1).running?.partitions.find('t', 0)
+    expect(replica()?.lastStableOffset).toBe(2)
+    await cluster.stop('graceful', 1)
+    cluster.start(1)
+    await cluster.healed({ mayHang: true })
+    await cluster.admin.reassign(ledger, [1])
+    await cluster.sleep(1_000)
+    // As the leader, it has written the marker.
+    expect([replica()?.isLeader, replica()?.lastStableOffset]).toEqual([true, 3])
   })
 )

@@ -1,7 +1,7 @@
 // Ends the transactions that no coordinator will end: those that were open when a topic was deleted or promoted.
 import { DiskError, mark } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
-import { AppendError } from '@streambus/storage-log'
+import { AppendError, type ProducerEntry } from '@streambus/storage-log'
 import { isHidden } from '../metadata/hidden-topics.ts'
 import { isReadOnly } from '../metadata/mirror-table.ts'
 import type { TopicImage, Undeletion } from '../metadata/records.ts'
@@ -13,8 +13,9 @@ import type { Replica } from './replica.ts'
 /** The markers that the log has missed while its topic was deleted. Call it before the new leader epoch begins. */
 export function missedMarkers(replica: Replica, undeletions: readonly Undeletion[]): EndMarker[] {
   const { log, clock } = replica
-  return [...log.openTransactions()].flatMap(({ producerId, epoch: producerEpoch, ...entry }) => {
-    const beganInEpoch = epochAt(replica, entry.txnFirstOffset)
+  return [...log.openTransactions()].flatMap(entry => {
+    const { producerId, epoch: producerEpoch } = entry
+    const beganInEpoch = epochOfTransaction(replica, entry)
     const undeletion = undeletions.find(({ leaderEpoch }) => leaderEpoch > beganInEpoch)
     if (undeletion === undefined || !acceptsProducer(replica, producerId)) return []
     mark('a leader ends a transaction that a topic deletion has interrupted')
@@ -35,8 +36,9 @@ export function abortImportedTransactions(leadership: Leadership, topic: TopicIm
   const { log, clock, index } = leadership.replica
   // A rewind can remove the marker of a local producer's transaction, which then continues at the source.
   const rewindEpoch = topic.rewinds?.at(-1)?.[index]?.leaderEpoch
-  const markers = [...log.openTransactions()].flatMap(({ producerId, epoch, coordinatorEpoch, txnFirstOffset }) => {
-    const isRewound = rewindEpoch !== undefined && epochAt(leadership.replica, txnFirstOffset) < rewindEpoch
+  const markers = [...log.openTransactions()].flatMap(entry => {
+    const { producerId, epoch, coordinatorEpoch } = entry
+    const isRewound = rewindEpoch !== undefined && epochOfTransaction(leadership.replica, entry) < rewindEpoch
     if (!isRewound && !isImportedProducer(producerId)) return []
     mark('a leader aborts a transaction that a promotion has interrupted')
     const epochs = { producerEpoch: epoch, coordinatorEpoch: Math.max(0, coordinatorEpoch) }
@@ -45,9 +47,14 @@ export function abortImportedTransactions(leadership: Leadership, topic: TopicIm
   appendMissedMarkers(leadership, markers)
 }
 
-/** The leader epoch of a transaction's first record that the log still has. */
-function epochAt({ log }: Replica, firstOffset: number): number {
-  const offset = Math.max(firstOffset, log.logStartOffset)
+/**
+ * The leader epoch of a transaction's first record that the log still has, or of its last record if all are deleted.
+ * Earlier deleted records may belong to the producer's previous transaction, if no leader knew it and wrote its marker.
+ */
+function epochOfTransaction({ log }: Replica, entry: ProducerEntry): number {
+  const { lastOffset } = entry
+  if (lastOffset < log.logStartOffset && log.epochOf(lastOffset) >= 0) return log.epochOf(lastOffset)
+  const offset = Math.max(entry.txnFirstOffset, log.logStartOffset)
   return offset < log.logEndOffset ? log.epochOf(offset) : log.latestEpoch
 }
 

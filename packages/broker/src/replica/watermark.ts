@@ -96,9 +96,7 @@ export function firstBlockingOffset(replica: { log: Log; isLeader: boolean; clie
   const { log } = replica
   const offset = log.firstUndecidedOffset
   if (offset < 0 || offset >= log.logStartOffset || replica.isLeader) return offset
-  for (const entry of log.openTransactions()) {
-    const isDeleted = entry.batchCount > 0 && entry.lastOffsetOf(entry.batchCount - 1) < replica.clientLogStart
-    if (!isDeleted) return entry.txnFirstOffset
-  }
+  for (const { txnFirstOffset, lastOffset } of log.openTransactions())
+    if (lastOffset < 0 || lastOffset >= replica.clientLogStart) return txnFirstOffset
   return -1
 }

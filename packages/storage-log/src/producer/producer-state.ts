@@ -45,6 +45,11 @@ export class ProducerEntry {
     return this.batchCount === 0 ? -1 : this.lastSequenceOf(this.batchCount - 1)
   }
 
+  /** The last offset of the producer's last batch, or −1 if it has written nothing in its epoch. */
+  get lastOffset(): number {
+    return this.batchCount === 0 ? -1 : this.lastOffsetOf(this.batchCount - 1)
+  }
+
   /** The base sequence of the producer's next batch in its epoch. */
   get nextSequence(): number {
     return (this.lastSequence + 1) % SEQUENCE_MODULUS

@@ -134,7 +134,7 @@ function recoverSegments(options: RecoverOptions, names: readonly string[]): Rec
   recordHoles({ ...options, ...files }, segments, startOffset)
   for (const segment of segments.slice(0, -1)) segment.release()
   const logStartOffset = Math.max(startOffset, segments[0]?.baseOffset ?? 0)
-  epochs.truncateFromStart(logStartOffset)
+  epochs.truncateFromStart(logStartOffset, producers.firstUndecidedOffset)
   // Replace a corrupt log start file, so that it is reported only once.
   if (start.problem !== null) writeLogStart(disk, directory, startOffset)
   const durableEndOffset = isSynced ? endOffset : Math.min(plan.recoveryPoint, endOffset)
