@@ -5,7 +5,7 @@ import { LogCorrupt } from './errors.ts'
 import type { LogOptions, ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
 import type { LogProbe } from './log-probe.ts'
 import { type CorruptionListener, ReadVerifier } from './read-verifier.ts'
-import { checkOrder } from './segment/batch-order.ts'
+import { BatchOverlap, checkOrder } from './segment/batch-order.ts'
 import { emptyRead, type ReadHost, readBatches, UNPOOLED_BUFFERS } from './segment/read.ts'
 import type { Segment } from './segment/segment.ts'
 import type { SegmentList } from './segment/segment-list.ts'
@@ -76,6 +76,10 @@ export class LogReader implements ReadHost {
     try {
       return read()
     } catch (error) {
+      if (error instanceof BatchOverlap) {
+        this.#reportCorruption(error)
+        throw error
+      }
       const segment = isCorruption(error) ? this.#segments.takeOffline(error.path, error) : null
       if (segment !== null) {
         this.#probe.rangeOffline(segment.path, segment.baseOffset, segment.endOffset, error as Error)

@@ -9,7 +9,7 @@ import {
   readRecordCount
 } from '@streambus/protocol/records'
 import { LogCorrupt } from '../errors.ts'
-import { checkSuccessors } from '../segment/batch-order.ts'
+import { checkSuccessors, scanInOrder } from '../segment/batch-order.ts'
 import type { BatchScanner } from '../segment/batch-scanner.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
@@ -65,10 +65,8 @@ function findInSegment(
   timestamp: number
 ): TimestampOffset | null {
   const segment = list.use(index)
-  const startPosition = segment.positionOf(logStartOffset)
-  if (startPosition < 0) return null
-  const scanner = segment.scanNear(Math.max(startPosition, segment.positionForTimestamp(timestamp)))
-  while (segment.advance(scanner)) {
+  const startPosition = logStartOffset > segment.baseOffset ? segment.floorPosition(logStartOffset) : 0
+  for (const scanner of scanInOrder(segment, Math.max(startPosition, segment.positionForTimestamp(timestamp)))) {
     const { batch } = scanner
     if (batch.maxTimestamp < timestamp) continue
     const record = firstRecordSince(segment, scanner, { fromOffset: logStartOffset, timestamp })

@@ -1,6 +1,6 @@
 // Detects a corrupt base offset. No CRC covers that field, but a wrong value makes two batches overlap.
 import { LogCorrupt } from '../errors.ts'
-import { LOOKUP_CHUNK_BYTES } from './batch-scanner.ts'
+import { type BatchScanner, LOOKUP_CHUNK_BYTES } from './batch-scanner.ts'
 import type { Segment } from './segment.ts'
 import type { SegmentList } from './segment-list.ts'
 
@@ -33,23 +33,34 @@ export function checkSuccessors(segments: SegmentList, index: number, position: 
   for (let hasBatch = segment.advance(scanner); hasBatch; ) {
     const { lastOffset } = scanner.batch
     hasBatch = scanner.next() === 'batch'
-    if (lastOffset >= (hasBatch ? scanner.batch.baseOffset : segmentEnd)) throw overlapError(segment, position)
+    if (lastOffset >= (hasBatch ? scanner.batch.baseOffset : segmentEnd)) throw new BatchOverlap(segment, position)
     if (lastOffset >= offset) return
   }
 }
 
 /** Throws LogCorrupt if the search for `offset` skips a batch whose base offset is too low. */
 function checkSearch(segment: Segment, offset: number): void {
-  const indexed = segment.scannerAt(segment.floorPosition(offset), LOOKUP_CHUNK_BYTES)
-  if (!segment.advance(indexed)) return
-  // A rebuilt index can point to the corrupt batch itself, so the check begins at the entry before.
-  const scanner = segment.scanNear(segment.floorPosition(Math.max(segment.baseOffset, indexed.batch.baseOffset - 1)))
+  for (const { batch } of scanInOrder(segment, segment.floorPosition(offset))) if (batch.lastOffset >= offset) return
+}
+
+/**
+ * Yields one scanner at each batch, and throws LogCorrupt at a batch that overlaps its predecessor. The batch at
+ * `position` may be that one, so the scan begins at the index entry before.
+ */
+export function* scanInOrder(segment: Segment, position: number): Generator<BatchScanner> {
+  const first = segment.scannerAt(position, LOOKUP_CHUNK_BYTES)
+  if (!segment.advance(first)) return
+  const earlierPosition = segment.floorPosition(Math.max(segment.baseOffset, first.batch.baseOffset - 1))
+  const scanner = segment.scanNear(Math.min(position, earlierPosition))
   for (let endOffset = segment.baseOffset; segment.advance(scanner); endOffset = scanner.batch.lastOffset + 1) {
-    if (scanner.batch.baseOffset < endOffset) throw overlapError(segment, scanner.position)
-    if (scanner.batch.lastOffset >= offset) return
+    if (scanner.batch.baseOffset < endOffset) throw new BatchOverlap(segment, scanner.position)
+    yield scanner
   }
 }
 
-function overlapError({ path }: Segment, position: number): LogCorrupt {
-  return new LogCorrupt({ path, position, reason: 'the offsets of two batches overlap', quarantined: null })
+/** Unlike other corruption, an overlap leaves the rest of its segment readable. */
+export class BatchOverlap extends LogCorrupt {
+  constructor({ path }: Segment, position: number) {
+    super({ path, position, reason: 'the offsets of two batches overlap', quarantined: null })
+  }
 }

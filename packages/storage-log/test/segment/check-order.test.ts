@@ -65,11 +65,19 @@ test('a reader gets an error instead of skipping a batch with a corrupt base off
   fc.assert(check, { seed: 1, numRuns: 300 })
 })
 
-test.each([4, -2])('a timestamp lookup does not return the too high base offset of batch %i', index => {
-  const { disk, positions } = closedLog()
-  const { log } = openLog(disk, { cleanStart: true })
-  const timestamp = 10 * (index < 0 ? positions.length + index : index) + 1
-  const offset = log.offsetForTimestamp(timestamp)?.offset ?? 0
-  setBaseOffset(disk, positions.at(index) ?? 0, offset + 16)
-  expect(() => log.offsetForTimestamp(timestamp)).toThrow(LogCorrupt)
+test('a timestamp lookup fails at a corrupt base offset, and leaves the segment readable', () => {
+  const check = fc.property(corruptBatch, fc.nat(), ({ index, shift }, start) => {
+    const { disk, positions } = closedLog()
+    const corruptIndex = 3 + (index % (positions.length - 4))
+    const offset = 3 * corruptIndex
+    const { log } = openLog(disk, { cleanStart: true })
+    const fromOffset = 3 * (start % (corruptIndex + 1))
+    log.deleteRecordsBefore(fromOffset)
+    expect(log.offsetForTimestamp(10 * corruptIndex + 1)?.offset).toBe(offset)
+    setBaseOffset(disk, positions[corruptIndex] ?? 0, offset + shift)
+    expect(() => log.offsetForTimestamp(10 * corruptIndex + 1)).toThrow(LogCorrupt)
+    if (fromOffset > 0) return
+    expect(log.read({ fromOffset, untilOffset: 3, bytesMax: 1, minOneBatch: true }).nextOffset).toBe(3)
+  })
+  fc.assert(check, { seed: 1, numRuns: 300 })
 })
