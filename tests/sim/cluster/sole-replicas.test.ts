@@ -43,6 +43,25 @@ test.for<[StopKind, number, number]>([
   })
 )
 
+test('it stays offline although a reassignment adds an empty replica', LIMIT, () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const partition = { topic: await cluster.admin.createTopic({ name: 't', assignment: [[2]] }), index: 0 }
+    await cluster.produce(partition, ['a'])
+    await cluster.stop('graceful', 2)
+    remove(cluster, 2)
+    await start(cluster, 2)
+    await cluster.admin.reassign(partition, [2, 3])
+    await cluster.stop('graceful', 2)
+    await start(cluster, 2)
+    await cluster.sleep(10_000)
+    expect(cluster.partition(partition)?.leader).toBe(-1)
+    await cluster.stop('graceful', 2)
+    cluster.machine(2).disk.makeDirectory(PATH)
+    await start(cluster, 2)
+    expect(await cluster.produce(partition, ['b'])).toBe(0)
+  })
+)
+
 test('a crash at any moment of its creation, over a deleted topic of its name, leaves it usable', LIMIT, async () => {
   let uncreatedCount = 0
   for (let delayMs = 1; delayMs <= 12; delayMs++) {

@@ -24,6 +24,11 @@ export function throwIfLost(path: string, partition: PartitionImage, nodeId: num
   throw new ReplicaLost(`${path} is missing: this replica is resynced once another one is the leader`)
 }
 
+/** Whether only one replica can have the committed records, because any others are still being added. */
+export function hasOneCopy({ replicas, isr, eligible = [], adding = [] }: PartitionImage): boolean {
+  return replicas.filter(id => !adding.includes(id) || isr.includes(id) || eligible.includes(id)).length === 1
+}
+
 /** Throws PartitionMissing if the partition was moved to another log directory, which the metadata may not show yet. */
 export function throwIfMoved(disk: Disk, path: string, topicId: string): void {
   const marker = markerPath(path, topicId, 'moved')
@@ -107,14 +112,16 @@ export class PartitionLocator {
       const problem = `no log directory holds ${topic.name}-${index}`
       throw new PartitionMissing(`${problem}: restore that log directory and restart, or delete the topic`)
     }
-    if (assignedDir !== undefined || !lostIds.has(directoryId)) this.#throwIfDeleted(topic, index, assignedDir)
+    const isLossAccepted = assignedDir === undefined && lostIds.has(directoryId)
+    if (!isNew && !isLossAccepted) this.#throwIfDeleted(topic, index, assignedDir)
     // The partition is new, or the broker crashed before creating it.
     return assignedDir === undefined ? null : { directory: assignedDir, exists: false, hasTopicId: false }
   }
 
   /** A sole replica has no peer to resync from, so an empty log would reuse its offsets and hide the loss. */
   #throwIfDeleted({ id: topicId, name, partitions }: TopicImage, index: number, assignedDir?: LogDirectory): void {
-    if (partitions[index]?.replicas.length !== 1) return
+    const partition = partitions[index]
+    if (partition === undefined || !hasOneCopy(partition)) return
     const candidateDirs = this.#options.directories.filter(({ soleReplicas }) => soleReplicas.has({ topicId, index }))
     const logDir = candidateDirs.find(directory => directory === assignedDir) ?? candidateDirs[0]
     if (logDir === undefined) return

@@ -18,6 +18,7 @@ import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { type RetainedOffsets, writeTopicId } from './partition-files.ts'
 import {
   type DeletedTopicHandler,
+  hasOneCopy,
   type PartitionLocation,
   PartitionLocator,
   type PartitionLocatorOptions,
@@ -96,14 +97,14 @@ export class ReplicaOpener {
     settings: TopicSettings,
     options: Pick<ReplicaOptions, 'remote' | 'onCorruption'>
   ): Replica {
-    const { disk, clock } = this.#options
+    const { disk, clock, nodeId } = this.#options
     const { index } = image
     const { directory: logDir, exists, hasTopicId } = this.#locate(topic, image)
     const directory = logDir.partitionPath(topic.name, index)
     const key = `${topic.id}/${index}`
-    if (!exists && !this.#uncreatedLogs.has(key)) throwIfLost(directory, image, this.#options.nodeId)
+    if (!exists && hasOneCopy(image) && !image.adding?.includes(nodeId)) throwIfMoved(disk, directory, topic.id)
+    if (!exists && !this.#uncreatedLogs.has(key)) throwIfLost(directory, image, nodeId)
     if (!exists) this.#uncreatedLogs.add(key)
-    if (!exists && image.replicas.length === 1) throwIfMoved(disk, directory, topic.id)
     if (!exists) logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
     const undeleted = this.#undeletedOffsets.get(directory)
     this.#undeletedOffsets.delete(directory)

@@ -90,8 +90,11 @@ export class Disaster {
     cluster.start(...cluster.ids.filter((id, at) => at === 0 || id === missing || this.#random.chance(0.5)))
     await cluster.sleep(missing < 0 ? 0 : LATE_START_MS)
     cluster.start(...cluster.ids)
-    const isLost = ({ partitions }: TopicImage, index: number): boolean =>
-      partitions[index]?.replicas.join() === String(missing)
+    // The controller may add replicas to an internal topic, but they have nothing to copy.
+    const isLost = ({ partitions }: TopicImage, index: number): boolean => {
+      const { replicas = [], adding = [] } = partitions[index] ?? {}
+      return replicas.filter(id => !adding.includes(id)).join() === String(missing)
+    }
     await cluster.healed({ mayHang: oracle.hasUncleanElection, isExempt: isLost })
     // A partition whose only replica was not restored must be offline, because an empty log would hide the loss.
     for (const ledger of model.partitions.filter(
