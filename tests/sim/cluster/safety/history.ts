@@ -66,9 +66,10 @@ export class PartitionHistory implements PartitionRef {
     return this.#committed.length
   }
 
-  /** The number of committed offsets that the replicas lack in total. */
+  /** The number of committed offsets that the replicas which are being added lack in total. */
   get backlog(): number {
-    return this.image.replicas.reduce((sum, id) => sum + Math.max(0, this.endOffset - this.stateOf(id).endOffset), 0)
+    const { adding = [] } = this.image
+    return adding.reduce((sum, id) => sum + Math.max(0, this.endOffset - this.stateOf(id).endOffset), 0)
   }
 
   get uncleanEpoch(): number {

@@ -203,9 +203,13 @@ class RoundTrip {
   /** The first cut after the undeletion must have the group's offset. */
   async #checkCut(): Promise<void> {
     const { cluster, plan, count } = this.#scene
-    // A cut has the time of its broker's clock, which may be ahead.
+    // A cut has the time of its broker's clock, which may be far ahead or behind. But the second cut from now is new.
     const sinceMs = this.#session.clock.wallMs() + plan.clockSkewMs
-    const isTaken = (): boolean => (cluster.image.remote.store?.lastCutMs ?? 0) > sinceMs
+    const cutTimes = new Set<number>()
+    const isTaken = (): boolean => {
+      const cutMs = cluster.image.remote.store?.lastCutMs ?? 0
+      return cutTimes.add(cutMs).size > 2 || cutMs > sinceMs
+    }
     for (let left = 100; left > 0 && cluster.image.remote.store != null && !isTaken(); left--) await cluster.sleep(25)
     if (!isTaken()) return
     count('cut after an undeletion')
