@@ -47,6 +47,23 @@ test.each([
   })
 )
 
+test("a follower outside the ISR keeps the producer state of a committed log that ends at its leader's log start", () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
+    const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
+    const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
+    const records = new RecordBatchBuilder().append({ value: Buffer.from('once'), timestamp: 0 }).build(producer)
+    await produce(cluster.session(), orders, { records, transactionalId: null })
+    await cluster.sleep(1_000)
+    cluster.network.cut(`n${third}`, `n${second}`)
+    await cluster.stop('kill', first)
+    await untilIsr(cluster, orders, [second])
+    expect(await cluster.admin.deleteRecords(orders, 1)).toBe(true)
+    cluster.reconnect()
+    await untilIsr(cluster, orders, [second, third])
+    expect(replicaOn(cluster, orders, third)?.log.transactionOf(7).nextSequence).toBe(1)
+  }))
+
 test('an ISR member keeps the producer state of committed records that its new leader has deleted', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
     const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)

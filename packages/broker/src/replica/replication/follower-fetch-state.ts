@@ -245,8 +245,9 @@ export class FollowerFetchState {
    * Nothing is committed without an ISR member, so its log cannot differ. An older leader does not send `isOutsideIsr`.
    */
   #mayHideDivergence({ logStartOffset: leaderStart, isOutsideIsr = false }: LeaderResponse): boolean {
-    const { log, isInIsr } = this.replica
+    const { log, isInIsr, highWatermark } = this.replica
     if (isInIsr && !isOutsideIsr) return false
+    if (highWatermark >= log.logEndOffset && !this.#predatesUncleanElection) return false
     if (log.logEndOffset !== leaderStart || log.logStartOffset === log.logEndOffset) return false
     mark('a follower ends at the log start of its leader')
     return true
