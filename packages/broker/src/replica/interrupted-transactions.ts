@@ -48,13 +48,13 @@ export function abortImportedTransactions(leadership: Leadership, topic: TopicIm
 }
 
 /**
- * The leader epoch of a transaction's first record that the log still has, or of its last record if all are deleted.
- * Earlier deleted records may belong to the producer's previous transaction, if no leader knew it and wrote its marker.
+ * The leader epoch of a transaction's first record or, if that is deleted, of its last record.
+ * The deleted records may belong to the producer's previous transaction, if no leader knew it and wrote its marker.
  */
 function epochOfTransaction({ log }: Replica, entry: ProducerEntry): number {
-  const { lastOffset } = entry
-  if (lastOffset < log.logStartOffset && log.epochOf(lastOffset) >= 0) return log.epochOf(lastOffset)
-  const offset = Math.max(entry.txnFirstOffset, log.logStartOffset)
+  const { txnFirstOffset, lastOffset } = entry
+  if (txnFirstOffset < log.logStartOffset && log.epochOf(lastOffset) >= 0) return log.epochOf(lastOffset)
+  const offset = Math.max(txnFirstOffset, log.logStartOffset)
   return offset < log.logEndOffset ? log.epochOf(offset) : log.latestEpoch
 }
 
