@@ -57,6 +57,8 @@ export interface LogProbe {
   holeFound(hole: Hole): void
   /** A read failed; records in [fromOffset, untilOffset) are not served for a while. */
   rangeOffline(path: string, fromOffset: number, untilOffset: number, cause: Error): void
+  /** A lookup has failed because the offsets of two batches overlap. The rest of the segment is still served. */
+  overlapFound?(): void
   /** An append was rejected because the disk is full. Reads still work. */
   diskFull(path: string): void
 }

@@ -77,6 +77,7 @@ export class LogReader implements ReadHost {
       return read()
     } catch (error) {
       if (error instanceof BatchOverlap) {
+        this.#probe.overlapFound?.()
         this.#reportCorruption(error)
         throw error
       }

@@ -66,7 +66,8 @@ function findInSegment(
 ): TimestampOffset | null {
   const segment = list.use(index)
   const startPosition = logStartOffset > segment.baseOffset ? segment.floorPosition(logStartOffset) : 0
-  for (const scanner of scanInOrder(segment, Math.max(startPosition, segment.positionForTimestamp(timestamp)))) {
+  const position = Math.max(startPosition, segment.positionForTimestamp(timestamp))
+  for (const scanner of scanInOrder(segment, position, logStartOffset)) {
     const { batch } = scanner
     if (batch.maxTimestamp < timestamp) continue
     const record = firstRecordSince(segment, scanner, { fromOffset: logStartOffset, timestamp })

@@ -45,15 +45,19 @@ function checkSearch(segment: Segment, offset: number): void {
 
 /**
  * Yields one scanner at each batch, and throws LogCorrupt at a batch that overlaps its predecessor. The batch at
- * `position` may be that one, so the scan begins at the index entry before.
+ * `position` may be that one, so the scan begins at the index entry before. Batches below `logStartOffset` are skipped.
  */
-export function* scanInOrder(segment: Segment, position: number): Generator<BatchScanner> {
+export function* scanInOrder(segment: Segment, position: number, logStartOffset = 0): Generator<BatchScanner> {
   const first = segment.scannerAt(position, LOOKUP_CHUNK_BYTES)
   if (!segment.advance(first)) return
-  const earlierPosition = segment.floorPosition(Math.max(segment.baseOffset, first.batch.baseOffset - 1))
-  const scanner = segment.scanNear(Math.min(position, earlierPosition))
-  for (let endOffset = segment.baseOffset; segment.advance(scanner); endOffset = scanner.batch.lastOffset + 1) {
-    if (scanner.batch.baseOffset < endOffset) throw new BatchOverlap(segment, scanner.position)
+  const earlierOffset = Math.max(segment.baseOffset, logStartOffset, first.batch.baseOffset - 1)
+  const scanner = segment.scanNear(Math.min(position, segment.floorPosition(earlierOffset)))
+  for (let endOffset = segment.baseOffset; segment.advance(scanner); ) {
+    const { baseOffset, lastOffsetDelta } = scanner.batch
+    const isOverlap = baseOffset < endOffset
+    endOffset = Math.max(baseOffset, endOffset) + lastOffsetDelta + 1
+    if (endOffset <= logStartOffset) continue
+    if (isOverlap) throw new BatchOverlap(segment, scanner.position)
     yield scanner
   }
 }

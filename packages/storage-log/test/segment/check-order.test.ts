@@ -81,3 +81,24 @@ test('a timestamp lookup fails at a corrupt base offset, and leaves the segment 
   })
   fc.assert(check, { seed: 1, numRuns: 300 })
 })
+
+test.each([8, 30])(
+  'a timestamp lookup works wherever a read does, after a batch with %i bad bytes is deleted',
+  size => {
+    let readableCount = 0
+    for (let fromOffset = 9; fromOffset < 30; fromOffset += 3) {
+      const { disk, positions } = closedLog()
+      withFile(disk, `${FIRST_SEGMENT}.log`, {}, file => file.write([Buffer.alloc(size)], positions[2] ?? 0))
+      const { log } = openLog(disk, { cleanStart: true })
+      log.deleteRecordsBefore(fromOffset)
+      try {
+        log.read({ fromOffset, untilOffset: fromOffset + 3, bytesMax: 1, minOneBatch: true })
+      } catch {
+        continue
+      }
+      readableCount++
+      expect(log.offsetForTimestamp(0)?.offset).toBe(fromOffset)
+    }
+    expect(readableCount).toBeGreaterThan(3)
+  }
+)

@@ -88,7 +88,7 @@ function bindCorruption(
   cells: Cells,
   log: Log,
   repeated: RepeatedLines
-): Pick<LogProbe, 'fileIgnored' | 'holeFound' | 'rangeOffline'> {
+): Pick<LogProbe, 'fileIgnored' | 'holeFound' | 'overlapFound' | 'rangeOffline'> {
   const corruptions = corruptionCounters(cells)
   return {
     fileIgnored({ path, problem, consequence }) {
@@ -103,6 +103,7 @@ function bindCorruption(
         'records are missing: a segment file is truncated, deleted or corrupt; without another replica, restore it from a backup'
       log.error(message, fields)
     },
+    overlapFound: () => corruptions.range.add(1),
     rangeOffline(path, fromOffset, untilOffset, cause) {
       cells.rangesOffline.add(1)
       if (cause instanceof LogCorrupt) corruptions.range.add(1)

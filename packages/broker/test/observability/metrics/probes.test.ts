@@ -142,6 +142,8 @@ describe('corruption', () => {
     offline('t', 1, new Error('no room'))
     probe.tailSetAside({ path: '/t', bytes: 9, fromOffset: 3, hasBatches: true })
     expect(counts()).toEqual([1, 1, 1, 1])
+    probe.overlapFound?.()
+    expect(counts().toSorted((a, b) => a - b)).toEqual([1, 1, 1, 2])
     expect([cells.rangesOffline.value, cells.recoveryTailsKept.value]).toEqual([2, 1])
     expect(lines.filter(({ fields }) => fields['event'] === 'partition_offline')).toHaveLength(2)
   })
