@@ -53,6 +53,7 @@ export { rewindRecords } from '../../../packages/broker/src/mirror/reverse/rewin
 export { Listener } from '../../../packages/broker/src/net/listener.ts'
 export { localOffset } from '../../../packages/broker/src/replica/across-tiers.ts'
 export type { CommitWaiter } from '../../../packages/broker/src/replica/commit-queue.ts'
+export { markerPath } from '../../../packages/broker/src/replica/partition-files.ts'
 export { NO_REMOTE_TIER } from '../../../packages/broker/src/replica/remote-tier.ts'
 export type { Replica } from '../../../packages/broker/src/replica/replica.ts'
 export { ReplicaOpener } from '../../../packages/broker/src/replica/replica-opener.ts'

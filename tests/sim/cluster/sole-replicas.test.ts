@@ -43,15 +43,20 @@ test.for<[StopKind, number, number]>([
   })
 )
 
-test('it stays offline although a reassignment adds an empty replica', LIMIT, () =>
+test.for(['before', 'after'])('it stays offline if it is lost %s a reassignment adds an empty replica', LIMIT, when =>
   withSimCluster({ brokers: 3 }, async cluster => {
     const partition = { topic: await cluster.admin.createTopic({ name: 't', assignment: [[2]] }), index: 0 }
     await cluster.produce(partition, ['a'])
-    await cluster.stop('graceful', 2)
-    remove(cluster, 2)
-    await start(cluster, 2)
+    if (when === 'before') {
+      await cluster.stop('graceful', 2)
+      remove(cluster, 2)
+      await start(cluster, 2)
+    } else cluster.network.cut('n2', 'n3')
     await cluster.admin.reassign(partition, [2, 3])
+    await cluster.sleep(500)
     await cluster.stop('graceful', 2)
+    if (when === 'after') remove(cluster, 2)
+    cluster.reconnect()
     await start(cluster, 2)
     await cluster.sleep(10_000)
     expect(cluster.partition(partition)?.leader).toBe(-1)

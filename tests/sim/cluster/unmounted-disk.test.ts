@@ -1,5 +1,7 @@
 // The replicas of an unmounted disk stay offline, instead of filling the broker's other disks.
 import { expect, test } from 'vitest'
+import { createPartition, untilIsr, valuesOf } from './partition-script.ts'
+import { markerPath } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 
 test.for(['mounted', 'declared lost', 'removed from log.dirs'] as const)(
@@ -35,4 +37,30 @@ test.for(['mounted', 'declared lost', 'removed from log.dirs'] as const)(
       expect((await cluster.read(at, 3)).records.map(({ value }) => value)).toEqual(['a', 'b'])
     })
   }
+)
+
+test('an eligible replica that has just moved to an unmounted disk is offline, not lost', { timeout: 60_000 }, () =>
+  withSimCluster({ brokers: 5, settings: { 'log.dirs': '/data,/second' } }, async cluster => {
+    const [id = 0, other = 0] = cluster.ids.filter(each => each !== cluster.controllerId)
+    const orders = await createPartition(cluster, 'orders', [id, other], { 'min.insync.replicas': '1' })
+    await cluster.admin.moveReplica(orders, id, '/data')
+    await cluster.sleep(1_000)
+    await cluster.stop('kill', other)
+    await untilIsr(cluster, orders, [id])
+    await cluster.produce(orders, ['a'])
+    await cluster.stop('kill', id)
+    // The broker was killed after the move, before the metadata had the new directory.
+    const { disk } = cluster.machine(id)
+    disk.rename('/data/orders-0', '/second/orders-0')
+    disk.makeDirectory(markerPath('/data/orders-0', orders.topic.id, 'moved'))
+    disk.rename('/second', '/unmounted')
+    cluster.start(id, other)
+    await cluster.sleep(5_000)
+    expect(cluster.partition(orders)?.leader).toBe(-1)
+    await cluster.stop('graceful', id)
+    disk.rename('/unmounted', '/second')
+    cluster.start(id)
+    await cluster.healed()
+    expect(await valuesOf(cluster, orders, other)).toEqual(['a'])
+  })
 )

@@ -42,7 +42,7 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   })
   // Electing a corrupt ELR member counts as clean. After an unclean election, followers could discard their own copies
   // of the records that the new leader has lost.
-  const isClean = completeReplica !== undefined || (survivor?.isEligible === true && survivor.condition === 'damaged')
+  const isClean = completeReplica !== undefined || isRepairable(survivor)
   if (!isClean) return withUncleanElection(next, winner)
   // Advance the winner's log start offset if it missed an acknowledged DeleteRecords. That can happen outside the ELR,
   // or to an ELR member that crashed before it applied the log start offset from its previous election.
@@ -214,11 +214,13 @@ function findSurvivor(
   mark('every eligible replica is damaged')
   const furthestLogs = furthestOf(consistentLogs)
   const isEmpty = ({ condition, endOffset }: Candidate): boolean => condition === 'unreadable' && endOffset === 0
-  return (
+  const survivor =
     furthestLogs.find(isIntact) ??
     furthestLogs.find(({ condition }) => condition === 'damaged') ??
     furthestLogs.find(isEmpty)
-  )
+  // After an unclean election, a log that is offline now would be truncated although it may be the most advanced.
+  const isAnyOffline = candidates.some(({ condition }) => condition === 'offline')
+  return isAnyOffline && !isRepairable(survivor) ? undefined : survivor
 }
 
 /**
@@ -295,6 +297,10 @@ function hasDiverged(log: LogReport, other: LogReport): boolean {
   return (
     other.lastEpoch >= 0 && log.highWatermark <= startOffset && startOffset < Math.min(log.endOffset, other.endOffset)
   )
+}
+
+function isRepairable(log: Candidate | undefined): boolean {
+  return log?.isEligible === true && log.condition === 'damaged'
 }
 
 function isContested({ doubt }: Candidate): boolean {

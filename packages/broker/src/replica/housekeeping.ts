@@ -176,7 +176,7 @@ export class Housekeeping {
   #saveSoleReplicas(directory: LogDirectory): void {
     const { partitions } = this.#options
     const { soleReplicas, ballast } = directory
-    const openReplicas = Array.from(partitions.in(directory)).filter(({ isSoleReplica }) => isSoleReplica)
+    const openReplicas = Array.from(partitions.in(directory)).filter(({ isOnlyCopy }) => isOnlyCopy)
     const offlineReplicas = soleReplicas.all().filter(({ topicId, index }) => partitions.awaitsFiles(topicId, index))
     ballast.withReserve(() => soleReplicas.save([...openReplicas, ...offlineReplicas]))
   }

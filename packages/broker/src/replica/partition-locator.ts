@@ -4,6 +4,7 @@ import { type Disk, DiskError, parentOf } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { interruptedMove, markerPath, RETAINING_MARKER, readTopicId, setAsideDurably } from './partition-files.ts'
+import { hasOneCopy } from './replica-state.ts'
 
 /** A log is not where the metadata places it. It stays offline, because an empty log would hide the loss. */
 export class PartitionMissing extends Error {
@@ -22,11 +23,6 @@ export function throwIfLost(path: string, partition: PartitionImage, nodeId: num
   const wasCreated = (directories[replicas.indexOf(nodeId)] ?? '') !== ''
   if (replicas.length === 1 || !eligible.includes(nodeId) || !wasCreated) return
   throw new ReplicaLost(`${path} is missing: this replica is resynced once another one is the leader`)
-}
-
-/** Whether only one replica can have the committed records, because any others are still being added. */
-export function hasOneCopy({ replicas, isr, eligible = [], adding = [] }: PartitionImage): boolean {
-  return replicas.filter(id => !adding.includes(id) || isr.includes(id) || eligible.includes(id)).length === 1
 }
 
 /** Throws PartitionMissing if the partition was moved to another log directory, which the metadata may not show yet. */

@@ -18,7 +18,6 @@ import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { type RetainedOffsets, writeTopicId } from './partition-files.ts'
 import {
   type DeletedTopicHandler,
-  hasOneCopy,
   type PartitionLocation,
   PartitionLocator,
   type PartitionLocatorOptions,
@@ -28,6 +27,7 @@ import {
 } from './partition-locator.ts'
 import type { RemoteTier } from './remote-tier.ts'
 import { Replica, type ReplicaOptions } from './replica.ts'
+import { isOnlyCopy } from './replica-state.ts'
 
 export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly clock: Clock
@@ -102,7 +102,8 @@ export class ReplicaOpener {
     const { directory: logDir, exists, hasTopicId } = this.#locate(topic, image)
     const directory = logDir.partitionPath(topic.name, index)
     const key = `${topic.id}/${index}`
-    if (!exists && hasOneCopy(image) && !image.adding?.includes(nodeId)) throwIfMoved(disk, directory, topic.id)
+    const isNeeded = isOnlyCopy(image, nodeId) || image.eligible?.includes(nodeId) === true
+    if (!exists && isNeeded) throwIfMoved(disk, directory, topic.id)
     if (!exists && !this.#uncreatedLogs.has(key)) throwIfLost(directory, image, nodeId)
     if (!exists) this.#uncreatedLogs.add(key)
     if (!exists) logDir.forgetCheckpoints([{ topic: topic.name, partition: index }])
@@ -124,7 +125,7 @@ export class ReplicaOpener {
     this.recoverySyncs.add(log)
     dropStaleCleanerCheckpoint(logDir, topic.name, index, log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
-    if (image.replicas.length === 1) logDir.soleReplicas.add({ topicId: topic.id, index })
+    if (isOnlyCopy(image, nodeId)) logDir.soleReplicas.add({ topicId: topic.id, index })
     const replica: Replica = new Replica({
       topic: topic.name,
       topicId: topic.id,

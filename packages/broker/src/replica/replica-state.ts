@@ -31,6 +31,7 @@ interface RecordDeletion {
 export abstract class ReplicaState {
   #isSoleReplica = true
   #isLeader = true
+  #isOnlyCopy = true
   #isInIsr = true
   #wasInIsr = false
   #isUnverified = false
@@ -53,6 +54,11 @@ export abstract class ReplicaState {
   /** No other broker has a replica of this partition. */
   get isSoleReplica(): boolean {
     return this.#isSoleReplica
+  }
+
+  /** Like `isSoleReplica`, but ignores replicas that a reassignment is adding and that have not caught up. */
+  get isOnlyCopy(): boolean {
+    return this.#isOnlyCopy
   }
 
   get isLeader(): boolean {
@@ -146,6 +152,7 @@ export abstract class ReplicaState {
   /** Applies the partition's metadata to this replica on broker `nodeId`. */
   updateRoles(roles: PartitionImage, nodeId: number): void {
     this.#isSoleReplica = roles.replicas.length === 1
+    this.#isOnlyCopy = isOnlyCopy(roles, nodeId)
     this.#isLeader = roles.leader === nodeId
     this.#isAdding = roles.adding?.includes(nodeId) === true
     this.#hasOtherIsrMember = roles.leader >= 0 && roles.isr.some(id => id !== nodeId)
@@ -207,4 +214,14 @@ export abstract class ReplicaState {
   pinForBackup(pin: ReplicaPin): void {
     this.#backupPin = pin
   }
+}
+
+/** Whether only one replica can have the committed records, because any others are still being added. */
+export function hasOneCopy({ replicas, isr, eligible = [], adding = [] }: PartitionImage): boolean {
+  return replicas.filter(id => !adding.includes(id) || isr.includes(id) || eligible.includes(id)).length === 1
+}
+
+/** Whether that replica is the one on broker `nodeId`. */
+export function isOnlyCopy(partition: PartitionImage, nodeId: number): boolean {
+  return hasOneCopy(partition) && partition.adding?.includes(nodeId) !== true
 }

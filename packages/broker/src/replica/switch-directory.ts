@@ -44,7 +44,7 @@ export function switchDirectory(move: DirectorySwitch, host: SwitchHost): Error 
   const deletedPath = source.ballast.withReserve(() => setAside(disk, oldPath, replica.topicId, 'deleted'))
   disk.syncDirectory(source.path)
   opener.completeMove(replica, target, newLog)
-  if (replica.isSoleReplica) target.soleReplicas.add(replica)
+  if (replica.isOnlyCopy) target.soleReplicas.add(replica)
   remover.deleteLater(deletedPath, replica.topicId)
   return null
 }

@@ -140,6 +140,13 @@ describe('with one eligible replica', () => {
     expect(run(ONE, { 2: reportOf([]) }, { isUncleanAllowed: true }).leader).toBe(-1)
   })
 
+  test('if it is lost, no log wins while a longer one may be offline', () => {
+    const [lost, offline] = [reportOf([], 'unreadable'), reportOf([], 'offline')]
+    expect(run(ONE, { 1: lost, 2: offline, 3: lost }).leader).toBe(-1)
+    expect(run(ONE, { 1: lost, 2: offline, 3: SHORT }).leader).toBe(-1)
+    expect(run(ONE, { 1: lost, 2: offline, 3: SHORT }, { isUncleanAllowed: true }).leader).toBe(3)
+  })
+
   test('records that only it has are not given up without permission', () => {
     for (const own of [reportOf([0, 0, 1], 'unreadable'), reportOf([], 'offline')]) {
       const reports = { 1: own, 2: SHORT, 3: reportOf([0, 0]) }
