@@ -143,7 +143,7 @@ describe('corruption', () => {
     probe.tailSetAside({ path: '/t', bytes: 9, fromOffset: 3, hasBatches: true })
     expect(counts()).toEqual([1, 1, 1, 1])
     probe.overlapFound?.()
-    expect(counts().toSorted((a, b) => a - b)).toEqual([1, 1, 1, 2])
+    expect(counts()).toEqual([1, 2, 1, 1])
     expect([cells.rangesOffline.value, cells.recoveryTailsKept.value]).toEqual([2, 1])
     expect(lines.filter(({ fields }) => fields['event'] === 'partition_offline')).toHaveLength(2)
   })

@@ -17,7 +17,7 @@ export const LOWERED = 1
 export const NOT_LOWERED = 2
 
 type ProbeCall = {
-  readonly [Name in keyof LogProbe]: { readonly name: Name; readonly args: Parameters<LogProbe[Name]> }
+  readonly [Name in keyof LogProbe]-?: { readonly name: Name; readonly args: Parameters<Required<LogProbe>[Name]> }
 }
 
 export type CheckMessage =
