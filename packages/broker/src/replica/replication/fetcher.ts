@@ -193,6 +193,7 @@ export class Fetcher {
     this.#link.fetch(request).then(
       response => {
         if (generation === this.#sessionGeneration) this.#onResponse(response, requestNumber, sentMs)
+        else this.#recordContact()
       },
       () => {
         if (generation === this.#sessionGeneration) this.#resetSession('DISCONNECTED')
