@@ -194,7 +194,7 @@ function manualLink() {
     for (const response of pending.splice(0)) response.reject(new Error('disconnected'))
     return settle()
   }
-  return { link, requests, offsets, respond, disconnect }
+  return { link, requests, offsets, pending, respond, disconnect }
 }
 
 test('a fetch times out only after its response has stopped arriving', () => {
@@ -210,6 +210,25 @@ test('a fetch times out only after its response has stopped arriving', () => {
   expect(failures).toEqual([])
   for (let seconds = 0; seconds < 4; seconds++) clock.advance(1_000)
   expect(failures).toEqual(['TIMED_OUT'])
+  fetcher.close()
+})
+
+test('a response of an ended session does not double the timeout', async () => {
+  const clock = new ManualClock()
+  const { link, pending, respond } = manualLink()
+  const failures: string[] = []
+  const fetcher = fetcherOver(link, clock, error => void failures.push(error))
+  const fetchState = new FollowerFetchState(newReplica(clock).replica, LEADER)
+  fetcher.add(fetchState)
+  await respond()
+  fetcher.add(fetchState)
+  pending.shift()?.resolve({ errorCode: Errors.INVALID_FETCH_SESSION_EPOCH.code } as never)
+  await settle()
+  clock.advance(1)
+  link.receivedBytes += 20
+  await respond()
+  for (let step = 0; step < 21; step++) clock.advance(100)
+  expect(failures).toEqual(['INVALID_FETCH_SESSION_EPOCH', 'TIMED_OUT'])
   fetcher.close()
 })
 
