@@ -206,6 +206,9 @@ export class PartitionHistory implements PartitionRef {
   }
 
   #commit(leader: ReplicaState, epoch: number): void {
+    // The successor of an unclean election's winner can still have its high watermark from before that election.
+    const isSuccessor = this.#commitEpoch < this.uncleanEpoch && epoch > this.uncleanEpoch
+    if (isSuccessor && leader.records[leader.highWatermark - 1]?.wasCommitted === true) return
     if (leader.highWatermark > this.endOffset) this.#commitEpoch = Math.max(this.#commitEpoch, epoch)
     while (this.endOffset < leader.highWatermark) {
       const record = leader.records[this.endOffset]
