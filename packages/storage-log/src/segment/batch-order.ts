@@ -44,14 +44,11 @@ function checkSearch(segment: Segment, offset: number): void {
 }
 
 /**
- * Yields one scanner at each batch, and throws LogCorrupt at a batch that overlaps its predecessor. The batch at
- * `position` may be that one, so the scan begins at the index entry before. Batches below `logStartOffset` are skipped.
+ * Yields one scanner at each batch from `position` or before, and throws LogCorrupt at a batch that overlaps its
+ * predecessor. Batches below `logStartOffset` are skipped.
  */
 export function* scanInOrder(segment: Segment, position: number, logStartOffset = 0): Generator<BatchScanner> {
-  const first = segment.scannerAt(position, LOOKUP_CHUNK_BYTES)
-  if (!segment.advance(first)) return
-  const earlierOffset = Math.max(segment.baseOffset, logStartOffset, first.batch.baseOffset - 1)
-  const scanner = segment.scanNear(Math.min(position, segment.floorPosition(earlierOffset)))
+  const scanner = segment.scanNear(trustedStart(segment, position, logStartOffset))
   for (let endOffset = segment.baseOffset; segment.advance(scanner); ) {
     const { baseOffset, lastOffsetDelta } = scanner.batch
     const isOverlap = baseOffset < endOffset
@@ -60,6 +57,18 @@ export function* scanInOrder(segment: Segment, position: number, logStartOffset 
     if (isOverlap) throw new BatchOverlap(segment, scanner.position)
     yield scanner
   }
+}
+
+/**
+ * A rebuilt index can point to a batch whose base offset is too low. Its successor then does not follow it directly,
+ * and only a scan from the index entry before can tell that from a compaction gap.
+ */
+function trustedStart(segment: Segment, position: number, logStartOffset: number): number {
+  const scanner = segment.scannerAt(position, LOOKUP_CHUNK_BYTES)
+  if (!segment.advance(scanner)) return position
+  const { baseOffset, lastOffset } = scanner.batch
+  if (scanner.next() === 'batch' && scanner.batch.baseOffset === lastOffset + 1) return position
+  return Math.min(position, segment.floorPosition(Math.max(segment.baseOffset, logStartOffset, baseOffset - 1)))
 }
 
 /** Unlike other corruption, an overlap leaves the rest of its segment readable. */
