@@ -311,3 +311,20 @@ test('a broker erases the files of the first of more than 10,000 topics that exp
     expect(directoriesOf(cluster, 1)).toEqual([])
   })
 )
+
+test.for([true, false])('a replica whose disk was replaced meanwhile is resynced (reachable: %s)', LIMIT, isReachable =>
+  withSimCluster({ brokers: 5, settings }, async cluster => {
+    const [id = 0, other = 0] = cluster.ids.filter(each => each !== cluster.controllerId)
+    const topic = await filled(cluster, 't', [id, other])
+    await cluster.admin.deleteTopic(topic)
+    await cluster.stop('kill', id)
+    cluster.machine(id).wipe()
+    cluster.start(id)
+    await cluster.healed()
+    if (!isReachable) cluster.pause(id)
+    await cluster.sleep(3_000)
+    expect(await undelete(cluster.session(), topic)).toBe('NONE')
+    cluster.start(id)
+    expect(await valuesOf(cluster, topic, id)).toEqual(['old'])
+  })
+)

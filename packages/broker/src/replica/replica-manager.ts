@@ -229,12 +229,16 @@ export class ReplicaManager {
   describeLog(topicId: string, index: number): LogReport | null {
     const entry = this.#topicsById.get(topicId)
     const hosted = entry?.partitions[index]
-    if (entry?.image.partitions[index]?.leader !== -1 || hosted === undefined) return null
+    const image = entry?.image.partitions[index]
+    if (entry === undefined || image?.leader !== -1 || hosted === undefined) return null
     if (hosted !== null && pendingRewind(hosted, entry.image, this.#options.nodeId) !== null) return null
     if (hosted !== null)
       return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
     const corruptLog = this.#corruptLogs.get(partitionKey(entry, { index }))
-    if (corruptLog === undefined) return OFFLINE_REPORT
+    // Registration removes a lost disk's replicas from the ELR, but not those of a topic that is deleted at that time.
+    const { eligible = [] } = image
+    const isLost = eligible.length > 1 && eligible.includes(this.#options.nodeId) && this.#opener.isLogDirLost(image)
+    if (corruptLog === undefined) return isLost ? reportUnreadable(null) : OFFLINE_REPORT
     try {
       const [path] = this.#remover.pathsOf(entry, index)
       return (corruptLog.report ??= reportUnreadable(
