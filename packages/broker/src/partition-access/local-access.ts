@@ -223,7 +223,7 @@ async function committedPosition(leader: Leadership, producerId: number): Promis
   const { replica } = leader
   const entry = [...replica.log.activeProducers()].find(producer => producer.producerId === producerId)
   if (entry === undefined || entry.batchCount === 0) return null
-  const position = { lastSequence: entry.lastSequence, lastOffset: entry.lastOffsetOf(entry.batchCount - 1) }
+  const position = { lastSequence: entry.lastSequence, lastOffset: entry.lastOffset }
   if (position.lastOffset >= replica.highWatermark) await untilAllCommitted([leader], APPEND_COMMIT_WAIT_MS)
   if (position.lastOffset < replica.highWatermark) return position
   return new DataAccessError('REQUEST_TIMED_OUT', 'an earlier write is not committed yet')

@@ -170,7 +170,7 @@ function mismatchOf(snapshot: ProducerEntry, replayedEntry: ProducerEntry): stri
   const pairs: readonly (readonly [string, number, number])[] = [
     ['epoch', snapshot.epoch, replayedEntry.epoch],
     ['last sequence', snapshot.lastSequence, replayedEntry.lastSequence],
-    ['last offset', lastOffset(snapshot), lastOffset(replayedEntry)],
+    ['last offset', snapshot.lastOffset, replayedEntry.lastOffset],
     ['last timestamp', snapshot.lastTimestampMs, replayedEntry.lastTimestampMs],
     ['coordinator epoch', snapshot.coordinatorEpoch, replayedEntry.coordinatorEpoch],
     ['first offset of the open transaction', snapshot.txnFirstOffset, replayedEntry.txnFirstOffset]
@@ -180,8 +180,4 @@ function mismatchOf(snapshot: ProducerEntry, replayedEntry: ProducerEntry): stri
   return mismatches
     .map(([name, snapshotValue, replayedValue]) => `${name} ${snapshotValue}, but the batches have ${replayedValue}`)
     .join('; ')
-}
-
-function lastOffset(entry: ProducerEntry): number {
-  return entry.batchCount === 0 ? -1 : entry.lastOffsetOf(entry.batchCount - 1)
 }
