@@ -45,6 +45,12 @@ export function replicationSteps(scene: Scene): Step[] {
   ]
 }
 
+/** Unlike `SimCluster.until`, returns false after `limitMs`, because other faults may prevent what a step expects. */
+async function waitFor({ cluster }: Scene, limitMs: number, isDone: () => boolean): Promise<boolean> {
+  for (let leftMs = limitMs; leftMs > 0 && !isDone(); leftMs -= 10) await cluster.sleep(10)
+  return isDone()
+}
+
 /** Restarts a follower, and delays the leader's request to add it to the ISR, or the response. */
 async function rejoinWithDelay(scene: Scene): Promise<void> {
   const { cluster, random, oracle, processes, workload, operator, topic, ledger, has } = scene
@@ -131,13 +137,12 @@ async function failOverTwice(scene: Scene): Promise<void> {
   for (const id of [leader, second]) blockDirection(scene, id, third, FENCING_MS)
   workload.append(ledger, 1)
   const hasTail = (): boolean => history.stateOf(second).endOffset > history.stateOf(third).endOffset
-  for (let leftMs = 500; leftMs > 0 && !hasTail(); leftMs -= 10) await cluster.sleep(10)
+  await waitFor(scene, 500, hasTail)
   await cluster.sleep(random.pick([0, 200]))
   await processes.stop([leader], 'kill')
   // The metadata quorum needs the former leader.
   if (cluster.voterIds.length < 5) processes.start(leader)
-  for (let leftMs = 800; leftMs > 0 && history.image.leader !== second; leftMs -= 10) await cluster.sleep(10)
-  if (history.image.leader !== second) return
+  if (!(await waitFor(scene, 800, () => history.image.leader === second))) return
   count('two failovers with uncommitted records')
   await cluster.sleep(random.between(100, 600))
   await processes.stop([second], 'kill')
@@ -163,13 +168,9 @@ async function deleteBeforeFailover({ cluster, processes, operator, topic, ledge
 async function hideTail(scene: Scene): Promise<void> {
   const { cluster, random, oracle, processes, workload, operator, topic, ledger, count } = scene
   const history = oracle.historyOf(ledger)
-  const waitFor = async (limitMs: number, isDone: () => boolean): Promise<boolean> => {
-    for (let leftMs = limitMs; leftMs > 0 && !isDone(); leftMs -= 10) await cluster.sleep(10)
-    return isDone()
-  }
   cluster.reconnect()
   processes.start(...cluster.ids)
-  await waitFor(FENCING_MS, () => history.image.isr.length === history.image.replicas.length)
+  await waitFor(scene, FENCING_MS, () => history.image.isr.length === history.image.replicas.length)
   const { leader, replicas, isr } = history.image
   const [second, third] = replicas.filter(id => id !== leader && isr.includes(id) && cluster.machines.has(id))
   if (!cluster.machines.has(leader) || second === undefined || third === undefined) return
@@ -177,17 +178,17 @@ async function hideTail(scene: Scene): Promise<void> {
   blockDirection(scene, leader, second, 300)
   cluster.network.cut(nameOf(third), nameOf(second))
   workload.append(ledger, 1)
-  await waitFor(200, () => follower.endOffset > next.endOffset)
+  await waitFor(scene, 200, () => follower.endOffset > next.endOffset)
   await processes.stop([leader], 'power')
   processes.start(leader)
-  if (await waitFor(2 * FENCING_MS, () => next.leaderEpoch >= 0)) {
+  if (await waitFor(scene, 2 * FENCING_MS, () => next.leaderEpoch >= 0)) {
     await cluster.sleep(100)
     if (random.chance(0.8)) cluster.isolate(third)
     // One record per batch, so that a batch begins where the tail ends.
     workload.append(ledger, 3, undefined, 10)
-    if (await waitFor(2 * FENCING_MS, () => history.endOffset >= follower.endOffset)) {
+    if (await waitFor(scene, 2 * FENCING_MS, () => history.endOffset >= follower.endOffset)) {
       operator.deleteRecords(topic, ledger, follower.endOffset)
-      if (await waitFor(500, () => next.startOffset === follower.endOffset)) count('hidden tail')
+      if (await waitFor(scene, 500, () => next.startOffset === follower.endOffset)) count('hidden tail')
     }
   }
   cluster.reconnect()
