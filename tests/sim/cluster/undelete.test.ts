@@ -328,3 +328,20 @@ test.for([true, false])('a replica whose disk was replaced meanwhile is resynced
     expect(await valuesOf(cluster, topic, id)).toEqual(['old'])
   })
 )
+
+test('no empty log is elected if the disks of all replicas were replaced meanwhile', LIMIT, () =>
+  withSimCluster({ brokers: 5, settings }, async cluster => {
+    const ids = cluster.ids.filter(each => each !== cluster.controllerId).slice(0, 2)
+    const topic = await filled(cluster, 't', ids)
+    await cluster.admin.deleteTopic(topic)
+    for (const id of ids) {
+      await cluster.stop('kill', id)
+      cluster.machine(id).wipe()
+      cluster.start(id)
+      await cluster.healed()
+    }
+    expect(await undelete(cluster.session(), topic, { allowIncomplete: true })).toBe('NONE')
+    await cluster.sleep(10_000)
+    expect(cluster.image.topicById(topic.id)?.partitions[0]).toMatchObject({ leader: -1, eligible: ids })
+  })
+)

@@ -307,7 +307,7 @@ function isContested({ doubt }: Candidate): boolean {
   return doubt === 'contested'
 }
 
-function isIntact({ condition }: LogReport): boolean {
+export function isIntact({ condition }: LogReport): boolean {
   return condition === 'verified' || condition === 'intact'
 }
 

@@ -235,10 +235,8 @@ export class ReplicaManager {
     if (hosted !== null)
       return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
     const corruptLog = this.#corruptLogs.get(partitionKey(entry, { index }))
-    // Registration removes a lost disk's replicas from the ELR, but not those of a topic that is deleted at that time.
-    const { eligible = [] } = image
-    const isLost = eligible.length > 1 && eligible.includes(this.#options.nodeId) && this.#opener.isLogDirLost(image)
-    if (corruptLog === undefined) return isLost ? reportUnreadable(null) : OFFLINE_REPORT
+    if (corruptLog === undefined)
+      return this.#opener.isLogDirLost(image) ? { ...OFFLINE_REPORT, isDirectoryLost: true } : OFFLINE_REPORT
     try {
       const [path] = this.#remover.pathsOf(entry, index)
       return (corruptLog.report ??= reportUnreadable(

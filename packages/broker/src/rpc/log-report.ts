@@ -13,6 +13,8 @@ export type LogCondition = 'verified' | 'intact' | 'damaged' | 'unreadable' | 'o
 
 export interface LogReport {
   readonly condition: LogCondition
+  /** Set for an `offline` log whose log directory is missing, and not merely unmounted. */
+  readonly isDirectoryLost?: boolean
   /** The leader epoch of the last batch, or −1 if there is no batch. */
   readonly lastEpoch: number
   /** For an empty log, an upper bound on the leader epoch of its last deleted batch. Undefined if unknown. */

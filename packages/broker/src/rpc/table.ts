@@ -288,6 +288,7 @@ const grants = array(tuple(string, strings))
 const permissions = struct({ cluster: strings, literals: grants, prefixes: grants })
 const logReport = struct({
   condition: string,
+  isDirectoryLost: optional(boolean),
   lastEpoch: number,
   deletedEpoch: optional(number),
   logStartOffset: optional(number),
