@@ -82,6 +82,8 @@ export class Machine {
   hasDiskErrors = false
   /** Whether compaction makes no progress, as if the log cleaner were busy with other logs. */
   isCleanerStalled = false
+  /** When the running compaction round began; null between rounds. A failed round counts until the next one begins. */
+  compactionStartMs: number | null = null
   #openFault: { readonly fault: OpenFault; end: () => void } | null = null
   #clockSkewMs = 0
   #registering: RunningSubsystems | null = null
@@ -121,6 +123,7 @@ export class Machine {
     for (const other of this.#otherNetworks()) other.powered(remoteNameOf(this.id))
     this.#trace('starts')
     this.#process = life
+    this.compactionStartMs = null
     this.#disk.onBlocked = ms => life.block(ms)
     this.hasDiskErrors = this.#openFault !== null || this.isHanging || this.#disk.isNearlyFull
     void this.#run(life, random.fork(`life ${++this.startCount}`))
@@ -167,8 +170,11 @@ export class Machine {
     const runner = inlineRunner(this.#disk, life)
     const stopped = { outcome: 'stopped' } as Awaited<ReturnType<typeof runner.run>>
     const disk = this.#disk
-    const run: typeof runner.run = job =>
-      this.isCleanerStalled ? Promise.resolve(stopped) : disk.inWorker(() => runner.run(job))
+    const run: typeof runner.run = job => {
+      if (this.isCleanerStalled) return Promise.resolve(stopped)
+      this.compactionStartMs = this.#options.timeline.nowMs
+      return disk.inWorker(() => runner.run(job))
+    }
     return { ...runner, run }
   }
 
@@ -325,6 +331,7 @@ export class Machine {
   #createLog(life: ProcessClock): Log {
     const write: Log['write'] = (level, message, fields = {}) => {
       if (level === 'debug') return
+      if (message === 'log compacted') this.compactionStartMs = null
       // The broker survives these events, but each indicates a bug.
       if (BUG_EVENTS.has(String(fields['event'])) && !life.isOver && !this.hasDiskErrors)
         this.#options.onAlarm(`${nameOf(this.id)} logs that ${message}: ${(fields['err'] as Error | undefined)?.stack}`)

@@ -18,11 +18,13 @@ const SCAN = { durationMs: 1_200, pauseMs: 25 }
 const WRITE_INTERVAL_MS = 300
 /** A little more than `log.cleaner.backoff.ms`. */
 const ROUND_MS = 350
-/** The share of `delete.retention.ms` that is checked. The broker counts it from the start of a compaction round. */
+/** The share of `delete.retention.ms` that is checked. */
 const RETENTION_SHARE = 0.75
 
 interface Scan extends ReplicaView {
   readonly startMs: number
+  /** From when `delete.retention.ms` counts: the start of the scan, or of the compaction round that was running then. */
+  readonly retainedFromMs: number
   /** For each transaction marker, the offset of its transaction's first batch, or null if the scan had none. */
   readonly markers: ReadonlyMap<number, number | null>
 }
@@ -77,7 +79,7 @@ async function scanRepeatedly(scene: Scene, id: number): Promise<void> {
     log = { replica, truncationCount: replica?.truncationCount ?? -1 }
     if (!isSameLog || oracle.faultyId >= 0 || ledger.isAbandoned || ledger.isUnchecked) scans = []
     else if (scan !== null) {
-      scans = scans.filter(({ startMs }) => cluster.nowMs - startMs < retentionMs)
+      scans = scans.filter(({ retainedFromMs }) => cluster.nowMs - retainedFromMs < retentionMs)
       for (const earlier of scans) compare(earlier, scan, `${labelOf(ledger)} on ${nameOf(id)}`)
       scans.push(scan)
     }
@@ -87,6 +89,7 @@ async function scanRepeatedly(scene: Scene, id: number): Promise<void> {
 /** Null unless the scan reaches the end of the log. */
 async function scanOnce({ cluster, ledger }: Scene, { client }: Session, id: number): Promise<Scan | null> {
   const startMs = cluster.nowMs
+  const retainedFromMs = cluster.machine(id).compactionStartMs ?? startMs
   const markers = new Map<number, number | null>()
   const firstOffsets = new Map<number, number>()
   const onBatch = (batch: Buffer): void => {
@@ -98,7 +101,7 @@ async function scanOnce({ cluster, ledger }: Scene, { client }: Session, id: num
   }
   try {
     const view = await readReplica(await client.node(id), ledger, { onBatch })
-    return view.problem === null ? { ...view, startMs, markers } : null
+    return view.problem === null ? { ...view, startMs, retainedFromMs, markers } : null
   } catch {
     // Other consumers check what a single read returns.
     client.forget()
