@@ -48,7 +48,7 @@ function checkSearch(segment: Segment, offset: number): void {
  * predecessor. Batches below `logStartOffset` are skipped.
  */
 export function* scanInOrder(segment: Segment, position: number, logStartOffset = 0): Generator<BatchScanner> {
-  const scanner = segment.scanNear(trustedStart(segment, position, logStartOffset))
+  const scanner = segment.scanNear(trustedStart(segment, position))
   for (let endOffset = segment.baseOffset; segment.advance(scanner); ) {
     const { baseOffset, lastOffsetDelta } = scanner.batch
     const isOverlap = baseOffset < endOffset
@@ -63,12 +63,12 @@ export function* scanInOrder(segment: Segment, position: number, logStartOffset 
  * A rebuilt index can point to a batch whose base offset is too low. Its successor then does not follow it directly,
  * and only a scan from the index entry before can tell that from a compaction gap.
  */
-function trustedStart(segment: Segment, position: number, logStartOffset: number): number {
+function trustedStart(segment: Segment, position: number): number {
   const scanner = segment.scannerAt(position, LOOKUP_CHUNK_BYTES)
   if (!segment.advance(scanner)) return position
   const { baseOffset, lastOffset } = scanner.batch
   if (scanner.next() === 'batch' && scanner.batch.baseOffset === lastOffset + 1) return position
-  return Math.min(position, segment.floorPosition(Math.max(segment.baseOffset, logStartOffset, baseOffset - 1)))
+  return Math.min(position, segment.floorPosition(Math.max(segment.baseOffset, baseOffset - 1)))
 }
 
 /** Unlike other corruption, an overlap leaves the rest of its segment readable. */

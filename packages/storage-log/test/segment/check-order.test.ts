@@ -105,3 +105,21 @@ test.each([8, 30])(
     expect(readableCount).toBeGreaterThan(3)
   }
 )
+
+test('a timestamp lookup skips no record if a rebuilt index points to a base offset below the log start', () => {
+  const check = fc.property(fc.nat(), fc.nat(), fc.nat(), (index, start, wrong) => {
+    const { disk, positions } = closedLog()
+    const corruptIndex = 3 + (index % (positions.length - 4))
+    const fromOffset = 3 * (1 + (start % (corruptIndex - 1)))
+    setBaseOffset(disk, positions[corruptIndex] ?? 0, wrong % fromOffset)
+    disk.unlink(`${FIRST_SEGMENT}.index`)
+    const { log } = openLog(disk, { cleanStart: true })
+    log.deleteRecordsBefore(fromOffset)
+    try {
+      expect(log.offsetForTimestamp(0)?.offset).toBe(fromOffset)
+    } catch (error) {
+      if (!(error instanceof LogCorrupt)) throw error
+    }
+  })
+  fc.assert(check, { seed: 1, numRuns: 300 })
+})
