@@ -89,7 +89,7 @@ async function scanRepeatedly(scene: Scene, id: number): Promise<void> {
 /** Null unless the scan reaches the end of the log. */
 async function scanOnce({ cluster, ledger }: Scene, { client }: Session, id: number): Promise<Scan | null> {
   const startMs = cluster.nowMs
-  const retainedFromMs = cluster.machine(id).compactionStartMs ?? startMs
+  const retainedFromMs = cluster.machines.get(id)?.compactionStartMs ?? startMs
   const markers = new Map<number, number | null>()
   const firstOffsets = new Map<number, number>()
   const onBatch = (batch: Buffer): void => {
