@@ -27,12 +27,13 @@ interface Candidate extends LogReport {
 }
 
 /** Returns the partition with its new leader, or the same object if no safe election is possible yet. */
-export function electByLogs(partition: PartitionImage, election: LogElection): PartitionImage {
+export function electByLogs(current: PartitionImage, election: LogElection): PartitionImage {
+  const partition = withoutLostLogs(current, election)
   const candidates = withDisproved(candidatesOf(partition, election.reports), partition, election)
   const completeReplica = findSuccessor(candidates, election) ?? findComplete(partition, candidates, election)
   const survivor = completeReplica ?? findSurvivor(partition, candidates, election)
   const winner = survivor ?? (election.isUncleanAllowed ? findBestEffort(partition, candidates, election) : undefined)
-  if (winner === undefined) return partition
+  if (winner === undefined) return current
   const staysEligible = (nodeId: number): boolean => candidates.every(each => each.nodeId !== nodeId || isIntact(each))
   const remainingElr = (partition.eligible ?? []).filter(nodeId => nodeId !== winner.nodeId && staysEligible(nodeId))
   const next = withChange(partition, {
@@ -51,6 +52,15 @@ export function electByLogs(partition: PartitionImage, election: LogElection): P
   const offset = Math.min(limit, Math.max(...logStartOffsets))
   const isBehind = offset > (winner.logStartOffset ?? offset) && offset <= winner.endOffset
   return isBehind ? { ...next, logStart: { leaderEpoch: next.leaderEpoch, offset } } : next
+}
+
+/**
+ * Removes the ELR members whose log directories are lost, unless none would remain. A broker's registration does the
+ * same, but not for a topic that is deleted at that time.
+ */
+function withoutLostLogs(partition: PartitionImage, { reports }: LogElection): PartitionImage {
+  const eligible = partition.eligible?.filter(nodeId => reports.get(nodeId)?.isDirectoryLost !== true) ?? []
+  return eligible.length === 0 ? partition : { ...partition, eligible }
 }
 
 /** Records that the current leader epoch began with an unclean election, and where the winner's log ended. */
@@ -307,7 +317,7 @@ function isContested({ doubt }: Candidate): boolean {
   return doubt === 'contested'
 }
 
-export function isIntact({ condition }: LogReport): boolean {
+function isIntact({ condition }: LogReport): boolean {
   return condition === 'verified' || condition === 'intact'
 }
 

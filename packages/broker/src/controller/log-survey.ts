@@ -3,7 +3,6 @@ import { isFaultAt } from '@streambus/base'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import { isAvailable, type LogReports, type PartitionName } from './cluster-commands.ts'
-import { isIntact } from './log-election.ts'
 
 export interface DescribedLogs {
   /** The broker epoch of the process that has read the logs. */
@@ -38,28 +37,15 @@ export async function surveyLogs(
   })
   await Promise.all(requests)
   // A report stays valid until the partition has had another leader, or the broker has restarted.
-  return (topicId, { index, leaderEpoch, replicas, eligible = [] }) => {
+  return (topicId, { index, leaderEpoch, replicas }) => {
     const reports = new Map<number, LogReport>()
     for (const nodeId of replicas.filter(isLive)) {
       const entry = reportsByReplica.get(keyOf({ nodeId, topicId, index, leaderEpoch }))
       if (entry !== undefined && entry.brokerEpoch === image.brokers.get(nodeId)?.epoch)
         reports.set(nodeId, entry.report)
     }
-    return withLostLogs(reports, eligible)
+    return reports
   }
-}
-
-/**
- * Gives up the ELR members' logs in lost directories if another member's log is intact, so that the election does not
- * wait for them. Registration removes such members from the ELR, but not for a topic that is deleted at that time.
- */
-function withLostLogs(reports: Map<number, LogReport>, eligible: readonly number[]): ReadonlyMap<number, LogReport> {
-  const members = [...reports].filter(([nodeId]) => eligible.includes(nodeId))
-  if (!members.some(([, report]) => isIntact(report))) return reports
-  for (const [nodeId, report] of members) {
-    if (report.isDirectoryLost === true) reports.set(nodeId, { ...report, condition: 'unreadable' })
-  }
-  return reports
 }
 
 function keyOf(replica: PartitionName & { readonly nodeId: number; readonly leaderEpoch: number }): string {

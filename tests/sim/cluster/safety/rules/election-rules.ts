@@ -35,7 +35,9 @@ export function watchReports({ replication, local, oracle, machine, check }: Wat
 
 export function checkElection(broker: WatchedBroker, change: Change, reports: ReadonlyMap<number, LogReport>): void {
   const { before, after, topic, mayLoseUnflushed } = change
-  const { replicas, eligible = [], unverified = [], adding = [] } = before
+  const { replicas, unverified = [], adding = [] } = before
+  const notLost = before.eligible?.filter(id => reports.get(id)?.isDirectoryLost !== true) ?? []
+  const eligible = notLost.length > 0 ? notLost : (before.eligible ?? [])
   const rule = (condition: boolean, what: string): void =>
     change.rule(condition, 'ELECTION', condition ? '' : `${what}, with the reports ${JSON.stringify([...reports])}`)
   rule(before.leader < 0, 'logs are compared although there is a leader')
