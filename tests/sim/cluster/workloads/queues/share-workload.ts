@@ -3,8 +3,9 @@
 import { AcknowledgeType, OFFSETS_TOPIC } from '@streambus/protocol'
 import { sleep } from '@streambus/wire-client'
 import { type QueueEvent, recordShareRequests } from '../../../../queues/events.ts'
-import { backlogProblem, createGroup, DEFAULT_WINDOW_MS, type Group } from '../../../../queues/groups.ts'
+import { createGroup, DEFAULT_WINDOW_MS, type Group } from '../../../../queues/groups.ts'
 import { describeJob, historyOf } from '../../../../queues/history.ts'
+import { drain } from '../../../../queues/verify.ts'
 import { labelOf } from '../../../../safety/session.ts'
 import type { Random } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
@@ -83,7 +84,8 @@ export class ShareWorkload implements Workload, Disposable {
     await this.start()
     for (const topic of model.topics.values()) {
       if (topic.partitions.some(({ isAbandoned, isUnchecked }) => isAbandoned || isUnchecked)) continue
-      await cluster.until(async () => this.#check(topic) ?? (await backlogProblem(this.#session, groupOf(topic))))
+      await drain(this.#session, [groupOf(topic)])
+      await cluster.until(() => this.#check(topic))
     }
     for (const process of this.#workers.keys()) this.#stopWorker(process)
   }
