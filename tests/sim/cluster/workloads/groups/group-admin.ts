@@ -36,11 +36,18 @@ export class GroupAdmin {
   }
 
   async deleteOffset(ledger: PartitionLedger): Promise<void> {
-    const topics = [{ name: ledger.topic.name, partitions: [{ partitionIndex: ledger.index }] }]
-    await this.#try('OffsetDelete', this.#history.write(ledger, NO_OFFSET).write, async connection => {
+    const topic = { ...ledger.topic }
+    const topics = [{ name: topic.name, partitions: [{ partitionIndex: ledger.index }] }]
+    const { write } = this.#history.write(ledger, NO_OFFSET)
+    await this.#try('OffsetDelete', write, async connection => {
       const response = await connection.send(offsetDeleteApi, { groupId: this.#history.groupId, topics })
       return response.errorCode || response.topics[0]?.partitions[0]?.errorCode
     })
+    if (write.transaction.outcome === 'aborted' || !this.#context.topicNames.isReused(topic)) return
+    // The request has no topic id, so it may have deleted the offset of another topic of that name instead.
+    write.doneMs = Number.POSITIVE_INFINITY
+    write.transaction.outcome = 'committing'
+    this.#history.deletion()
   }
 
   /** Commits offset 0 without being a member, which only an empty group allows. */
