@@ -86,8 +86,8 @@ type PartitionChange = (
 /** Commands for several partitions return one error name per partition, in order; NONE means success. */
 export class ClusterCommands {
   readonly #options: ClusterCommandsOptions
-  /** For each leaderless partition, the leader that stepped down. The next election prefers any other replica. */
-  readonly #resignedLeaders = new Map<string, number>()
+  /** The leaders that stepped down, each with the leaderless epoch whose election prefers any other replica. */
+  readonly #resignedLeaders = new Map<string, PartitionName & { nodeId: number; leaderEpoch: number }>()
 
   constructor(options: ClusterCommandsOptions) {
     this.#options = options
@@ -209,7 +209,8 @@ export class ClusterCommands {
         { ...proposal, isr: [...epochs.keys()] },
         { ...context, isAvailable: isCurrent }
       )
-      if (typeof next !== 'string' && next.leader === -1) this.#resignedLeaders.set(keyOf(proposal), proposal.nodeId)
+      if (typeof next !== 'string' && next.leader === -1)
+        this.#resignedLeaders.set(keyOf(proposal), { ...proposal, leaderEpoch: next.leaderEpoch })
       return next
     })
   }
@@ -234,8 +235,12 @@ export class ClusterCommands {
           leaderlessPartitions.push({ topicId, index })
       }
     }
+    // A partition that has a leader may be about to lose it, because its resignation is not committed yet.
+    for (const [key, { topicId, index, leaderEpoch }] of this.#resignedLeaders) {
+      const partition = image.topicById(topicId)?.partitions[index]
+      if (partition === undefined || partition.leaderEpoch > leaderEpoch) this.#resignedLeaders.delete(key)
+    }
     if (leaderlessPartitions.length > 0) await this.#electLeaderless(leaderlessPartitions, false)
-    else this.#resignedLeaders.clear()
     return leaderlessPartitions.length > 0
   }
 
@@ -296,13 +301,12 @@ export class ClusterCommands {
       (partition, context, { topicId }) => {
         if (partition.leader !== -1) return 'ELECTION_NOT_NEEDED'
         const rule = { ...context, isUncleanAllowed: isForced || context.isUncleanAllowed === true }
-        const key = keyOf({ topicId, index: partition.index })
-        const avoided = this.#resignedLeaders.get(key)
+        const resigned = this.#resignedLeaders.get(keyOf({ topicId, index: partition.index }))
+        const avoided = resigned?.leaderEpoch === partition.leaderEpoch ? resigned.nodeId : undefined
         const next =
           reportsOf === undefined || partition.replicas.length === 1
             ? elect(partition, rule)
             : electByLogs(partition, { ...rule, isRemoved, avoided, reports: reportsOf(topicId, partition) })
-        if (next !== partition) this.#resignedLeaders.delete(key)
         // The election may complete a reassignment, if the new leader is a replica that the reassignment was adding.
         return next === partition ? 'ELIGIBLE_LEADERS_NOT_AVAILABLE' : finishReassignment(next, context)
       }

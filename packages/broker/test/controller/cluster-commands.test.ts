@@ -182,9 +182,10 @@ test('a full-disk report of an unregistered broker commits nothing', async () =>
 describe('after the only ISR member has yielded', () => {
   /** `endOffsets` are the log ends that brokers 1, 2, … report. `events` are the later commands' metric labels. */
   async function openLeaderless(replicas: readonly number[], version: number, endOffsets: readonly number[] = []) {
+    const minInSync = replicas.length > 2 ? 2 : 1
     const events: string[] = []
     const probe = { ...SILENT_CONTROLLER_PROBE, began: (event: string) => void events.push(event) }
-    const { queue, store, topic, partition, proposeIsr } = await openTopic(replicas, { minInSync: 1, probe })
+    const { queue, store, topic, partition, proposeIsr } = await openTopic(replicas, { minInSync, probe })
     if (version > 0) {
       await queue.run('raise_version', () => ({ records: [{ type: 'protocol-version', version }], respond() {} }))
     }
@@ -193,14 +194,19 @@ describe('after the only ISR member has yielded', () => {
     const commands = new ClusterCommands({
       queue,
       image: store.image,
-      rules: () => ({ minInSync: 1, mayLoseUnflushed: false }),
+      rules: () => ({ minInSync, mayLoseUnflushed: false }),
       replicas: { surveyLogs: () => Promise.resolve(() => reports), isRemoved: () => false }
     })
     await proposeIsr([1])
     const name = { topicId: topic().id, index: 0 }
     const { leaderEpoch, partitionEpoch } = partition()
     const isr = [{ brokerId: 1, brokerEpoch: -1 }]
-    await commands.alterPartition([{ ...name, nodeId: 1, leaderEpoch, partitionEpoch, isr, isYielding: true }])
+    let isDone = false
+    void commands
+      .alterPartition([{ ...name, nodeId: 1, leaderEpoch, partitionEpoch, isr, isYielding: true }])
+      .finally(() => (isDone = true))
+    // The controller looks for leaderless partitions while the change is being committed, too.
+    while (!isDone && partition().leader !== -1) await commands.recoverLeaders()
     expect(partition().leader).toBe(-1)
     events.length = 0
     return { commands, name, partition, events }
@@ -214,6 +220,12 @@ describe('after the only ISR member has yielded', () => {
       expect([partition().leader, events]).toEqual([1, ['recover_leaders']])
     }
   )
+
+  test('another eligible replica is elected', async () => {
+    const { commands, partition } = await openLeaderless([1, 2, 3], LOG_COMPARISON_VERSION, [1, 1, 1])
+    await commands.recoverLeaders()
+    expect(partition().leader).toBe(2)
+  })
 
   test('a requested unclean election is clean if the winner extends the eligible log', async () => {
     const { commands, name, partition } = await openLeaderless([1, 2], LOG_COMPARISON_VERSION, [1, 2])
