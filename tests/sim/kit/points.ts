@@ -12,6 +12,7 @@ const DELAYS_MS = [5, 50, 300, 700]
 
 let reached = new Set<string>()
 const faults = new Map<string, { count: number; passesLeft: number }>()
+const suspendedSites = new Set<string>()
 let sites: { readonly random: Random; readonly byName: Map<string, Random | null> } | null = null
 
 export function mark(name: string): void {
@@ -43,7 +44,14 @@ export function collectMarks(): ReadonlySet<string> {
 /** Null disables all sites. */
 export function enableFaultSites(random: Random | null): void {
   faults.clear()
+  suspendedSites.clear()
   sites = random === null ? null : { random, byName: new Map() }
+}
+
+/** Keeps one site from firing until the result is disposed. */
+export function suspendFaultSite(name: string): Disposable {
+  suspendedSites.add(name)
+  return { [Symbol.dispose]: () => void suspendedSites.delete(name) }
 }
 
 export function areFaultSitesEnabled(): boolean {
@@ -52,7 +60,7 @@ export function areFaultSitesEnabled(): boolean {
 
 /** Each site has its own generator, so that adding one does not change when the others fire. */
 function fire(name: string, chance: number): Random | null {
-  if (sites === null) return null
+  if (sites === null || suspendedSites.has(name)) return null
   if (!sites.byName.has(name)) {
     const random = sites.random.fork(name)
     sites.byName.set(name, random.chance(ENABLED_CHANCE) ? random : null)

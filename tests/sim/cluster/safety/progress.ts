@@ -1,6 +1,7 @@
 // Checks liveness during faults: only some brokers (the core) are repaired, and writes must still commit.
 
 import type { PartitionImage } from '../../broker-parts.ts'
+import { suspendFaultSite } from '../../kit/points.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
 import { nameOf } from '../machine.ts'
@@ -23,6 +24,8 @@ export async function checkProgress(scene: Scene, faultyIds: readonly number[]):
   if (core === null) return
   cluster.trace.add(`PROGRESS with ${core.map(nameOf).join(' ')}`)
   count(core.length < cluster.ids.length ? 'progress during a fault' : 'progress')
+  // Without a report of its successor, a leader that has yielded is elected again, and then waits twice as long.
+  using _ = suspendFaultSite('a log report is lost')
   cluster.resetDiskLatency()
   cluster.reconnect(core)
   processes.start(...core)
