@@ -19,8 +19,10 @@ export function checkProducers(replica: Replica, records: Records, committedEnd:
   }
   // A restart lowers the high watermark, but compaction may already have removed completed transactions above it.
   const decidedEnd = settings.isCompacted ? Math.max(highWatermark, committedEnd) : highWatermark
+  // The metadata of a tiered partition has a deletion before the local log does.
+  const startOffset = Math.max(logStartOffset, replica.clientLogStart)
   for (const written of openTransactions(records.slice(0, decidedEnd)).values()) {
-    const undecided = written.find(({ offset }) => offset >= logStartOffset)?.offset ?? highWatermark
+    const undecided = written.find(({ offset }) => offset >= startOffset)?.offset ?? highWatermark
     const what = `${name} has the last stable offset ${lastStableOffset}, and offset ${undecided} is undecided`
     holds(lastStableOffset <= undecided, 'LAST_STABLE_OFFSET', () => what)
     const readEnd = replica.readableEndOffset('committed')
