@@ -58,7 +58,8 @@ export function partitionBatchOf(topic: string, index: number, records: Buffer):
  * A producer sends up to five batches of a partition without waiting. If one is rejected and will be retried, the log's
  * own response to its successor is harmful. A log that does not know the producer accepts the successor, which reorders
  * the records. Any other log returns OUT_OF_ORDER_SEQUENCE_NUMBER, after which librdkafka bumps its epoch for all
- * partitions and duplicates each batch whose response it has lost.
+ * partitions and duplicates each batch whose response it has lost. A transactional successor is rejected after any
+ * error: its producer may have aborted meanwhile, and the batch would join the next transaction.
  *
  * The producer's first retry ends the rejections, so an outdated entry costs one retry at most.
  */
@@ -68,7 +69,7 @@ export class RejectedBatches {
 
   /** Records that a batch has failed. */
   add(batch: PartitionBatch, errorCode: number): void {
-    const successorError = successorErrorOf(errorCode)
+    const successorError = successorErrorOf(batch, errorCode)
     if (successorError === null || batch.topic.length > TOPIC_CHARACTERS_MAX) return
     this.#remember(batch, successorError)
   }
@@ -123,10 +124,9 @@ function isSuccessor({ producerEpoch, baseSequence }: PartitionBatch, rejection:
 
 /** Whether the producer has stored the preceding batch after all, for example by retrying it at another leader. */
 function hasPredecessor(log: Pick<Log, 'transactionOf'>, batch: PartitionBatch): boolean {
-  const { producerEpoch, nextSequence, firstOffset } = log.transactionOf(batch.producerId)
-  // Without an open transaction, the preceding sequence number may belong to an aborted batch.
-  const isCurrent = producerEpoch === batch.producerEpoch && (!batch.isTransactional || firstOffset >= 0)
-  return isCurrent && nextSequence === batch.baseSequence
+  const { producerEpoch, nextSequence } = log.transactionOf(batch.producerId)
+  // After an abort, the preceding sequence number may belong to a batch of another transaction.
+  return !batch.isTransactional && producerEpoch === batch.producerEpoch && nextSequence === batch.baseSequence
 }
 
 /**
@@ -144,10 +144,11 @@ function errorOfSuccessor(
 }
 
 /** The error for the successors of a batch that failed with `errorCode`, or null if the log's own is safe. */
-function successorErrorOf(errorCode: number): ErrorName | null {
+function successorErrorOf(batch: PartitionBatch, errorCode: number): ErrorName | null {
   const { name, retriable } = errorByCode(errorCode)
   // Java retries these batches, a large one in parts. Other clients give them up, and would give up the successor too.
   if (name === 'MESSAGE_TOO_LARGE' || name === 'CORRUPT_MESSAGE') return 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   // A successor may happen to have the next sequence number, and librdkafka would then confirm both batches.
-  return retriable || name === 'UNKNOWN_PRODUCER_ID' ? name : null
+  if (retriable || name === 'UNKNOWN_PRODUCER_ID') return name
+  return batch.isTransactional ? 'NOT_ENOUGH_REPLICAS' : null
 }

@@ -74,13 +74,25 @@ test('only later batches of the same partition, producer and epoch are rejected'
   expect(errorAfter(batch(2 ** 31 - 1), batch(1))).toBe(NOT_LEADER)
 })
 
-test('a successor is accepted if the log has its predecessor, unless that belongs to an ended transaction', () => {
+test('a successor is accepted if the log has its predecessor, unless it is transactional', () => {
   const state = { producerEpoch: 0, nextSequence: 6 }
   const isTransactional = { isTransactional: true }
   expect(errorAfter(batch(4), batch(6), state)).toBe('NONE')
   expect(errorAfter(batch(4), batch(8), state)).toBe(NOT_LEADER)
-  expect(errorAfter(batch(4), batch(6, isTransactional), { ...state, firstOffset: 0 })).toBe('NONE')
+  expect(errorAfter(batch(4), batch(6, isTransactional), { ...state, firstOffset: 0 })).toBe(NOT_LEADER)
   expect(errorAfter(batch(4), batch(6, isTransactional), state)).toBe(NOT_LEADER)
+})
+
+test('after a final error, only a transactional successor is rejected, and only once', () => {
+  const errors = [false, true].map(isTransactional => {
+    const rejected = new RejectedBatches()
+    rejected.add(batch(0, { isTransactional }), Errors.INVALID_TXN_STATE.code)
+    return [1, 2].map(() => check(rejected, batch(2, { isTransactional })))
+  })
+  expect(errors).toEqual([
+    ['NONE', 'NONE'],
+    ['NOT_ENOUGH_REPLICAS', 'NONE']
+  ])
 })
 
 test('after a batch that was too large, a known or transactional producer is out of order', () => {
