@@ -61,7 +61,8 @@ async function commitAll(
         if (apiVersion < IMPLICIT_ADD_VERSION)
           await transactions.starts.verifyOffsets(transactionalId, producer, groupId)
         else await transactions.starts.addOffsets(transactionalId, producer, { groupId, version: 2 })
-      }
+      },
+      apiVersion >= IMPLICIT_ADD_VERSION
     )
     const transaction = { producerId, producerEpoch, admission }
     const caller = { memberId, instanceId, epoch, apiVersion, isTransactional: true }

@@ -58,8 +58,7 @@ export function partitionBatchOf(topic: string, index: number, records: Buffer):
  * A producer sends up to five batches of a partition without waiting. If one is rejected and will be retried, the log's
  * own response to its successor is harmful. A log that does not know the producer accepts the successor, which reorders
  * the records. Any other log returns OUT_OF_ORDER_SEQUENCE_NUMBER, after which librdkafka bumps its epoch for all
- * partitions and duplicates each batch whose response it has lost. A transactional successor is rejected after any
- * error: its producer may have aborted meanwhile, and the batch would join the next transaction.
+ * partitions and duplicates each batch whose response it has lost.
  *
  * The producer's first retry ends the rejections, so an outdated entry costs one retry at most.
  */
@@ -150,5 +149,7 @@ function successorErrorOf(batch: PartitionBatch, errorCode: number): ErrorName |
   if (name === 'MESSAGE_TOO_LARGE' || name === 'CORRUPT_MESSAGE') return 'OUT_OF_ORDER_SEQUENCE_NUMBER'
   // A successor may happen to have the next sequence number, and librdkafka would then confirm both batches.
   if (retriable || name === 'UNKNOWN_PRODUCER_ID') return name
-  return batch.isTransactional ? 'NOT_ENOUGH_REPLICAS' : null
+  // The transaction has ended. The successor could be verified once the next one has begun, and would then join it.
+  const hasEnded = name === 'INVALID_TXN_STATE' || name === 'TRANSACTION_ABORTABLE'
+  return hasEnded && batch.isTransactional ? 'NOT_ENOUGH_REPLICAS' : null
 }

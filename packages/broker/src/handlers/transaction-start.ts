@@ -5,6 +5,7 @@ import type { ProducerIdAndEpoch } from '../coordinator/transaction/transaction.
 import type { TransactionRouter } from '../coordinator/transaction/transaction-router.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
+import { CoordinatorError } from '../rpc/coordinator-error.ts'
 
 /** From this Produce version on, partitions are added to the transaction implicitly (KIP-890). */
 const IMPLICIT_ADD_SINCE = 12
@@ -29,17 +30,20 @@ export function beginsTransaction({ log }: Replica, batch: Buffer): boolean {
 }
 
 /**
- * Calls the coordinator, and repeats the call if a marker was appended meanwhile, because the response may then refer
- * to the previous transaction. Resolves with the verification guard, a number that changes with each marker.
+ * Calls the coordinator, and resolves with the verification guard, a number that changes with each marker. If a marker
+ * is appended meanwhile, the response may refer to the previous transaction, so the call is repeated. Without an epoch
+ * for each transaction, the request itself may be from the previous transaction, so its producer must repeat it.
  */
 export async function verifyWithCoordinator(
   currentGuard: () => number,
-  callCoordinator: () => Promise<void>
+  callCoordinator: () => Promise<void>,
+  hasOwnEpoch: boolean
 ): Promise<number> {
   for (;;) {
     const initialGuard = currentGuard()
     await callCoordinator()
     if (currentGuard() === initialGuard) return initialGuard
+    if (!hasOwnEpoch) throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'a transaction has ended meanwhile')
   }
 }
 
@@ -67,7 +71,8 @@ export class TransactionStart {
     const producerId = readProducerId(batch, 0)
     return verifyWithCoordinator(
       () => leader.replica.log.transactionOf(producerId).admission,
-      () => this.#verifyOrAdd(leader, batch)
+      () => this.#verifyOrAdd(leader, batch),
+      this.#isImplicit
     )
   }
 

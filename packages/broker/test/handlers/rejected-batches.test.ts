@@ -83,7 +83,7 @@ test('a successor is accepted if the log has its predecessor, unless it is trans
   expect(errorAfter(batch(4), batch(6, isTransactional), state)).toBe(NOT_LEADER)
 })
 
-test('after a final error, only a transactional successor is rejected, and only once', () => {
+test('after a failed verification, only a transactional successor is rejected, and only once', () => {
   const errors = [false, true].map(isTransactional => {
     const rejected = new RejectedBatches()
     rejected.add(batch(0, { isTransactional }), Errors.INVALID_TXN_STATE.code)
@@ -93,6 +93,12 @@ test('after a final error, only a transactional successor is rejected, and only 
     ['NONE', 'NONE'],
     ['NOT_ENOUGH_REPLICAS', 'NONE']
   ])
+})
+
+test('the log responds to the successor of an invalid transactional batch, so that librdkafka bumps its epoch', () => {
+  const rejected = new RejectedBatches()
+  rejected.add(batch(0, { isTransactional: true }), Errors.INVALID_RECORD.code)
+  expect(check(rejected, batch(2, { isTransactional: true }))).toBe('NONE')
 })
 
 test('after a batch that was too large, a known or transactional producer is out of order', () => {

@@ -495,3 +495,23 @@ test('a request with the epoch that is reserved for markers does not reopen a de
   await plane.settle()
   expect(await read(1)).toMatchObject({ records: ['0:a'], aborted: [], stable: 2 })
 })
+
+test('without KIP-890, a request that is verified across an abort does not join the next transaction', async () => {
+  const { plane, ask, init, add, produce, end, read, commitOffset, committed } = await setup()
+  const producer = await init('tx')
+  async function begin(): Promise<void> {
+    await add('tx', producer)
+    await ask(addOffsetsToTxnApi, 3, { transactionalId: 'tx', ...named(producer), groupId: 'g' })
+  }
+  await begin()
+  const slowLink = Promise.withResolvers<void>()
+  vi.spyOn(plane.transactions.starts, 'verify').mockReturnValueOnce(slowLink.promise)
+  vi.spyOn(plane.transactions.starts, 'verifyOffsets').mockReturnValueOnce(slowLink.promise)
+  const errors = Promise.all([produce('tx', producer, 'a'), commitOffset('tx', producer, 5)])
+  await end('tx', producer, false)
+  await begin()
+  slowLink.resolve()
+  expect(await errors).toEqual(['NOT_ENOUGH_REPLICAS', 'COORDINATOR_LOAD_IN_PROGRESS'])
+  await end('tx', producer, true)
+  expect([(await read(1)).records, await committed(true)]).toEqual([[], ['NONE', -1]])
+})
