@@ -43,7 +43,7 @@ export class GroupClient {
     })
   }
 
-  sync(memberId: string, generationId: number, assignments: Record<string, string> = {}, instanceId?: string) {
+  sync(memberId: string, generationId: number, assignments: Record<string, string | Buffer> = {}, instanceId?: string) {
     return this.#plane.inject(syncGroupApi, 3, {
       groupId: GROUP,
       generationId,

@@ -1,4 +1,4 @@
-import { encodeSubscription } from '@streambus/protocol/consumer-protocol'
+import { encodeAssignment, encodeSubscription } from '@streambus/protocol/consumer-protocol'
 import { decodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
 import { readRecords, walkBatches } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
@@ -64,7 +64,8 @@ test('if a static member is replaced before its new id is stored, each instance 
   plane.clock.advance(3_000)
   plane.clock.advance(3_000)
   await plane.settle()
-  client.sync(first.body?.memberId ?? '', 1, {}, 'i')
+  const assignment = encodeAssignment({ version: 0, partitions: [{ topic: 't', partitions: [0] }] })
+  client.sync(first.body?.memberId ?? '', 1, { [first.body?.memberId ?? '']: assignment }, 'i')
   await plane.settle()
   const resume = plane.disk.stallSyncs('.journal')
   const second = client.join({ groupInstanceId: 'i' })
@@ -98,4 +99,27 @@ test.each([
   const second = join(expected.topics)
   await plane.settle()
   expect(second.body?.generationId).toBe(expected.generationId)
+})
+
+test.each([
+  { partitions: [1, 0], generationId: 1 },
+  { partitions: [0], generationId: 2 }
+])('a static leader that restarts with $partitions of two partitions gets generation $generationId', async each => {
+  const plane = await openDataPlane()
+  await plane.createTopic('t', 2)
+  await plane.groups.topic.ensure()
+  await plane.settle()
+  const client = new GroupClient(plane)
+  const protocols = [{ name: 'range', metadata: encodeSubscription({ version: 0, topics: ['t', 'missing'] }) }]
+  const first = client.join({ groupInstanceId: 'i', protocols })
+  plane.clock.advance(3_000)
+  plane.clock.advance(3_000)
+  await plane.settle()
+  const memberId = first.body?.memberId ?? ''
+  const assignment = encodeAssignment({ version: 0, partitions: [{ topic: 't', partitions: each.partitions }] })
+  client.sync(memberId, 1, { [memberId]: assignment }, 'i')
+  await plane.settle()
+  const second = client.join({ groupInstanceId: 'i', protocols })
+  await plane.settle()
+  expect(second.body?.generationId).toBe(each.generationId)
 })

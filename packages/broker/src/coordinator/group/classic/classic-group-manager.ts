@@ -9,6 +9,7 @@ import type { ProtocolContext } from '../group-context.ts'
 import type { MemberEvent } from '../group-probe.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import {
+  assignedPartitions,
   ClassicMember,
   type JoinResponse,
   type MemberMetadata,
@@ -262,11 +263,13 @@ export class ClassicGroupManager {
     if (group.state === 'CompletingRebalance') return this.#rebalance.prepare(group, cause)
     // Kafka keeps the assignment if only the subscription has changed, so no member reads an added topic.
     const hasOtherTopics = subscription() !== formerSubscription
-    if (group.state !== 'Stable' || group.selectProtocol() !== group.protocol || hasOtherTopics) {
+    const isLeader = group.isLeader(memberId)
+    // The leader watches for new partitions, but its new process cannot know which were added since the assignment.
+    const isOutdated = hasOtherTopics || (isLeader && this.#hasUnassignedPartitions(group))
+    if (group.state !== 'Stable' || group.selectProtocol() !== group.protocol || isOutdated) {
       return this.#rebalance.memberChanged(group, cause)
     }
     // No rebalance is needed, but the new member id must be stored to survive a failover.
-    const isLeader = group.isLeader(memberId)
     const canSkip = request.apiVersion >= SKIP_ASSIGNMENT_VERSION
     const response = canSkip
       ? { ...joinResponse(group, member), skipAssignment: isLeader, members: isLeader ? memberList(group) : [] }
@@ -279,6 +282,20 @@ export class ClassicGroupManager {
       committed: () => void (member.joinReply === reply && member.completeJoin(response)),
       failed: error => void (member.joinReply === reply && member.completeJoin(joinFailure(error)))
     }
+  }
+
+  /** False if an assignment cannot be decoded. */
+  #hasUnassignedPartitions(group: ClassicGroup): boolean {
+    const counts = new Map<string, number>()
+    for (const { assignment } of group.members.values()) {
+      const assigned = assignedPartitions(assignment)
+      if (assigned === null) return false
+      for (const [topic, { length }] of assigned) counts.set(topic, (counts.get(topic) ?? 0) + length)
+    }
+    const { topics } = this.#context
+    return [...group.subscribedTopics()].some(
+      name => (counts.get(name) ?? 0) < (topics.topicByName(name)?.partitions.length ?? 0)
+    )
   }
 
   #storeAssignment(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>, nowMs: number): GroupResult {
