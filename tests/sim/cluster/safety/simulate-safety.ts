@@ -192,7 +192,7 @@ export class SafetyRun {
   #heal(): Promise<void> {
     const { plan, has } = this.#context
     // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
-    const limitMs = has('throttle') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
+    const limitMs = has('throttle', 'balance') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
     return this.#until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), limitMs)
   }
 
@@ -204,7 +204,7 @@ export class SafetyRun {
     let backlog = 0
     return cluster.until(() => {
       const previous = backlog
-      backlog = has('throttle') ? oracle.histories.reduce((sum, history) => sum + history.backlog, 0) : 0
+      backlog = has('throttle', 'balance') ? oracle.histories.reduce((sum, history) => sum + history.backlog, 0) : 0
       // Workloads can write more than a slow link carries.
       const isSaturated =
         cluster.nowMs - sinceMs >= limitMs && slowLinks.size > 0 && this.#workloads.topicNames.length > 0
