@@ -17,8 +17,13 @@ export class TopicNames {
     cluster.loop.afterEach(() => this.#observe())
   }
 
-  isReused({ name }: TopicRef): boolean {
-    return (this.#idsByName.get(name)?.size ?? 0) > 1
+  /** The topics that were created with this topic's name. */
+  idsOf({ name }: TopicRef): ReadonlySet<string> {
+    return this.#idsByName.get(name) ?? new Set()
+  }
+
+  isReused(topic: TopicRef): boolean {
+    return this.idsOf(topic).size > 1
   }
 
   firstDeletedMs(topicId: string): number {

@@ -47,7 +47,8 @@ export class GroupAdmin {
     // The request has no topic id, so it may have deleted the offset of another topic of that name instead.
     write.doneMs = Number.POSITIVE_INFINITY
     write.transaction.outcome = 'committing'
-    this.#history.deletion()
+    for (const id of this.#context.topicNames.idsOf(topic))
+      this.#history.write({ topic: { ...topic, id }, index: ledger.index }, NO_OFFSET)
   }
 
   /** Commits offset 0 without being a member, which only an empty group allows. */

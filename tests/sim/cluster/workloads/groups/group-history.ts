@@ -1,7 +1,7 @@
 // What the clients of one consumer group have seen, and what must hold between their observations. The broker acts at
 // some time between a request and its response, so each check assumes the time most favorable to it.
 import type { PartitionLedger, Transaction } from '../../../../safety/ledger.ts'
-import { labelOf } from '../../../../safety/session.ts'
+import { labelOf, type PartitionRef } from '../../../../safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { Context } from '../../safety/context.ts'
 
@@ -71,7 +71,7 @@ export class GroupHistory {
   }
 
   /** Call before the request is sent. */
-  write(ledger: PartitionLedger, offset: number, transaction?: Transaction): { write: Write; metadata: string } {
+  write(ledger: PartitionRef, offset: number, transaction?: Transaction): { write: Write; metadata: string } {
     const write = this.#newWrite(offset, transaction)
     const count = listOf(this.#writes, ledger.topic.id, ledger.index).push(write)
     return { write, metadata: `${ledger.topic.id} ${count - 1}` }
