@@ -190,21 +190,21 @@ export class SafetyRun {
   }
 
   #heal(): Promise<void> {
-    const { plan, has } = this.#context
+    const { plan } = this.#context
     // A fault site can drop a response with all the bulk data, and the throttle then delays the next one by 17 s.
-    const limitMs = has('throttle', 'balance') && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
+    const limitMs = this.#isThrottled && plan.hasFaultSites ? 3 * HEAL_MS_MAX : HEAL_MS_MAX
     return this.#until(() => (this.#hasLostInternal ? null : this.#healthProblem(true)), limitMs)
   }
 
   /** Like `SimCluster.until`, but the time limit restarts whenever a throttled replica copies some of its backlog. */
   #until(problem: () => string | null, limitMs = HEAL_MS_MAX): Promise<void> {
-    const { cluster, oracle, has } = this.#context
+    const { cluster, oracle } = this.#context
     const { slowLinks } = cluster.tcp
     let sinceMs = cluster.nowMs
     let backlog = 0
     return cluster.until(() => {
       const previous = backlog
-      backlog = has('throttle', 'balance') ? oracle.histories.reduce((sum, history) => sum + history.backlog, 0) : 0
+      backlog = this.#isThrottled ? oracle.histories.reduce((sum, history) => sum + history.backlog, 0) : 0
       // Workloads can write more than a slow link carries.
       const isSaturated =
         cluster.nowMs - sinceMs >= limitMs && slowLinks.size > 0 && this.#workloads.topicNames.length > 0
@@ -214,6 +214,10 @@ export class SafetyRun {
       holds(found === null || cluster.nowMs - sinceMs < limitMs, 'NOT_HEALED', () => `after ${limitMs} ms, ${found}`)
       return found
     }, THROTTLED_MS_MAX)
+  }
+
+  get #isThrottled(): boolean {
+    return this.#context.has('throttle') || this.#context.has('balance')
   }
 
   get #hasLostInternal(): boolean {
