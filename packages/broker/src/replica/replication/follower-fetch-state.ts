@@ -67,6 +67,8 @@ export class FollowerFetchState {
   readonly #backgroundLogStart: BackgroundLogStart | undefined
   #isEnded = false
   #isStoringLogStart = false
+  /** The log start at the time of the last request. */
+  #reportedLogStart = Number.POSITIVE_INFINITY
   /**
    * The follower began with an empty log in this leader epoch, so the leader has kept every tombstone and marker that
    * the follower needs.
@@ -144,6 +146,7 @@ export class FollowerFetchState {
     assert(this.isDurable, 'a follower fetches only after its log is fsynced')
     const { log, index, highWatermark } = this.replica
     const { logEndOffset, logStartOffset } = log
+    this.#reportedLogStart = logStartOffset
     if (this.isWithdrawn) return this.#withdrawalRequest()
     const lastEpoch = logEndOffset > logStartOffset ? log.epochOf(logEndOffset - 1) : -1
     // An epoch above the leader's is corrupt, and the leader could not look up its end offset.
@@ -408,6 +411,8 @@ export class FollowerFetchState {
   /** Adopts the leader's log start offset. Returns true if the local one has moved. */
   #moveLogStart(offset: number): boolean {
     const { log, highWatermark } = this.replica
+    // The follower's own retention may have been first, and the leader waits for a report of it.
+    if (offset > this.#reportedLogStart && offset <= log.logStartOffset) this.#backgroundLogStart?.onMoved(this)
     if (offset <= log.logStartOffset || offset > highWatermark) return false
     if (isFaultAt('a follower cannot move its log start')) return false
     // A follower outside the ISR does not wait, because it can join only with the leader's current log start.

@@ -64,6 +64,20 @@ test('a follower reports a new log start at once', () => {
   expect([following.accept(response), following.accept(response)]).toEqual(['fetch', 'wait'])
 })
 
+test("a follower reports a log start that its own retention has reached before the leader's", () => {
+  const { replica } = newReplica()
+  const backgroundLogStart = { run() {}, onMoved: vi.fn() }
+  const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {}, backgroundLogStart }
+  const following = new FollowerFetchState(replica, options)
+  following.request(1000)
+  following.accept({ ...EMPTY_RESPONSE, records: batchAt(0, 'a', 'b'), highWatermark: 2 })
+  replica.moveLogStart(1)
+  following.accept({ ...EMPTY_RESPONSE, highWatermark: 2 })
+  expect(backgroundLogStart.onMoved).not.toHaveBeenCalled()
+  following.accept({ ...EMPTY_RESPONSE, highWatermark: 2, logStartOffset: 1 })
+  expect(backgroundLogStart.onMoved).toHaveBeenCalledOnce()
+})
+
 test('a batch below the log start is rejected', () => {
   const { log, following } = newFollower()
   following.accept({ ...EMPTY_RESPONSE, errorCode: Errors.OFFSET_OUT_OF_RANGE.code, logStartOffset: 3 })
