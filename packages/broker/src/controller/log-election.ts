@@ -229,7 +229,7 @@ function findSurvivor(
     furthestLogs.find(({ condition }) => condition === 'damaged') ??
     furthestLogs.find(isEmpty)
   // After an unclean election, a log that is offline now would be truncated although it may be the most advanced.
-  const isAnyOffline = candidates.some(({ condition, isDirectoryLost }) => condition === 'offline' && !isDirectoryLost)
+  const isAnyOffline = candidates.some(({ condition }) => condition === 'offline')
   return isAnyOffline && !isRepairable(survivor) ? undefined : survivor
 }
 

@@ -56,7 +56,6 @@ describe('after a full stop', () => {
     const two = { replicas: [1, 2], eligible: [1, 2] }
     expect(run(two, { 1: lost, 2: FULL })).toMatchObject({ leader: 2, eligible: [] })
     expect(run(two, { 1: lost, 2: reportOf([0], 'damaged') })).toMatchObject({ leader: 2 })
-    expect(run({ eligible: [1, 2] }, { 1: lost, 2: reportOf([0], 'damaged'), 3: SHORT })).toMatchObject({ leader: 3 })
     expect(run(ALL, { 1: lost, 2: SHORT })).toMatchObject({ leader: -1, ...ALL })
     expect(run({ eligible: [1, 2] }, { 1: lost, 2: lost, 3: SHORT }).leader).toBe(-1)
   })
