@@ -156,6 +156,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const parked = new DelayedFetches()
   const onStorageError = (_partition: unknown, error: Error): void => void storageErrors.push(error)
   const storageErrors: Error[] = []
+  const schemas = { checkNow: () => true, checkLater: async () => {} }
   const settings = (): ConfigValues => ({
     ...BROKER_DEFAULTS,
     'auto.create.topics.enable': options.autoCreate ?? true,
@@ -210,7 +211,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     logDirs: () => [],
     quorumAdmin: new QuorumAdmin({ quorum, clock, lastContactMs: () => null }),
     probe,
-    schemas: { checkNow: () => true, checkLater: async () => {} },
+    schemas,
     clock: turns,
     settings,
     onStorageError,
@@ -353,6 +354,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     injectFrame,
     leader,
     createTopic,
+    schemas,
     enableShareGroups,
     settle,
     groups,

@@ -38,7 +38,12 @@ import { type HandlerOf, type HandlerResponse, NoResponse, type RequestContext }
 import { mayOvertakeFirstBatch, type PartitionBatch, partitionBatchOf, RejectedBatches } from './rejected-batches.ts'
 import type { Services } from './services.ts'
 import { TURN_MS } from './time-slicing.ts'
-import { beginsTransaction, TransactionStart, type TransactionVerifier } from './transaction-start.ts'
+import {
+  beginsTransaction,
+  checkWithinTransaction,
+  TransactionStart,
+  type TransactionVerifier
+} from './transaction-start.ts'
 
 const TIMEOUT_MS_MAX = 300_000
 const PARTITIONS_PER_CLOCK_READING = 32
@@ -280,7 +285,8 @@ class ProduceCall {
       // 1. Schema validation cannot complete synchronously.
       if (schemaRules !== null && !schemas.checkNow(replica.topic, schemaRules, batch)) {
         return async copy => {
-          await schemas.checkLater(replica.topic, schemaRules, copy)
+          const check = (): Promise<void> => schemas.checkLater(replica.topic, schemaRules, copy)
+          await checkWithinTransaction(replica, { batch: copy, apiVersion: this.#context.apiVersion }, check)
           return leader.endedBy ?? this.#verifyAndAppend(leader, copy)
         }
       }

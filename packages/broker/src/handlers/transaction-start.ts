@@ -47,6 +47,16 @@ export async function verifyWithCoordinator(
   }
 }
 
+/** Awaits a slow check of a batch. Like its verification, the check must not carry it into the next transaction. */
+export async function checkWithinTransaction(
+  { log }: Replica,
+  { batch, apiVersion }: { readonly batch: Buffer; readonly apiVersion: number },
+  check: () => Promise<void>
+): Promise<void> {
+  if (apiVersion >= IMPLICIT_ADD_SINCE) return check()
+  await verifyWithCoordinator(() => log.transactionOf(readProducerId(batch, 0)).admission, check, false)
+}
+
 /** Registers the partitions of one produce request with its transaction. */
 export class TransactionStart {
   readonly #transactions: TransactionVerifier
