@@ -101,7 +101,9 @@ export function subscribedTopics(metadata: Buffer): readonly string[] | null {
 export function assignedPartitions(assignment: Buffer): ReadonlyMap<string, readonly number[]> | null {
   if (assignment.length === 0) return new Map()
   return tryDecode(() => {
-    return new Map(decodeAssignment(assignment).partitions.map(({ topic, partitions }) => [topic, partitions]))
+    // librdkafka can list a topic several times.
+    const byTopic = Map.groupBy(decodeAssignment(assignment).partitions, ({ topic }) => topic)
+    return new Map(Array.from(byTopic, ([topic, entries]) => [topic, entries.flatMap(({ partitions }) => partitions)]))
   })
 }
 

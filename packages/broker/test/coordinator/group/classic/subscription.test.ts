@@ -24,6 +24,8 @@ describe('the partitions of a classic consumer', () => {
   test('are decoded from its assignment, which may be empty', () => {
     const partitions = [{ topic: 'a', partitions: [2, 0] }]
     expect(assignedPartitions(encodeAssignment({ partitions }))).toEqual(new Map([['a', [2, 0]]]))
+    const repeated = encodeAssignment({ partitions: [...partitions, { topic: 'a', partitions: [1] }] })
+    expect(assignedPartitions(repeated)).toEqual(new Map([['a', [2, 0, 1]]]))
     expect(assignedPartitions(Buffer.alloc(0))).toEqual(new Map())
   })
 
