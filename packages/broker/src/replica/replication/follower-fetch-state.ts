@@ -412,7 +412,8 @@ export class FollowerFetchState {
   #moveLogStart(offset: number): boolean {
     const { log, highWatermark } = this.replica
     // The follower's own retention may have been first, and the leader waits for a report of it.
-    if (offset > this.#reportedLogStart && offset <= log.logStartOffset) this.#backgroundLogStart?.onMoved(this)
+    const isUnreported = offset > this.#reportedLogStart && offset <= log.logStartOffset
+    if (isUnreported && this.replica.isInIsr) this.#backgroundLogStart?.onMoved(this)
     if (offset <= log.logStartOffset || offset > highWatermark) return false
     if (isFaultAt('a follower cannot move its log start')) return false
     // A follower outside the ISR does not wait, because it can join only with the leader's current log start.
