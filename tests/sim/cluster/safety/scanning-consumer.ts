@@ -23,7 +23,7 @@ const RETENTION_SHARE = 0.75
 
 interface Scan extends ReplicaView {
   readonly startMs: number
-  /** From when `delete.retention.ms` counts: the start of the scan, or of the compaction round that was running then. */
+  /** `delete.retention.ms` counts from the start of the scan, or of the compaction round that was running then. */
   readonly retainedFromMs: number
   /** For each transaction marker, the offset of its transaction's first batch, or null if the scan had none. */
   readonly markers: ReadonlyMap<number, number | null>
