@@ -83,7 +83,9 @@ export class ConsumerMembership extends Membership {
 
   #nextHeartbeat(): Heartbeat {
     const { memberId, instanceId, epoch: memberEpoch } = this
-    const byTopic = Map.groupBy(this.tenures, ({ topicId }) => topicId)
+    // Java omits the partitions that it is about to take, and any coordinator may then give them to another member.
+    const pending = this.#target?.partitions.filter(each => !this.tenures.some(own => isSamePartition(own, each)))
+    const byTopic = Map.groupBy([...this.tenures, ...(pending ?? [])], ({ topicId }) => topicId)
     const optional = {
       rebalanceTimeoutMs: REBALANCE_MS,
       serverAssignor: this.#serverAssignor,
