@@ -51,13 +51,18 @@ describe('after a full stop', () => {
     expect(elected.uncleanEpoch).toBeUndefined()
   })
 
-  test('a log in a lost directory is neither awaited nor compared, unless no other log is eligible', () => {
+  test('a clean election neither awaits nor compares a log in a lost directory', () => {
     const lost = { ...reportOf([], 'offline'), isDirectoryLost: true }
     const two = { replicas: [1, 2], eligible: [1, 2] }
     expect(run(two, { 1: lost, 2: FULL })).toMatchObject({ leader: 2, eligible: [] })
     expect(run(two, { 1: lost, 2: reportOf([0], 'damaged') })).toMatchObject({ leader: 2 })
     expect(run(ALL, { 1: lost, 2: SHORT })).toMatchObject({ leader: -1, ...ALL })
     expect(run({ eligible: [1, 2] }, { 1: lost, 2: lost, 3: SHORT }).leader).toBe(-1)
+  })
+
+  test('an election that would give up records waits for a lost directory, which may come back', () => {
+    const lost = { ...reportOf([], 'offline'), isDirectoryLost: true }
+    expect(run({ eligible: [1, 2] }, { 1: lost, 2: reportOf([0], 'damaged'), 3: SHORT }).leader).toBe(-1)
   })
 
   test('a log that ends in an epoch that has not begun is corrupt', () => {

@@ -64,8 +64,9 @@ test('a follower reports a new log start at once', () => {
   expect([following.accept(response), following.accept(response)]).toEqual(['fetch', 'wait'])
 })
 
-test("a follower reports a log start that its own retention has reached before the leader's", () => {
+test.each([true, false])('a follower reports a log start that it reached first only from the ISR (%s)', isInIsr => {
   const { replica } = newReplica()
+  vi.spyOn(replica, 'isInIsr', 'get').mockReturnValue(isInIsr)
   const backgroundLogStart = { run() {}, onMoved: vi.fn() }
   const options = { leader: 1, leaderEpoch: 1, events: NO_EVENTS, onDurable() {}, backgroundLogStart }
   const following = new FollowerFetchState(replica, options)
@@ -75,7 +76,7 @@ test("a follower reports a log start that its own retention has reached before t
   following.accept({ ...EMPTY_RESPONSE, highWatermark: 2 })
   expect(backgroundLogStart.onMoved).not.toHaveBeenCalled()
   following.accept({ ...EMPTY_RESPONSE, highWatermark: 2, logStartOffset: 1 })
-  expect(backgroundLogStart.onMoved).toHaveBeenCalledOnce()
+  expect(backgroundLogStart.onMoved).toHaveBeenCalledTimes(Number(isInIsr))
 })
 
 test('a batch below the log start is rejected', () => {
