@@ -1,5 +1,5 @@
 // Starts a `streambus/queue` worker whose handler runs the generated jobs, and records when each starts and succeeds.
-import { type Job, type Queue, RejectError, RetryError } from '@streambus/client/queue'
+import { type Job, type Queue, RejectError, RetryError, type Worker } from '@streambus/client/queue'
 import { sleep } from '@streambus/wire-client'
 import type { Session } from '../safety/session.ts'
 import type { Position, Recorder } from './events.ts'
@@ -34,7 +34,7 @@ function withFixedStack(error: Error): Error {
 }
 
 /** Rejects with the worker's fatal error. */
-export function work(queue: Queue<JobData>, context: WorkerContext, concurrency: number): Promise<void> {
+export function work(queue: Queue<JobData>, context: WorkerContext, concurrency: number): Worker {
   const { clock, random, group } = context
   const handle = async (job: Job<JobData>): Promise<void> => {
     const outcome = await attempt(context, job, job.data)
@@ -44,5 +44,5 @@ export function work(queue: Queue<JobData>, context: WorkerContext, concurrency:
     const delay = random.between(0, RETRY_DELAY_MS_MAX)
     throw new RetryError(random.chance(0.5) ? { delay } : { runAt: clock.wallMs() + delay })
   }
-  return queue.work(handle, { concurrency, rateLimit: group.rateLimit ?? undefined, onFailed() {} }).closed
+  return queue.work(handle, { concurrency, rateLimit: group.rateLimit ?? undefined, onFailed() {} })
 }

@@ -21,6 +21,6 @@ recordShareRequests(Date.now, record)
 for (const group of JSON.parse(groups) as Group[]) {
   const onError = (error: Error): void => console.log(`${new Date().toISOString()} ${group.id}: ${error.message}`)
   const queue = new Queue<JobData>(group.topic.name, { bootstrap, group: group.id, onError })
-  void work(queue, { clock: nodeClock, random, group, record }, random.pick([2, 8]))
+  work(queue, { clock: nodeClock, random, group, record }, random.pick([2, 8]))
 }
 process.on('disconnect', () => process.exit(1))

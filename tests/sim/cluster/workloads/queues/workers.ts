@@ -43,10 +43,12 @@ export class Worker {
     const run = async (): Promise<void> => {
       try {
         await queue.ready()
-        return work(queue, this.#context, concurrency)
+        const worker = work(queue, this.#context, concurrency)
+        await worker.ready()
+        return worker.closed
       } catch (error) {
         if (!(error instanceof QueueError)) throw error
-        // A queue fails if no broker is reachable at its start. A supervisor would restart the process.
+        // A queue or a worker fails if it reaches no broker at its start. A supervisor would restart the process.
         if (error.code === 'CONNECTION_FAILED') return run()
         if (error.code !== 'CLOSED') throw error
       }
