@@ -84,8 +84,6 @@ export interface LeaderOffsets {
   readonly highWatermark: number
   /** The leader's log is corrupt. Default: false. */
   readonly needsRepair?: boolean
-  /** The ISR is below its minimum, and the log has grown since it fell below. Default: false. */
-  readonly growsWithoutCommits?: boolean
 }
 
 /** The log start that a follower reports when its log is about to be reset, so that it does not join the ISR. */
@@ -280,7 +278,7 @@ export class IsrTracker {
     const isAlmostCaughtUp = offset >= follower.lastFetchLeaderEndOffset && nowMs - follower.lastFetchMs <= JOIN_WAIT_MS
     follower.almostCaughtUpUntilMs =
       isAlmostCaughtUp || offset >= leader.logEndOffset ? nowMs + JOIN_WAIT_MS : Number.NEGATIVE_INFINITY
-    if (offset >= leader.logEndOffset || this.#isOutrun(follower, offset, leader)) follower.caughtUpMs = nowMs
+    if (offset >= leader.logEndOffset) follower.caughtUpMs = nowMs
     else if (offset >= follower.lastFetchLeaderEndOffset)
       follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.lastFetchMs)
     if (offset !== follower.endOffset || offset >= leader.logEndOffset) follower.stuckSinceMs = Number.POSITIVE_INFINITY
@@ -294,16 +292,6 @@ export class IsrTracker {
     this.#updateJoining(follower, leader, nowMs)
     this.#maybeChangeIsr(leader, nowMs)
     return true
-  }
-
-  /**
-   * Below the minimum ISR, only producers with acks=all are rejected. The others may keep every follower from catching
-   * up, and then nothing would ever be committed. So a follower that copies beyond the high watermark rejoins.
-   */
-  #isOutrun({ brokerId, endOffset }: Follower, offset: number, leader: LeaderOffsets): boolean {
-    if (leader.growsWithoutCommits !== true || this.#roles.isr.includes(brokerId) || this.isAdding(brokerId))
-      return false
-    return endOffset >= leader.highWatermark && offset > endOffset
   }
 
   /** Records that the follower has acknowledged the log end as of `asOfMs`. */

@@ -80,8 +80,6 @@ export class Leadership {
   #logEndWatchers: readonly LogEndWatcher[] = []
   #endedBy: NotLeaderError | null = null
   #isAppendFailing = false
-  /** The log end offset when the ISR fell below its minimum; Infinity while it is not below. */
-  #underMinIsrOffset = Number.POSITIVE_INFINITY
   readonly #leadershipsWithWaiters: Set<Leadership>
 
   /**
@@ -203,9 +201,7 @@ export class Leadership {
 
   get #offsets(): LeaderOffsets {
     const { log, highWatermark, sharedLogStart: logStartOffset, needsRepair } = this.replica
-    const { logEndOffset } = log
-    const growsWithoutCommits = logEndOffset > this.#underMinIsrOffset
-    return { logStartOffset, logEndOffset, highWatermark, needsRepair, growsWithoutCommits }
+    return { logStartOffset, logEndOffset: log.logEndOffset, highWatermark, needsRepair }
   }
 
   /** Fails waiting producers immediately if the ISR has dropped below its minimum. */
@@ -213,11 +209,7 @@ export class Leadership {
     if (this.#endedBy !== null) return
     this.#isr?.releaseEligible(this.replica.settings.minInsyncReplicas)
     this.#advanceHighWatermark()
-    if (this.inSyncCount >= this.minInSync) this.#underMinIsrOffset = Number.POSITIVE_INFINITY
-    else {
-      this.#underMinIsrOffset = Math.min(this.#underMinIsrOffset, this.replica.log.logEndOffset)
-      this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
-    }
+    if (this.inSyncCount < this.minInSync) this.#commits.failAll('NOT_ENOUGH_REPLICAS_AFTER_APPEND')
   }
 
   /**

@@ -96,24 +96,6 @@ test('a follower leaves the ISR after the session timeout if it stops fetching, 
   expect(proposals.slice(1).map(membersOf)).toEqual([[1]])
 })
 
-test.each([
-  [true, [[1, 2]]],
-  [false, []]
-])(
-  'a follower that never catches up rejoins only if the log grows without commits (%s)',
-  (growsWithoutCommits, expected) => {
-    const { clock, proposals, onFetch, membersOf } = setup([1])
-    clock.advance(31_000)
-    for (let offset = 5; offset < 40; offset++) {
-      const leader = { logEndOffset: 2 * offset + 50, highWatermark: 10, growsWithoutCommits }
-      onFetch(2, offset, leader)
-      onFetch(3, Math.min(offset, 10), leader)
-      clock.advance(1_000)
-    }
-    expect(proposals.map(membersOf)).toEqual(expected)
-  }
-)
-
 test('an idle partition keeps its ISR, however long no fetch lists it', () => {
   const { clock, proposals, inSync, onFetch } = setup([1, 2])
   const leader = { logEndOffset: 10, highWatermark: 10 }

@@ -217,8 +217,6 @@ export class LeaderRules {
     for (const id of inSync.followerIds) {
       const { offset = -1, advancedMs = this.#startMs } = this.#reports.get(id) ?? {}
       const { logEndOffset } = replica.log
-      // A follower that rejoins an ISR below its minimum may lag for the whole limit again.
-      if (inSync.size < this.leadership.minInSync && !inSync.members.includes(id)) this.#lagging.delete(id)
       if (offset < logEndOffset && !this.#lagging.has(id))
         this.#lagging.set(id, { offset: logEndOffset, sinceMs: nowMs })
       const lagMs = nowMs - (this.#lagging.get(id)?.sinceMs ?? nowMs)
