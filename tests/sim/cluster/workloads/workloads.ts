@@ -50,11 +50,9 @@ export class Workloads implements Disposable {
   }
 
   async start(producers: Producers): Promise<void> {
-    const { model, has } = this.#context
     const random = this.#random
     this.#isRunning = true
-    if (READERS.some(has))
-      this.#repeat(FEED_MS_MAX, () => model.partitions.length > 0 && producers.append(random.pick(model.partitions), 1))
+    if (READERS.some(this.#context.has)) this.#repeat(FEED_MS_MAX, () => this.#feed(producers))
     await Promise.all(this.#all.map(each => each.start()))
     if (random.chance(0.3)) await this.#compactState()
     for (const each of this.#all) this.#repeat(DISTURBANCE_MS_MAX, () => this.#disturb(each))
@@ -75,6 +73,16 @@ export class Workloads implements Disposable {
 
   [Symbol.dispose](): void {
     for (const each of this.#all.toReversed()) each[Symbol.dispose]?.()
+  }
+
+  /** Like a producer with acks=all, it writes nothing below the minimum ISR, where it could outrun the followers. */
+  #feed(producers: Producers): void {
+    const { cluster, model } = this.#context
+    if (model.partitions.length === 0) return
+    const ledger = this.#random.pick(model.partitions)
+    const { running } = cluster.machines.get(cluster.partition(ledger)?.leader ?? -1) ?? {}
+    const leadership = running?.partitions.leaderById(ledger.topic.id, ledger.index)
+    if (typeof leadership !== 'object' || leadership.inSyncCount >= leadership.minInSync) producers.append(ledger, 1)
   }
 
   /** Rolls the coordinators' segments often, so that a new coordinator loads a compacted log. */
