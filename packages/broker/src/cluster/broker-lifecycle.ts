@@ -5,6 +5,7 @@ import type { MemberContext } from '../controller/broker-liveness.ts'
 import { peerIdOf } from '../controller/quorum/metadata-quorum.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { sendRpc } from '../rpc/rpc.ts'
+import type { RpcResponse } from '../rpc/table.ts'
 import type { RoutedCluster } from './peers.ts'
 
 /** The timeout of a join request, whose response may be lost. Joining twice is harmless. */
@@ -19,8 +20,6 @@ const PEER_CONNECTION_POLL_MS = 2
 /** How often a broker without a quorum leader checks that it is still a member. */
 const REJOIN_INTERVAL_MS = 2_000
 const DECOMMISSION_POLL_MS = 100
-/** After this long without a quorum leader, a decommissioned broker may have been removed without being notified. */
-const LEADERLESS_MS_MAX = 30_000
 
 export interface BrokerLifecycleOptions extends MemberContext {
   readonly routed: Pick<RoutedCluster, 'changeBrokerState'>
@@ -168,17 +167,28 @@ export class BrokerLifecycle {
 
   /** Waits until this broker's demotion is committed. Exiting as a voter could cost the quorum its majority. */
   async #leave(): Promise<void> {
-    const { quorum, memberId, clock, onLeft } = this.#options
+    const { quorum, memberId, onLeft } = this.#options
     const isDemoted = (): boolean => {
       const { voters, commitIndex, lastIndex } = quorum.status
       return commitIndex === lastIndex && !voters.some(voter => peerIdOf(voter) === memberId)
     }
-    let hadLeaderMs = clock.monotonicMs()
-    while (!isDemoted() && clock.monotonicMs() - hadLeaderMs < LEADERLESS_MS_MAX) {
-      await this.#sleeper.sleep(DECOMMISSION_POLL_MS)
+    for (let isRemoved = false; !isRemoved && !isDemoted(); ) {
+      await this.#sleeper.sleep(quorum.status.leader === null ? REJOIN_INTERVAL_MS : DECOMMISSION_POLL_MS)
+      if (!this.#sleeper.isStopped && quorum.status.leader === null) isRemoved = await this.#isRemovedElsewhere()
       if (this.#sleeper.isStopped || !this.#hasLeft) return
-      if (quorum.status.leader !== null) hadLeaderMs = clock.monotonicMs()
     }
     onLeft()
+  }
+
+  /** Asks the other members, because a leader sends nothing more to a member that it has removed. */
+  async #isRemovedElsewhere(): Promise<boolean> {
+    const { quorum, network, memberId } = this.#options
+    const ask = async (id: PeerId): Promise<boolean> => {
+      const call = sendRpc(network.calls, id, { name: 'describeQuorum', args: [] }, REJOIN_INTERVAL_MS)
+      const view = (await call.catch(() => null))?.answer as RpcResponse<'describeQuorum'> | undefined
+      return view !== undefined && view.leader !== null && !view.voters.some(voter => peerIdOf(voter) === memberId)
+    }
+    const responses = await Promise.all(quorum.members.flatMap(({ id }) => (id === memberId ? [] : ask(id))))
+    return responses.includes(true)
   }
 }
