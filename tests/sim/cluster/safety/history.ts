@@ -208,13 +208,22 @@ export class PartitionHistory implements PartitionRef {
   #commit(leader: ReplicaState, epoch: number): void {
     // The successor of an unclean election's winner can still have its high watermark from before that election.
     const isSuccessor = this.#commitEpoch < this.uncleanEpoch && epoch > this.uncleanEpoch
-    if (isSuccessor && leader.records[leader.highWatermark - 1]?.wasCommitted === true) return
+    const last = leader.records[leader.highWatermark - 1]
+    if (isSuccessor && last?.wasCommitted === true && !this.#isOnAllComplete(last)) return
     if (leader.highWatermark > this.endOffset) this.#commitEpoch = Math.max(this.#commitEpoch, epoch)
     while (this.endOffset < leader.highWatermark) {
       const record = leader.records[this.endOffset]
       this.#committed.push(record)
       if (record !== undefined) record.wasCommitted = true
     }
+  }
+
+  /** Whether every replica that can be elected has fsynced the record. */
+  #isOnAllComplete(record: StoredRecord): boolean {
+    return completeReplicas(this.image).every(id => {
+      const { records, durableEndOffset } = this.stateOf(id)
+      return records[record.offset] === record && durableEndOffset > record.offset
+    })
   }
 
   #checkComplete(state: ReplicaState, role: string): void {
