@@ -1,6 +1,7 @@
 // How a broker that has exited or was unregistered leaves the metadata quorum.
 import { expect, test } from 'vitest'
 import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
 
 // A Raft message can arrive after its sender's exit was detected, because each direction has its own connection.
 test('a late message does not keep an exited broker in the metadata quorum', () =>
@@ -35,14 +36,64 @@ test('an unregistered broker keeps running for as long as the quorum needs its v
 
 test('an unregistered broker exits although it has missed its removal from the quorum', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
-    const id = cluster.ids.find(each => each !== cluster.controllerId) as number
-    const machine = cluster.machine(id)
-    machine.isLeaving = true
-    void cluster.admin.unregister(id)
-    while (machine.running?.controller.image.brokers.has(id) === true) await cluster.sleep(1)
-    cluster.isolate(id)
+    const id = await unregisterAndIsolate(cluster)
     await cluster.sleep(60_000)
-    expect([cluster.voterIds.includes(id), machine.life === null]).toEqual([false, false])
+    expect([cluster.voterIds.includes(id), cluster.machine(id).life === null]).toEqual([false, false])
     cluster.reconnect()
     await cluster.forget(id)
   }))
+
+test('an unregistered broker exits although the controller has joined since it lost contact', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const id = await unregisterAndIsolate(cluster)
+    const newIds = [cluster.addMachine(), cluster.addMachine()]
+    cluster.isolate(id)
+    cluster.start(...newIds)
+    await cluster.sleep(50_000)
+    while (!newIds.includes(cluster.controllerId as number)) {
+      const controllerId = cluster.controllerId as number
+      await cluster.stop('graceful', controllerId)
+      await cluster.sleep(3_000)
+      cluster.start(controllerId)
+      await cluster.sleep(6_000)
+    }
+    cluster.reconnect()
+    await cluster.forget(id)
+  }))
+
+test('an unregistered broker does not exit on a demotion that is not committed', () =>
+  withSimCluster({ brokers: 4 }, async cluster => {
+    const id = await unregisterAndIsolate(cluster)
+    await cluster.sleep(40_000)
+    const view = await cluster.machine(cluster.controllerId as number).running!.quorumAdmin.describeQuorum()
+    const uncommitted = { ...view, commitIndex: view.commitIndex - 1 }
+    const { network } = cluster.machine(id).running?.peers as never as { network: { calls: { call: unknown } } }
+    network.calls.call = async () => ({ answer: uncommitted, index: -1 })
+    await cluster.sleep(10_000)
+    expect(cluster.machine(id).life).not.toBeNull()
+    uncommitted.commitIndex++
+    await cluster.forget(id)
+  }))
+
+test('a decommission shortly after a power loss does not leave the quorum without a majority', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const controllerId = cluster.controllerId as number
+    const [failedId = 0, leavingId = 0] = cluster.ids.filter(each => each !== controllerId)
+    await cluster.stop('power', failedId)
+    await cluster.sleep(10_000)
+    cluster.machine(leavingId).isLeaving = true
+    expect(await cluster.admin.unregister(leavingId)).toBe('NONE')
+    await cluster.sleep(60_000)
+    expect([cluster.controllerId, cluster.voterIds]).toEqual([controllerId, [controllerId]])
+  }))
+
+/** Unregisters a voter that is not the controller, and isolates it as soon as it has learnt that. Returns its id. */
+async function unregisterAndIsolate(cluster: SimCluster): Promise<number> {
+  const id = cluster.voterIds.find(each => each !== cluster.controllerId) as number
+  const machine = cluster.machine(id)
+  machine.isLeaving = true
+  void cluster.admin.unregister(id)
+  while (machine.running?.controller.image.brokers.has(id) === true) await cluster.sleep(1)
+  cluster.isolate(id)
+  return id
+}

@@ -180,13 +180,15 @@ export class BrokerLifecycle {
     onLeft()
   }
 
-  /** Asks the other members, because a leader sends nothing more to a member that it has removed. */
+  /** Asks the controller through the known members, because it sends nothing more to a member that it has removed. */
   async #isRemovedElsewhere(): Promise<boolean> {
     const { quorum, network, memberId } = this.#options
     const ask = async (id: PeerId): Promise<boolean> => {
       const call = sendRpc(network.calls, id, { name: 'describeQuorum', args: [] }, REJOIN_INTERVAL_MS)
       const view = (await call.catch(() => null))?.answer as RpcResponse<'describeQuorum'> | undefined
-      return view !== undefined && view.leader !== null && !view.voters.some(voter => peerIdOf(voter) === memberId)
+      if (view === undefined || view.voters.some(voter => peerIdOf(voter) === memberId)) return false
+      // The response has the controller's latest voters, which may not be committed yet.
+      return [...view.voters, ...view.learners].every(({ lastIndex }) => lastIndex <= view.commitIndex)
     }
     const responses = await Promise.all(quorum.members.flatMap(({ id }) => (id === memberId ? [] : ask(id))))
     return responses.includes(true)

@@ -68,8 +68,8 @@ export class ControllerClient {
       ...commandRoute.wrap(options.cluster, CLUSTER_COMMANDS),
       ...isrRoute.wrap(options.cluster, ['alterPartition'])
     }
-    this.member = commandRoute.wrap(apis, MEMBER_COMMANDS)
     const { describeQuorum } = readRoute.wrap(quorumAdmin, ['describeQuorum'])
+    this.member = { ...commandRoute.wrap(apis, MEMBER_COMMANDS), describeQuorum }
     const { changeVoter } = commandRoute.wrap(quorumAdmin, ['changeVoter'])
     this.routed = {
       controller: this.#controllerCommands(commandRoute),

@@ -37,7 +37,8 @@ export const MEMBER_COMMANDS = ['join', 'catchUp', 'commitIfUnchanged'] as const
 /** Limits the list of disconnected members, because a handshake response must fit in 4 KiB. */
 const ABSENT_MEMBERS_MAX = 10
 
-export type MemberCommands = Pick<ControllerApis, (typeof MEMBER_COMMANDS)[number]>
+export type MemberCommands = Pick<ControllerApis, (typeof MEMBER_COMMANDS)[number]> &
+  Pick<QuorumAdmin, 'describeQuorum'>
 
 /**
  * Permanently rejects a join request. Whatever the cause, it is sent as DUPLICATE_BROKER_REGISTRATION, the only error
@@ -81,6 +82,8 @@ export class ControllerApis {
     // Forward the join request, because a joining broker knows only its seed, which may not be the controller.
     if (!queue.isActive && name === 'join')
       return { answer: await forward.join(...(args as [PeerId, string])), index: -1 }
+    // A removed member may not know the controller either.
+    if (!queue.isActive && name === 'describeQuorum') return { answer: await forward.describeQuorum(), index: -1 }
     if (!queue.isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
     const response = await command(...(args as never[]))
     return { answer: response, index: store.appliedIndex }

@@ -53,6 +53,7 @@ export class Membership {
       ...options.balance,
       image: store.image,
       knownIndex: () => store.knownIndex,
+      isInContact: member => this.#isInContact(member),
       isAlive: member =>
         clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
     })
