@@ -67,7 +67,7 @@ test('an unregistered broker does not exit on a demotion that is not committed',
     await cluster.sleep(40_000)
     const view = await cluster.machine(cluster.controllerId as number).running!.quorumAdmin.describeQuorum()
     const uncommitted = { ...view, commitIndex: view.commitIndex - 1 }
-    const { network } = cluster.machine(id).running?.peers as never as { network: { calls: { call: unknown } } }
+    const { network } = cluster.machine(id).running!.peers as never as { network: { calls: { call: unknown } } }
     network.calls.call = async () => ({ answer: uncommitted, index: -1 })
     await cluster.sleep(10_000)
     expect(cluster.machine(id).life).not.toBeNull()

@@ -9,6 +9,7 @@ import type { Commands } from '../controller/controller.ts'
 import {
   CLUSTER_COMMANDS,
   CONTROLLER_COMMANDS,
+  type ForwardedCommands,
   MEMBER_COMMANDS,
   type MemberCommands
 } from '../controller/controller-apis.ts'
@@ -38,7 +39,7 @@ export interface ControllerClientOptions extends MemberContext {
 export class ControllerClient {
   /** The commands of `cluster` and `member` reject with ProposalRefused if no controller responds in time. */
   readonly cluster: RoutedCluster
-  readonly member: MemberCommands
+  readonly member: ForwardedCommands
   /** For request handlers: failures are returned as errors in the response, as by a local controller. */
   readonly routed: RoutedCommands
   readonly #options: ControllerClientOptions

@@ -37,8 +37,8 @@ export const MEMBER_COMMANDS = ['join', 'catchUp', 'commitIfUnchanged'] as const
 /** Limits the list of disconnected members, because a handshake response must fit in 4 KiB. */
 const ABSENT_MEMBERS_MAX = 10
 
-export type MemberCommands = Pick<ControllerApis, (typeof MEMBER_COMMANDS)[number]> &
-  Pick<QuorumAdmin, 'describeQuorum'>
+export type MemberCommands = Pick<ControllerApis, (typeof MEMBER_COMMANDS)[number]>
+export type ForwardedCommands = MemberCommands & Pick<QuorumAdmin, 'describeQuorum'>
 
 /**
  * Permanently rejects a join request. Whatever the cause, it is sent as DUPLICATE_BROKER_REGISTRATION, the only error
@@ -68,7 +68,7 @@ export class ControllerApis {
   }
 
   /** `peerVersion` is the caller's highest protocol version. `forward` sends a command to the active controller. */
-  async handle({ name, args }: RpcCall, peerVersion: number, forward: MemberCommands): Promise<RpcResponse> {
+  async handle({ name, args }: RpcCall, peerVersion: number, forward: ForwardedCommands): Promise<RpcResponse> {
     const { queue, store } = this.#context
     const command = this.#commands.get(name)
     if (command === undefined) throw new ProposalRefused('UNSUPPORTED_VERSION', `this broker does not serve ${name}`)
