@@ -34,7 +34,7 @@ test('an unregistered broker keeps running for as long as the quorum needs its v
     await cluster.healed()
   }))
 
-test('an unregistered broker exits although it has missed its removal from the quorum', () =>
+test('an unregistered broker that is isolated exits only after it has reached the quorum again', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
     const id = await unregisterAndIsolate(cluster)
     await cluster.sleep(60_000)
@@ -75,17 +75,24 @@ test('an unregistered broker does not exit on a demotion that is not committed',
     await cluster.forget(id)
   }))
 
-test('a decommission shortly after a power loss does not leave the quorum without a majority', () =>
+test.each([
+  ['a power loss', 0],
+  ['a power loss', 10_000],
+  ['a hung fsync', 10_000]
+])('a decommission after %s, %i ms later, does not leave the quorum without a majority', (fault, delayMs) =>
   withSimCluster({ brokers: 3 }, async cluster => {
     const controllerId = cluster.controllerId as number
     const [failedId = 0, leavingId = 0] = cluster.ids.filter(each => each !== controllerId)
-    await cluster.stop('power', failedId)
-    await cluster.sleep(10_000)
+    if (fault === 'a power loss') await cluster.stop('power', failedId)
+    else cluster.machine(failedId).hangSyncs('/data/__cluster_metadata')
+    await cluster.sleep(delayMs)
     cluster.machine(leavingId).isLeaving = true
     expect(await cluster.admin.unregister(leavingId)).toBe('NONE')
     await cluster.sleep(60_000)
-    expect([cluster.controllerId, cluster.voterIds]).toEqual([controllerId, [controllerId]])
-  }))
+    expect(cluster.controllerId).not.toBeNull()
+    await cluster.admin.createTopic({ name: 'orders', assignment: [[controllerId]] })
+  })
+)
 
 /** Unregisters a voter that is not the controller, and isolates it as soon as it has learnt that. Returns its id. */
 async function unregisterAndIsolate(cluster: SimCluster): Promise<number> {

@@ -187,8 +187,9 @@ export class BrokerLifecycle {
       const call = sendRpc(network.calls, id, { name: 'describeQuorum', args: [] }, REJOIN_INTERVAL_MS)
       const view = (await call.catch(() => null))?.answer as RpcResponse<'describeQuorum'> | undefined
       if (view === undefined || view.voters.some(voter => peerIdOf(voter) === memberId)) return false
-      // The response has the controller's latest voters, which may not be committed yet.
-      return [...view.voters, ...view.learners].every(({ lastIndex }) => lastIndex <= view.commitIndex)
+      // The controller's latest voters may not be committed yet, and the controller may have been deposed.
+      const lastIndexes = [...view.voters, ...view.learners].map(({ lastIndex }) => lastIndex)
+      return view.commitIndex >= Math.max(quorum.status.commitIndex, ...lastIndexes)
     }
     const responses = await Promise.all(quorum.members.flatMap(({ id }) => (id === memberId ? [] : ask(id))))
     return responses.includes(true)

@@ -30,8 +30,8 @@ export interface ClusterReconcilerOptions extends ReconcileRules {
   readonly controller: Pick<Controller, 'alignMinInSync'>
   /** Whether the member is connected and responsive. */
   readonly isAlive: (member: QuorumMember) => boolean
-  /** Whether it has responded within the session timeout. Default: `isAlive`. */
-  readonly isInContact?: (member: QuorumMember) => boolean
+  /** Whether it has just responded, and has fsynced every committed entry. Default: `isAlive`. */
+  readonly canVote?: (member: QuorumMember) => boolean
 }
 
 /** How long an unregistered member may be down before it is removed. A joining broker is briefly in that state. */
@@ -75,7 +75,7 @@ export class ClusterReconciler {
    * exited as a voter would count against the majority.
    */
   async #removeDecommissioned(): Promise<void> {
-    const { quorum, image, isAlive, isInContact, clock } = this.#options
+    const { quorum, image, isAlive, canVote, clock } = this.#options
     const { voters, learners, leader } = quorum.status
     const nowMs = clock.monotonicMs()
     const members = [...voters, ...learners]
@@ -92,7 +92,7 @@ export class ClusterReconciler {
     const isRegistered = ({ nodeId }: QuorumMember): boolean => image.brokers.has(nodeId)
     const isLeader = (member: QuorumMember): boolean => leader !== null && peerIdOf(member) === peerIdOf(leader)
     const rackOf = ({ nodeId }: QuorumMember): string | null => image.brokers.get(nodeId)?.rack ?? null
-    const demotedVoter = voterToDemote({ voters, learners, isRegistered, isAlive, rackOf }, isLeader, isInContact)
+    const demotedVoter = voterToDemote({ voters, learners, isRegistered, isAlive, rackOf }, isLeader, canVote)
     if (demotedVoter !== null) return quorum.changeMembers({ kind: 'demote', id: peerIdOf(demotedVoter) })
     const hasLeft = leader !== null && !isRegistered(leader)
     if (hasLeft && voters.some(member => isRegistered(member) && isAlive(member))) await quorum.transferLeadership()

@@ -53,7 +53,8 @@ export class Membership {
       ...options.balance,
       image: store.image,
       knownIndex: () => store.knownIndex,
-      isInContact: member => this.#isInContact(member),
+      canVote: member =>
+        this.#isInContact(member) && options.quorum.lastIndexOf(member) >= options.quorum.status.commitIndex,
       isAlive: member =>
         clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
     })

@@ -20,12 +20,12 @@ export interface Members<M> {
 
 /**
  * Chooses an excess or decommissioned voter to demote, never the leader. Returns null if there is none, or if the
- * remaining voters would have no majority that `isInContact`. A failed member may count as alive for much longer.
+ * remaining voters would have no majority that `canVote`. A failed member may count as alive for much longer.
  */
 export function voterToDemote<M>(
   members: Members<M>,
   isLeader: (member: M) => boolean,
-  isInContact = members.isAlive
+  canVote = members.isAlive
 ): M | null {
   const { voters, isRegistered, isAlive } = members
   const hasExcessVoters = missingVoters(members) < 0
@@ -37,7 +37,7 @@ export function voterToDemote<M>(
     candidates.findLast(each => !isRegistered(each)) ??
     voterInFullestRack
   const remainingVoters = voters.filter(each => each !== demotedVoter)
-  const liveVoters = remainingVoters.filter(each => isLeader(each) || isInContact(each))
+  const liveVoters = remainingVoters.filter(each => isLeader(each) || canVote(each))
   return demotedVoter !== undefined && liveVoters.length * 2 > remainingVoters.length ? demotedVoter : null
 }
 
