@@ -76,6 +76,8 @@ export class SimCluster {
   readonly #timeline: Timeline
   readonly #session: ClientProcess
   readonly #port: number
+  /** Each machine's subsystems after the previous event. */
+  readonly #lastRunning = new WeakMap<Machine, RunningSubsystems | null>()
   #lastId = 0
   #latestMetadata: {
     readonly index: number
@@ -417,7 +419,9 @@ export class SimCluster {
   #afterEvent(): void {
     for (const machine of this.machines.values()) {
       machine.afterEvent()
-      const { metadata, quorum } = machine.running ?? {}
+      // A broker can apply metadata in the same event that ends its shutdown.
+      const { metadata, quorum } = machine.running ?? this.#lastRunning.get(machine) ?? {}
+      this.#lastRunning.set(machine, machine.running)
       if (metadata !== undefined && quorum !== undefined && metadata.knownIndex > this.metadataIndex)
         this.#latestMetadata = { index: metadata.knownIndex, image: metadata.image, quorum }
     }
