@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest'
+import { DiskError } from '@streambus/base'
+import { expect, test, vi } from 'vitest'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { initProducerId, TransactionalProducer } from '../../safety/producers.ts'
+import { logged } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 
 const settings = {
@@ -62,4 +64,20 @@ test('a transaction times out although the former coordinator had a clock that w
     await cluster.stop('graceful', leader)
     await cluster.sleep(timeoutMs + 1_000)
     expect(cluster.machine(other).running?.partitions.find('orders', 0)?.lastStableOffset).toBe(2)
+  }))
+
+test('a new coordinator that cannot read its log loads it once the disk error has ended', () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const first = await initProducerId(cluster.session(), 'a')
+    const [leader = 0, successor = 0] = cluster.image.topicByName('__transaction_state')?.partitions[0]?.replicas ?? []
+    const { log } = cluster.machine(successor).running!.partitions.find('__transaction_state', 0)!
+    const error = new DiskError({ code: 'EMFILE', operation: 'open', path: log.directory })
+    const read = vi.spyOn(log, 'read').mockImplementation(() => {
+      throw error
+    })
+    await cluster.stop('graceful', leader)
+    await logged(cluster, 'failed to load transactions')
+    read.mockRestore()
+    const second = initProducerId(cluster.session(), 'a').catch(() => null)
+    expect(await Promise.race([second, cluster.sleep(15_000)])).toMatchObject({ producerId: first.producerId })
   }))

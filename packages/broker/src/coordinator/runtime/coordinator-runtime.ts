@@ -8,7 +8,8 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorResult, CoordinatorShard } from './shard.ts'
 import { ShardHost, type ShardHostOptions } from './shard-host.ts'
 
-export interface RuntimeOptions<S extends CoordinatorShard<R>, R> extends Omit<ShardHostOptions<S, R>, 'leadership'> {
+export interface RuntimeOptions<S extends CoordinatorShard<R>, R>
+  extends Omit<ShardHostOptions<S, R>, 'leadership' | 'reload'> {
   /** The internal topic, one shard for each partition. */
   readonly topic: string
   /** The internal topic's partition count; 0 if it does not exist. */
@@ -157,7 +158,11 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     if (existingHost !== undefined && existingHost.leadership === leadership) return existingHost
     if (existingHost !== undefined) this.#unloadShard(index)
     if (typeof leadership === 'string') return undefined
-    const host = new ShardHost({ ...this.#options, leadership })
+    const reload = (): void => {
+      this.#unloadShard(index)
+      this.#hostOf(index)
+    }
+    const host = new ShardHost({ ...this.#options, leadership, reload })
     this.#hosts.set(index, host)
     runSliced(this.#options.clock, host.load())?.catch((error: unknown) => this.#options.probe.bug(error))
     return host

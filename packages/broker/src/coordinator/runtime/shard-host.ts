@@ -21,6 +21,8 @@ import { Timers } from './timers.ts'
 
 /** The backoff before a timer fires again after its records could not be written. */
 const TIMER_RETRY_MS = 500
+/** The backoff before a shard is loaded again after a disk error, such as a lack of file descriptors. */
+const RELOAD_MS = 3_000
 
 /** Receives a shard's events, for logs and metrics. */
 export interface ShardProbe {
@@ -43,6 +45,8 @@ export interface ShardHostOptions<S extends CoordinatorShard<R>, R> {
   /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: () => number
   readonly probe: ShardProbe
+  /** Replaces this host, because a shard that has replayed part of its log cannot start again. */
+  readonly reload?: () => void
 }
 
 /** A timer that fires earlier when a test advances broker time. */
@@ -112,7 +116,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
 
   /** Replays the log in steps. Requests get COORDINATOR_LOAD_IN_PROGRESS until it finishes. */
   *load(): Generator<void, void> {
-    const { clock, format, probe } = this.#options
+    const { clock, format, probe, reload } = this.#options
     const { replica } = this.leadership
     const { index } = replica
     const startedMs = clock.monotonicMs()
@@ -130,6 +134,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
         if (steps.next().done === true) break
       } catch (error) {
         this.#state = 'failed'
+        if (error instanceof DiskError && reload !== undefined) this.#timers.set('reload', RELOAD_MS, reload)
         return probe.loadFailed(index, error as Error)
       }
       yield
