@@ -77,6 +77,24 @@ test('if a static member is replaced before its new id is stored, each instance 
   expect(await client.heartbeat(memberId, 1, 'i')).toBe(0)
 })
 
+test('a stable group reveals no assignment before the log that it was loaded from is committed', async () => {
+  const plane = await openDataPlane()
+  await plane.createTopic('t')
+  await plane.groups.topic.ensure()
+  await plane.settle()
+  const client = new GroupClient(plane)
+  const [memberId = ''] = await client.stableGroup(1)
+  // A new coordinator cannot tell which of its uncommitted records holds the assignment.
+  const resume = plane.disk.stallSyncs('.journal')
+  client.commit({ 0: 5 }, { memberId, epoch: 1 })
+  const reply = client.sync(memberId, 1)
+  await plane.settle()
+  expect(reply.body).toBeNull()
+  resume()
+  await plane.settle()
+  expect(String(reply.body?.assignment)).toBe('0')
+})
+
 test.each([
   { topics: ['b', 'a'], generationId: 1 },
   { topics: ['a', 'b', 'c'], generationId: 2 },

@@ -75,7 +75,7 @@ export class ClassicGroupManager {
     return memberId === '' ? this.#joinAsNew(group, request, reply, nowMs) : this.#rejoin(group, request, reply, nowMs)
   }
 
-  /** `reply` is called once, now or when the leader's assignment is stored. Throws CoordinatorError. */
+  /** `reply` is called once, when the leader's assignment is stored. Throws CoordinatorError. */
   sync(group: ClassicGroup, request: SyncRequest, reply: SyncReply, nowMs: number): GroupResult {
     const member = group.memberFor(request.memberId, request.instanceId)
     group.checkGeneration(request.generation)
@@ -94,8 +94,9 @@ export class ClassicGroupManager {
       case 'Stable': {
         this.#rebalance.onMemberSynced(group, member.memberId)
         const { protocolType, protocol: protocolName } = group
-        reply({ errorCode: Errors.NONE.code, protocolType, protocolName, assignment: member.assignment })
-        return nothing()
+        const response = { errorCode: Errors.NONE.code, protocolType, protocolName, assignment: member.assignment }
+        // A new coordinator may have loaded the assignment from a record that the next failover loses.
+        return { ...nothing(), committed: () => reply(response) }
       }
       case 'Empty':
         throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${group.groupId} has no members`)
