@@ -216,7 +216,7 @@ export class TransactionalProducer {
     const isFenced = how === 'fence' || this.#hasFailed
     const committed = how === 'commit' && !isFenced
     transaction.outcome = committed ? 'committing' : 'aborted'
-    const next = isFenced ? null : await this.#endTxn(id, committed)
+    const next = isFenced ? null : await this.#endTxn(id, transaction)
     if (next !== null && committed) transaction.outcome = 'committed'
     this.#id = next ?? (await initProducerId(this.#session, this.#transactionalId))
     this.#transaction = { outcome: 'open' }
@@ -244,7 +244,8 @@ export class TransactionalProducer {
   }
 
   /** Returns the producer id and epoch to use next, or null if the coordinator rejects the request. */
-  #endTxn(id: ProducerId, committed: boolean): Promise<ProducerId | null> {
+  #endTxn(id: ProducerId, transaction: Transaction): Promise<ProducerId | null> {
+    const committed = transaction.outcome === 'committing'
     const transactionalId = this.#transactionalId
     return retrying(this.#session, async () => {
       const connection = await coordinatorOf(this.#session.client, transactionalId, 'transaction')
@@ -253,6 +254,9 @@ export class TransactionalProducer {
       const { errorCode } = response
       const { producerId, producerEpoch } = this.#isVersion1 ? id : response
       if (errorName(errorCode) === 'CONCURRENT_TRANSACTIONS') throw new Error('markers are pending')
+      // The application repeats the work after this error, so the transaction must never commit.
+      if (errorName(errorCode) === 'INVALID_TXN_STATE' && transaction.outcome === 'committing')
+        transaction.outcome = 'aborted'
       return finalError(errorCode) === 'NONE' ? { producerId, producerEpoch } : null
     })
   }

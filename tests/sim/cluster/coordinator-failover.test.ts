@@ -1,5 +1,6 @@
 import { DiskError } from '@streambus/base'
 import { expect, test, vi } from 'vitest'
+import { ShardHost } from '../../../packages/broker/src/coordinator/runtime/shard-host.ts'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { initProducerId, TransactionalProducer } from '../../safety/producers.ts'
 import { logged } from './partition-script.ts'
@@ -51,6 +52,40 @@ test.each(['failover', 'reassignment'])(
     })
 )
 
+test('a coordinator rejects no commit because of an abort that the next failover can lose', () =>
+  withSimCluster({ brokers: 5, settings }, async cluster => {
+    await initProducerId(cluster.session(), 'setup')
+    const { replicas = [] } = cluster.image.topicByName('__transaction_state')?.partitions[0] ?? {}
+    const [first = 0, second = 0, third = 0] = replicas
+    const other = cluster.ids.find(id => !replicas.includes(id)) ?? 0
+    const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
+    await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)
+    const transactionsOn = (id: number) => cluster.machine(id).running!.coordinators.transactions
+    const reaches = (id: number, state: string) =>
+      cluster.until(() => (transactionsOn(id).runtime.shardOf('a')?.find('a')?.state === state ? null : `no ${state}`))
+    const producer = (await transactionsOn(first).coordinator.describe('a'))!
+    const commitOn = (id: number) =>
+      transactionsOn(id)
+        .coordinator.endWithEpoch('a', producer, true)
+        .catch(error => error.errorName)
+
+    // Only the third replica gets the commit, and only the second one has the abort.
+    cluster.network.cuts.add(`n${first}>n${second}`).add(`n${second}>n${third}`)
+    void commitOn(first)
+    await cluster.sleep(100)
+    await cluster.stop('kill', first)
+    await reaches(second, 'Ongoing')
+    transactionsOn(second)
+      .coordinator.init('a', { timeoutMs: 10_000, current: null })
+      .catch(() => {})
+    await reaches(second, 'PrepareAbort')
+    expect(await Promise.race([commitOn(second), cluster.sleep(500)])).toBeUndefined()
+    await cluster.stop('kill', second)
+    cluster.reconnect()
+    await cluster.start(second)
+    await reaches(third, 'CompleteCommit')
+  }))
+
 test('a transaction times out although the former coordinator had a clock that was a day ahead', () =>
   withSimCluster({ brokers: 3, settings }, async cluster => {
     await initProducerId(cluster.session(), 'setup')
@@ -81,3 +116,23 @@ test('a new coordinator that cannot read its log loads it once the disk error ha
     const second = initProducerId(cluster.session(), 'a').catch(() => null)
     expect(await Promise.race([second, cluster.sleep(15_000)])).toMatchObject({ producerId: first.producerId })
   }))
+
+test('the only replica of a coordinator loads its log once the segment with a read error is back online', () => {
+  const alone = { ...settings, 'transaction.state.log.replication.factor': '1' }
+  return withSimCluster({ brokers: 3, settings: alone }, async cluster => {
+    const first = await initProducerId(cluster.session(), 'a')
+    const { leader = 0 } = cluster.image.topicByName('__transaction_state')?.partitions[0] ?? {}
+    await cluster.stop('graceful', leader)
+    const load = vi.spyOn(ShardHost.prototype, 'load').mockImplementation(function (this: ShardHost<never, never>) {
+      load.mockRestore()
+      cluster.machine(leader).disk.failNext('read', { code: 'EIO', path: '__transaction_state-0' })
+      return this.load()
+    })
+    await cluster.start(leader)
+    await logged(cluster, 'failed to load transactions')
+    await cluster.sleep(65_000)
+    expect(cluster.machine(leader).running?.coordinators.transactions.runtime.shardOf('a')?.find('a')).toMatchObject(
+      first
+    )
+  })
+})

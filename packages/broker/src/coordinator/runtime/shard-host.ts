@@ -2,7 +2,7 @@
 import { AssertionError, ageMs, assert, type Clock, DiskError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
-import { AppendError } from '@streambus/storage-log'
+import { AppendError, SegmentOffline } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { DeferredResponses } from './deferred-responses.ts'
@@ -13,6 +13,7 @@ import {
   type Deadline,
   nothing,
   type RecordFormat,
+  respondIfLeader,
   type ShardTimers,
   type TimerOperation,
   type TransactionalWrite
@@ -63,7 +64,7 @@ export class CoordinatorTimeout extends CoordinatorError {}
 type ShardState = 'loading' | 'active' | 'failed' | 'closed'
 
 /**
- * Runs one shard. Each response waits until all records appended before it are committed. Records are appended
+ * Runs one shard. Each response, and each error, waits until all records appended before it are committed. Records are appended
  * synchronously before they are applied to the shard, so a failed append needs no rollback.
  */
 export class ShardHost<S extends CoordinatorShard<R>, R> {
@@ -134,7 +135,8 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
         if (steps.next().done === true) break
       } catch (error) {
         this.#state = 'failed'
-        if (error instanceof DiskError && reload !== undefined) this.#timers.set('reload', RELOAD_MS, reload)
+        const isTransient = error instanceof DiskError || error instanceof SegmentOffline
+        if (isTransient && reload !== undefined) this.#timers.set('reload', RELOAD_MS, reload)
         return probe.loadFailed(index, error as Error)
       }
       yield
@@ -151,17 +153,19 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   async execute<T>(run: (shard: S, nowMs: number) => CoordinatorResult<R, T>): Promise<T> {
     this.#checkActive()
     try {
-      const result = run(this.#shard, this.#options.clock.wallMs())
-      const responsePromise = new Promise<T>((resolve, reject) => this.#applyResult(result, resolve, reject))
-      const [response] = await Promise.all([
-        responsePromise,
-        result.confirmsLeadership === true ? this.#confirmLeadership() : undefined
-      ])
-      return response
+      return await this.#respond(run(this.#shard, this.#options.clock.wallMs()))
     } catch (error) {
-      if (error instanceof CoordinatorError && !REDISCOVERY_ERRORS.has(error.errorName)) await this.#confirmLeadership()
+      // An error reveals state too, such as an abort that a failover can still lose.
+      if (error instanceof CoordinatorError && !REDISCOVERY_ERRORS.has(error.errorName))
+        await this.#respond(respondIfLeader(undefined))
       throw error
     }
+  }
+
+  #respond<T>(result: CoordinatorResult<R, T>): Promise<T> {
+    const committed = new Promise<T>((resolve, reject) => this.#applyResult(result, resolve, reject))
+    if (result.confirmsLeadership !== true) return committed
+    return Promise.all([committed, this.#confirmLeadership()]).then(([response]) => response)
   }
 
   /** Guards against a stale response: another broker may have become the coordinator without this one knowing. */
