@@ -22,6 +22,7 @@ export {
   withFile
 } from './disk.ts'
 export { directoryFsync, type Fsync, type FsyncWork, fileFsync, fsyncOf, runBlocking } from './fsync-work.ts'
+export { loadOnce } from './load-once.ts'
 export { numberAmbiguity } from './number-text.ts'
 export type { Prng } from './prng.ts'
 export { delayMsAt, isFaultAt, mark, scaledBytes } from './simulation-points.ts'

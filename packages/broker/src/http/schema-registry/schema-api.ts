@@ -1,4 +1,5 @@
 // The schema registry as the broker serves it. Its code is loaded, and its topic read, by the first request.
+import { loadOnce } from '@streambus/base'
 import type {
   Catalogue,
   IdConflict,
@@ -66,7 +67,7 @@ interface LoadedRegistry {
 
 export class SchemaApi {
   readonly #options: SchemaApiOptions
-  #loadedRegistry: Promise<LoadedRegistry> | null = null
+  readonly #load = loadOnce(() => this.#create())
   #registry: Registry | null = null
 
   constructor(options: SchemaApiOptions) {
@@ -138,11 +139,6 @@ export class SchemaApi {
   /** Returns the record validator, or null until the registry is loaded and has caught up with `_schemas`. */
   recordCheckNow(): RecordCheck | null {
     return this.#options.topic.isFresh ? (this.#registry?.recordCheckNow() ?? null) : null
-  }
-
-  #load(): Promise<LoadedRegistry> {
-    this.#loadedRegistry ??= this.#create()
-    return this.#loadedRegistry
   }
 
   async #create(): Promise<LoadedRegistry> {

@@ -1,5 +1,5 @@
 // Connects the web console to the running broker.
-import type { Clock } from '@streambus/base'
+import { type Clock, loadOnce } from '@streambus/base'
 import type { ConsoleApi, ConsoleResponse, ConsoleSources, Totals } from '@streambus/console'
 import type { History } from '@streambus/console/history'
 import type { BrokerMetrics } from '@streambus/metrics'
@@ -59,7 +59,7 @@ export class WebConsole {
   /** The console's routes, which the admin port mounts. */
   readonly mounted: MountedApi
   readonly #options: WebConsoleOptions
-  #api: Promise<ConsoleApi> | null = null
+  readonly #loadApi = loadOnce(() => this.#createApi(this.#sources()))
   /** Each caller has its own ConsoleApi, because it keeps the previous sample for computing topic rates. */
   readonly #apisByCaller = new WeakMap<HttpAccess, ConsoleApi>()
   #catalogue: ConfigCatalogue | null = null
@@ -83,11 +83,6 @@ export class WebConsole {
 
   async page(acceptEncoding: string | undefined): Promise<ConsoleResponse> {
     return (await this.#loadApi()).page(acceptEncoding)
-  }
-
-  #loadApi(): Promise<ConsoleApi> {
-    this.#api ??= this.#createApi(this.#sources())
-    return this.#api
   }
 
   async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {

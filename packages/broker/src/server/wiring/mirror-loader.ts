@@ -1,4 +1,5 @@
 // Loads the mirror's code when the metadata or a request first needs it.
+import { loadOnce } from '@streambus/base'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Mirrors } from '../../mirror/mirrors.ts'
 import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
@@ -20,7 +21,6 @@ export class MirrorLoader {
   readonly #image: MetadataImage
   readonly #create: () => Promise<RunningMirrors>
   readonly #started = Promise.withResolvers<void>()
-  #loading: Promise<Mirrors> | null = null
   #running: RunningMirrors | null = null
   #isStopped = false
 
@@ -35,13 +35,12 @@ export class MirrorLoader {
   }
 
   /** Waits for `start`. */
-  load(): Promise<Mirrors> {
-    return (this.#loading ??= this.#started.promise.then(this.#create).then(running => {
-      if (this.#isStopped) running.stop()
-      else this.#running = running
-      return running.mirrors
-    }))
-  }
+  readonly load: () => Promise<Mirrors> = loadOnce(async () => {
+    const running = await this.#started.promise.then(this.#create)
+    if (this.#isStopped) running.stop()
+    else this.#running = running
+    return running.mirrors
+  })
 
   services(): Services {
     return new Map(

@@ -1,4 +1,5 @@
 // Compiles the regular expressions of subscriptions, and matches them against topic names.
+import { loadOnce } from '@streambus/base'
 import { compilePattern, type NamePattern, PatternError, type PatternLimits } from '../../../config/name-pattern.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 
@@ -34,7 +35,7 @@ function invalidRegex(text: string, reason: string): CoordinatorError {
 /** Loads the regex compiler on first use, because most brokers never need it. */
 export class LazyPatterns {
   #compile: PatternCompiler | null = null
-  #loadPromise: Promise<PatternCompiler> | null = null
+  readonly #load = loadOnce(loadPatternCompiler)
 
   /** The regex compiler, or null until it is loaded. */
   get compile(): PatternCompiler | null {
@@ -42,8 +43,7 @@ export class LazyPatterns {
   }
 
   async load(): Promise<PatternCompiler> {
-    this.#loadPromise ??= loadPatternCompiler()
-    return (this.#compile = await this.#loadPromise)
+    return (this.#compile = await this.#load())
   }
 }
 
