@@ -89,7 +89,7 @@ test.each([
     cluster.machine(leavingId).isLeaving = true
     expect(await cluster.admin.unregister(leavingId)).toBe('NONE')
     await cluster.sleep(60_000)
-    expect(cluster.controllerId).not.toBeNull()
+    expect([cluster.controllerId, cluster.voterIds]).toEqual([controllerId, [controllerId]])
     await cluster.admin.createTopic({ name: 'orders', assignment: [[controllerId]] })
   })
 )

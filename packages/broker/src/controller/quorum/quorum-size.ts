@@ -32,13 +32,14 @@ export function voterToDemote<M>(
   const candidates = voters.filter(each => !isLeader(each) && (hasExcessVoters || !isRegistered(each)))
   // Demote an offline voter first, because it enlarges the majority without voting.
   const voterInFullestRack = candidates.toSorted((a, b) => votersInRack(members, a) - votersInRack(members, b)).at(-1)
-  const demotedVoter =
+  const preferredVoter =
     candidates.findLast(each => !isAlive(each)) ??
     candidates.findLast(each => !isRegistered(each)) ??
     voterInFullestRack
-  const remainingVoters = voters.filter(each => each !== demotedVoter)
-  const liveVoters = remainingVoters.filter(each => isLeader(each) || canVote(each))
-  return demotedVoter !== undefined && liveVoters.length * 2 > remainingVoters.length ? demotedVoter : null
+  const leavesMajority = (demotedVoter: M): boolean =>
+    voters.filter(each => each !== demotedVoter && (isLeader(each) || canVote(each))).length * 2 > voters.length - 1
+  if (preferredVoter !== undefined && leavesMajority(preferredVoter)) return preferredVoter
+  return candidates.findLast(leavesMajority) ?? null
 }
 
 /**
