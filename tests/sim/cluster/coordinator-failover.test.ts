@@ -82,7 +82,7 @@ test('a coordinator rejects no commit because of an abort that the next failover
     expect(await Promise.race([commitOn(second), cluster.sleep(500)])).toBeUndefined()
     await cluster.stop('kill', second)
     cluster.reconnect()
-    await cluster.start(second)
+    cluster.start(second)
     await reaches(third, 'CompleteCommit')
   }))
 
@@ -128,7 +128,7 @@ test('the only replica of a coordinator loads its log once the segment with a re
       cluster.machine(leader).disk.failNext('read', { code: 'EIO', path: '__transaction_state-0' })
       return this.load()
     })
-    await cluster.start(leader)
+    cluster.start(leader)
     await logged(cluster, 'failed to load transactions')
     await cluster.sleep(65_000)
     expect(cluster.machine(leader).running?.coordinators.transactions.runtime.shardOf('a')?.find('a')).toMatchObject(

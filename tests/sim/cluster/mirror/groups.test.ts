@@ -393,6 +393,16 @@ test('a standby follows a moved group again after it is deleted there', () =>
     expect([atTarget.hasMoved, await atTarget.offset()]).toEqual([false, 2])
   }))
 
+test('a standby keeps the move of a group whose deletion is not committed', () =>
+  withGroup({ mirror: { isStandby: true } }, async ({ sim: { target }, atTarget }) => {
+    await atTarget.commit(9)
+    await target.sleep(120_000)
+    for (const id of target.ids) target.machine(id).hangSyncs('__consumer_offsets')
+    atTarget.send(deleteGroupsApi, { groupsNames: ['app'] }).catch(() => {})
+    await target.sleep(IMPORT_MS)
+    expect(atTarget.hasMoved).toBe(true)
+  }))
+
 const AUTHORIZER = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'allow.everyone.if.no.acl.found': 'true'

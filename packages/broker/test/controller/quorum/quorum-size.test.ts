@@ -51,6 +51,12 @@ test('after decommissioning, surplus voters are demoted, but never the leader', 
   expect(spare({ voters: 'abc', learners: 'd', left: 'b', down: 'c' }, 'a')).toBeNull()
 })
 
+test('a live voter that cannot vote is demoted before a decommissioned one whose vote is needed', () => {
+  const members = membersOf({ voters: 'abc', left: 'b' })
+  const [isLeader, canVote] = [(id: string) => id === 'a', (id: string) => id !== 'c']
+  expect(voterToDemote(members, isLeader, canVote)).toBe('c')
+})
+
 test('in any order of decommissioning, the remaining brokers keep a majority and end up as the only voters', () => {
   for (const leavers of ['bc', 'ab', 'ac', 'bcde', 'abcd', 'abce']) {
     const all = leavers.length > 2 ? 'abcde' : 'abc'
