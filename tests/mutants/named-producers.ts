@@ -31,7 +31,7 @@ export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
     name: "a batch overtakes its producer's first one, which is in flight to the previous leader",
     file: 'handlers/rejected-batches.ts',
     within: 'mayOvertakeFirstBatch',
-    text: 'epoch === 0',
+    text: 'batch.baseSequence === 0',
     replacement: 'true'
   },
   {

@@ -105,10 +105,10 @@ export class RejectedBatches {
 /**
  * Whether the batch may have overtaken its producer's first one, which the log would then reject. Java sends to a new
  * leader while earlier batches are in flight to the previous one. It retries a batch only after all earlier ones.
+ * A topic's first leader is no exception, because a deleted topic may have had its name.
  */
-export function mayOvertakeFirstBatch(batch: PartitionBatch, { replica, epoch, startedMs }: Leadership): boolean {
-  if (epoch === 0 || batch.baseSequence === 0 || replica.log.transactionOf(batch.producerId).producerEpoch >= 0)
-    return false
+export function mayOvertakeFirstBatch(batch: PartitionBatch, { replica, startedMs }: Leadership): boolean {
+  if (batch.baseSequence === 0 || replica.log.transactionOf(batch.producerId).producerEpoch >= 0) return false
   return replica.clock.monotonicMs() - startedMs < LEADER_CHANGE_MS
 }
 

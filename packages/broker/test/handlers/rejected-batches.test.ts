@@ -6,7 +6,6 @@ import {
   REJECTED_BATCHES_MAX,
   RejectedBatches
 } from '../../src/handlers/rejected-batches.ts'
-import type { Leadership } from '../../src/replica/leadership.ts'
 import { batchOf, openDataPlane } from '../data-plane.ts'
 
 const NOT_LEADER = 'NOT_LEADER_OR_FOLLOWER'
@@ -30,7 +29,7 @@ test("the successors of a new producer's rejected batch get its error until it i
   expect(await produce(0)).toBe(UNKNOWN_TOPIC)
   await plane.createTopic('t')
   expect([await produce(1), await produce(2)]).toEqual([UNKNOWN_TOPIC, UNKNOWN_TOPIC])
-  expect(await produce(5, { producerId: 8 })).toBe('NONE')
+  expect(await produce(0, { producerId: 8 })).toBe('NONE')
   expect([await produce(0), await produce(1), await produce(2)]).toEqual(['NONE', 'NONE', 'NONE'])
 })
 
@@ -117,15 +116,14 @@ test('an outdated rejection costs one retry', () => {
   expect([check(rejected, batch(100)), check(rejected, batch(100))]).toEqual([NOT_LEADER, 'NONE'])
 })
 
-test("for a minute after a leader change, an unknown producer's later batch is accepted only as a retry", async () => {
+test("for a leader's first minute, an unknown producer's later batch is accepted only as a retry", async () => {
   const { plane, produce } = await setup()
   await plane.createTopic('t')
   await produce(0, { producerId: 8 })
-  const { replica, startedMs } = plane.leader('t')
-  const isSuspect = (next: PartitionBatch, epoch = 1) =>
-    mayOvertakeFirstBatch(next, { replica, startedMs, epoch } as Leadership)
+  const { replica } = plane.leader('t')
+  const isSuspect = (next: PartitionBatch) => mayOvertakeFirstBatch(next, plane.leader('t'))
   const batches = [batch(2), batch(0), batch(2, { producerId: 8 })]
-  expect([...batches.map(each => isSuspect(each)), isSuspect(batch(2), 0)]).toEqual([true, false, false, false])
+  expect(batches.map(isSuspect)).toEqual([true, false, false])
   const rejected = new RejectedBatches()
   const attempts = [2, 4, 2].map(sequence => rejected.check(batch(sequence), replica.log, true)?.errorCode)
   expect(attempts).toEqual([Errors.NOT_ENOUGH_REPLICAS.code, Errors.NOT_ENOUGH_REPLICAS.code, undefined])
