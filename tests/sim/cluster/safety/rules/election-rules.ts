@@ -135,17 +135,20 @@ function checkWinner(
   const logOf = (id: number): LogReport => reports.get(id) as LogReport
   const winner = logOf(after.leader)
   if (intact.includes(after.leader)) {
+    const { uncleanEnd: end, uncleanEpoch = -1 } = before
+    const hasAllKept = end?.leaderEpoch === uncleanEpoch && winner.endOffset >= end.endOffset
     const isBehind = ({ lastEpoch, deletedEpoch = -1, endOffset }: LogReport): boolean => {
+      // A log that ends before an unclean election has no committed records beyond those that the election kept.
+      if (hasAllKept && lastEpoch >= 0 && lastEpoch < uncleanEpoch) return true
       // An empty log may be from before an unclean election. If it was not, the oracle finds the reused offsets.
-      const mayBeStale = lastEpoch < 0 && deletedEpoch < (before.uncleanEpoch ?? -1) && winner.lastEpoch >= 0
+      const mayBeStale = lastEpoch < 0 && deletedEpoch < uncleanEpoch && winner.lastEpoch >= 0
       return mayBeStale || endOffset <= winner.endOffset || (lastEpoch >= 0 && lastEpoch < winner.lastEpoch)
     }
     const rivals = intact.filter(id => id !== after.leader && !diverged.includes(id)).map(logOf)
     const isVouchedFor = proven.includes(after.leader) || rivals.length === 0 || rivals.some(isBehind)
     rule(isVouchedFor, 'the shortest log wins although it is not verified')
     const hasMore = ({ highWatermark, lastEpoch }: LogReport): boolean =>
-      highWatermark > winner.endOffset && lastEpoch >= (before.uncleanEpoch ?? -1)
-    const { uncleanEnd: end, uncleanEpoch } = before
+      highWatermark > winner.endOffset && lastEpoch >= uncleanEpoch
     const hasMoreKept = ({ lastEpoch, endOffset }: LogReport): boolean =>
       end !== undefined &&
       end.leaderEpoch === uncleanEpoch &&
