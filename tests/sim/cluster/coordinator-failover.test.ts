@@ -1,6 +1,5 @@
 import { DiskError } from '@streambus/base'
 import { expect, test, vi } from 'vitest'
-import { ShardHost } from '../../../packages/broker/src/coordinator/runtime/shard-host.ts'
 import { PartitionLedger } from '../../safety/ledger.ts'
 import { initProducerId, TransactionalProducer } from '../../safety/producers.ts'
 import { logged } from './partition-script.ts'
@@ -122,11 +121,16 @@ test('the only replica of a coordinator loads its log once the segment with a re
   return withSimCluster({ brokers: 3, settings: alone }, async cluster => {
     const first = await initProducerId(cluster.session(), 'a')
     const { leader = 0 } = cluster.image.topicByName('__transaction_state')?.partitions[0] ?? {}
+    const replica = cluster.machine(leader).running!.partitions.find('__transaction_state', 0)!
     await cluster.stop('graceful', leader)
-    const load = vi.spyOn(ShardHost.prototype, 'load').mockImplementation(function (this: ShardHost<never, never>) {
-      load.mockRestore()
+    // The error must wait for the coordinator's read, because opening the log reads the segment too.
+    const read = vi.spyOn(Object.getPrototypeOf(replica), 'read').mockImplementation(function (
+      this: typeof replica,
+      request
+    ) {
+      read.mockRestore()
       cluster.machine(leader).disk.failNext('read', { code: 'EIO', path: '__transaction_state-0' })
-      return this.load()
+      return this.read(request as never)
     })
     cluster.start(leader)
     await logged(cluster, 'failed to load transactions')

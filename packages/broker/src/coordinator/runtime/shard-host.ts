@@ -64,8 +64,8 @@ export class CoordinatorTimeout extends CoordinatorError {}
 type ShardState = 'loading' | 'active' | 'failed' | 'closed'
 
 /**
- * Runs one shard. Each response, and each error, waits until all records appended before it are committed. Records are appended
- * synchronously before they are applied to the shard, so a failed append needs no rollback.
+ * Runs one shard. Each response, and each error, waits until all records appended before it are committed.
+ * Records are appended synchronously before they are applied to the shard, so a failed append needs no rollback.
  */
 export class ShardHost<S extends CoordinatorShard<R>, R> {
   readonly leadership: Leadership
