@@ -58,6 +58,7 @@ export class MirrorLoader {
   }
 
   onMetadata(): void {
+    // A failure ends the process, so that other brokers take over the partitions that this one cannot copy.
     if (this.#image.mirrors.links.size > 0) void this.load()
     this.#running?.tickSoon()
   }
