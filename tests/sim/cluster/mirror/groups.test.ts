@@ -23,6 +23,7 @@ import {
   joinGroupApi,
   leaveGroupApi,
   moveMirrorGroupApi,
+  offsetCommitApi,
   offsetFetchApi,
   promoteMirrorApi,
   shareGroupHeartbeatApi
@@ -401,6 +402,25 @@ test('a standby keeps the move of a group whose deletion is not committed', () =
     atTarget.send(deleteGroupsApi, { groupsNames: ['app'] }).catch(() => {})
     await target.sleep(IMPORT_MS)
     expect(atTarget.hasMoved).toBe(true)
+  }))
+
+test('a standby keeps the move of a group that commits while its deletion is being committed', () =>
+  withGroup({ mirror: { isStandby: true } }, async ({ sim: { target }, atTarget }) => {
+    await atTarget.commit(9)
+    await target.sleep(120_000)
+    const endHang = target.machine(1).hangSyncs('__consumer_offsets')
+    const coordinator = await coordinatorOf(atTarget.client, 'app')
+    coordinator.send(deleteGroupsApi, { groupsNames: ['app'] }).catch(() => {})
+    await target.sleep(4_000)
+    const topics = [
+      { name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }] }
+    ]
+    const commit = coordinator.send(offsetCommitApi, { groupId: 'app', memberId: '', topics }, { version: 8 })
+    await target.sleep(100)
+    endHang()
+    expect((await commit).topics[0]?.partitions[0]?.errorCode).toBe(0)
+    await target.sleep(2 * IMPORT_MS)
+    expect([atTarget.hasMoved, await atTarget.offset()]).toEqual([true, 7])
   }))
 
 const AUTHORIZER = {

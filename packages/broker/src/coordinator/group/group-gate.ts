@@ -13,6 +13,7 @@ export class GroupGate {
   /** Resolves if the request may proceed. Otherwise it rejects with a retriable CoordinatorError. */
   admit: (use: GroupUse) => Promise<void> = () => Promise.resolve()
   readonly #mirrors: MirrorTable
+  readonly #holds = new Set<{ readonly groupIds: ReadonlySet<string>; readonly change: Promise<unknown> }>()
 
   constructor(mirrors: MirrorTable) {
     this.#mirrors = mirrors
@@ -20,10 +21,23 @@ export class GroupGate {
 
   /** Whether the group's requests need `admit`. False in a cluster without mirrors. */
   isGated(groupId: string): boolean {
+    for (const { groupIds } of this.#holds) if (groupIds.has(groupId)) return true
     const { links, movedGroups } = this.#mirrors
     for (const { name, isPromoted } of links.values())
       if (!isPromoted && movedGroups.get(name)?.get(groupId)?.laterTopics.length !== 0) return true
     return false
+  }
+
+  /** Gates these groups, although they have moved, until `change` settles. */
+  hold(groupIds: readonly string[], change: Promise<unknown>): Promise<unknown> {
+    const hold = { groupIds: new Set(groupIds), change }
+    this.#holds.add(hold)
+    return change.finally(() => this.#holds.delete(hold))
+  }
+
+  /** Resolves once the current holds of the group have ended. */
+  released(groupId: string): Promise<unknown> {
+    return Promise.allSettled([...this.#holds].filter(hold => hold.groupIds.has(groupId)).map(hold => hold.change))
   }
 }
 

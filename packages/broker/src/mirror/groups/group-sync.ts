@@ -1,5 +1,4 @@
 // Keeps the groups that this broker coordinates up to date with the source of one mirror.
-import { respond } from '../../coordinator/runtime/shard.ts'
 import type { ImportRequest, MovedGroup } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
@@ -103,25 +102,19 @@ export class GroupSync {
   async #updateMoves({ link, groups }: Snapshot): Promise<void> {
     const { image, clock } = this.#context
     const groupsById = new Map(groups.map(group => [group.groupId, group]))
-    const changes = new Map<string, MovedGroup | null>()
+    const changes = new Map<string, MovedGroup>()
+    const forgettable: string[] = []
     for (const [groupId, moved] of image.mirrors.movedGroups.get(link.name) ?? []) {
       const group = groupsById.get(groupId)
       // With the group still at the source, a deletion here is an offset reset, which an import must not undo.
       // On a standby, it is how the operator returns the group to the primary.
       const mayForget = (link.isStandby || group === undefined) && clock.wallMs() - moved.movedMs >= UNUSED_MOVE_MS
-      if (mayForget && (await this.#isDeleted(groupId))) changes.set(groupId, null)
-      else if (moved.sourceOffsetSum === null && group !== undefined && group.state !== 'denied')
+      if (mayForget) forgettable.push(groupId)
+      if (moved.sourceOffsetSum === null && group !== undefined && group.state !== 'denied')
         changes.set(groupId, { ...moved, ...sourceState(image, link, groupId, group) })
     }
     if (changes.size > 0) await moveRecorder(this.#context, link)(changes)
-  }
-
-  /** Whether this broker coordinates the group and lacks it. Waits until a deletion is committed. */
-  async #isDeleted(groupId: string): Promise<boolean> {
-    const { runtime } = this.#context.coordinators.groups
-    const shard = runtime.shardOf(groupId)
-    if (shard === null || shard.find(groupId) !== undefined) return false
-    return runtime.execute(groupId, each => respond(each.find(groupId) === undefined))
+    await this.mover.forgetDeleted(link, forgettable)
   }
 
   /** Detects a group that the source denies, or that runs in both clusters and so processes records twice. */

@@ -37,6 +37,7 @@ export class Groups {
 
   /** See `GroupGate.admit`. */
   async admit(use: GroupUse): Promise<void> {
+    await this.#context.coordinators.groups.coordinator.gate.released(use.groupId)
     for (const link of this.#context.image.mirrors.links.values())
       if (selectorOf(link).hasGroup(use.groupId)) await this.workers.of(link).mover.admit(link, use)
   }

@@ -99,6 +99,25 @@ export class Mover {
     return null
   }
 
+  /**
+   * Forgets the moves of those groups that this broker coordinates and lacks, once their deletion is committed.
+   * Their requests wait meanwhile: an import would overwrite an offset that was admitted because of the old move.
+   */
+  async forgetDeleted(link: MirrorLink, groupIds: readonly string[]): Promise<void> {
+    const { runtime, coordinator } = this.#context.coordinators.groups
+    const isDeleted = (groupId: string): boolean => {
+      const shard = runtime.shardOf(groupId)
+      return shard !== null && shard.find(groupId) === undefined
+    }
+    const record = moveRecorder(this.#context, link)
+    const deleted = groupIds.filter(isDeleted)
+    const forgetting = Promise.all(deleted.map(groupId => runtime.execute(groupId, () => respond(null)))).then(() => {
+      const changes = new Map(deleted.filter(isDeleted).map(groupId => [groupId, null]))
+      return changes.size > 0 ? record(changes) : null
+    })
+    await coordinator.gate.hold(deleted, forgetting)
+  }
+
   /** The groups whose consumers have waited long enough to need an operator. Forgets the waits that have ended. */
   longWaits(link: MirrorLink): MirrorProblem[] {
     const nowMs = this.#context.clock.monotonicMs()
