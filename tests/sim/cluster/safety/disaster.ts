@@ -144,7 +144,7 @@ export class Disaster {
     for (const { key, sequence, term } of cuts) {
       // Skips a cut that arrived after a newer one: a deposed controller's, or an expired one that a late PUT brought
       // back. Garbage collection will delete it.
-      if (cuts.some(other => other.key > key && arrivalOf(other.key) < arrivalOf(key))) continue
+      if (cuts.some(other => other.key > key && other.term >= term && arrivalOf(other.key) < arrivalOf(key))) continue
       await requireIntact(await this.#open(bucket, `cut-${sequence}-${term}`))
       count('verified cuts')
     }
