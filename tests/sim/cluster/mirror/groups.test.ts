@@ -404,6 +404,18 @@ test('a standby keeps the move of a group whose deletion is not committed', () =
     expect(atTarget.hasMoved).toBe(true)
   }))
 
+/** Commits offset 7 without retries, and resolves with each topic's error. */
+async function commitSeven(
+  coordinator: Awaited<ReturnType<typeof coordinatorOf>>,
+  groupId: string,
+  names = ['orders']
+): Promise<string[]> {
+  const partitions = [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }]
+  const request = { groupId, memberId: '', topics: names.map(topic => ({ name: topic, partitions })) }
+  const { topics } = await coordinator.send(offsetCommitApi, request, { version: 8, timeoutMs: 60_000 })
+  return topics.flatMap(topic => topic.partitions.map(({ errorCode }) => errorName(errorCode)))
+}
+
 test('a standby keeps the move of a group that commits while its deletion is being committed', () =>
   withGroup({ mirror: { isStandby: true } }, async ({ sim: { target }, atTarget }) => {
     await atTarget.commit(9)
@@ -412,13 +424,53 @@ test('a standby keeps the move of a group that commits while its deletion is bei
     const coordinator = await coordinatorOf(atTarget.client, 'app')
     coordinator.send(deleteGroupsApi, { groupsNames: ['app'] }).catch(() => {})
     await target.sleep(4_000)
-    const topics = [
-      { name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 7, committedMetadata: null }] }
-    ]
-    const commit = coordinator.send(offsetCommitApi, { groupId: 'app', memberId: '', topics }, { version: 8 })
+    const commit = commitSeven(coordinator, 'app')
     await target.sleep(100)
     endHang()
-    expect((await commit).topics[0]?.partitions[0]?.errorCode).toBe(0)
+    expect(await commit).toEqual(['NONE'])
+    await target.sleep(2 * IMPORT_MS)
+    expect([atTarget.hasMoved, await atTarget.offset()]).toEqual([true, 7])
+  }))
+
+test('a commit survives a controller that fails while it forgets the move', () =>
+  withGroup({ brokers: 3, mirror: { isStandby: true } }, async ({ sim: { source, target } }) => {
+    const groupsOn = (id: number) => target.machine(id).running!.coordinators.groups
+    const groupId = ['a', 'b', 'c', 'd'].find(id => groupsOn(target.controllerId!).runtime.shardOf(id) === null)!
+    const { gate } = target.ids.map(groupsOn).find(({ runtime }) => runtime.shardOf(groupId) !== null)!.coordinator
+    const group = new Group(target, 'consumer', groupId)
+    await new Group(source, 'consumer', groupId).commit(2)
+    await group.commit(9)
+    await target.sleep(120_000)
+    const coordinator = await coordinatorOf(group.client, groupId)
+    await coordinator.send(deleteGroupsApi, { groupsNames: [groupId] })
+    while (!gate.isGated(groupId)) await target.sleep(1)
+    const commit = commitSeven(coordinator, groupId)
+    const controllerId = target.controllerId!
+    target.diskMsMax = 40
+    await target.sleep(10)
+    await target.stop('kill', controllerId)
+    expect(await commit).toEqual(['NONE'])
+    target.start(controllerId)
+    await target.sleep(4 * IMPORT_MS)
+    expect([group.hasMoved, await group.offset()]).toEqual([true, 7])
+  }))
+
+test('a commit survives although one mirror forgets the move while the commit waits for another mirror', () =>
+  withGroup({ mirror: { isStandby: true, topics: 'orders' } }, async ({ sim, atTarget }) => {
+    const { source, target } = sim
+    await source.admin.createTopic({ name: 'other', assignment: [[1]] })
+    await atTarget.commit(9)
+    await sim.createMirror({ name: 'second', topics: 'other' })
+    await sim.caughtUp('other')
+    await target.sleep(120_000)
+    const { mover } = target
+      .machine(1)
+      .running!.mirrors.loaded!.groups.workers.of(target.image.mirrors.links.get('second')!)
+    const move = mover.move.bind(mover)
+    mover.move = (...args) => target.sleep(IMPORT_MS).then(() => move(...args))
+    const coordinator = await coordinatorOf(atTarget.client, 'app')
+    await coordinator.send(deleteGroupsApi, { groupsNames: ['app'] })
+    expect(await commitSeven(coordinator, 'app', ['orders', 'other'])).toEqual(['NONE', 'NONE'])
     await target.sleep(2 * IMPORT_MS)
     expect([atTarget.hasMoved, await atTarget.offset()]).toEqual([true, 7])
   }))

@@ -1,5 +1,6 @@
 // The hook with which a mirror holds back the consumers of a group that still runs in another cluster.
 import type { MirrorTable } from '../../metadata/mirror-table.ts'
+import type { MovedGroup } from '../../rpc/mirror/group-shapes.ts'
 
 export interface GroupUse {
   readonly groupId: string
@@ -12,8 +13,9 @@ export interface GroupUse {
 export class GroupGate {
   /** Resolves if the request may proceed. Otherwise it rejects with a retriable CoordinatorError. */
   admit: (use: GroupUse) => Promise<void> = () => Promise.resolve()
+  /** The moves that this broker has asked the controller to forget. Even a request that failed may take effect. */
+  readonly revokedMoves = new WeakSet<MovedGroup>()
   readonly #mirrors: MirrorTable
-  readonly #holds = new Set<{ readonly groupIds: ReadonlySet<string>; readonly change: Promise<unknown> }>()
 
   constructor(mirrors: MirrorTable) {
     this.#mirrors = mirrors
@@ -21,23 +23,15 @@ export class GroupGate {
 
   /** Whether the group's requests need `admit`. False in a cluster without mirrors. */
   isGated(groupId: string): boolean {
-    for (const { groupIds } of this.#holds) if (groupIds.has(groupId)) return true
-    const { links, movedGroups } = this.#mirrors
-    for (const { name, isPromoted } of links.values())
-      if (!isPromoted && movedGroups.get(name)?.get(groupId)?.laterTopics.length !== 0) return true
+    for (const { name, isPromoted } of this.#mirrors.links.values())
+      if (!isPromoted && this.moveOf(name, groupId)?.laterTopics.length !== 0) return true
     return false
   }
 
-  /** Gates these groups, although they have moved, until `change` settles. */
-  hold(groupIds: readonly string[], change: Promise<unknown>): Promise<unknown> {
-    const hold = { groupIds: new Set(groupIds), change }
-    this.#holds.add(hold)
-    return change.finally(() => this.#holds.delete(hold))
-  }
-
-  /** Resolves once the current holds of the group have ended. */
-  released(groupId: string): Promise<unknown> {
-    return Promise.allSettled([...this.#holds].filter(hold => hold.groupIds.has(groupId)).map(hold => hold.change))
+  /** The group's move in this mirror, unless it is revoked. */
+  moveOf(mirror: string, groupId: string): MovedGroup | undefined {
+    const moved = this.#mirrors.movedGroups.get(mirror)?.get(groupId)
+    return moved !== undefined && this.revokedMoves.has(moved) ? undefined : moved
   }
 }
 

@@ -37,9 +37,16 @@ export class Groups {
 
   /** See `GroupGate.admit`. */
   async admit(use: GroupUse): Promise<void> {
-    await this.#context.coordinators.groups.coordinator.gate.released(use.groupId)
-    for (const link of this.#context.image.mirrors.links.values())
+    const { image, coordinators } = this.#context
+    const hasMoved = ({ name }: MirrorLink): boolean =>
+      coordinators.groups.coordinator.gate.moveOf(name, use.groupId) !== undefined
+    const movedIn: MirrorLink[] = []
+    for (const link of image.mirrors.links.values()) {
       if (selectorOf(link).hasGroup(use.groupId)) await this.workers.of(link).mover.admit(link, use)
+      if (hasMoved(link)) movedIn.push(link)
+    }
+    // One mirror may have forgotten its move while the request waited for another.
+    if (!movedIn.every(hasMoved)) await this.admit(use)
   }
 
   async move({ name, groupId, isForced }: MoveMirrorGroupRequest): Promise<Input<MoveMirrorGroupResponse>> {

@@ -101,21 +101,25 @@ export class Mover {
 
   /**
    * Forgets the moves of those groups that this broker coordinates and lacks, once their deletion is committed.
-   * Their requests wait meanwhile: an import would overwrite an offset that was admitted because of the old move.
+   * From then on a request must move its group again, or an import could overwrite the offset that it commits.
    */
   async forgetDeleted(link: MirrorLink, groupIds: readonly string[]): Promise<void> {
-    const { runtime, coordinator } = this.#context.coordinators.groups
+    const { image, coordinators } = this.#context
+    const { runtime, coordinator } = coordinators.groups
     const isDeleted = (groupId: string): boolean => {
       const shard = runtime.shardOf(groupId)
       return shard !== null && shard.find(groupId) === undefined
     }
     const record = moveRecorder(this.#context, link)
     const deleted = groupIds.filter(isDeleted)
-    const forgetting = Promise.all(deleted.map(groupId => runtime.execute(groupId, () => respond(null)))).then(() => {
-      const changes = new Map(deleted.filter(isDeleted).map(groupId => [groupId, null]))
-      return changes.size > 0 ? record(changes) : null
-    })
-    await coordinator.gate.hold(deleted, forgetting)
+    await Promise.all(deleted.map(groupId => runtime.execute(groupId, () => respond(null))))
+    const changes = new Map<string, null>()
+    for (const groupId of deleted.filter(isDeleted)) {
+      const moved = moveOf(image, link, groupId)
+      if (moved !== undefined) coordinator.gate.revokedMoves.add(moved)
+      changes.set(groupId, null)
+    }
+    if (changes.size > 0) await record(changes)
   }
 
   /** The groups whose consumers have waited long enough to need an operator. Forgets the waits that have ended. */
@@ -137,7 +141,7 @@ export class Mover {
     const { runtime } = coordinators.groups
     const shard = runtime.shardOf(groupId) ?? (await runtime.execute(groupId, loaded => respond(loaded)))
     if (!followsGroups(image, link)) return true
-    if (runsHere(image, link, shard, groupId)) {
+    if (runsHere(image, link, shard, groupId) && !isRevoked(this.#context, link, groupId)) {
       // A consumer may join, because it fetches its offsets afterwards. A member of a share group does not.
       const isUsed = (name: string): boolean =>
         kind !== 'join' && (topics.includes(name) || shard.share.find(groupId)?.isSubscribedTo(name) === true)
@@ -203,9 +207,14 @@ export function offsetSum(
     .reduce((sum, { offset }) => sum + offset, 0)
 }
 
+function isRevoked({ image, coordinators }: GroupsContext, link: MirrorLink, groupId: string): boolean {
+  const moved = moveOf(image, link, groupId)
+  return moved !== undefined && coordinators.groups.coordinator.gate.revokedMoves.has(moved)
+}
+
 /**
- * Returns a function that records groups as moved, or with null as not moved, and resolves with any error.
- * It fails if a group's coordinator has changed since this call, because the new one may have imported other offsets.
+ * Returns a function that records groups as moved, or with null forgets a revoked move. It resolves with any
+ * error, and fails if a group's coordinator has changed since this call: the new one may have imported other offsets.
  */
 export function moveRecorder(
   context: GroupsContext,
@@ -224,10 +233,9 @@ export function moveRecorder(
       const now = epochs()
       if (!image.mirrors.links.has(link.name) || partitions.some(index => now[index] !== before[index]))
         return apiError('NOT_COORDINATOR', 'its mirror or its coordinator in this cluster has changed')
-      return Array.from(
-        groups,
-        ([groupId, group]): MetadataRecord => ({ type: 'mirror-group', link: link.name, groupId, group })
-      )
+      return [...groups]
+        .filter(([groupId, group]) => group !== null || isRevoked(context, link, groupId))
+        .map(([groupId, group]): MetadataRecord => ({ type: 'mirror-group', link: link.name, groupId, group }))
     })
     return errorCode === 0 ? null : errorMessage
   }
