@@ -101,6 +101,30 @@ test('three brokers grow to five across a controller failover, and drain back to
   })
 )
 
+test('a pause holds as soon as it is committed, although the controller is slow to apply metadata', LIMIT, () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const topic = await placedTopic(cluster, 'orders', 6, 1)
+    await join(cluster)
+    await cluster.until(() => (cluster.image.balance.remaining === null ? 'there is no plan' : null))
+    const { metadata, controller } = cluster.machine(cluster.controllerId!).running!
+    const stall = Promise.withResolvers<void>()
+    metadata.onImage(() => stall.promise)
+    // The listeners apply the first record, and then stall.
+    for (const value of ['true', 'false']) {
+      const records = [{ type: 'config', resource: 'broker', name: '', key: SWITCH, value }] as const
+      void controller.execute(
+        'alter_configs',
+        () => ({ records, respond: () => null }),
+        () => null
+      )
+      await cluster.sleep(100)
+    }
+    await cluster.sleep(3_000)
+    stall.resolve()
+    expect(countsOf(cluster, topic)).toEqual([6, 0])
+  })
+)
+
 test('nothing moves during a pause, and explicit assignments stay until they are unpinned', LIMIT, () =>
   withSimCluster({ brokers: 1 }, async cluster => {
     const created = await cluster.admin.createTopic({ name: 'created', assignment: [[1], [1]] })

@@ -119,3 +119,18 @@ export class EffectiveSettings {
     return true
   }
 }
+
+/** Returns the settings as of the image's latest record. `EffectiveSettings` lags until the broker applies it. */
+export function committedSettings(config: Config, image: () => DynamicConfigs): () => ConfigValues {
+  let known = dynamicLayers(config, null)
+  let { values } = config
+  return () => {
+    const layers = dynamicLayers(config, image())
+    // The image replaces a map when one of its settings changes.
+    if (layers.broker !== known.broker || layers.clusterDefault !== known.clusterDefault) {
+      values = effectiveValues(config, layers)
+      known = layers
+    }
+    return values
+  }
+}

@@ -5,6 +5,7 @@ import type { NetworkPeers } from '../../cluster/network-peers.ts'
 import { peerSockets } from '../../cluster/peer-sockets.ts'
 import type { Peers } from '../../cluster/peers.ts'
 import { singleBroker } from '../../cluster/peers.ts'
+import { committedSettings } from '../../config/dynamic.ts'
 import { electionRule, type TopicSettings, topicSettings } from '../../config/topic.ts'
 import { ReplicaBalancer, type ReplicaBalancerOptions } from '../../controller/balance/balancer.ts'
 import { reassignmentThrottle } from '../../controller/balance/settings.ts'
@@ -104,7 +105,10 @@ type MetadataOptions = ContextWith<'peers'> &
   Pick<ControllerOptions, 'placement' | 'spaceProblem' | 'configChanges'> &
   Pick<MetadataQuorumOptions, 'onDamage' | 'quorumProbe' | 'makeRoom'> & { readonly logProbe: LogProbe }
 
-export function createMetadata(context: MetadataOptions): MetadataParts {
+export function createMetadata(options: MetadataOptions): MetadataParts {
+  const metadata = new MetadataStore(options.clock)
+  // A command must see the settings that the commands before it have committed.
+  const context = { ...options, settings: committedSettings(options.config, () => metadata.image) }
   const { clock, home, logProbe: probe, settings, peers } = context
   const directoryId = context.directoryIds.get(home.logDirectory) ?? ''
   const quorum = new MetadataQuorum({
@@ -116,7 +120,6 @@ export function createMetadata(context: MetadataOptions): MetadataParts {
     protocolVersion: (): number => metadata.image.protocolVersion,
     lostVoters: new Set(settings()['cluster.voters.lost'])
   })
-  const metadata = new MetadataStore(clock)
   const { queue, minInSync, settingsOf } = createCommandQueue(context, quorum, metadata)
   const controller = new Controller({
     ...context,
