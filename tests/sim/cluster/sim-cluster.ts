@@ -70,6 +70,7 @@ export class SimCluster {
   readonly store: SimStore
   /** The members of the cluster, running or not, by id. */
   readonly machines = new Map<number, Machine>()
+  hasRemovedMachine = false
   /** The maximum fsync latency. A script may change it. */
   diskMsMax: number
   readonly #options: SimClusterOptions
@@ -414,6 +415,7 @@ export class SimCluster {
     await this.until(() => (machine.life === null ? null : `${nameOf(id)} has left and does not exit`))
     machine.isRestartDue = false
     this.machines.delete(id)
+    this.hasRemovedMachine = true
   }
 
   #afterEvent(): void {

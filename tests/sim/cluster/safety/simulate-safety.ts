@@ -299,7 +299,7 @@ export class SafetyRun {
       if (attempt === VERIFY.attempts) throw violation ?? new Violation('NOT_HEALED', 'the cluster is not stable')
       await cluster.sleep(VERIFY.pauseMs)
     }
-    this.#hasLostDisk ||= oracle.fault !== null || has('membership')
+    this.#hasLostDisk ||= oracle.fault !== null || has('membership') || cluster.hasRemovedMachine
     if (!this.#hasLostDisk) for (const history of oracle.histories) history.checkCopies(cluster.ids)
     checks.isRepairing = false
     oracle.fault = null
