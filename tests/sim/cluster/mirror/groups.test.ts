@@ -29,7 +29,7 @@ import {
   shareGroupHeartbeatApi
 } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { errorName } from '../../../safety/session.ts'
 import { type GroupsContext, Importer } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
@@ -453,6 +453,33 @@ test('a commit survives a controller that fails while it forgets the move', () =
     target.start(controllerId)
     await target.sleep(4 * IMPORT_MS)
     expect([group.hasMoved, await group.offset()]).toEqual([true, 7])
+  }))
+
+test('a move that a former coordinator failed to forget counts when that broker is the coordinator again', () =>
+  withGroup({ brokers: 3, mirror: { isStandby: true } }, async ({ sim: { source, target }, atTarget }) => {
+    await atTarget.commit(9)
+    await target.sleep(120_000)
+    const groupsOn = (id: number) => target.machine(id).running!.coordinators.groups
+    const first = target.ids.find(id => groupsOn(id).runtime.shardOf('app') !== null)!
+    const { controller } = target.machine(first).running!
+    const execute = vi
+      .spyOn(controller, 'execute')
+      .mockImplementation(async (_event, _decide, onRejected) =>
+        onRejected({ errorCode: 41, errorMessage: 'there is no active controller' })
+      )
+    await atTarget.send(deleteGroupsApi, { groupsNames: ['app'] })
+    await target.until(() => (execute.mock.calls.length > 0 ? null : 'the move is not being forgotten'))
+    execute.mockRestore()
+    const topic = target.image.topicByName('__consumer_offsets')!
+    const ref = { topic, index: groupsOn(first).runtime.partitionOf('app') }
+    const others = target.ids.filter(id => id !== first)
+    await target.admin.reassign(ref, others)
+    await target.until(() => (others.some(id => groupsOn(id).runtime.shardOf('app')) ? null : 'no new coordinator'))
+    await atTarget.commit(7)
+    await target.admin.reassign(ref, [first])
+    await target.until(() => (groupsOn(first).runtime.shardOf('app') ? null : 'the coordinator has not returned'))
+    await source.stop('kill', 1)
+    expect(await atTarget.fetch()).toMatchObject({ committedOffset: 7 })
   }))
 
 test('a commit survives although one mirror forgets the move while the commit waits for another mirror', () =>

@@ -13,8 +13,11 @@ export interface GroupUse {
 export class GroupGate {
   /** Resolves if the request may proceed. Otherwise it rejects with a retriable CoordinatorError. */
   admit: (use: GroupUse) => Promise<void> = () => Promise.resolve()
-  /** The moves that this broker has asked the controller to forget. Even a request that failed may take effect. */
-  readonly revokedMoves = new WeakSet<MovedGroup>()
+  /**
+   * The moves that this broker has begun to forget, with its leader epoch as their coordinator. Until that epoch ends,
+   * even a request to the controller that has failed may take effect.
+   */
+  readonly revokedMoves = new WeakMap<MovedGroup, number>()
   readonly #mirrors: MirrorTable
 
   constructor(mirrors: MirrorTable) {
@@ -28,7 +31,7 @@ export class GroupGate {
     return false
   }
 
-  /** The group's move in this mirror, unless it is revoked. */
+  /** The group's move in this mirror, unless it has ever been revoked. */
   moveOf(mirror: string, groupId: string): MovedGroup | undefined {
     const moved = this.#mirrors.movedGroups.get(mirror)?.get(groupId)
     return moved !== undefined && this.revokedMoves.has(moved) ? undefined : moved

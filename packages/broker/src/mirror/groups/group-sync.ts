@@ -103,17 +103,18 @@ export class GroupSync {
     const { image, clock } = this.#context
     const groupsById = new Map(groups.map(group => [group.groupId, group]))
     const changes = new Map<string, MovedGroup>()
-    const forgettable: string[] = []
-    for (const [groupId, moved] of image.mirrors.movedGroups.get(link.name) ?? []) {
+    const forgettable = new Map<string, MovedGroup>()
+    const moves = new Map(image.mirrors.movedGroups.get(link.name))
+    for (const [groupId, moved] of moves) {
       const group = groupsById.get(groupId)
       // With the group still at the source, a deletion here is an offset reset, which an import must not undo.
       // On a standby, it is how the operator returns the group to the primary.
       const mayForget = (link.isStandby || group === undefined) && clock.wallMs() - moved.movedMs >= UNUSED_MOVE_MS
-      if (mayForget) forgettable.push(groupId)
+      if (mayForget) forgettable.set(groupId, moved)
       if (moved.sourceOffsetSum === null && group !== undefined && group.state !== 'denied')
         changes.set(groupId, { ...moved, ...sourceState(image, link, groupId, group) })
     }
-    if (changes.size > 0) await moveRecorder(this.#context, link)(changes)
+    if (changes.size > 0) await moveRecorder(this.#context, link)(changes, moves)
     await this.mover.forgetDeleted(link, forgettable)
   }
 

@@ -101,25 +101,20 @@ export class Mover {
 
   /**
    * Forgets the moves of those groups that this broker coordinates and lacks, once their deletion is committed.
-   * From then on a request must move its group again, or an import could overwrite the offset that it commits.
+   * Meanwhile a request must move its group again, or an import could overwrite the offset that it commits.
    */
-  async forgetDeleted(link: MirrorLink, groupIds: readonly string[]): Promise<void> {
-    const { image, coordinators } = this.#context
-    const { runtime, coordinator } = coordinators.groups
-    const isDeleted = (groupId: string): boolean => {
-      const shard = runtime.shardOf(groupId)
-      return shard !== null && shard.find(groupId) === undefined
-    }
+  async forgetDeleted(link: MirrorLink, moves: ReadonlyMap<string, MovedGroup>): Promise<void> {
+    const { runtime, coordinator } = this.#context.coordinators.groups
     const record = moveRecorder(this.#context, link)
-    const deleted = groupIds.filter(isDeleted)
-    await Promise.all(deleted.map(groupId => runtime.execute(groupId, () => respond(null))))
     const changes = new Map<string, null>()
-    for (const groupId of deleted.filter(isDeleted)) {
-      const moved = moveOf(image, link, groupId)
-      if (moved !== undefined) coordinator.gate.revokedMoves.add(moved)
+    for (const [groupId, moved] of moves) {
+      const shard = runtime.shardOf(groupId)
+      if (shard === null || shard.find(groupId) !== undefined) continue
+      coordinator.gate.revokedMoves.set(moved, coordinatorEpoch(this.#context, groupId))
       changes.set(groupId, null)
     }
-    if (changes.size > 0) await record(changes)
+    await Promise.all(Array.from(changes.keys(), groupId => runtime.execute(groupId, () => respond(null))))
+    if (changes.size > 0) await record(changes, moves)
   }
 
   /** The groups whose consumers have waited long enough to need an operator. Forgets the waits that have ended. */
@@ -207,19 +202,29 @@ export function offsetSum(
     .reduce((sum, { offset }) => sum + offset, 0)
 }
 
-function isRevoked({ image, coordinators }: GroupsContext, link: MirrorLink, groupId: string): boolean {
-  const moved = moveOf(image, link, groupId)
-  return moved !== undefined && coordinators.groups.coordinator.gate.revokedMoves.has(moved)
+function isRevoked(context: GroupsContext, link: MirrorLink, groupId: string): boolean {
+  const moved = moveOf(context.image, link, groupId)
+  const { revokedMoves } = context.coordinators.groups.coordinator.gate
+  return moved !== undefined && revokedMoves.get(moved) === coordinatorEpoch(context, groupId)
+}
+
+function coordinatorEpoch({ image, coordinators }: GroupsContext, groupId: string): number {
+  const { runtime, topic } = coordinators.groups
+  return image.topicByName(topic.name)?.partitions[runtime.partitionOf(groupId)]?.leaderEpoch ?? -1
 }
 
 /**
- * Returns a function that records groups as moved, or with null forgets a revoked move. It resolves with any
- * error, and fails if a group's coordinator has changed since this call: the new one may have imported other offsets.
+ * Returns a function that records groups as moved, or with null as not moved, and resolves with any error.
+ * It fails if a group's coordinator has changed since this call, because the new one may have imported other offsets.
+ * With `expected`, it skips a group whose move is no longer that one.
  */
 export function moveRecorder(
   context: GroupsContext,
   link: MirrorLink
-): (groups: ReadonlyMap<string, MovedGroup | null>) => Promise<string | null> {
+): (
+  groups: ReadonlyMap<string, MovedGroup | null>,
+  expected?: ReadonlyMap<string, MovedGroup>
+) => Promise<string | null> {
   const { image, nodeId } = context
   const { runtime, topic } = context.coordinators.groups
   const epochs = (): number[] =>
@@ -227,14 +232,14 @@ export function moveRecorder(
       .topicByName(topic.name)
       ?.partitions.map(({ leader, leaderEpoch }) => (leader === nodeId ? leaderEpoch : Number.NaN)) ?? []
   const before = epochs()
-  return async groups => {
+  return async (groups, expected) => {
     const partitions = Array.from(groups.keys(), groupId => runtime.partitionOf(groupId))
     const { errorCode, errorMessage } = await changeMetadata(context, () => {
       const now = epochs()
       if (!image.mirrors.links.has(link.name) || partitions.some(index => now[index] !== before[index]))
         return apiError('NOT_COORDINATOR', 'its mirror or its coordinator in this cluster has changed')
       return [...groups]
-        .filter(([groupId, group]) => group !== null || isRevoked(context, link, groupId))
+        .filter(([groupId]) => expected === undefined || expected.get(groupId) === moveOf(image, link, groupId))
         .map(([groupId, group]): MetadataRecord => ({ type: 'mirror-group', link: link.name, groupId, group }))
     })
     return errorCode === 0 ? null : errorMessage
