@@ -4,6 +4,7 @@ import type { ErrorName } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { Log } from '@streambus/storage-log'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { respond, respondIfLeader } from '../runtime/shard.ts'
@@ -52,8 +53,12 @@ export class GroupCoordinator {
   constructor(runtime: CoordinatorRuntime<GroupShard, GroupRecord>, options: GroupCoordinatorOptions) {
     this.#runtime = runtime
     this.#options = options
-    this.gate = new GroupGate(options.topics.mirrors)
-    this.share = new ShareCoordinator(runtime, options.topics, this.gate)
+    const { topics } = options
+    this.gate = new GroupGate(
+      topics.mirrors,
+      groupId => topics.topicByName(OFFSETS_TOPIC)?.partitions[runtime.partitionOf(groupId)]?.leaderEpoch
+    )
+    this.share = new ShareCoordinator(runtime, topics, this.gate)
   }
 
   /** Resolves when the join phase ends. A CoordinatorError becomes a response with its error code. */

@@ -13,15 +13,14 @@ export interface GroupUse {
 export class GroupGate {
   /** Resolves if the request may proceed. Otherwise it rejects with a retriable CoordinatorError. */
   admit: (use: GroupUse) => Promise<void> = () => Promise.resolve()
-  /**
-   * The moves that this broker has begun to forget, with its leader epoch as their coordinator. Until that epoch ends,
-   * even a request to the controller that has failed may take effect.
-   */
-  readonly revokedMoves = new WeakMap<MovedGroup, number>()
+  /** The coordinator epoch in which each move was revoked. */
+  readonly #revocations = new WeakMap<MovedGroup, number>()
   readonly #mirrors: MirrorTable
+  readonly #epochOf: (groupId: string) => number | undefined
 
-  constructor(mirrors: MirrorTable) {
+  constructor(mirrors: MirrorTable, coordinatorEpochOf: (groupId: string) => number | undefined) {
     this.#mirrors = mirrors
+    this.#epochOf = coordinatorEpochOf
   }
 
   /** Whether the group's requests need `admit`. False in a cluster without mirrors. */
@@ -31,10 +30,19 @@ export class GroupGate {
     return false
   }
 
-  /** The group's move in this mirror, unless it has ever been revoked. */
+  /** The group's move in this mirror, unless it is revoked. */
   moveOf(mirror: string, groupId: string): MovedGroup | undefined {
     const moved = this.#mirrors.movedGroups.get(mirror)?.get(groupId)
-    return moved !== undefined && this.revokedMoves.has(moved) ? undefined : moved
+    const revokedIn = moved && this.#revocations.get(moved)
+    return revokedIn !== undefined && revokedIn === this.#epochOf(groupId) ? undefined : moved
+  }
+
+  /**
+   * Ignores a move that this broker is about to forget, until the coordinator epoch ends. For that long, even a request
+   * to the controller that has failed may take effect.
+   */
+  revoke(groupId: string, moved: MovedGroup): void {
+    this.#revocations.set(moved, this.#epochOf(groupId) ?? -1)
   }
 }
 

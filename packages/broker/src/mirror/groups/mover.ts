@@ -110,7 +110,7 @@ export class Mover {
     for (const [groupId, moved] of moves) {
       const shard = runtime.shardOf(groupId)
       if (shard === null || shard.find(groupId) !== undefined) continue
-      coordinator.gate.revokedMoves.set(moved, coordinatorEpoch(this.#context, groupId))
+      coordinator.gate.revoke(groupId, moved)
       changes.set(groupId, null)
     }
     await Promise.all(Array.from(changes.keys(), groupId => runtime.execute(groupId, () => respond(null))))
@@ -133,15 +133,16 @@ export class Mover {
   /** A group that uses no mirrored topic must not depend on the source. */
   async #isExempt(link: MirrorLink, { groupId, kind, topics }: GroupUse): Promise<boolean> {
     const { image, coordinators } = this.#context
-    const { runtime } = coordinators.groups
+    const { runtime, coordinator } = coordinators.groups
     const shard = runtime.shardOf(groupId) ?? (await runtime.execute(groupId, loaded => respond(loaded)))
     if (!followsGroups(image, link)) return true
-    if (runsHere(image, link, shard, groupId) && !isRevoked(this.#context, link, groupId)) {
+    const moved = moveOf(image, link, groupId)
+    const isRevoked = coordinator.gate.moveOf(link.name, groupId) !== moved
+    if (runsHere(image, link, shard, groupId) && !isRevoked) {
       // A consumer may join, because it fetches its offsets afterwards. A member of a share group does not.
       const isUsed = (name: string): boolean =>
         kind !== 'join' && (topics.includes(name) || shard.share.find(groupId)?.isSubscribedTo(name) === true)
-      const laterTopics = moveOf(image, link, groupId)?.laterTopics ?? []
-      return !laterTopics.some(name => isImported(link, image.topicByName(name)) && isUsed(name))
+      return !moved?.laterTopics.some(name => isImported(link, image.topicByName(name)) && isUsed(name))
     }
     const isMirrored = (name: string): boolean =>
       isImported(link, image.topicByName(name)) || isAwaited(image, link, name)
@@ -200,17 +201,6 @@ export function offsetSum(
   return offsets
     .filter(({ topic }) => image.topicByName(topic)?.mirror?.link === link.name && !laterTopics.includes(topic))
     .reduce((sum, { offset }) => sum + offset, 0)
-}
-
-function isRevoked(context: GroupsContext, link: MirrorLink, groupId: string): boolean {
-  const moved = moveOf(context.image, link, groupId)
-  const { revokedMoves } = context.coordinators.groups.coordinator.gate
-  return moved !== undefined && revokedMoves.get(moved) === coordinatorEpoch(context, groupId)
-}
-
-function coordinatorEpoch({ image, coordinators }: GroupsContext, groupId: string): number {
-  const { runtime, topic } = coordinators.groups
-  return image.topicByName(topic.name)?.partitions[runtime.partitionOf(groupId)]?.leaderEpoch ?? -1
 }
 
 /**
