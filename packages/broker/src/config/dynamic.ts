@@ -100,14 +100,17 @@ function dynamicValue(name: SettingName, { broker, clusterDefault }: DynamicLaye
   return null
 }
 
-/** The broker's current settings: the static configuration with the dynamic settings applied. */
+/** The broker's settings: the static configuration with the dynamic settings applied. */
 export class EffectiveSettings {
+  /** As of the last `update`. */
   values: ConfigValues
   readonly #config: Config
+  #layers: DynamicLayers
 
   constructor(config: Config) {
     this.#config = config
     this.values = config.values
+    this.#layers = dynamicLayers(config, null)
   }
 
   /** Applies the dynamic settings of `image`. Returns false if the broker has never had dynamic settings. */
@@ -115,22 +118,10 @@ export class EffectiveSettings {
     const layers = dynamicLayers(this.#config, image)
     if (layers.broker.size === 0 && layers.clusterDefault.size === 0 && this.values === this.#config.values)
       return false
-    this.values = effectiveValues(this.#config, layers)
-    return true
-  }
-}
-
-/** Returns the settings as of the image's latest record. `EffectiveSettings` lags until the broker applies it. */
-export function committedSettings(config: Config, image: () => DynamicConfigs): () => ConfigValues {
-  let known = dynamicLayers(config, null)
-  let { values } = config
-  return () => {
-    const layers = dynamicLayers(config, image())
     // The image replaces a map when one of its settings changes.
-    if (layers.broker !== known.broker || layers.clusterDefault !== known.clusterDefault) {
-      values = effectiveValues(config, layers)
-      known = layers
-    }
-    return values
+    if (layers.broker !== this.#layers.broker || layers.clusterDefault !== this.#layers.clusterDefault)
+      this.values = effectiveValues(this.#config, layers)
+    this.#layers = layers
+    return true
   }
 }
