@@ -2,7 +2,7 @@
 import { makeDurableDirectory, readWhole, replaceWhole } from '@streambus/base'
 import { Broker, type Config, identified, type Log, loadConfig } from '@streambus/broker'
 import { inlineRunner } from '@streambus/broker/inline-compaction'
-import { targetsIn } from '../../safety/damage.ts'
+import { type Target, targetsIn } from '../../safety/damage.ts'
 import { TimedDisk } from '../kit/disk.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import type { Random } from '../kit/random.ts'
@@ -238,9 +238,17 @@ export class Machine {
     return bytes
   }
 
+  get files(): Target[] {
+    return this.logDirs.flatMap(path => targetsIn(this.#disk, path))
+  }
+
+  /** Whether some file contains the bytes. */
+  hasStored(bytes: Buffer): boolean {
+    return this.files.some(({ path, isDirectory }) => !isDirectory && this.readFile(path).includes(bytes))
+  }
+
   copyDisk(): DiskCopy {
-    const targets = this.logDirs.flatMap(path => targetsIn(this.#disk, path))
-    return new Map(targets.map(({ path, isDirectory }) => [path, isDirectory ? null : readWhole(this.#disk, path)]))
+    return new Map(this.files.map(({ path, isDirectory }) => [path, isDirectory ? null : readWhole(this.#disk, path)]))
   }
 
   restoreDisk(copy: DiskCopy): void {

@@ -4,7 +4,7 @@ import type { ApiSchema, Input } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Connection } from '@streambus/wire-client'
 import { Admin } from '../../safety/admin.ts'
-import { applyDamage, type Damage, describeDamage, type Target, targetsIn } from '../../safety/damage.ts'
+import { applyDamage, type Damage, describeDamage, type Target } from '../../safety/damage.ts'
 import { initProducerId, produce } from '../../safety/producers.ts'
 import { type ReplicaView, readReplica } from '../../safety/read-replica.ts'
 import { type PartitionRef, retrying, type Session } from '../../safety/session.ts'
@@ -70,7 +70,8 @@ export class SimCluster {
   readonly store: SimStore
   /** The members of the cluster, running or not, by id. */
   readonly machines = new Map<number, Machine>()
-  hasRemovedMachine = false
+  /** The machines of decommissioned brokers, whose disks can still hold saved copies of records. */
+  readonly removedMachines: Machine[] = []
   /** The maximum fsync latency. A script may change it. */
   diskMsMax: number
   readonly #options: SimClusterOptions
@@ -286,7 +287,7 @@ export class SimCluster {
 
   /** All files and directories of a broker. */
   files(id: number): Target[] {
-    return this.machine(id).logDirs.flatMap(path => targetsIn(this.machine(id).disk, path))
+    return this.machine(id).files
   }
 
   damage(id: number, damage: Damage): void {
@@ -415,7 +416,7 @@ export class SimCluster {
     await this.until(() => (machine.life === null ? null : `${nameOf(id)} has left and does not exit`))
     machine.isRestartDue = false
     this.machines.delete(id)
-    this.hasRemovedMachine = true
+    this.removedMachines.push(machine)
   }
 
   #afterEvent(): void {

@@ -2,7 +2,7 @@
 import { labelOf, type PartitionRef, type TopicRef } from '../../../safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
-import { nameOf } from '../machine.ts'
+import { type Machine, nameOf } from '../machine.ts'
 import { completeReplicas } from './model.ts'
 import { checkProducers } from './producer-checks.ts'
 import { Proposals } from './proposals.ts'
@@ -180,11 +180,11 @@ export class PartitionHistory implements PartitionRef {
   }
 
   /** Checks that records lost in an unclean election remain on some disk. Runs after healing if no disk lost data. */
-  checkCopies(ids: readonly number[]): void {
+  checkCopies(machines: readonly Machine[]): void {
     const isCompacted = this.stateOf(this.image.leader).replica?.settings.isCompacted !== false
     if (this.isAbandoned || this.isExpiring || isCompacted) return
     const isGone = ({ isDeletable, header }: StoredRecord): boolean =>
-      !isDeletable && !ids.some(id => this.#isOnDisk(id, header))
+      !isDeletable && !machines.some(machine => machine.hasStored(header))
     const gone = this.#lostRecords.splice(0).find(isGone)
     holds(
       gone === undefined,

@@ -134,15 +134,10 @@ export class Oracle {
   }
 
   #create({ id, name }: TopicImage, image: PartitionImage): PartitionHistory {
-    const cluster = this.#cluster
-    const isOnDisk = (broker: number, bytes: Buffer): boolean =>
-      cluster
-        .files(broker)
-        .some(file => !file.isDirectory && cluster.machine(broker).readFile(file.path).includes(bytes))
     const history = new PartitionHistory({
       topic: { id, name },
       image,
-      isOnDisk,
+      isOnDisk: (broker, bytes) => this.#cluster.machine(broker).hasStored(bytes),
       isFaulty: broker => broker === this.faultyId
     })
     this.#histories.set(`${id}/${image.index}`, history)

@@ -299,8 +299,9 @@ export class SafetyRun {
       if (attempt === VERIFY.attempts) throw violation ?? new Violation('NOT_HEALED', 'the cluster is not stable')
       await cluster.sleep(VERIFY.pauseMs)
     }
-    this.#hasLostDisk ||= oracle.fault !== null || has('membership') || cluster.hasRemovedMachine
-    if (!this.#hasLostDisk) for (const history of oracle.histories) history.checkCopies(cluster.ids)
+    this.#hasLostDisk ||= oracle.fault !== null || has('membership')
+    const machines = [...cluster.machines.values(), ...cluster.removedMachines]
+    if (!this.#hasLostDisk) for (const history of oracle.histories) history.checkCopies(machines)
     checks.isRepairing = false
     oracle.fault = null
   }
