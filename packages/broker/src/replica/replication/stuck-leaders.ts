@@ -19,11 +19,17 @@ export interface StuckLeadersOptions {
   readonly onYield: (leadership: Leadership, reason: string) => void
 }
 
+interface Resignation {
+  readonly reason: string
+  readonly highWatermark: number
+  readonly waitMs: number
+}
+
 export class StuckLeaders {
   readonly #options: StuckLeadersOptions
   readonly #stuckSinceMs = new WeakMap<Leadership, number>()
-  /** When this broker last gave up a replica's leadership: the progress until then, and how long it had waited. */
-  readonly #lastResignations = new WeakMap<object, { readonly progress: number; readonly waitMs: number }>()
+  /** By replica. */
+  readonly #lastResignations = new WeakMap<object, Resignation>()
 
   constructor(options: StuckLeadersOptions) {
     this.#options = options
@@ -37,15 +43,15 @@ export class StuckLeaders {
     const nowMs = this.#options.clock.monotonicMs()
     const sinceMs = this.#stuckSinceMs.get(leadership) ?? nowMs
     this.#stuckSinceMs.set(leadership, sinceMs)
-    const lastResignation = this.#lastResignations.get(replica)
+    const last = this.#lastResignations.get(replica)
+    const { highWatermark } = replica
     // New commits do not show that old records have become readable.
-    const progress = reason === CANNOT_READ ? -1 : replica.highWatermark
-    const isRepeated = lastResignation?.progress === progress
-    const waitMs = isRepeated ? Math.min(2 * lastResignation.waitMs, WAIT_MS.max) : WAIT_MS.first
+    const isRepeated = last?.highWatermark === highWatermark || (last?.reason === reason && reason === CANNOT_READ)
+    const waitMs = isRepeated ? Math.min(2 * last.waitMs, WAIT_MS.max) : WAIT_MS.first
     // Skip the first wait if the disk is stalled, because detecting the stall has already taken seconds.
     if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
     mark('a leader that cannot serve yields')
-    this.#lastResignations.set(replica, { progress, waitMs })
+    this.#lastResignations.set(replica, { reason, highWatermark, waitMs })
     this.#stuckSinceMs.delete(leadership)
     this.#options.onYield(leadership, reason)
     inSync.yieldLeadership()
