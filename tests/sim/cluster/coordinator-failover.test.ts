@@ -100,10 +100,7 @@ test('a transaction times out although the former coordinator had a clock that w
     expect(cluster.machine(other).running?.partitions.find('orders', 0)?.lastStableOffset).toBe(2)
   }))
 
-test.each([
-  ['loads it once the disk error has ended', false],
-  ['yields to another replica', true]
-])('a new coordinator that cannot read its log %s', (_, isLasting) =>
+test('a new coordinator that cannot read its log loads it once the disk error has ended', () =>
   withSimCluster({ brokers: 3, settings }, async cluster => {
     const first = await initProducerId(cluster.session(), 'a')
     const [leader = 0, successor = 0] = cluster.image.topicByName('__transaction_state')?.partitions[0]?.replicas ?? []
@@ -114,11 +111,10 @@ test.each([
     })
     await cluster.stop('graceful', leader)
     await logged(cluster, 'failed to load transactions')
-    if (!isLasting) read.mockRestore()
+    read.mockRestore()
     const second = initProducerId(cluster.session(), 'a').catch(() => null)
     expect(await Promise.race([second, cluster.sleep(15_000)])).toMatchObject({ producerId: first.producerId })
-  })
-)
+  }))
 
 test('the only replica of a coordinator loads its log once the segment with a read error is back online', () => {
   const alone = { ...settings, 'transaction.state.log.replication.factor': '1' }

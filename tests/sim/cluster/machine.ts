@@ -205,10 +205,6 @@ export class Machine {
     this.hasDiskErrors ||= fault !== null
   }
 
-  get hasOpenFault(): boolean {
-    return this.#openFault !== null
-  }
-
   /** Reports low free space, and fails writes below `path`. Returns a function that clears the fault. */
   fillDisk(path: string): () => void {
     const disk = this.#disk

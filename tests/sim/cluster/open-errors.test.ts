@@ -3,12 +3,9 @@ import { DiskError } from '@streambus/base'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
 import { produce } from '../../safety/producers.ts'
-import { readReplica } from '../../safety/read-replica.ts'
-import type { PartitionRef } from '../../safety/session.ts'
 import type { PartitionImage } from '../broker-parts.ts'
 import { createPartition, logged, replicaOn, startServing, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
-import type { SimCluster } from './sim-cluster.ts'
 
 /** Each batch needs a new segment file. */
 const ROLLING = { 'segment.bytes': '1024' }
@@ -43,47 +40,6 @@ test('a leader that cannot complete a segment roll yields, although no further a
     await untilIsr(cluster, orders, [2, 3], FAILOVER_MS)
     cluster.machine(1).failOpen(null)
     await cluster.healed()
-  }))
-
-/** Makes the broker's reads of the first record fail, as if the file of an old segment had the wrong owner. */
-function failFirstRead(cluster: SimCluster, partition: PartitionRef, id: number) {
-  const { log } = replicaOn(cluster, partition, id)!
-  const read = log.read.bind(log)
-  return vi.spyOn(log, 'read').mockImplementation(options => {
-    if (options.fromOffset === 0) throw new DiskError({ code: 'EACCES', operation: 'open', path: log.directory })
-    return read(options)
-  })
-}
-
-test.each([
-  ['yields if the error lasts', true, 2],
-  ['stays if the error ends', false, 1]
-])('a leader that cannot read a segment %s', (_, isLasting, leader) =>
-  withSimCluster({ brokers: 3 }, async cluster => {
-    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
-    await cluster.produce(orders, ['a'])
-    const read = failFirstRead(cluster, orders, 1)
-    await readReplica(await cluster.session().client.node(1), orders).catch(() => {})
-    expect(read.mock.results[0]?.type).toBe('throw')
-    if (!isLasting) read.mockRestore()
-    await cluster.sleep(FAILOVER_MS)
-    expect([cluster.partition(orders)?.leader, await valuesOf(cluster, orders)]).toEqual([leader, ['a']])
-  })
-)
-
-test('leaders yield ever more rarely if no replica can read a segment, although writes continue', () =>
-  withSimCluster({ brokers: 3 }, async cluster => {
-    const orders = await createPartition(cluster, 'orders', [1, 2, 3])
-    await cluster.produce(orders, ['a'])
-    for (const id of cluster.ids) failFirstRead(cluster, orders, id)
-    const { client } = cluster.session()
-    for (let second = 0; second < 120; second++) {
-      await cluster.produce(orders, ['b'])
-      await readReplica(await client.node(cluster.partition(orders)!.leader), orders).catch(() => {})
-      await cluster.sleep(1_000)
-    }
-    expect(cluster.partition(orders)?.leaderEpoch).toBeGreaterThan(2)
-    expect(cluster.partition(orders)?.leaderEpoch).toBeLessThan(15)
   }))
 
 test('a leader that cannot create its log yields, and rejoins the ISR once it can', () =>

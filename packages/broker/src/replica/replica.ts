@@ -1,6 +1,6 @@
 // One partition's log on this broker, with its settings and high watermark, as leader or follower.
 
-import { assert, type Clock, type Disk, DiskError, type DiskWork, mark } from '@streambus/base'
+import { assert, type Clock, type Disk, type DiskWork, mark } from '@streambus/base'
 import type { SteppedWork } from '@streambus/base/scheduling'
 import {
   HEADER_BYTES,
@@ -98,8 +98,6 @@ export class Replica extends ReplicaState {
   #isRollPostponed = false
   #unread: UnreadRecords | null = null
   #cut: PartitionCut | null = null
-  /** The offset of the last read that failed with a DiskError. */
-  #failedReadOffset: number | null = null
 
   constructor(options: ReplicaOptions) {
     super()
@@ -348,26 +346,6 @@ export class Replica extends ReplicaState {
    * it for a compaction gap: it stops before the range, and throws LogCorrupt there.
    */
   read(options: ReadOptions): ReadResult {
-    try {
-      return this.#read(options)
-    } catch (error) {
-      if (error instanceof DiskError) this.#failedReadOffset = options.fromOffset
-      throw error
-    }
-  }
-
-  /** Repeats the last read that failed with a DiskError, if any, and returns true if it fails that way again. */
-  retryFailedRead(): boolean {
-    const fromOffset = this.#failedReadOffset
-    if (fromOffset === null) return false
-    this.#failedReadOffset = null
-    const { logStartOffset, logEndOffset: untilOffset } = this.#log
-    if (fromOffset < logStartOffset || fromOffset > untilOffset) return false
-    tryRead(() => this.read({ fromOffset, untilOffset, bytesMax: 1, minOneBatch: true }).release())
-    return this.#failedReadOffset !== null
-  }
-
-  #read(options: ReadOptions): ReadResult {
     const { log } = this
     const { fromOffset, untilOffset } = options
     const lostRange = this.#repairableRanges.find(range => range.untilOffset > fromOffset)

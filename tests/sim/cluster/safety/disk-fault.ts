@@ -6,7 +6,7 @@ import { shuffled } from '../../kit/random.ts'
 import { type DiskCopy, LOG_DIR, nameOf } from '../machine.ts'
 import { imposeQuota, shrinkDisk } from './balance-disks.ts'
 import { isOnlyCopy } from './forfeits.ts'
-import { checkProgress, checkReads } from './progress.ts'
+import { checkProgress } from './progress.ts'
 import type { Records } from './replica-state.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
 
@@ -50,7 +50,6 @@ export class DiskFaults {
       [6, 'rollback', () => (this.#copy === null ? this.#snapshotDisk() : this.rollBack())],
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
       [2, 'open-errors', () => this.#failCreation()],
-      [2, 'open-errors', () => this.#failRead()],
       [1, 'open-errors', () => this.endOpenErrors()],
       [2, 'disk-pressure', () => this.addPressure('full disk'), 'lasting'],
       [4, 'disk-pressure', () => this.addPressure('hanging fsyncs'), 'lasting'],
@@ -127,21 +126,6 @@ export class DiskFaults {
     if (random.chance(0.5)) return
     await processes.stop([id], 'kill')
     await processes.startAndWait(id)
-  }
-
-  /** Closes the leader's idle files, and makes `open` fail for its oldest segment. */
-  async #failRead(): Promise<void> {
-    const { cluster, ledger } = this.#scene
-    const machine = cluster.machines.get(cluster.partition(ledger)?.leader ?? -1)
-    if (machine === undefined || this.#openErrors.has(machine.id) || machine.isLeaving) return
-    const paths = machine.files.filter(target => this.#isSegment(target)).map(({ path }) => path)
-    const [path] = paths.toSorted()
-    if (path === undefined || paths.length === 1) return
-    cluster.trace.add(`FAULT: on ${nameOf(machine.id)}, opening ${path} fails with EACCES`)
-    this.#openErrors.add(machine.id)
-    machine.failOpen({ code: 'EACCES', path })
-    while (machine.running?.openFiles.makeRoom() === true);
-    await checkReads(this.#scene, machine.id, this.troubled)
   }
 
   /** Adds a partition whose files one broker cannot create. The other replicas must serve it. */

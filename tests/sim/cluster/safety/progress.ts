@@ -1,13 +1,10 @@
 // Checks liveness during faults: only some brokers (the core) are repaired, and writes must still commit.
 
-import { readReplica } from '../../../safety/read-replica.ts'
-import { labelOf } from '../../../safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
 import { suspendFaultSite } from '../../kit/points.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
 import { nameOf } from '../machine.ts'
-import { replicaOn } from '../partition-script.ts'
 import { completeReplicas } from './model.ts'
 import type { Scene } from './scene.ts'
 
@@ -15,8 +12,6 @@ import type { Scene } from './scene.ts'
 const COMMIT_MS_MAX = 10_000
 /** The longest delay that fault injection sites add, even on repaired brokers: that of an ISR change request. */
 const INJECTED_MS_MAX = 3_500
-/** The longest that a leader waits before it yields. */
-const YIELD_MS_MAX = 60_000
 const POLL_MS = 50
 /** The write is repeated at this interval, because the leader may have changed. */
 const RETRY_MS = 500
@@ -39,33 +34,6 @@ export async function checkProgress(scene: Scene, faultyIds: readonly number[]):
   // Checks again later, because the unrepaired brokers may interfere only after a delay.
   await cluster.sleep(random.pick([500, 3_500]))
   await commitWrite(scene, core)
-}
-
-/** A leader that fails a consumer's reads must yield to a healthy member of the ISR. `faultyIds` includes it. */
-export async function checkReads(scene: Scene, leader: number, faultyIds: readonly number[]): Promise<void> {
-  const { cluster, ledger, count } = scene
-  const session = cluster.session()
-  const isFailing = async (): Promise<boolean> => {
-    const { leader: current, leaderEpoch = -1, isr = [] } = cluster.partition(ledger) ?? {}
-    const core = cluster.ids.filter(id => !faultyIds.includes(id) && cluster.machine(id).life?.isPaused === false)
-    if (current !== leader || !isr.some(id => core.includes(id)) || !canCommit(scene, core)) return false
-    // Earlier offsets may be in the object store, which no other leader could read either.
-    const fromOffset = replicaOn(cluster, ledger, leader)?.log.logStartOffset ?? 0
-    const connection = await session.client.node(leader).catch(() => null)
-    const view = connection && (await readReplica(connection, ledger, { fromOffset, leaderEpoch }).catch(() => null))
-    return view?.problem === 'KAFKA_STORAGE_ERROR'
-  }
-  cluster.reconnect()
-  const untilMs = cluster.nowMs + YIELD_MS_MAX + COMMIT_MS_MAX + INJECTED_MS_MAX
-  while (await isFailing()) {
-    count('failed reads')
-    holds(
-      cluster.nowMs < untilMs,
-      'NO_PROGRESS',
-      () => `${nameOf(leader)} leads ${labelOf(ledger)}, and cannot read it`
-    )
-    await cluster.sleep(RETRY_MS)
-  }
 }
 
 /** Picks the brokers to repair, with as few faulty ones as progress needs. Null if even all are not enough. */

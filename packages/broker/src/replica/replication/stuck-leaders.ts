@@ -4,11 +4,10 @@ import type { IsrTracker } from '../isr-tracker.ts'
 import type { Leadership } from '../leadership.ts'
 
 /**
- * How long a stuck leader waits before it resigns. The wait doubles if the partition has made no progress since this
+ * How long a stuck leader waits before it resigns. The wait doubles if the high watermark has not moved since this
  * broker last resigned.
  */
 const WAIT_MS = { first: 2_000, max: 60_000 }
-const CANNOT_READ = 'it cannot read its log'
 
 export interface StuckLeadersOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -19,17 +18,11 @@ export interface StuckLeadersOptions {
   readonly onYield: (leadership: Leadership, reason: string) => void
 }
 
-interface Resignation {
-  readonly reason: string
-  readonly highWatermark: number
-  readonly waitMs: number
-}
-
 export class StuckLeaders {
   readonly #options: StuckLeadersOptions
   readonly #stuckSinceMs = new WeakMap<Leadership, number>()
-  /** By replica. */
-  readonly #lastResignations = new WeakMap<object, Resignation>()
+  /** When this broker last gave up a replica's leadership: its high watermark, and how long it had waited. */
+  readonly #lastResignations = new WeakMap<object, { readonly highWatermark: number; readonly waitMs: number }>()
 
   constructor(options: StuckLeadersOptions) {
     this.#options = options
@@ -43,15 +36,14 @@ export class StuckLeaders {
     const nowMs = this.#options.clock.monotonicMs()
     const sinceMs = this.#stuckSinceMs.get(leadership) ?? nowMs
     this.#stuckSinceMs.set(leadership, sinceMs)
-    const last = this.#lastResignations.get(replica)
+    const lastResignation = this.#lastResignations.get(replica)
     const { highWatermark } = replica
-    // New commits do not show that old records have become readable.
-    const isRepeated = last?.highWatermark === highWatermark || (last?.reason === reason && reason === CANNOT_READ)
-    const waitMs = isRepeated ? Math.min(2 * last.waitMs, WAIT_MS.max) : WAIT_MS.first
+    const isRepeated = lastResignation?.highWatermark === highWatermark
+    const waitMs = isRepeated ? Math.min(2 * lastResignation.waitMs, WAIT_MS.max) : WAIT_MS.first
     // Skip the first wait if the disk is stalled, because detecting the stall has already taken seconds.
     if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
     mark('a leader that cannot serve yields')
-    this.#lastResignations.set(replica, { reason, highWatermark, waitMs })
+    this.#lastResignations.set(replica, { highWatermark, waitMs })
     this.#stuckSinceMs.delete(leadership)
     this.#options.onYield(leadership, reason)
     inSync.yieldLeadership()
@@ -61,13 +53,9 @@ export class StuckLeaders {
   #reason({ replica, minInSync, isAppendFailing }: Leadership, inSync: IsrTracker): string | null {
     const { isLive, isFetching } = this.#options
     const isFailing = isAppendFailing || replica.directory.isStalled
-    const isUnreadable = !isFailing && replica.retryFailedRead()
-    const isServing = !isFailing && !isUnreadable && inSync.size >= minInSync
-    if (isServing || !inSync.electableFollowers.some(isLive)) return null
+    if ((!isFailing && inSync.size >= minInSync) || !inSync.electableFollowers.some(isLive)) return null
     // A follower cannot copy past a corrupt batch, so it would never join the ISR and take over.
     if (replica.needsRepair) return 'its log is corrupt'
-    // This replica can still follow, so its successor needs no other live replica.
-    if (isUnreadable) return CANNOT_READ
     const live = inSync.followerIds.filter(isLive)
     if (live.length < minInSync) return null
     if (isFailing) return 'it cannot write to its log'

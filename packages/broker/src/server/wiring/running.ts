@@ -1,6 +1,6 @@
 // The subsystems that exist while the broker has its log directories open.
 
-import type { LogDirectory, OpenFiles } from '@streambus/storage-log'
+import type { LogDirectory } from '@streambus/storage-log'
 import type { Peers, RoutedCommands } from '../../cluster/peers.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { LagMonitor } from '../../cluster-view/lag/lag-monitor.ts'
@@ -35,7 +35,6 @@ import type { MirrorLoader } from './mirror-loader.ts'
 
 export interface RunningSubsystems extends MetadataParts {
   readonly directories: readonly LogDirectory[]
-  readonly openFiles: OpenFiles
   readonly configs: ConfigCatalogue
   readonly logChecks: LogChecks
   readonly partitions: ReplicaManager

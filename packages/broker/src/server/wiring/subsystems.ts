@@ -91,7 +91,6 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     ...storage,
     deletedTopics: createDeletedTopics({ ...remoteParts, coordinators }),
     scheduler: createScheduler({ ...context, controller, settingsOf, peers, coordinators, data }),
-    openFiles: context.openFiles,
     configs,
     mover: createReplicaMover({ ...context, controller, partitions, diskWatch }),
     parked: new DelayedFetches(),

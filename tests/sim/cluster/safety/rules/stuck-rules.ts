@@ -76,15 +76,11 @@ export class StuckRules {
     const isUnable = replica.needsRepair || machine.hasDiskErrors || fetching.length + 1 < minInSync
     this.#rule(isUnable, 'yields although it can serve')
     const { members = [], electableFollowers = [] } = inSync ?? {}
-    const isDiskFailing = isAppendFailing || replica.directory.isStalled
-    const mayBeUnreadable = replica.needsRepair || (machine.hasOpenFault && !isDiskFailing)
-    this.#rule(
-      isDiskFailing || machine.hasOpenFault || members.length < minInSync,
-      'yields although it has a working disk and a minimum ISR'
-    )
+    const canWrite = !isAppendFailing && !replica.directory.isStalled
+    this.#rule(!canWrite || members.length < minInSync, 'yields although it has a working disk and a minimum ISR')
     const hasSuccessor = electableFollowers.some(id => isLive(this.#broker, id))
     this.#rule(hasSuccessor, 'yields although no live follower is in the ISR or the ELR')
-    this.#rule(live.length >= (mayBeUnreadable ? 1 : minInSync), 'yields although no other leader could commit')
+    this.#rule(live.length >= (replica.needsRepair ? 1 : minInSync), 'yields although no other leader could commit')
     const waitMs =
       yieldOffsets.get(replica) === replica.highWatermark ? 2 * YIELD_MS : replica.directory.isStalled ? 0 : YIELD_MS
     this.#rule(nowMs - this.#yieldedMs >= waitMs, `yields within ${waitMs} ms`)
