@@ -1,8 +1,9 @@
 // A standby forgets the move of a group that was deleted there, without losing an offset that is committed meanwhile.
-import { coordinatorOf } from '@streambus/client'
+import { coordinatorOf, TransactionalProducer } from '@streambus/client'
 import { deleteGroupsApi, offsetCommitApi } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
 import { errorName } from '../../../safety/session.ts'
+import { startServing } from '../partition-script.ts'
 import { Group, IMPORT_MS, withGroup } from './group-script.ts'
 
 test('a standby follows a moved group again after it is deleted there', () =>
@@ -21,6 +22,21 @@ test('a standby keeps the move of a group whose deletion is not committed', () =
     atTarget.send(deleteGroupsApi, { groupsNames: ['app'] }).catch(() => {})
     await target.sleep(IMPORT_MS)
     expect(atTarget.hasMoved).toBe(true)
+  }))
+
+test('a standby keeps the move of a group that has only a pending offset, also after a restart', () =>
+  withGroup({ mirror: { isStandby: true } }, async ({ sim: { target }, atTarget }) => {
+    await atTarget.commit(9)
+    await atTarget.send(deleteGroupsApi, { groupsNames: ['app'] })
+    await target.sleep(100_000)
+    const producer = await TransactionalProducer.open(atTarget.client, 'copier')
+    await producer.sendOffsets('app', [{ topic: 'orders', partition: 0, offset: 7 }])
+    await target.stop('graceful', 1)
+    await startServing(target, 1)
+    await target.sleep(25_000)
+    await producer.commit()
+    await target.sleep(2 * IMPORT_MS)
+    expect([atTarget.hasMoved, await atTarget.offset()]).toEqual([true, 7])
   }))
 
 /** Commits offset 7 without retries, and resolves with each topic's error. */

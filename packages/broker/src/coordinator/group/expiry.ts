@@ -19,7 +19,8 @@ export interface ExpiryOptions extends GroupContext {
   readonly offsets: OffsetMetadataManager
   /** Returns an iterator that stays valid while groups are added and removed. */
   readonly groups: () => Iterator<Group>
-  readonly hasSchedules: (groupId: string) => boolean
+  /** Whether the group has schedules or pending transactional offsets. */
+  readonly isKept: (groupId: string) => boolean
   /** Called once the group's tombstones are committed. */
   readonly onGroupExpired: (group: Group) => void
 }
@@ -85,7 +86,7 @@ export class ExpiryScanner {
   }
 
   #isExpired(group: Group, { expiredCount, retainedCount }: ExpiryResult, nowMs: number): boolean {
-    if (retainedCount > 0 || !group.isUnused || this.#options.hasSchedules(group.groupId)) {
+    if (retainedCount > 0 || !group.isUnused || this.#options.isKept(group.groupId)) {
       this.#emptySinceMs.delete(group)
       return false
     }

@@ -106,7 +106,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       ...options,
       offsets: this.#offsets,
       groups: () => this.#groups.values(),
-      hasSchedules: groupId => this.schedules.has(groupId),
+      isKept: groupId => this.schedules.has(groupId) || this.#pendingOffsets.hasAny(groupId),
       onGroupExpired: group => this.#removeExpired(group)
     })
   }
@@ -158,7 +158,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   loaded(nowMs: number): void {
     this.#isLoaded = true
     // Offsets without a group record belong to an empty classic group.
-    for (const groupId of this.store.groupIds()) if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
+    const pendingIds = Array.from(this.#pendingOffsets.pendingRecords(), ({ groupId }) => groupId)
+    for (const groupId of [...this.store.groupIds(), ...pendingIds])
+      if (!this.#groups.has(groupId)) this.#findOrCreate(groupId, nowMs)
     for (const group of this.#groups.values()) {
       if (group.type === 'classic') this.#classicManager.loaded(group, nowMs)
       else if (group.type === 'consumer') this.#timeouts.onGroupLoaded(group)
@@ -392,12 +394,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} does not exist`)
   }
 
-  /** Drops an expired in-memory group, unless a member has joined since. Stored groups are removed by tombstones. */
+  /** Drops an expired in-memory group, unless it has been used since. Stored groups are removed by tombstones. */
   #removeExpired(group: Group): void {
-    const existingGroup = this.#groups.get(group.groupId)
-    if (existingGroup !== undefined && (existingGroup !== group || !group.isUnused)) return
-    this.#groups.delete(group.groupId)
-    this.#options.probe.groupDeleted(group.groupId)
+    const { groupId } = group
+    const existingGroup = this.#groups.get(groupId)
+    const isUsed = !group.isUnused || this.store.of(groupId).size > 0 || this.#pendingOffsets.hasAny(groupId)
+    if (existingGroup !== undefined && (existingGroup !== group || isUsed)) return
+    this.#groups.delete(groupId)
+    this.#options.probe.groupDeleted(groupId)
   }
 }
 

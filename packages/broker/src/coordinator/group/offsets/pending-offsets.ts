@@ -14,12 +14,15 @@ export class PendingOffsets {
   readonly #offsetsByProducer = new Map<number, Map<string, PendingOffset>>()
   /** By group, topic and partition: the `order` of the last commit or deletion applied while transactions were open. */
   readonly #appliedOrderByKey = new Map<string, number>()
+  readonly #countByGroup = new Map<string, number>()
   #order = 0
 
   add(producerId: number, record: OffsetRecord): void {
     let pendingOffsets = this.#offsetsByProducer.get(producerId)
     if (pendingOffsets === undefined) this.#offsetsByProducer.set(producerId, (pendingOffsets = new Map()))
-    pendingOffsets.set(keyOf(record), { record, order: ++this.#order })
+    const key = keyOf(record)
+    if (!pendingOffsets.has(key)) this.#count(record.groupId, 1)
+    pendingOffsets.set(key, { record, order: ++this.#order })
   }
 
   /** Records a non-transactional commit or a deletion, which supersedes earlier pending offsets of its partition. */
@@ -34,6 +37,7 @@ export class PendingOffsets {
     this.#offsetsByProducer.delete(producerId)
     const records: OffsetRecord[] = []
     for (const [key, { record, order }] of pendingOffsets) {
+      this.#count(record.groupId, -1)
       if (!isCommit || this.#isSuperseded(key, order)) continue
       this.#appliedOrderByKey.set(key, order)
       records.push(record)
@@ -54,6 +58,16 @@ export class PendingOffsets {
     const key = keyOf({ groupId, topic, partition })
     for (const pendingOffsets of this.#offsetsByProducer.values()) if (pendingOffsets.has(key)) return true
     return false
+  }
+
+  hasAny(groupId: string): boolean {
+    return this.#countByGroup.has(groupId)
+  }
+
+  #count(groupId: string, change: number): void {
+    const count = (this.#countByGroup.get(groupId) ?? 0) + change
+    if (count === 0) this.#countByGroup.delete(groupId)
+    else this.#countByGroup.set(groupId, count)
   }
 
   #isSuperseded(key: string, order: number): boolean {
