@@ -124,4 +124,10 @@ export class EffectiveSettings {
     this.#layers = layers
     return true
   }
+
+  /** Applies the dynamic settings of `image`, and returns the result. */
+  valuesAt(image: DynamicConfigs): ConfigValues {
+    this.update(image)
+    return this.values
+  }
 }

@@ -6,7 +6,6 @@ import { peerSockets } from '../../cluster/peer-sockets.ts'
 import type { Peers } from '../../cluster/peers.ts'
 import { singleBroker } from '../../cluster/peers.ts'
 import { EffectiveSettings } from '../../config/dynamic.ts'
-import type { ConfigValues } from '../../config/schema.ts'
 import { electionRule, type TopicSettings, topicSettings } from '../../config/topic.ts'
 import { ReplicaBalancer, type ReplicaBalancerOptions } from '../../controller/balance/balancer.ts'
 import { reassignmentThrottle } from '../../controller/balance/settings.ts'
@@ -110,13 +109,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
   const metadata = new MetadataStore(options.clock)
   // A command must see the settings that the commands before it have committed. The broker applies them later.
   const committed = new EffectiveSettings(options.config)
-  const context = {
-    ...options,
-    settings: (): ConfigValues => {
-      committed.update(metadata.image)
-      return committed.values
-    }
-  }
+  const context = { ...options, settings: () => committed.valuesAt(metadata.image) }
   const { clock, home, logProbe: probe, settings, peers } = context
   const directoryId = context.directoryIds.get(home.logDirectory) ?? ''
   const quorum = new MetadataQuorum({
