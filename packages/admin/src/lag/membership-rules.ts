@@ -1,10 +1,19 @@
 // The verdicts that follow from a group's membership: crash loops, rebalances and missing consumers.
 import { formatDuration } from '../format.ts'
 import type { GroupEvent } from './group-facts.ts'
-import { hasGeneratedId, maxBy, nextRecord, type ObservedGroup, RARE_COMMIT_MS } from './observation.ts'
+import {
+  hasGeneratedId,
+  maxBy,
+  nextRecord,
+  type ObservedGroup,
+  type PartitionProgress,
+  RARE_COMMIT_MS
+} from './observation.ts'
 import { consumerText, type LagReason, PROBLEM_MS, partitionText, verdict } from './verdict.ts'
 
 const CRASH_WINDOW_MS = 30 * 60_000
+/** Records may wait this long before a lag sample shows them. */
+const UNNOTICED_MS = 10_000
 const REBALANCE_WINDOW_MS = 120_000
 /** This many restarts in a row are a loop. A rolling deploy restarts each consumer once. */
 const RESTARTS_MIN = 3
@@ -99,21 +108,35 @@ function restartLoop(memberships: readonly Membership[], sinceMs: number, nowMs:
   return nowMs - lastMs > Math.max(PROBLEM_MS, (2 * (lastMs - firstMs)) / (chain.length - 1)) ? [] : chain
 }
 
-function crashLoopReason({ partitions, nowMs }: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
+function crashLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
+  const { partitions, nowMs } = observed
   const candidates = partitions.filter(({ facts, waitingMs }) => !facts.isHeldBack && waitingMs >= PROBLEM_MS / 2)
   const suspect = maxBy(candidates, each => each.waitingMs)
   if (suspect === undefined) return null
-  const restarts = restartLoop(memberships, nowMs - Math.min(suspect.waitingMs, CRASH_WINDOW_MS), nowMs)
+  const loop = restartLoop(memberships, nowMs - Math.min(suspect.waitingMs, CRASH_WINDOW_MS), nowMs)
+  const restarts = loop.length > 0 ? loop : failedStarts(observed, suspect, memberships)
   const latest = restarts.at(-1)
   if (latest === undefined) return null
   const endings = new Set(restarts.map(({ hasExpired }) => (hasExpired ? 'timed out' : 'left')))
+  const times = restarts.length > 1 ? `${restarts.length} times in a row` : 'after joining'
   return verdict('restarting', {
-    text: `Its consumers ${[...endings].join(' or ')} ${restarts.length} times in a row, and ${partitionText(suspect.facts)} has not advanced for ${formatDuration(suspect.waitingMs)}.`,
+    text: `Its consumers ${[...endings].join(' or ')} ${times}, and ${partitionText(suspect.facts)} has not advanced for ${formatDuration(suspect.waitingMs)}.`,
     next: `${departureAdvice(latest)} Check the next unread record and the consumer's log.`,
     record: nextRecord(suspect),
     topics: [suspect.facts.topic],
     consumers: restarts.toReversed()
   })
+}
+
+/** The members that joined and timed out without any progress, if the current owner has made none either. */
+function failedStarts(
+  { nowMs }: ObservedGroup,
+  { owner, fetch, facts, waitingMs }: PartitionProgress,
+  memberships: readonly Membership[]
+): Membership[] {
+  if (owner === null || fetch === null || fetch.offset > facts.committedOffset || waitingMs < PROBLEM_MS) return []
+  const sinceMs = nowMs - Math.min(waitingMs + UNNOTICED_MS, CRASH_WINDOW_MS)
+  return memberships.filter(({ hasExpired, fromMs }) => hasExpired && fromMs >= sinceMs)
 }
 
 /** What the way in which a member was removed says about the cause. */

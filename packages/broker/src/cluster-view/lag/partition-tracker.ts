@@ -42,6 +42,8 @@ export class PartitionTracker {
   /** The first end offset measured since the assignment. The consumer began at or before it. */
   #assignedEndOffset = -1
   #isStartFetched = false
+  /** When the start offset was estimated, until the backlog after it has been measured. */
+  #estimatedMs: number | null = null
   #offset = -1
   #offsetChangedMs = 0
   #firstObservedMs: number | null = null
@@ -111,8 +113,10 @@ export class PartitionTracker {
     if (this.#isStartFetched) this.startOffset = firstOffset
     else if (this.owner !== null) {
       const isHung = !groupHasCommits && fetch?.state === 'idle' && nowMs - this.#assignedMs >= FIRST_FETCH_MS
+      const wasUnknown = this.startOffset < 0
       if (isHung) this.startOffset = Math.max(0, fetch.offset)
       else if (endOffset > this.#assignedEndOffset) this.startOffset = this.#assignedEndOffset
+      if (wasUnknown && this.startOffset >= 0) this.#estimatedMs = nowMs
     }
     return firstOffset
   }
@@ -127,6 +131,10 @@ export class PartitionTracker {
     if (offset < 0) return
     const { fetch, endOffset, isHeldBack, headroomSeconds } = backlog
     const records = commitMs < 0 ? backlog.records : this.#recordsAfterCommit(backlog)
+    const sinceMs = this.#estimatedMs ?? nowMs
+    // An estimate that replaces an unknown offset is no progress.
+    if (this.#estimatedMs !== null) this.#sampledOffset = offset
+    this.#estimatedMs = null
     this.#firstObservedMs ??= nowMs
     this.#hasKeptUp ||= records === 0
     if (records === 0 || (headroomSeconds ?? 0) > this.#headroomSeconds) this.#headroomRoseMs = nowMs
@@ -139,14 +147,14 @@ export class PartitionTracker {
     }
     if (offset !== this.#offset) this.#offsetChangedMs = nowMs
     this.#offset = offset
-    if (records > 0) this.#waitingSinceMs ??= nowMs
+    if (records > 0) this.#waitingSinceMs ??= sinceMs
     if (records === 0 || isHeldBack) this.#behindSinceMs = null
     if (isHeldBack) this.resetStall(nowMs)
     this.#wasHeldBack ||= isHeldBack
     const fetchOffset = fetch && fetch.offset < endOffset ? fetch.offset : null
     // A read_committed consumer keeps fetching the last stable offset while a transaction is open.
     const mayBeBlocked = backlog.hasTransactions && fetch?.state === 'fetching'
-    if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked) this.#fetchMovedMs = nowMs
+    if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked) this.#fetchMovedMs = sinceMs
     this.#fetchOffset = fetchOffset
     this.#isRefetching = nowMs - this.#fetchMovedMs >= REFETCH_MS && (this.#isRefetching || fetch?.state === 'fetching')
   }

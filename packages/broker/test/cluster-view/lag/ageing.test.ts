@@ -252,3 +252,35 @@ describe('the advice', () => {
     })
   })
 })
+
+describe('a new consumer that makes no progress', () => {
+  test('is a crash loop as soon as it has timed out and rejoined', async () => {
+    const scenario = await started('classic', 40)
+    await scenario.leave()
+    scenario.sessionTimeoutMs = 30_000
+    await scenario.join()
+    await scenario.run(43, { processes: [0, 0], heartbeats: false })
+    await scenario.join()
+    await scenario.run(25, { processes: [0, 0], heartbeats: false })
+    expect([...scenario.kinds]).toEqual(['restarting'])
+    expect((await scenario.view()).reason?.next).toContain('session timeout of 30 s')
+    await scenario.run(5)
+    expect((await scenario.view()).reason?.cause).toBeNull()
+  })
+
+  test('is no crash loop if it replaces a consumer that worked until it crashed', async () => {
+    const scenario = await started('classic', 40)
+    await scenario.run(35, { ...ABSENT, heartbeats: false })
+    await scenario.join()
+    await scenario.run(10, { processes: [0, 0] })
+    expect(scenario.causes).not.toContain('consumer-crash-loop')
+  })
+
+  test('has a finding 40 s after it joins a group without commits', async () => {
+    const scenario = await Scenario.open('classic')
+    await scenario.join()
+    scenario.client.fetch([0, 1])
+    await scenario.run(40, ABSENT)
+    expect([...scenario.causes]).toEqual(['consumer-not-fetching'])
+  })
+})
