@@ -50,6 +50,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/replica/log-dirs/cleaner': 'Schedules compaction and runs it in a worker thread',
   'packages/broker/src/config': 'Parses, validates and describes settings',
   'packages/broker/src/config/kafka-image': 'Reads the variables and files of the Apache, Confluent and Bitnami images',
+  'packages/broker/src/config/otel': "Reads OpenTelemetry's environment variables",
   'packages/broker/src/config/settings': 'Every setting, by subject',
   'packages/broker/src/controller': 'The active controller: topics, fencing, elections, ISR changes, reassignments',
   'packages/broker/src/coordinator': 'Group and transaction coordinators',

@@ -14,8 +14,10 @@ import {
   parseAddress,
   parseListeners
 } from './listeners.ts'
+import { readTracing, type TraceExport, type Tracing } from './otel/trace-export.ts'
 import { type ConfigValues, SETTING_NAMES, SETTINGS, type SettingName } from './schema.ts'
 import type { Setting } from './setting.ts'
+import { ENDPOINT_FROM_ENVIRONMENT } from './settings/tracing.ts'
 import { type Environment, readEnvironment, readFile, readFlags, readsKafkaVariables } from './sources.ts'
 
 /** The broker's static configuration, which is immutable. */
@@ -46,6 +48,8 @@ export interface Config {
   readonly cluster: ClusterConfig
   /** Initial SCRAM users from the variables of a Kafka image, as lines in the format of `scram.users.file`. */
   readonly scramUsers?: readonly string[]
+  /** Where and how spans are exported. Absent if tracing is disabled. */
+  readonly traceExport?: TraceExport
 }
 
 export interface HttpAddress extends Address {
@@ -65,9 +69,12 @@ export interface ConfigInput {
   readonly filePath?: string
   /** A YAML or `.properties` file that every other source overrides. */
   readonly defaults?: { readonly path: string; readonly text: string }
-  /** The environment, for variables such as STREAMBUS_LOG_RETENTION_MS. Unrelated variables are ignored. */
+  /**
+   * The environment, for variables such as STREAMBUS_LOG_RETENTION_MS. Unrelated variables are ignored. Default: none,
+   * except that tracing, if it is enabled, uses the process's `OTEL_*` variables.
+   */
   readonly environment?: Environment
-  /** Reads the files that the variables of a Kafka image refer to. Throws the system's errors. Default: no files. */
+  /** Reads the files that environment variables refer to. Throws the system's errors. Default: no files. */
   readonly readFile?: (path: string) => Uint8Array
   /** The settings from command-line flags, by name. */
   readonly flags?: Readonly<Record<string, string>>
@@ -106,12 +113,41 @@ export async function loadConfig(input: ConfigInput): Promise<Config> {
   const ofListeners = new Map(layers.flatMap(layer => [...layer.ofListeners]))
   checkListenerOverrides(ofListeners, diagnostics.problems)
   const isPreset = (name: SettingName): boolean => rawValues.get(name) === preset.rawValues.get(name)
+  const { traceExport, sampleRatio } = loadTracing(input, rawValues, diagnostics)
+  if (sampleRatio !== null) rawValues.set('tracing.sample.ratio', sampleRatio)
   const config = buildConfig(
     { rawValues, ofListeners, ignored },
     { environment, isPreset, willHaveClusterCa },
     diagnostics
   )
-  return image === null ? config : Object.freeze({ ...config, scramUsers: image.scramUsers })
+  return Object.freeze({
+    ...config,
+    ...(image !== null && { scramUsers: image.scramUsers }),
+    ...(traceExport !== null && { traceExport })
+  })
+}
+
+function loadTracing(
+  input: ConfigInput,
+  rawValues: ReadonlyMap<SettingName, RawValue>,
+  { problems, notes }: Diagnostics
+): Omit<Tracing, 'notes'> {
+  const endpoint = valueOf(
+    SETTINGS['tracing.otlp.endpoint'] as Setting<unknown>,
+    rawValues.get('tracing.otlp.endpoint')
+  ) as string
+  if (endpoint !== '' && endpoint !== ENDPOINT_FROM_ENVIRONMENT && !URL.canParse(endpoint)) {
+    problems.push(`tracing.otlp.endpoint is "${endpoint}": must be a URL such as http://localhost:4318, port 1 … 65535`)
+    return { traceExport: null, sampleRatio: null }
+  }
+  const tracing = readTracing({
+    endpoint,
+    hasSampleRatio: rawValues.has('tracing.sample.ratio'),
+    environment: input.environment ?? (endpoint === '' ? {} : process.env),
+    readFile: input.readFile ?? throwFileNotFound
+  })
+  notes.push(...tracing.notes)
+  return tracing
 }
 
 function throwFileNotFound(path: string): never {
@@ -287,9 +323,6 @@ function checkPort(
 /** Tracing requires metrics, because spans are built from the request timestamps that are recorded for metrics. */
 function checkTracing(values: ConfigValues, problems: string[]): void {
   const endpoint = values['tracing.otlp.endpoint']
-  if (endpoint !== '' && !URL.canParse(endpoint)) {
-    problems.push(`tracing.otlp.endpoint is "${endpoint}": must be a URL such as http://localhost:4318, port 1 … 65535`)
-  }
   if (values['metrics.enabled'] || endpoint === '') return
   problems.push(
     `tracing.otlp.endpoint is "${endpoint}", but tracing requires metrics.enabled=true: remove one of the two settings`

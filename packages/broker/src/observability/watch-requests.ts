@@ -1,6 +1,7 @@
 // Sets up everything that observes requests: metrics, the slow-request log and traces.
 import type { Prng } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
+import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import {
   type RequestProbe,
@@ -32,10 +33,10 @@ import type { SpanSink } from './traces/span-exporter.ts'
 import { openTracing, RatioSampler, TraceRateLimit } from './traces/tracing.ts'
 
 export interface WatchOptions extends Telemetry {
+  readonly config: Pick<Config, 'traceExport'>
   readonly apis: readonly MeasuredApi[]
   /** The effective settings, dynamic ones included. */
-  readonly settings: () => RequestLimits &
-    Pick<ConfigValues, 'node.id' | 'environment' | 'tracing.otlp.endpoint' | 'tracing.sample.ratio'>
+  readonly settings: () => RequestLimits & Pick<ConfigValues, 'node.id' | 'environment' | 'tracing.sample.ratio'>
   readonly waits: WaitProbe
   readonly version: string
   readonly clusterId: string
@@ -56,8 +57,9 @@ export interface RequestWatch {
 export async function watchRequests(options: WatchOptions): Promise<RequestWatch> {
   const { metrics, apis, settings: limits, waits, prng, log, repeated, topicNames } = options
   if (!metrics.isEnabled) return { probe: SILENT_REQUEST_PROBE, close: async () => {} }
-  const { 'node.id': brokerId, environment, 'tracing.otlp.endpoint': endpoint } = limits()
-  const spans = await openTracing({ ...options, endpoint, environment, brokerId, log: log.named('tracing') })
+  const { 'node.id': brokerId, environment } = limits()
+  const { traceExport } = options.config
+  const spans = await openTracing({ ...options, traceExport, environment, brokerId, log: log.named('tracing') })
   const apiNames = new Map(apis.map(({ key, name }) => [key, name]))
   const traced = (track: TrackedRequest, root: TracedRoot): void => {
     const { cells } = metrics

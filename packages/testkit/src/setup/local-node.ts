@@ -1,4 +1,5 @@
 // A test broker that runs in this process.
+import { readFileSync } from 'node:fs'
 import type { Clock, Disk, DiskError, Prng } from '@streambus/base'
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import {
@@ -115,7 +116,7 @@ export class LocalNode implements BrokerNode {
 
   async #brokerOptions(cancelled: AbortSignal): Promise<BrokerOptions> {
     const { starter, memory, isTemporary, prng = nodePrng, clock = nodeClock } = this.#options
-    const config = await loadConfig({ flags: this.#settings, flagsFrom: starter })
+    const config = await loadConfig({ flags: this.#settings, flagsFrom: starter, readFile: file => readFileSync(file) })
     if (memory) this.#disk ??= memoryStorage(config.values['log.dirs'])
     const storage = this.#disk === undefined ? { disk: nodeDisk } : brokerOptionsForDisk(this.#disk, clock)
     const { log, control } = this.#createLog(config, clock)

@@ -4,6 +4,7 @@ import type { OTLPExporterBase, OTLPExporterError } from '@opentelemetry/otlp-ex
 import type { ReadableSpan, SpanExporter } from '@opentelemetry/sdk-trace'
 import type { Clock } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
+import type { TraceExport } from '../../config/otel/trace-export.ts'
 import type { SpanSpec } from './request-spans.ts'
 import type { TraceContext } from './trace-context.ts'
 
@@ -24,16 +25,16 @@ export interface SpanIds {
 }
 
 export interface SpanExporterOptions {
-  /** The OTLP/HTTP endpoint. */
-  readonly endpoint: string
+  readonly traceExport: TraceExport
+  /** The broker's own resource attributes. */
   readonly resource: Readonly<Record<string, string>>
   readonly version: string
   readonly clock: Clock
   readonly probe: SpanProbe
 }
 
-const EXPORT_BATCH_SPANS_MAX = 512
-const EXPORT_DELAY_MS = 1_000
+/** The SDK's default for how long a batch may delay the next one. */
+const PROCESSOR_TIMEOUT_MS = 30_000
 
 /** Only this function loads the OpenTelemetry SDK, so it costs nothing while tracing is disabled. */
 export async function openSpanExporter(options: SpanExporterOptions): Promise<SpanSink> {
@@ -42,25 +43,25 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     import('@opentelemetry/sdk-trace'),
     import('@opentelemetry/resources')
   ])
-  const { probe, clock } = options
-  const queue = new SpanQueue(probe)
-  const exporter = await openCollector(options.endpoint, count => queue.send(count, clock))
-  // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override the broker's own attributes.
-  const envResource = resources.detectResources({ detectors: [resources.envDetector] })
+  const { probe, clock, traceExport } = options
+  const queue = new SpanQueue(probe, traceExport.queuedSpansMax)
+  const exporter = await openCollector(traceExport, count => queue.send(count, clock))
   const toLink = ({ traceId, spanId, isSampled }: TraceContext): Link => ({
     context: { traceId, spanId, traceFlags: isSampled ? TraceFlags.SAMPLED : TraceFlags.NONE, isRemote: true }
   })
   const ids = new PresetIds()
   const provider = new sdk.TracerProvider({
-    resource: resources.resourceFromAttributes(options.resource).merge(envResource),
+    resource: resources.resourceFromAttributes({ ...options.resource, ...traceExport.resource }),
+    spanLimits: traceExport.spanLimits,
     idGenerator: ids,
     sampler: new sdk.AlwaysOnSampler(),
     spanProcessors: [
       new sdk.BatchSpanProcessor({
         exporter,
-        maxQueueSize: QUEUED_SPANS_MAX,
-        maxExportBatchSize: EXPORT_BATCH_SPANS_MAX,
-        scheduledDelayMillis: EXPORT_DELAY_MS
+        maxQueueSize: traceExport.queuedSpansMax,
+        maxExportBatchSize: traceExport.batchSpansMax,
+        scheduledDelayMillis: traceExport.batchDelayMs,
+        exportTimeoutMillis: Math.max(PROCESSOR_TIMEOUT_MS, traceExport.timeoutMs)
       })
     ]
   })
@@ -131,21 +132,20 @@ export interface SpanProbe {
   exportEnded(durationMs: number, isAccepted: boolean): void
 }
 
-/** The capacity of the export queue: about 8 MB, or several seconds of slow and failed requests at the rate limit. */
-const QUEUED_SPANS_MAX = 8_192
-
 /** Counts the spans that are queued or being exported, and reports each span's outcome exactly once. */
 class SpanQueue {
   readonly #probe: SpanProbe
+  readonly #capacity: number
   #pendingCount = 0
   #isClosed = false
 
-  constructor(probe: SpanProbe) {
+  constructor(probe: SpanProbe, capacity: number) {
     this.#probe = probe
+    this.#capacity = capacity
   }
 
   tryReserve(count: number): boolean {
-    if (this.#isClosed || this.#pendingCount + count > QUEUED_SPANS_MAX) {
+    if (this.#isClosed || this.#pendingCount + count > this.#capacity) {
       this.#probe.dropped(count)
       return false
     }
@@ -181,41 +181,28 @@ class SpanQueue {
   }
 }
 
-/** The OTLP default path for traces. */
-const TRACES_PATH = '/v1/traces'
-const EXPORT_TIMEOUT_MS = 10_000
+/** The SDK's default. Only a shutdown exports several batches at once. */
+const CONCURRENT_EXPORTS_MAX = 30
 const NOT_FOUND = 404
 
 /** Receives the result of one export: the number of accepted spans, and why the others were rejected. */
 export type ExportCallback = (acceptedCount: number, error: Error | null) => void
 
-/**
- * The URLs to try, in order. As in every OpenTelemetry SDK, the endpoint is a base URL. Operators sometimes configure
- * the full traces URL of their collector instead, so the endpoint itself is the fallback.
- */
-export function addressesOf(endpoint: string): readonly string[] {
-  const url = new URL(endpoint)
-  const path = url.pathname.replace(/\/+$/, '')
-  if (path.endsWith(TRACES_PATH)) return [url.href]
-  const base = new URL(url)
-  base.pathname = path + TRACES_PATH
-  return path === '' ? [base.href] : [base.href, url.href]
-}
-
 /** Creates the OTLP exporter. `onExport` is called for each batch, and returns the callback for its result. */
-async function openCollector(endpoint: string, onExport: (count: number) => ExportCallback): Promise<SpanExporter> {
-  const [{ OTLPExporterBase: Exporter }, http, { ProtobufTraceSerializer, TraceExporterMetricsHelper }] =
-    await Promise.all([
-      import('@opentelemetry/otlp-exporter-base'),
-      import('@opentelemetry/otlp-exporter-base/node-http'),
-      import('@opentelemetry/otlp-transformer')
-    ])
+async function openCollector(config: TraceExport, onExport: (count: number) => ExportCallback): Promise<SpanExporter> {
+  const [{ OTLPExporterBase: Exporter }, http, transformer] = await Promise.all([
+    import('@opentelemetry/otlp-exporter-base'),
+    import('@opentelemetry/otlp-exporter-base/node-http'),
+    import('@opentelemetry/otlp-transformer')
+  ])
+  const isJson = config.protocol === 'http/json'
+  const format = isJson ? transformer.JsonTraceSerializer : transformer.ProtobufTraceSerializer
   // The exporter reports a partial success as a success, so the rejected spans are read from the response.
   let rejection: { readonly count: number; readonly message: string } | null = null
-  const serializer: typeof ProtobufTraceSerializer = {
-    serializeRequest: spans => ProtobufTraceSerializer.serializeRequest(spans),
+  const serializer: typeof format = {
+    serializeRequest: spans => format.serializeRequest(spans),
     deserializeResponse(bytes) {
-      const response = ProtobufTraceSerializer.deserializeResponse(bytes)
+      const response = format.deserializeResponse(bytes)
       const { rejectedSpans, errorMessage } = response.partialSuccess ?? {}
       // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- an int64 is a string in OTLP JSON
       const count = Number(rejectedSpans ?? 0)
@@ -224,19 +211,20 @@ async function openCollector(endpoint: string, onExport: (count: number) => Expo
     }
   }
   const exporterFor = (url: string): OTLPExporterBase<ReadableSpan[]> => {
-    const headers = { 'Content-Type': 'application/x-protobuf' }
-    const options = http.convertLegacyHttpOptions(
-      { url, timeoutMillis: EXPORT_TIMEOUT_MS },
-      'TRACES',
-      'v1/traces',
-      headers
-    )
+    const options = {
+      url,
+      headers: async () => ({ ...config.headers, 'content-type': `application/${isJson ? 'json' : 'x-protobuf'}` }),
+      compression: config.compression,
+      timeoutMillis: config.timeoutMs,
+      concurrencyLimit: CONCURRENT_EXPORTS_MAX,
+      agentFactory: http.httpAgentFactoryFromOptions({ keepAlive: true, ...config.tls })
+    }
     const type = 'otlp_http_span_exporter'
     return new Exporter(
-      http.createOtlpHttpExportDelegate(options, serializer, type, TraceExporterMetricsHelper, undefined)
+      http.createOtlpHttpExportDelegate(options, serializer, type, transformer.TraceExporterMetricsHelper, undefined)
     )
   }
-  const exporters = addressesOf(endpoint).map(exporterFor)
+  const exporters = config.urls.map(exporterFor)
   let exporterIndex = 0
   return {
     export(spans, done) {

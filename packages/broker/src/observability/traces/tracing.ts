@@ -1,12 +1,13 @@
 // Sets up tracing from the settings, and samples the requests to trace.
 import type { BrokerMetrics } from '@streambus/metrics'
+import type { TraceExport } from '../../config/otel/trace-export.ts'
 import { clientText } from '../logs/log.ts'
 import type { Telemetry } from '../telemetry.ts'
 import { openSpanExporter, type SpanProbe, type SpanSink } from './span-exporter.ts'
 
 export interface TracingOptions extends Telemetry {
-  /** The OTLP/HTTP endpoint. Empty disables tracing. */
-  readonly endpoint: string
+  /** Undefined if tracing is disabled. */
+  readonly traceExport: TraceExport | undefined
   readonly version: string
   readonly environment: string
   readonly brokerId: number
@@ -23,17 +24,17 @@ const RESULTS = ['exported', 'dropped', 'failed', 'left_out'] as const
  * rejects with installation instructions.
  */
 export async function openTracing(options: TracingOptions): Promise<SpanSink | null> {
-  const { endpoint, version, environment, brokerId, clusterId, clock, metrics, log, repeated } = options
+  const { traceExport, version, environment, brokerId, clusterId, clock, metrics, log, repeated } = options
   // The series start at zero, so that Prometheus sees the first event as an increase.
   const [exportedSpans, droppedSpans, failedSpans, skippedSpans] = RESULTS.map(result =>
     metrics.cells.otelSpans.child(result)
   )
   const exportProbe = bindExports(metrics)
-  if (endpoint === '') return null
-  // The URL's path is not logged, because some collectors use it as a secret.
-  const collector = new URL(endpoint).origin
+  if (traceExport === undefined) return null
+  // Only the origin is logged, because the rest of the URL may contain a secret.
+  const collector = new URL(traceExport.urls[0]).origin
   const sink = await openSpanExporter({
-    endpoint,
+    traceExport,
     version,
     resource: {
       'service.name': 'streambus',

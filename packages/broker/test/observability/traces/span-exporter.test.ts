@@ -1,10 +1,14 @@
 import { once } from 'node:events'
 import http from 'node:http'
+import https from 'node:https'
 import type { AddressInfo } from 'node:net'
 import net from 'node:net'
+import { gunzipSync } from 'node:zlib'
+import { makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { afterEach, describe, expect, test, vi } from 'vitest'
+import { loadConfig } from '../../../src/config/load.ts'
 import { RepeatedLines } from '../../../src/observability/logs/repeated-lines.ts'
 import type { SpanSpec } from '../../../src/observability/traces/request-spans.ts'
 import type { SpanSink } from '../../../src/observability/traces/span-exporter.ts'
@@ -29,14 +33,21 @@ async function listening<Server extends net.Server | http.Server>(server: Server
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-async function open(endpoint: string) {
+async function open(endpoint: string, environment?: Record<string, string>, files: Record<string, string> = {}) {
+  const flags = { 'tracing.otlp.endpoint': endpoint }
+  const readFile = (path: string): Buffer => Buffer.from(files[path] ?? '')
+  const { traceExport, notes } = await loadConfig({
+    flags,
+    readFile,
+    ...(environment !== undefined && { environment })
+  })
   const metrics = createBrokerMetrics()
   const { log, lines } = capturedLog()
   const who = { version: '0', environment: 'test', brokerId: 1, clusterId: 'c', clock: nodeClock }
-  const sink = await openTracing({ ...who, endpoint, metrics, log, repeated: new RepeatedLines(nodeClock) })
+  const sink = await openTracing({ ...who, traceExport, metrics, log, repeated: new RepeatedLines(nodeClock) })
   const counted = (): number[] =>
     ['exported', 'failed', 'dropped', 'left_out'].map(result => metrics.cells.otelSpans.child(result).value)
-  return { sink: sink as SpanSink, metrics, lines, counted }
+  return { sink: sink as SpanSink, metrics, lines, counted, notes }
 }
 
 describe('every result', () => {
@@ -152,6 +163,97 @@ describe('a collector', () => {
     expect(taken[0]?.body).toMatch(/orders-broker/)
     expect(taken[0]?.body).toMatch(/team.*checkout/s)
     expect(taken[0]?.body).toMatch(/c-1/)
+  })
+})
+
+describe("OpenTelemetry's variables", () => {
+  interface Received {
+    readonly url: string | undefined
+    readonly headers: http.IncomingHttpHeaders
+    readonly body: Buffer
+  }
+
+  function recordInto(received: Received[], responseBody = ''): http.RequestListener {
+    return (request, response) => {
+      void request.toArray().then((chunks: Buffer[]) => {
+        received.push({ url: request.url, headers: request.headers, body: Buffer.concat(chunks) })
+        response.end(responseBody)
+      })
+    }
+  }
+
+  test('choose the collector, the headers, the encoding and the span limits', async () => {
+    const received: Received[] = []
+    const rejection = JSON.stringify({ partialSuccess: { rejectedSpans: '1' } })
+    const url = await listening(http.createServer(recordInto(received, rejection)))
+    const { sink, counted, lines, notes } = await open('env', {
+      OTEL_EXPORTER_OTLP_ENDPOINT: `${url}/pa55word?key=pa55word`,
+      OTEL_EXPORTER_OTLP_HEADERS: 'Authorization=Bearer%20pa55word, Tenant=all, Content-Type=text/plain',
+      OTEL_EXPORTER_OTLP_TRACES_HEADERS: 'tenant=traces',
+      OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
+      OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
+      OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT: '3'
+    })
+    sink.emit([{ ...SPAN, attributes: { topic: 'orders' } }, SPAN], IDS)
+    await sink.close(60_000)
+    const headers = { authorization: 'Bearer pa55word', tenant: 'traces', 'content-type': 'application/json' }
+    expect(received).toMatchObject([{ url: '/pa55word/v1/traces?key=pa55word', headers }])
+    const span = { traceId: IDS.traceId, attributes: [{ key: 'topic', value: { stringValue: 'ord' } }] }
+    expect(JSON.parse(gunzipSync(received[0]?.body ?? '').toString())).toMatchObject({
+      resourceSpans: [{ scopeSpans: [{ spans: [span, {}] }] }]
+    })
+    expect([counted(), notes]).toEqual([[1, 1, 0, 0], []])
+    expect(JSON.stringify(lines)).not.toContain('pa55word')
+  })
+
+  test('size the queue and the batches, and set the delay of a batch', async () => {
+    const received: Received[] = []
+    const { sink, counted } = await open(await listening(http.createServer(recordInto(received))), {
+      OTEL_BSP_MAX_QUEUE_SIZE: '3',
+      OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '2',
+      OTEL_BSP_SCHEDULE_DELAY: '3600000'
+    })
+    expect([1, 2, 3, 4].map(() => sink.emit([SPAN], IDS))).toEqual([true, true, true, false])
+    await expect.poll(counted).toEqual([2, 0, 1, 0])
+    // The default delay would have exported the third span by now.
+    await new Promise(resolve => setTimeout(resolve, 1_200))
+    expect(received).toHaveLength(1)
+    await sink.close(60_000)
+    expect(counted()).toEqual([3, 0, 1, 0])
+  })
+
+  test('limit the time for which a collector may hang', async () => {
+    const url = await listening(net.createServer(() => {}))
+    const { sink, lines } = await open(url, { OTEL_EXPORTER_OTLP_TIMEOUT: '50' })
+    sink.emit([SPAN], IDS)
+    await sink.close(5_000)
+    expect(lines.at(-1)?.fields).toMatchObject({ event: 'spans_not_exported', reason: 'Request timed out' })
+  })
+
+  test.each([
+    ['a private CA and a client certificate', { CERTIFICATE: 'ca', CLIENT_CERTIFICATE: 'cert', CLIENT_KEY: 'key' }, 1],
+    ['no CA', { CLIENT_CERTIFICATE: 'cert', CLIENT_KEY: 'key' }, 0],
+    ['no client certificate', { CERTIFICATE: 'ca' }, 0],
+    ['a corrupt key', { CERTIFICATE: 'ca', CLIENT_CERTIFICATE: 'cert', CLIENT_KEY: 'corrupt' }, 0]
+  ])('with %s decide whether a collector with mutual TLS is reached', async (_, options, exportedCount) => {
+    const validity = { fromMs: nodeClock.wallMs(), days: 1 }
+    const authority = makeCertificate({ commonName: 'CA', authority: null, ...validity })
+    const { key, certificate: cert } = makeCertificate({
+      commonName: 'c',
+      authority,
+      hosts: ['127.0.0.1'],
+      ...validity
+    })
+    const files = { ca: authority.certificate, cert, key }
+    const url = await listening(https.createServer({ ...files, requestCert: true }, recordInto([])))
+    const variables = Object.entries(options).map(([name, file]) => [`OTEL_EXPORTER_OTLP_${name}`, file] as const)
+    const { sink, counted } = await open(url.replace('http:', 'https:'), Object.fromEntries(variables), {
+      ...files,
+      corrupt: '-----BEGIN PRIVATE KEY-----'
+    })
+    sink.emit([SPAN], IDS)
+    await sink.close(exportedCount === 0 ? 300 : 60_000)
+    expect(counted()).toEqual([exportedCount, 1 - exportedCount, 0, 0])
   })
 })
 
