@@ -132,8 +132,8 @@ export class PartitionTracker {
     const { fetch, endOffset, isHeldBack, headroomSeconds } = backlog
     const records = commitMs < 0 ? backlog.records : this.#recordsAfterCommit(backlog)
     const sinceMs = this.#estimatedMs ?? nowMs
-    // An estimate that replaces an unknown offset is no progress.
-    if (this.#estimatedMs !== null) this.#sampledOffset = offset
+    // Another estimate of the start offset is no progress.
+    if (commitMs < 0 && this.owner !== null && !this.#isStartFetched) this.#offset = this.#sampledOffset = offset
     this.#estimatedMs = null
     this.#firstObservedMs ??= nowMs
     this.#hasKeptUp ||= records === 0

@@ -276,8 +276,10 @@ describe('a new consumer that makes no progress', () => {
     expect(scenario.causes).not.toContain('consumer-crash-loop')
   })
 
-  test('has a finding 40 s after it joins a group without commits', async () => {
+  test.each([0, 30])('has a finding 40 s after it joins a group without commits that ran for %i s', async seconds => {
     const scenario = await Scenario.open('classic')
+    await scenario.run(seconds, { commitSeconds: 0 })
+    await scenario.run(3, ABSENT)
     await scenario.join()
     scenario.client.fetch([0, 1])
     await scenario.run(40, ABSENT)
