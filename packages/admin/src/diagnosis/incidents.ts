@@ -81,7 +81,13 @@ export class IncidentTracker {
     const formerRoots = new Set(entries.filter(({ isOpen, parent }) => isOpen && parent === null))
     const formerParents = new Map(entries.map(each => [each, each.parent]))
     link(entries)
-    for (const entry of entries) openIfDue(entry, nowMs)
+    for (const entry of entries) {
+      const former = formerParents.get(entry)
+      // A finding about the cluster that outlasts its cause waits for its next cause, such as a planned restart.
+      const hasLostCause = former && entry.finding.subject.kind === 'cluster' && !entries.includes(former)
+      if (hasLostCause && entry.parent?.isOpen === false) entry.isOpen = false
+      openIfDue(entry, nowMs)
+    }
     this.#closeReplacedVerdicts(nowMs)
     const openEntries = [...this.#entries.values()].filter(({ isOpen }) => isOpen)
     linkOpen(openEntries, formerParents, nowMs)

@@ -161,9 +161,7 @@ function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Memb
   const latest = restarts.at(-1)
   if (latest !== undefined && rebalances.length >= RESTARTS_MIN) {
     const newIds = new Set(changes.filter(({ timeMs }) => timeMs >= latest.fromMs).map(each => each.memberId))
-    // A periodic job also joins and leaves repeatedly, but its group is empty between two runs.
-    const isPeriodic = members.every(each => newIds.has(each.memberId)) && lastRun(memberships).pauseMs > 0
-    if (isPeriodic) return null
+    if (members.every(each => newIds.has(each.memberId)) && isPeriodic(memberships)) return null
     return verdict('rebalance-loop', {
       text: `${text}, because ${latest.clientId} keeps ${latest.hasExpired ? 'timing out' : 'leaving'} and rejoining.`,
       next: `${departureAdvice(latest)} Check its log.`,
@@ -190,6 +188,12 @@ function lastRun(memberships: readonly Membership[]): { readonly runMs: number; 
     startMs = Math.min(startMs, fromMs)
   }
   return { runMs: endMs - startMs, pauseMs: 0 }
+}
+
+/** A periodic job also joins and leaves repeatedly, but its group is empty for a good part of the time. */
+function isPeriodic(memberships: readonly Membership[]): boolean {
+  const { runMs, pauseMs } = lastRun(memberships)
+  return 2 * pauseMs > runMs
 }
 
 /** The verdict of a group that has lag and no consumer. */
@@ -265,7 +269,7 @@ function allowedPauseMs(memberships: readonly Membership[], caughtUpMs: number |
   const { runMs, pauseMs } = lastRun(memberships)
   const followedMs = caughtUpMs === null ? 0 : (memberships.at(-1)?.toMs ?? 0) - caughtUpMs
   const hasFollowed = followedMs >= FOLLOWING_MS && followedMs <= runMs
-  const isJob = (runMs < SHORT_RUN_MS && !hasFollowed) || 2 * pauseMs > runMs
+  const isJob = (runMs < SHORT_RUN_MS && !hasFollowed) || isPeriodic(memberships)
   return isJob ? Math.max(RARE_COMMIT_MS, 2 * pauseMs) : PROBLEM_MS
 }
 

@@ -55,6 +55,16 @@ test('a lost broker explains a stalled group on an offline topic, but no unrelat
   expect(seen.size).toBe(2)
 })
 
+test('a planned restart right after a crash does not make the under-replicated partitions an incident', () => {
+  const { run, seen } = rounds()
+  const underReplicated = (id: number) => observed('under-replicated cluster', { brokers: [id] })
+  run(40, [down, underReplicated(2)])
+  const stopped = observed('broker-down broker 3', { brokers: [3], holdMs: 300_000 })
+  expect(run(120, [stopped, underReplicated(3)])).toEqual([])
+  expect([...seen]).toEqual(['broker-down broker 2'])
+  expect(run(200, [stopped, underReplicated(3)])).toEqual([['broker-down', 'under-replicated']])
+})
+
 test('an incident begins when its symptom began, although that takes time to observe', () => {
   const { run, latest } = rounds()
   run(20, [observed('requests-failing client a', { lastedMs: 30_000 })])

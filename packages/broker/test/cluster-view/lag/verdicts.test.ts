@@ -71,6 +71,17 @@ describe.each(['classic', 'consumer'])('a %s group', protocol => {
     expect([...scenario.causes]).toEqual(causes)
   })
 
+  test('has a rebalance loop if its consumer exceeds max.poll.interval.ms with each record', async () => {
+    const scenario = await Scenario.open(protocol)
+    for (let run = 0; run < 4; run++) {
+      await scenario.join()
+      await scenario.run(9)
+      await scenario.leave()
+      await scenario.run(4, ABSENT)
+    }
+    expect([...scenario.causes]).toEqual(['rebalance-loop'])
+  })
+
   test('has stopped after its consumer leaves, and then loses records', async () => {
     const scenario = await started()
     await scenario.leave()
