@@ -42,7 +42,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/testkit/test/*': 'chaos cluster-faults options reaper reset',
   'tests/{alerts,applications,chaos,compaction,durability,exactly-once,formats,fuzz,leaks}': '**',
   'tests/{observability,package,remote,safety,security,sim}': '**',
-  'tests/docs': 'api',
+  'tests/docs': 'api series',
   'tests/released': 'declarations',
   'tests/stack': 'jobs',
   'tools/test': 'map scripts'

@@ -4,8 +4,7 @@ import { buckets } from './buckets.ts'
 import { type Cells, catalogue, type MetricKey } from './catalogue.ts'
 import { type Cell, Counter, disableCell, Gauge, Histogram, Summary } from './cells.ts'
 import type { Definition } from './definition.ts'
-import { SUMMARY_QUANTILES } from './exposition/labels.ts'
-import { type MetricSnapshot, Snapshots } from './exposition/snapshot.ts'
+import { type MetricSnapshot, type Selection, Snapshots } from './exposition/snapshot.ts'
 import { CONTENT_TYPES, type Format, negotiate, writeSnapshot } from './exposition/write.ts'
 import { Family } from './family.ts'
 
@@ -31,6 +30,7 @@ export class BrokerMetrics {
   readonly #beforeCollectHooks: (() => Promise<void>)[] = []
   readonly #collectors: (() => void)[] = []
   #servesCompatMetrics: () => boolean = () => true
+  #servesUnusedSeries: () => boolean = () => false
   #extraMetrics: (() => Promise<readonly MetricSnapshot[]>) | null = null
   #pendingScrape: Promise<Scrape> | null = null
   #pendingRefresh: Promise<void> | null = null
@@ -49,6 +49,11 @@ export class BrokerMetrics {
   /** `isServed` decides at each scrape whether the compatibility metric names are included. */
   serveCompatibility(isServed: () => boolean): void {
     this.#servesCompatMetrics = isServed
+  }
+
+  /** `isServed` decides at each scrape whether the series of unused APIs and features are included, at zero. */
+  serveUnused(isServed: () => boolean): void {
+    this.#servesUnusedSeries = isServed
   }
 
   /** `compute` returns metrics that are not in the catalogue, which each scrape appends. */
@@ -149,14 +154,13 @@ export class BrokerMetrics {
     return this.#pendingRefresh
   }
 
-  /** The number of series that a scrape would have now. */
+  /** The number of series that a scrape would have now, including those whose value is unknown. */
   seriesCount(): number {
-    let count = 0
-    const servesCompat = this.#servesCompatMetrics()
-    for (const { definition, holder } of this.#allMetrics()) {
-      if (servesCompat || definition.stability !== 'compat') count += seriesCountOf(definition, holder)
-    }
-    return count
+    return this.#snapshots.countLines(this.#selection())
+  }
+
+  #selection(): Selection {
+    return { withCompatibility: this.#servesCompatMetrics(), withUnused: this.#servesUnusedSeries() }
   }
 
   async #refresh(): Promise<void> {
@@ -174,7 +178,7 @@ export class BrokerMetrics {
   async #collectScrape(): Promise<Scrape> {
     const [extraMetrics = []] = await Promise.all([this.#extraMetrics?.(), this.refresh()])
     const takenMs = this.#clock?.monotonicMs() ?? 0
-    const metrics = this.#snapshots.take(this.#servesCompatMetrics())
+    const metrics = this.#snapshots.take(this.#selection())
     return { takenMs, metrics: [...metrics, ...extraMetrics], texts: new Map() }
   }
 
@@ -194,7 +198,7 @@ export class BrokerMetrics {
       if (!(holder instanceof Family) || holder.droppedCount === 0) continue
       metricsSeriesDropped.child(definition.name).value = holder.droppedCount
     }
-    metricsSeries.set(this.seriesCount())
+    metricsSeries.set(this.seriesCount() - this.#snapshots.countUnknown(this.#selection()))
   }
 
   *#allMetrics(): Generator<{ readonly definition: Definition; readonly holder: Cell | Family<Cell> }> {
@@ -210,13 +214,6 @@ function nextTurn(clock: Clock): Promise<void> {
 
 export function createBrokerMetrics(clock: Clock | null = null, isEnabled = true): BrokerMetrics {
   return new BrokerMetrics(clock, isEnabled)
-}
-
-function seriesCountOf({ type, buckets: bucketSet, whenEmpty }: Definition, metric: Cell | Family<Cell>): number {
-  const cellCount = metric instanceof Family ? metric.size : 1
-  const cells = cellCount === 0 && whenEmpty !== null ? 1 : cellCount
-  if (type === 'histogram') return cells * ((bucketSet === null ? 0 : buckets[bucketSet].length) + 3)
-  return type === 'summary' ? cells * (SUMMARY_QUANTILES.length + 2) : cells
 }
 
 function createCells(isEnabled: boolean): Cells {

@@ -23,6 +23,15 @@ export type Stability = 'seed' | 'stable' | 'compat'
  */
 export type Cardinality = 'A' | 'T' | 'G' | 'P'
 
+/**
+ * When a series that the broker has created is first served. 'atOnce': also at zero. 'withValue': after its first
+ * observation. 'withApi': once any 'withApi' series with the same `api` label is not zero.
+ *
+ * Prometheus sees no increase in a series' first sample. An alert that one event must fire therefore needs 'atOnce',
+ * which tests/alerts/first-event.test.ts checks.
+ */
+export type Appearance = 'atOnce' | 'withValue' | 'withApi'
+
 export interface Definition<
   Type extends MetricType = MetricType,
   Labels extends readonly string[] = readonly string[]
@@ -41,6 +50,7 @@ export interface Definition<
   readonly buckets: BucketSet | null
   /** The label values of a zero-valued series that is served while the metric has no others, so queries get data. */
   readonly whenEmpty: readonly string[] | null
+  readonly appears: Appearance
   /** The maximum number of label sets; null selects the default of Family. */
   readonly childrenMax: number | null
 }
@@ -69,6 +79,8 @@ export interface DefinitionOptions<Labels extends readonly string[]> {
   /** Default 'A'. */
   readonly cardinality?: Cardinality
   readonly whenEmpty?: readonly string[]
+  /** Default 'withValue' for a histogram with labels, which has a dozen series per label set; otherwise 'atOnce'. */
+  readonly appears?: Appearance
   readonly childrenMax?: number
 }
 
@@ -94,6 +106,7 @@ function define<Type extends MetricType, const Labels extends readonly string[]>
     cardinality: options.cardinality ?? 'A',
     owner: 'broker',
     whenEmpty: options.whenEmpty ?? null,
+    appears: options.appears ?? (shape.type === 'histogram' && options.labels !== undefined ? 'withValue' : 'atOnce'),
     childrenMax: options.childrenMax ?? null
   }
 }

@@ -40,7 +40,7 @@ export class ProcessCollectors {
     const { registry, cpuBefore } = (this.#state ??= load())
     const samples = new Map<string, readonly Sample[]>()
     for (const { name, values } of await registry.getMetricsAsJSON()) samples.set(name, values)
-    // A metric that this platform lacks is NaN.
+    // A metric that this platform lacks is NaN, which is not served.
     const valueOf = (name: string): number => samples.get(name)?.[0]?.value ?? Number.NaN
     const cells = this.#cells
     cells.processCpuUser.value = cpuBefore.user / 1e6 + valueOf('process_cpu_user_seconds_total')

@@ -24,9 +24,9 @@ interface GcEntry {
 
 export interface RuntimeOptions {
   readonly clock: Clock
-  /** Counts the open file descriptors. Returns null, which is served as NaN, if the system does not report them. */
+  /** Counts the open file descriptors. Returns null if the system does not report them; the metric is then absent. */
   readonly openDescriptors: () => number | null
-  /** The file descriptor limit. Null is served as NaN. If omitted, prom-client reads the limit. */
+  /** The file descriptor limit. With null, the metric is absent. If omitted, prom-client reads the limit. */
   readonly maxDescriptors?: number | null
 }
 

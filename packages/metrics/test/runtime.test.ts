@@ -42,7 +42,7 @@ describe('RuntimeMonitor', () => {
     expect(values.get('go_gc_duration_seconds_count')).toBe(0)
     expect(types.get('go_gc_duration_seconds')).toBe('summary')
     expect(values.get('process_open_fds')).toBe(17)
-    expect(values.get('process_max_fds')).toBeNaN()
+    expect(values.has('process_max_fds')).toBe(false)
     expect(
       values.get('process_cpu_user_seconds_total'),
       'includes the time before the first scrape'

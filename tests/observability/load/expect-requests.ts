@@ -77,7 +77,8 @@ function expectPhasesOf(
   for (const phase of ['queue', 'local']) {
     expected.is('streambus_request_phase_seconds_count', requests, { api, phase })
   }
-  expected.is('streambus_request_phase_seconds_count', commits, { api, phase: 'commit' })
+  // A histogram without observations has no series.
+  expected.is('streambus_request_phase_seconds_count', commits === 0 ? null : commits, { api, phase: 'commit' })
   for (const phase of ['response_queue', 'send']) {
     expected.is('streambus_request_phase_seconds_count', answers, { api, phase })
   }

@@ -112,7 +112,7 @@ function checkHeap(metrics: TimedScrape): Finding {
   })
 }
 
-/** Null for an unknown or absent limit, which metrics report as 0, NaN or +Inf. */
+/** Null for an unknown or absent limit, which metrics report as 0 or +Inf, and earlier releases as NaN. */
 function positiveOrNull(value: number | null): number | null {
   return value !== null && value > 0 && Number.isFinite(value) ? value : null
 }

@@ -18,12 +18,12 @@ export const requestMetrics = ownedBy('requests', {
     'streambus_request_phase_time_seconds_total',
     'Request time by phase: queue (behind an earlier request on the connection), local (processing), commit (fsync and replication), remote (long poll or rebalance), response_queue (behind earlier responses), send (writing to the socket).',
     // Every API has a series for each of the six phases, which exceeds the default limit.
-    { labels: ['api', 'phase'], childrenMax: 1000 }
+    { labels: ['api', 'phase'], childrenMax: 1000, appears: 'withApi' }
   ),
   requestsInFlight: gauge(
     'streambus_requests_in_flight',
     'Requests without a response yet, including long polls and rebalance waits.',
-    perApi
+    { ...perApi, appears: 'withApi' }
   ),
   requestFailures: counter(
     'streambus_request_failures_total',
@@ -38,7 +38,7 @@ export const requestMetrics = ownedBy('requests', {
   requestResults: counter(
     'streambus_request_results_total',
     'Results in responses, counted per topic, partition or group, or once for a response without them; also for acks=0. bad: a server error or a handler failure. good: all others.',
-    { labels: ['api', 'outcome'] }
+    { labels: ['api', 'outcome'], appears: 'withApi' }
   ),
   requestVersions: counter('streambus_request_versions_total', 'Requests by API version.', {
     labels: ['api', 'version']
@@ -54,7 +54,7 @@ export const requestMetrics = ownedBy('requests', {
   slowRequests: counter(
     'streambus_slow_requests_total',
     'Requests slower than slow.request.ms, excluding long polls and rebalance waits.',
-    perApi
+    { ...perApi, appears: 'withApi' }
   ),
   requestParseErrors: counter(
     'streambus_request_parse_errors_total',

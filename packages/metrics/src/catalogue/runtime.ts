@@ -47,7 +47,7 @@ export const runtimeMetrics = {
   })
 }
 
-/** Linux only; NaN where the value is not available. */
+/** Linux only; absent where the value is not available. */
 export const hostMetrics = ownedBy('host', {
   processVirtualMemoryMax: gauge(
     'process_virtual_memory_max_bytes',

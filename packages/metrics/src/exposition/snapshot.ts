@@ -6,6 +6,7 @@ import { type Cell, type Exemplar, Gauge, Histogram, Summary } from '../cells.ts
 import type { Definition } from '../definition.ts'
 import { type Child, Family } from '../family.ts'
 import { SUMMARY_QUANTILES } from './labels.ts'
+import { isUnknown, UsedSeries } from './served-series.ts'
 
 const NO_LABELS: Readonly<Record<string, string>> = {}
 
@@ -19,30 +20,63 @@ export interface MetricSnapshot {
   readonly exemplars: ReadonlyMap<number, Exemplar> | null
 }
 
+/** Which optional series a scrape has. */
+export interface Selection {
+  readonly withCompatibility: boolean
+  /** Whether to ignore `Definition.appears`. */
+  readonly withUnused: boolean
+}
+
 /** Takes snapshots. It copies only numbers, so one event loop turn suffices even for very many series. */
 export class Snapshots {
   readonly #cells: Cells
+  readonly #used: UsedSeries
   /** The single series of each unlabelled metric, and the zero placeholder of each empty family. */
   readonly #singleSeries = new Map<MetricKey, Child<Cell>>()
 
   constructor(cells: Cells) {
     this.#cells = cells
+    this.#used = new UsedSeries(cells)
   }
 
-  /** Takes a snapshot of all metrics, with or without the compatibility metrics. */
-  take(withCompatibility: boolean): readonly MetricSnapshot[] {
-    const snapshots: MetricSnapshot[] = []
-    for (const [key, definition] of Object.entries(catalogue) as [MetricKey, Definition][]) {
-      if (definition.stability === 'compat' && !withCompatibility) continue
-      const series = this.#seriesOf(key, definition)
-      snapshots.push({ definition, series, ...valuesOf(series) })
+  take(selection: Selection): readonly MetricSnapshot[] {
+    return this.#metricsOf(selection).map(([key, definition]) => {
+      const series = this.#seriesOf(key, definition, selection).filter(({ cell }) => !isUnknown(cell))
+      return { definition, series, ...valuesOf(series) }
+    })
+  }
+
+  /** The lines of a snapshot, if no value were unknown. It does not visit the series of topics and partitions. */
+  countLines(selection: Selection): number {
+    let count = 0
+    for (const [key, definition] of this.#metricsOf(selection)) {
+      const metric: Cell | Family<Cell> = this.#cells[key]
+      const isWhole = definition.appears === 'atOnce' && metric instanceof Family && metric.size > 0
+      count += linesPerSeries(definition) * (isWhole ? metric.size : this.#seriesOf(key, definition, selection).length)
     }
-    return snapshots
+    return count
   }
 
-  #seriesOf(key: MetricKey, definition: Definition): readonly Child<Cell>[] {
+  /** The lines that a snapshot lacks because their value is unknown. */
+  countUnknown(selection: Selection): number {
+    let count = 0
+    for (const [key, definition] of this.#metricsOf(selection)) {
+      for (const { cell } of this.#seriesOf(key, definition, selection)) if (isUnknown(cell)) count++
+    }
+    return count
+  }
+
+  #metricsOf({ withCompatibility }: Selection): readonly [MetricKey, Definition][] {
+    this.#used.update()
+    const entries = Object.entries(catalogue) as [MetricKey, Definition][]
+    return entries.filter(([, { stability }]) => withCompatibility || stability !== 'compat')
+  }
+
+  #seriesOf(key: MetricKey, definition: Definition, { withUnused }: Selection): readonly Child<Cell>[] {
     const metric: Cell | Family<Cell> = this.#cells[key]
-    if (metric instanceof Family && metric.size > 0) return [...metric.children()]
+    if (metric instanceof Family && metric.size > 0) {
+      return withUnused ? [...metric.children()] : this.#used.of(definition, metric)
+    }
     if (metric instanceof Family && definition.whenEmpty === null) return []
     let child = this.#singleSeries.get(key)
     if (child === undefined) {
@@ -51,6 +85,11 @@ export class Snapshots {
     }
     return [child]
   }
+}
+
+function linesPerSeries({ type, buckets: bucketSet }: Definition): number {
+  if (type === 'histogram') return (bucketSet === null ? 0 : buckets[bucketSet].length) + 3
+  return type === 'summary' ? SUMMARY_QUANTILES.length + 2 : 1
 }
 
 /** The placeholder series of an empty family, so that queries return zero instead of no data. */
@@ -98,10 +137,11 @@ export class Listing implements MetricSnapshot {
     this.definition = definition
   }
 
-  /** Adds a series. `labelValues` has one value for each label name. */
+  /** Adds a series, unless its value is unknown (NaN). `labelValues` has one value for each label name. */
   add(labelValues: readonly string[], value: number): void {
     const { name, labels: names } = this.definition
     assert(labelValues.length === names.length, `${name}: one value per label`)
+    if (Number.isNaN(value)) return
     const labels = Object.fromEntries(names.map((label, index) => [label, labelValues[index] as string]))
     this.series.push({ labels, cell: GAUGE, prefixes: null })
     this.values.push(value)

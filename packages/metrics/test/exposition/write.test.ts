@@ -88,10 +88,12 @@ describe('a scrape', () => {
     await fc.assert(
       fc.asyncProperty(texts, numbers, async (labels, values) => {
         const metrics = createBrokerMetrics()
+        metrics.serveUnused(() => true)
         fill(metrics, labels, values)
         const text = await metrics.render()
-        // prom-client formats NaN differently.
-        expect(text).toBe((await printedByPromClient(metrics)).replaceAll(/ Nan$/gm, ' NaN'))
+        // prom-client prints unknown values, and spells the sum of +Inf and -Inf differently.
+        const printed = (await printedByPromClient(metrics)).replaceAll(/(_sum(?:\{.*\})?) Nan$/gm, '$1 NaN')
+        expect(text).toBe(printed.replaceAll(/^.* Nan\n/gm, ''))
       }),
       { numRuns: 40 }
     )

@@ -41,6 +41,10 @@ export const METRICS_SETTINGS = {
       min: 0,
       doc: 'Series count in /metrics above which per-partition series and the per-topic series of consumer groups are omitted.'
     }),
+    'metrics.unused.series.enable': boolean({
+      default: false,
+      doc: 'Whether /metrics includes, at zero, the series of Kafka APIs and histogram labels that have not been used since the broker started.'
+    }),
     'metrics.cache.ms': int({
       default: 1_000,
       min: 0,

@@ -22,7 +22,7 @@ type GaugeWith<Arity extends readonly string[]> = {
 /** The definition of one per-topic or per-partition gauge. */
 interface GaugeDefinition<Key, View> {
   readonly key: Key
-  /** Computes the value. NaN if the local log is offline; null (no series) if this broker has no replica. */
+  /** Computes the value. NaN (not served) while the local log is offline; null if this broker has no replica. */
   readonly of: (view: View, brokerId: number) => number | null
   /** How values are aggregated under `__other__`. Null if an aggregate would be meaningless. */
   readonly aggregation: 'sum' | 'max' | null
@@ -44,7 +44,7 @@ export const TOPIC_GAUGES: readonly GaugeDefinition<GaugeWith<[string]>, TopicSu
 
 type PartitionGauge = GaugeDefinition<GaugeWith<[string, string]>, PartitionView>
 
-/** Defines a gauge of the local replica. Without a replica there is no series: NaN would break cluster-wide sums. */
+/** Defines a gauge of the local replica. An offline replica keeps its place in the series budget. */
 function replicaGauge(
   value: (local: NonNullable<PartitionView['local']>, isLeader: boolean) => number
 ): PartitionGauge['of'] {

@@ -37,6 +37,7 @@ export function withMonitoring(context: BaseContext, listeners: () => readonly B
   const runtime = new RuntimeMonitor(metrics, { clock, openDescriptors: countDescriptors })
   observeHost(metrics, nodeSystem)
   metrics.serveCompatibility(() => settings()['metrics.compat.enable'])
+  metrics.serveUnused(() => settings()['metrics.unused.series.enable'])
   metrics.cacheFor(() => settings()['metrics.cache.ms'])
   const view = createLocalView(context, listeners)
   const diskProbe = new DiskProbe(disk, clock)
