@@ -143,7 +143,7 @@ export class BrokerMetrics {
   /** Updates the computed gauges without rendering, for callers that read the metric objects in `cells` directly. */
   collect(): void {
     for (const collect of this.#collectors) collect()
-    this.#countSeries()
+    this.#countDroppedSeries()
   }
 
   /** Runs the `beforeCollect` work and then `collect`, as a scrape does. Concurrent callers share one run. */
@@ -178,7 +178,7 @@ export class BrokerMetrics {
   async #collectScrape(): Promise<Scrape> {
     const [extraMetrics = []] = await Promise.all([this.#extraMetrics?.(), this.refresh()])
     const takenMs = this.#clock?.monotonicMs() ?? 0
-    const metrics = this.#snapshots.take(this.#selection())
+    const metrics = this.#snapshots.take(this.#selection(), this.cells.metricsSeries)
     return { takenMs, metrics: [...metrics, ...extraMetrics], texts: new Map() }
   }
 
@@ -192,13 +192,12 @@ export class BrokerMetrics {
     return pieces
   }
 
-  #countSeries(): void {
-    const { metricsSeries, metricsSeriesDropped } = this.cells
+  #countDroppedSeries(): void {
+    const { metricsSeriesDropped } = this.cells
     for (const { definition, holder } of this.#allMetrics()) {
       if (!(holder instanceof Family) || holder.droppedCount === 0) continue
       metricsSeriesDropped.child(definition.name).value = holder.droppedCount
     }
-    metricsSeries.set(this.seriesCount() - this.#snapshots.countUnknown(this.#selection()))
   }
 
   *#allMetrics(): Generator<{ readonly definition: Definition; readonly holder: Cell | Family<Cell> }> {

@@ -42,6 +42,6 @@ function isFirstOrNonZero({ cell }: Child<Cell>, index: number): boolean {
 }
 
 /** A collector sets NaN while a value is unknown. The series is then absent: one NaN makes a sum over brokers NaN. */
-export function isUnknown(cell: Cell): boolean {
+export function isUnknown({ cell }: Child<Cell>): boolean {
   return 'value' in cell && Number.isNaN(cell.value)
 }

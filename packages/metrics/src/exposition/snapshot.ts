@@ -39,11 +39,14 @@ export class Snapshots {
     this.#used = new UsedSeries(cells)
   }
 
-  take(selection: Selection): readonly MetricSnapshot[] {
-    return this.#metricsOf(selection).map(([key, definition]) => {
-      const series = this.#seriesOf(key, definition, selection).filter(({ cell }) => !isUnknown(cell))
-      return { definition, series, ...valuesOf(series) }
+  /** Sets `lineCount` to the lines of the snapshot before it reads the values, so that a scrape can count itself. */
+  take(selection: Selection, lineCount: Gauge): readonly MetricSnapshot[] {
+    const metrics = this.#metricsOf(selection).map(([key, definition]) => {
+      const series = this.#seriesOf(key, definition, selection)
+      return { definition, series: series.some(isUnknown) ? series.filter(each => !isUnknown(each)) : series }
     })
+    lineCount.set(metrics.reduce((sum, { definition, series }) => sum + linesPerSeries(definition) * series.length, 0))
+    return metrics.map(({ definition, series }) => ({ definition, series, ...valuesOf(series) }))
   }
 
   /** The lines of a snapshot, if no value were unknown. It does not visit the series of topics and partitions. */
@@ -53,15 +56,6 @@ export class Snapshots {
       const metric: Cell | Family<Cell> = this.#cells[key]
       const isWhole = definition.appears === 'atOnce' && metric instanceof Family && metric.size > 0
       count += linesPerSeries(definition) * (isWhole ? metric.size : this.#seriesOf(key, definition, selection).length)
-    }
-    return count
-  }
-
-  /** The lines that a snapshot lacks because their value is unknown. */
-  countUnknown(selection: Selection): number {
-    let count = 0
-    for (const [key, definition] of this.#metricsOf(selection)) {
-      for (const { cell } of this.#seriesOf(key, definition, selection)) if (isUnknown(cell)) count++
     }
     return count
   }
