@@ -19,11 +19,11 @@ async function start(config: Record<string, string> = {}): Promise<TestBroker> {
   return broker
 }
 
-/** The second scrape, because the first one creates the series of HTTP requests. */
+/** A scrape of a monitored broker, whose health checks and earlier scrapes have created series of HTTP requests. */
 async function scrape({ adminUrl }: Pick<TestBroker, 'adminUrl'>): Promise<Scrape> {
-  const text = async (): Promise<string> => (await fetch(`${adminUrl}/metrics`)).text()
-  await text()
-  return parseExposition(await text())
+  const get = async (path: string): Promise<string> => (await fetch(adminUrl + path)).text()
+  for (const path of ['/health', '/ready', '/metrics']) await get(path)
+  return parseExposition(await get('/metrics'))
 }
 
 function countOf(samples: Scrape): number {

@@ -45,7 +45,7 @@ export class Snapshots {
       const series = this.#seriesOf(key, definition, selection)
       return { definition, series: series.some(isUnknown) ? series.filter(each => !isUnknown(each)) : series }
     })
-    lineCount.set(metrics.reduce((sum, { definition, series }) => sum + linesPerSeries(definition) * series.length, 0))
+    lineCount.set(metrics.reduce((sum, { series }) => sum + linesOf(series[0]) * series.length, 0))
     return metrics.map(({ definition, series }) => ({ definition, series, ...valuesOf(series) }))
   }
 
@@ -54,8 +54,13 @@ export class Snapshots {
     let count = 0
     for (const [key, definition] of this.#metricsOf(selection)) {
       const metric: Cell | Family<Cell> = this.#cells[key]
-      const isWhole = definition.appears === 'atOnce' && metric instanceof Family && metric.size > 0
-      count += linesPerSeries(definition) * (isWhole ? metric.size : this.#seriesOf(key, definition, selection).length)
+      if (definition.appears === 'atOnce' && metric instanceof Family && metric.size > 0) {
+        const [first] = metric.children()
+        count += linesOf(first) * metric.size
+      } else {
+        const series = this.#seriesOf(key, definition, selection)
+        count += linesOf(series[0]) * series.length
+      }
     }
     return count
   }
@@ -81,16 +86,18 @@ export class Snapshots {
   }
 }
 
-function linesPerSeries({ type, buckets: bucketSet }: Definition): number {
-  if (type === 'histogram') return (bucketSet === null ? 0 : buckets[bucketSet].length) + 3
-  return type === 'summary' ? SUMMARY_QUANTILES.length + 2 : 1
+/** The output lines of a series. All series that a metric has at one time have the same number. */
+function linesOf(series: Child<Cell> | undefined): number {
+  if (series?.cell instanceof Histogram) return series.cell.counts.length + 2
+  return series?.cell instanceof Summary ? SUMMARY_QUANTILES.length + 2 : 1
 }
 
 /** The placeholder series of an empty family, so that queries return zero instead of no data. */
 function zeroSeriesOf({ name, labels, whenEmpty, buckets: bucketSet }: Definition): Child<Cell> {
   assert(labels.length === whenEmpty?.length, `${name}: one value per label`)
   const pairs = Object.fromEntries(labels.map((label, index) => [label, whenEmpty[index] as string]))
-  const cell = bucketSet === null ? new Gauge() : new Histogram(buckets[bucketSet])
+  // No real series has an empty label value, so such a placeholder never grows and needs no bucket but +Inf.
+  const cell = bucketSet === null ? new Gauge() : new Histogram(whenEmpty.includes('') ? [] : buckets[bucketSet])
   return { labels: pairs, cell, prefixes: null }
 }
 

@@ -63,6 +63,15 @@ describe('the series of an API', () => {
   })
 })
 
+it('the placeholder of a histogram has one bucket, unless a real series will continue it', async () => {
+  const { values } = parseScrape(await createBrokerMetrics().render())
+  const bucketsOf = (name: string): string[] => [...values.keys()].filter(each => each.startsWith(`${name}_bucket`))
+  expect(bucketsOf('streambus_raft_peer_rtt_seconds')).toEqual([
+    'streambus_raft_peer_rtt_seconds_bucket{group="metadata",peer="",le="+Inf"}'
+  ])
+  expect(bucketsOf('streambus_raft_election_seconds')).toHaveLength(12)
+})
+
 describe('an unknown value', () => {
   it('is absent from both formats and from a registry, until it is known', async () => {
     const metrics = createBrokerMetrics()

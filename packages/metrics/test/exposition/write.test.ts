@@ -34,7 +34,7 @@ async function printedByPromClient({ cells }: Metrics): Promise<string> {
     const children = holder instanceof Family ? [...holder.children()] : [{ labels: {}, cell: holder }]
     const values = children.flatMap(({ labels: own, cell }) => samplesOf(name, own, cell as never))
     if (values.length === 0 && whenEmpty !== null) {
-      const zero = set === null ? { value: 0 } : new Histogram(buckets[set])
+      const zero = set === null ? { value: 0 } : new Histogram(whenEmpty.includes('') ? [] : buckets[set])
       values.push(...samplesOf(name, Object.fromEntries(labels.map((label, at) => [label, whenEmpty[at] ?? ''])), zero))
     }
     const get = (): Snapshot => ({ name, help, type, values })
