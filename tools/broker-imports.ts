@@ -21,6 +21,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'metadata',
     'metrics',
     'net',
+    'notify',
     'observability',
     'partition-access',
     'raft/network',
@@ -53,6 +54,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'metadata',
     'metrics',
     'net',
+    'notify',
     'observability',
     'partition-access',
     'protocol',
@@ -89,6 +91,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'tiered-storage',
     'wire-client'
   ],
+  notify: ['admin/diagnosis', 'admin/format', 'admin/history', 'cluster-view', 'config', 'rpc'],
   net: ['base/certificates', 'base/keystore', 'config', 'controller', 'handlers', 'metadata', 'protocol', 'security'],
   handlers: [
     'admin/acl',

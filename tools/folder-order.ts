@@ -5,6 +5,7 @@ export const BROKER_LAYERS: readonly string[] = [
   'server',
   'http',
   'observability',
+  'notify',
   'net',
   'handlers',
   'tiered',

@@ -75,6 +75,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin/monitoring',
     'client',
     'admin/diagnosis',
+    'admin/format',
     'admin/history',
     // Types only.
     'admin/lag',
@@ -245,6 +246,7 @@ const IO_ALLOWED = [
   'packages/base/src/node/',
   'packages/broker/src/net/',
   'packages/broker/src/http/',
+  'packages/broker/src/notify/send-http.ts',
   // The default for a Clock without `nextTurn`.
   'packages/base/src/scheduling/after-turn.ts',
   // Threads that check logs.

@@ -73,6 +73,7 @@ const LONG_TESTS: readonly Script[] = [
   ),
   script('observability', 'tests/observability/main.ts', 'metrics, dashboards and alerts in a real Prometheus'),
   script('incidents', 'tests/incidents/main.ts', 'the diagnosis and the pages for incidents and healthy workloads'),
+  script('notifications', 'tests/notifications/main.ts', 'what Slack, PagerDuty, Alertmanager and a webhook receive'),
   script('stack', 'tests/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),
   script('kubernetes', 'tests/kubernetes/main.ts', 'the Helm chart against a real API server, with real brokers'),
   script('package', 'tests/package/main.ts', 'the packed package with each package manager and Node version')

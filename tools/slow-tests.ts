@@ -8,6 +8,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/base/test/node': 'lock-file',
   'packages/broker/test/http': 'diagnostics',
   'packages/broker/test/mirror': 'link/schema-import source',
+  'packages/broker/test/notify': 'notifier',
   'packages/broker/test/net': 'no-delay',
   'packages/broker/test/cluster': 'clock-skew duplicate-broker joining three-brokers',
   'packages/broker/test/controller/exhaustive': 'log-election reassignment',
@@ -41,8 +42,8 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/testkit/test': 'admin-port advance-time job-guard log-directories process start-cluster',
   'packages/testkit/test/*': 'chaos cluster-faults options reaper reset',
   'tests/{alerts,applications,chaos,compaction,durability,exactly-once,formats,fuzz,leaks}': '**',
-  'tests/{observability,package,remote,safety,security,sim}': '**',
   'tests/docs': 'api series',
+  'tests/{notifications,observability,package,remote,safety,security,sim}': '**',
   'tests/released': 'declarations',
   'tests/stack': 'jobs',
   'tools/test': 'map scripts'

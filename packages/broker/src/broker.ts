@@ -36,6 +36,7 @@ import {
   createRequestPipeline,
   type RequestPipeline
 } from './server/wiring/network.ts'
+import { consoleUrlOf } from './server/wiring/notifier.ts'
 import type { RunningSubsystems } from './server/wiring/running.ts'
 import { createSubsystems } from './server/wiring/subsystems.ts'
 
@@ -140,6 +141,8 @@ export class Broker {
       this.#probe?.start(subsystems)
       if (admin !== null) context.diagnosis.start()
       this.#history.start(this.#recorder, () => createHistoryArchive(this.#options, subsystems, context.events.table))
+      const consoleUrl = consoleUrlOf(context.config, admin, context.kafkaAddress())
+      context.notifier.start({ clusterId: this.#clusterId ?? '', consoleUrl })
       return { kafka, admin, schemaRegistry, logDirs }
     } catch (error) {
       if (error instanceof StartCancelled) this.#lifecycleLog.cancelled()
@@ -158,6 +161,7 @@ export class Broker {
     this.#options.testHooks?.stopping()
     this.#probe?.stop()
     this.#context.diagnosis.stop()
+    this.#context.notifier.stop()
     this.#history.stopping(isClean)
     const historyClosed = this.#recorder?.stop(isClean)
     if (isClean) await this.#subsystems?.peers.controlledShutdown()

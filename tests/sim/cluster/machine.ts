@@ -11,7 +11,7 @@ import type { SimTcp } from '../kit/tcp.ts'
 import type { Timeline } from '../kit/timeline.ts'
 import type { Trace } from '../trace.ts'
 import { dialerOf, FIRST_CLIENT_ID, withWireErrors } from './client.ts'
-import type { RunningSubsystems } from './parts.ts'
+import type { RunningSubsystems, SendHttp } from './parts.ts'
 import { addressOf, nameOf, remoteNameOf, type World } from './world.ts'
 
 export { nameOf }
@@ -45,6 +45,7 @@ export interface MachineOptions {
   readonly seeds: () => readonly number[]
   /** Broker settings that override the simulation's defaults. */
   readonly settings?: Readonly<Record<string, string>>
+  readonly sendHttp: SendHttp
   /** Called when the broker does something that it must never do, such as exiting without a cause. */
   readonly onAlarm: (what: string) => void
 }
@@ -151,6 +152,7 @@ export class Machine {
         compaction: this.#compactionRunner(life),
         openStore: async (url, options) => this.#options.store.open(url, options, life),
         dialSource: withWireErrors(dialerOf(this.id, world.socketsOf(remoteNameOf(this.id), life)), life),
+        sendHttp: this.#options.sendHttp,
         onFatal: error => this.#exit(life, `exits: ${error.message}`),
         onLeft: () => {
           if (!this.isLeaving) onAlarm(`${name} left the cluster unasked`)

@@ -21,7 +21,7 @@ import type { TraceView } from '../trace.ts'
 import { dialerOf, type Login, openClient, withWireErrors } from './client.ts'
 import { type HealthOptions, healthProblem } from './health.ts'
 import { Machine, type MachineOptions, nameOf } from './machine.ts'
-import { type Body, clusterLeave, type RunningSubsystems, Sink } from './parts.ts'
+import { type Body, clusterLeave, type RunningSubsystems, type SendHttp, Sink } from './parts.ts'
 import { addressOf, World, type WorldOptions } from './world.ts'
 
 /** Longer than `replica.lag.time.max.ms`. */
@@ -66,6 +66,9 @@ export class SimCluster {
   readonly loop: EventLoop
   readonly admin: Admin
   readonly tcp: SimTcp
+  /** Receives the brokers' notifications. */
+  sendHttp: (brokerId: number, request: Parameters<SendHttp>[0]) => ReturnType<SendHttp> = () =>
+    Promise.reject(new Error('there is no receiver'))
   /** The object store behind `remote.storage.url`. */
   readonly store: SimStore
   /** The members of the cluster, running or not, by id. */
@@ -212,6 +215,7 @@ export class SimCluster {
       diskMsMax: () => this.diskMsMax,
       seeds: () => (this.machines.size === 1 ? [] : this.ids),
       settings: this.#options.settings ?? {},
+      sendHttp: request => this.sendHttp(id, request),
       onAlarm: what => this.loop.fail(new Violation('EXIT', what))
     })
     this.machines.set(id, machine)

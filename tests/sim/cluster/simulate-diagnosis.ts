@@ -1,8 +1,9 @@
-// Checks every broker's diagnosis while random faults hit some brokers, and again after the cluster has healed.
+// Checks every broker's diagnosis and the notifications while random faults hit some brokers, and after healing.
 // Faults must outlast the hold times, so this is a scenario of its own: those of `safety` last only seconds.
 import { type Diagnosis, identityOf } from '@streambus/admin/diagnosis'
 import { shuffled } from '../kit/random.ts'
 import { holds } from '../kit/violation.ts'
+import { NOTIFY_SETTINGS, type Notification, Receiver } from './notifications/receiver.ts'
 import { type ClusterOutcome, outcomeOf } from './outcome.ts'
 import { SimCluster } from './sim-cluster.ts'
 
@@ -14,9 +15,14 @@ const DETECTION_MS = 60_000
 const CLOSE_MS_MAX = 150_000
 /** Longer than the hold times of the findings that a fault may leave behind. */
 const QUIET_MS = 40_000
+/** A problem that has recurred is closed 5 min later each time. */
+const NOTIFY_CLOSE_MS_MAX = 1_200_000
+/** The time in which a sender tells the other brokers of a delivery. */
+const SHARE_MS = 100
 
 export function simulateDiagnosis(options: { seed: number; linesMax: number }): Promise<ClusterOutcome> {
-  const cluster = new SimCluster({ ...options, brokers: options.seed % 2 === 0 ? 5 : 3, delayMsMax: 10, diskMsMax: 10 })
+  const brokers = options.seed % 2 === 0 ? 5 : 3
+  const cluster = new SimCluster({ ...options, brokers, delayMsMax: 10, diskMsMax: 10, settings: NOTIFY_SETTINGS })
   return outcomeOf(cluster, options.seed, new DiagnosisRun(cluster))
 }
 
@@ -28,9 +34,14 @@ class DiagnosisRun {
   readonly #touched = new Set<number>()
   readonly #crashed = new Set<number>()
   readonly #diskRepairs: (() => void)[] = []
+  readonly #receiver: Receiver
+  #hasReceiverFailed = false
+  /** The periods in which a broker could not reach all others. */
+  readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
+    this.#receiver = new Receiver(cluster)
   }
 
   async script(): Promise<void> {
@@ -42,15 +53,32 @@ class DiagnosisRun {
     await cluster.sleep(2 * ROUND_MS)
     const victims = shuffled(random, ids).slice(0, random.between(2, ids.length - 1))
     for (let count = 0; count < FAULTS_PER_SEED; count++) {
+      this.#receiver.behavior = random.pick([200, 200, 200, 200, 503, 'hang'] as const)
+      this.#hasReceiverFailed ||= this.#receiver.behavior !== 200
       await this.#inject(random.pick(FAULTS), shuffled(random, victims))
       const waitMs = random.pick([0, 8_000, 25_000, DETECTION_MS])
       await cluster.sleep(waitMs)
       if (waitMs === DETECTION_MS) this.#checkDetection()
     }
     this.#heal()
+    this.#receiver.behavior = 200
     await cluster.healed()
     await cluster.sleep(QUIET_MS)
     await cluster.until(() => this.#remainingProblem(), CLOSE_MS_MAX)
+    await this.#checkNotifications()
+  }
+
+  async #checkNotifications(): Promise<void> {
+    const receiver = this.#receiver
+    const wasCutOff = ({ senderId, atMs }: Notification): boolean =>
+      this.#outages.some(({ id, fromMs, toMs }) => id === senderId && atMs + SHARE_MS >= fromMs && atMs <= toMs)
+    // A simulated broker stores no history, so it forgets what it sent while it was cut off.
+    const isForgotten = (each: Notification): boolean =>
+      wasCutOff(each) && this.#cluster.machine(each.senderId).startCount > 1
+    const unclosed = (): Notification | undefined => receiver.open.find(each => !isForgotten(each))
+    await this.#cluster.until(() => (unclosed() ? `${unclosed()?.name} is not closed` : null), NOTIFY_CLOSE_MS_MAX)
+    receiver.checkNoRepeats((earlier, later) => wasCutOff(earlier) || wasCutOff(later))
+    this.counts.set('notifications', receiver.notifications.length)
   }
 
   async #inject(fault: (typeof FAULTS)[number], [id = 0, other = 0]: readonly number[]): Promise<void> {
@@ -60,6 +88,8 @@ class DiagnosisRun {
     cluster.trace.add(`FAULT ${fault}: n${id}${fault === 'cut link' ? ` and n${other}` : ''}`)
     this.#count(fault)
     this.#touched.add(id)
+    const cutOff = fault === 'cut link' ? [id, other] : fault === 'fill disk' || fault === 'hang fsync' ? [] : [id]
+    for (const each of cutOff) this.#outages.push({ id: each, fromMs: cluster.nowMs, toMs: Infinity })
     if (fault === 'kill' || fault === 'power') this.#crashed.add(id)
     if (fault === 'pause') cluster.pause(id)
     else if (fault === 'isolate') cluster.isolate(id)
@@ -75,6 +105,7 @@ class DiagnosisRun {
     this.#cluster.trace.add('HEAL')
     for (const repair of this.#diskRepairs.splice(0)) repair()
     this.#crashed.clear()
+    for (const outage of this.#outages) outage.toMs = Math.min(outage.toMs, this.#cluster.nowMs + ROUND_MS)
     this.#cluster.reconnect()
     this.#cluster.start(...this.#cluster.ids)
   }
@@ -106,6 +137,9 @@ class DiagnosisRun {
   }
 
   #checkDetection(): void {
+    const { open } = this.#receiver
+    const isNotified = this.#crashed.size === 0 || this.#hasReceiverFailed || open.length > 0
+    holds(isNotified, 'NOT_NOTIFIED', () => `n${[...this.#crashed].join()} crashed, but no notification is open`)
     for (const [id, copy] of this.#copies) {
       if (this.#touched.has(id)) continue
       const findings = copy?.incidents.flatMap(each => [each, ...each.consequences]) ?? []

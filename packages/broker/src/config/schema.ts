@@ -6,6 +6,7 @@ import { DISK_SETTINGS } from './settings/disk.ts'
 import { GROUP_SETTINGS } from './settings/groups.ts'
 import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'
+import { NOTIFY_SETTINGS } from './settings/notify.ts'
 import { PROBE_SETTINGS } from './settings/probe.ts'
 import { REMOTE_SETTINGS } from './settings/remote.ts'
 import { AUTHENTICATION_SETTINGS, SASL_SETTINGS, TLS_SETTINGS } from './settings/security.ts'
@@ -28,6 +29,7 @@ export const SETTINGS = {
   ...SHARE_GROUP_SETTINGS,
   ...TRANSACTION_SETTINGS,
   ...METRICS_SETTINGS,
+  ...NOTIFY_SETTINGS,
   ...PROBE_SETTINGS,
   ...ADMIN_SETTINGS,
   ...TRACING_SETTINGS
@@ -46,6 +48,7 @@ export const SETTINGS_BY_SUBJECT = [
   ['Share groups', SHARE_GROUP_SETTINGS],
   ['Transactions', TRANSACTION_SETTINGS],
   ['Metrics', METRICS_SETTINGS],
+  ['Notifications', NOTIFY_SETTINGS],
   ['End-to-end probe', PROBE_SETTINGS],
   ['Admin port', ADMIN_SETTINGS],
   ['Tracing', TRACING_SETTINGS]

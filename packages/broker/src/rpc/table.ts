@@ -11,6 +11,7 @@ import { importRequest, importResponse, movedGroup } from './mirror/group-shapes
 import { mirrorLink, topicMirror } from './mirror/link-shapes.ts'
 import { rewind, truncation } from './mirror/rewind-shapes.ts'
 import { mirrorReport } from './mirror/status-shapes.ts'
+import { notifierReport, testResult } from './notify-shapes.ts'
 import {
   array,
   boolean,
@@ -404,6 +405,8 @@ export const RPCS = {
   listFindings: rpc('listFindings', [], nullable(findingsReport), OPTIONAL_RPC),
   describeDiagnosis: rpc('describeDiagnosis', [], nullable(diagnosisResponse), OPTIONAL_RPC),
   exchangeHistory: rpc('exchangeHistory', [exchangeRequest], exchangeResponse, OPTIONAL_RPC),
+  describeNotifier: rpc('describeNotifier', [], nullable(notifierReport), OPTIONAL_RPC),
+  testDestination: rpc('testDestination', [string, string], nullable(testResult), OPTIONAL_RPC),
   hasFetched: rpc('hasFetched', [string, array(struct(topicPartition))], array(nullable(boolean)), OPTIONAL_RPC),
   listGroupEvents: rpc('listGroupEvents', [string], nullable(view.groupEvents), OPTIONAL_RPC),
   measureQueues: rpc('measureQueues', [view.queueQueries], array(nullable(view.queueMeasure)), { since: 2 }),

@@ -103,6 +103,15 @@ export const VIEW_SAMPLES = {
     [{ incarnation: 'a', afterSequence: 3, events: [historyEvent] }],
     { incarnation: 'b', sequence: 4, hasMore: true, events: [historyEvent], droppedUntilMs: new Map([['change', MS]]) }
   ],
+  describeNotifier: [
+    [],
+    {
+      brokerId: 2,
+      stableSinceMs: MS,
+      destinations: [{ id: 'd', name: 'n', type: 'slack', isSending: true, pendingCount: 3, problem: 'p' }]
+    }
+  ],
+  testDestination: [['d', 't'], { isDone: true, problem: 'p' }],
   hasFetched: [
     ['c', [id, id]],
     [true, null]

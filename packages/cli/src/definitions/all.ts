@@ -10,6 +10,7 @@ import { defineDoctor, defineTop } from './diagnostics.ts'
 import { defineGroup } from './group.ts'
 import { defineHistory } from './history.ts'
 import { defineMirror } from './mirror.ts'
+import { defineNotify } from './notify.ts'
 import { defineProduce } from './produce.ts'
 import { defineQueues, defineRedrive } from './queues.ts'
 import { defineQuota } from './quota.ts'
@@ -43,6 +44,7 @@ export function defineAll(definition: Definition): void {
     defineTop,
     defineDoctor,
     defineHistory,
+    defineNotify,
     defineDumpLog,
     defineVerifyLog,
     defineVerifyAudit,

@@ -56,6 +56,8 @@ export interface LocalFindingsOptions {
   /** Why the latest test write to a log directory failed, or null. */
   readonly writeError: (path: string) => string | null
   readonly groupFindings: (group: GroupLagView, nowMs: number) => readonly Finding[]
+  /** The findings of subsystems that diagnose themselves. */
+  readonly otherFindings?: () => readonly Observation[]
   readonly onError: (error: Error) => void
 }
 
@@ -87,7 +89,7 @@ export class LocalFindings {
     }
     const copyRates = this.#copyRates
     const outpaced = copyRates && { copyRates, stalledCopies: [...replicasBeingAdded(parts, view.brokerId)] }
-    const ownFindings = brokerFindings({ ...signals, ...outpaced })
+    const ownFindings = [...brokerFindings({ ...signals, ...outpaced }), ...(this.#options.otherFindings?.() ?? [])]
     const { findings, omitted, atMs } = this.#scan
     if (clock.monotonicMs() - atMs > SCAN_STALE_MS) return { findings: ownFindings, omitted: 0, isComplete: false }
     return { findings: [...ownFindings, ...findings], omitted, isComplete: view.coordinator().loading === 0 }

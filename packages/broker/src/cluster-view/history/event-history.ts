@@ -1,11 +1,11 @@
 // This broker's part in the cluster's history: schedules the exchanges with the other brokers, and serves queries.
-import type { EventList } from '@streambus/admin/history'
+import type { EventList, HistoryEvent } from '@streambus/admin/history'
 import type { Clock, Timer } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
 import type { OtherBrokers } from '../../rpc/other-brokers.ts'
 import { BrokerCalls } from '../broker-calls.ts'
 import { EventExchange, type ExchangeRequest, type ExchangeResponse } from './event-exchange.ts'
-import { EventTable } from './event-table.ts'
+import { EventTable, PRIVATE_KIND_PREFIX } from './event-table.ts'
 import { EventWriter } from './event-writer.ts'
 
 /** The interval of the exchanges that fetch what a broker has missed. */
@@ -85,14 +85,18 @@ export class EventHistory {
     const missingBrokers = isFresh
       ? await this.catchUp()
       : this.#otherBrokers().flatMap(({ id }) => (this.#exchange.isReached(id) ? [] : [id]))
-    const events = this.table.all()
+    const events = this.publicEvents()
     const startMs = events.reduce((oldestMs, { timeMs }) => Math.min(oldestMs, timeMs), Infinity)
     return {
       events,
-      droppedUntilMs: this.table.droppedUntilMs,
+      droppedUntilMs: new Map([...this.table.droppedUntilMs].filter(([kind]) => isPublic(kind))),
       startMs: events.length === 0 ? null : startMs,
       missingBrokers: missingBrokers.sort((a, b) => a - b)
     }
+  }
+
+  publicEvents(): HistoryEvent[] {
+    return this.table.all().filter(({ kind }) => isPublic(kind))
   }
 
   /** Stores the new events, and sends them to the other brokers. */
@@ -120,4 +124,8 @@ export class EventHistory {
       this.flush()
     })
   }
+}
+
+function isPublic(kind: string): boolean {
+  return !kind.startsWith(PRIVATE_KIND_PREFIX)
 }

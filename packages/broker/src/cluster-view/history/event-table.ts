@@ -9,6 +9,9 @@ const EVICTED_SHARE = 0.1
 /** A time further ahead than this comes from a wrong clock. */
 const SKEW_MS_MAX = 3_600_000
 
+/** Events of such a kind hold the state of a subsystem. They are copied and stored, but not shown. */
+export const PRIVATE_KIND_PREFIX = '_'
+
 interface Entry {
   readonly event: HistoryEvent
   readonly bytes: number
@@ -60,6 +63,10 @@ export class EventTable {
     return Array.from(this.#entries.values(), ({ event }) => event)
   }
 
+  ofKind(kind: string): HistoryEvent[] {
+    return this.#bytesOf(kind) === 0 ? [] : this.all().filter(event => event.kind === kind)
+  }
+
   /** Adds or updates an event that this broker has observed. */
   put(event: Omit<HistoryEvent, 'updatedMs'>): void {
     const previousMs = Math.max(this.get(event.id)?.updatedMs ?? 0, this.#droppedUntil(event.kind))
@@ -102,7 +109,7 @@ export class EventTable {
   #evict(kind: string): void {
     const age = ({ updatedMs }: HistoryEvent): number => (this.#isPlausible(updatedMs) ? updatedMs : 0)
     let untilMs = 0
-    for (const event of this.#ofKind(kind).sort((a, b) => age(a) - age(b))) {
+    for (const event of this.ofKind(kind).sort((a, b) => age(a) - age(b))) {
       if (this.#bytesOf(kind) <= this.#kindBytesMax * (1 - EVICTED_SHARE)) break
       this.#remove(event.id)
       untilMs = age(event)
@@ -114,7 +121,7 @@ export class EventTable {
     if (untilMs <= this.#droppedUntil(kind)) return
     this.#droppedUntilMs.set(kind, untilMs)
     this.#sequence++
-    for (const { id, updatedMs } of this.#ofKind(kind)) if (updatedMs <= untilMs) this.#remove(id)
+    for (const { id, updatedMs } of this.ofKind(kind)) if (updatedMs <= untilMs) this.#remove(id)
   }
 
   #remove(id: string): void {
@@ -122,10 +129,6 @@ export class EventTable {
     if (entry === undefined) return
     this.#entries.delete(id)
     this.#bytesByKind.set(entry.event.kind, this.#bytesOf(entry.event.kind) - entry.bytes)
-  }
-
-  #ofKind(kind: string): HistoryEvent[] {
-    return this.all().filter(event => event.kind === kind)
   }
 
   #bytesOf(kind: string): number {

@@ -26,6 +26,7 @@ import { getLogLevelRoute, putLogLevelRoute } from './log-level.ts'
 import { metricsRoute, monitoringMetricsRoute } from './metrics.ts'
 import { metricsDetailedRoute } from './metrics-detailed.ts'
 import { type MirrorReader, mirrorsRoute } from './mirrors.ts'
+import { type NotificationRoutesOptions, notificationRoutes } from './notifications.ts'
 import { runbookRoutes } from './runbooks.ts'
 import { topicRoute, topicsRoute } from './topics.ts'
 import { transactionsRoute } from './transactions.ts'
@@ -42,6 +43,8 @@ export interface AdminRoutesOptions {
   readonly ports?: () => readonly OpenPort[]
   /** Default: there are no mirrors. */
   readonly readMirrors?: MirrorReader
+  /** Default: there are no routes for notifications. */
+  readonly notifications?: NotificationRoutesOptions
   readonly heapSnapshotBytesMax: () => number
   /** The console page that a browser gets at `/`. Default: the JSON list of routes. */
   readonly page?: (acceptEncoding: string | undefined) => Promise<AdminResponse>
@@ -63,7 +66,7 @@ const FILTERED_ROUTES = [
 ]
 
 export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
-  const { view, cluster, health, metrics, clock, log, logControl } = options
+  const { view, cluster, health, metrics, clock, log, logControl, notifications } = options
   const routes: readonly Route[] = [
     metricsRoute(metrics),
     metricsDetailedRoute({ view, clock, isEnabled: metrics.isEnabled }),
@@ -87,6 +90,7 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
       })
     ),
     withStartupGuard(view, mirrorsRoute(options.readMirrors)),
+    ...(notifications ? notificationRoutes(notifications) : []).map(route => withStartupGuard(view, route)),
     ...runbookRoutes(),
     getLogLevelRoute(logControl),
     putLogLevelRoute(logControl, log),

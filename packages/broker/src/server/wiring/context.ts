@@ -22,6 +22,8 @@ import type { SchemaService } from '../../http/schema-registry/schema-service.ts
 import type { SourceOptions } from '../../mirror/source.ts'
 import { openFilesMax, segmentFilesThatFit } from '../../net/descriptor-limit.ts'
 import type { PipelineContext } from '../../net/pipeline/context.ts'
+import type { Notifier } from '../../notify/notifier.ts'
+import type { SendHttp } from '../../notify/send-http.ts'
 import type { AuditEvents } from '../../observability/audit/audit-events.ts'
 import { AuditTrail } from '../../observability/audit/audit-trail.ts'
 import type { Instruments } from '../../observability/instruments.ts'
@@ -73,6 +75,8 @@ export interface BrokerOptions extends Pick<SourceOptions, 'dialSource'> {
   readonly historyBackend?: HistoryBackend | null
   /** Opens `remote.storage.url`. Default: S3 or the file system. */
   readonly openStore?: OpenStore
+  /** Sends notifications. Default: Node's HTTP client. */
+  readonly sendHttp?: SendHttp
   /** The testkit's fault injection. A production broker has none. */
   readonly testHooks?: TestHooks
 }
@@ -114,6 +118,7 @@ export interface BrokerContext extends BaseContext {
   readonly cluster: ClusterView
   readonly viewServices: RpcHandlers<keyof ViewServices>
   readonly diagnosis: DiagnosisService
+  readonly notifier: Notifier
   readonly diskProbe: DiskProbe
   readonly health: Health
   readonly instruments: Instruments

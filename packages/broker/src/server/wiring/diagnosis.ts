@@ -8,7 +8,7 @@ import { NO_OTHER_BROKERS } from '../../rpc/other-brokers.ts'
 import type { BaseContext, BrokerContext } from './context.ts'
 
 export function createDiagnosis(
-  context: BaseContext & Pick<BrokerContext, 'view' | 'cluster' | 'diskProbe'>,
+  context: BaseContext & Pick<BrokerContext, 'view' | 'cluster' | 'diskProbe' | 'notifier'>,
   healthSources: Omit<HealthSources, 'heap'>
 ): DiagnosisService {
   const { metrics, repeated, running, diskProbe, cluster } = context
@@ -20,6 +20,7 @@ export function createDiagnosis(
     checks: () => passiveChecks(healthSources),
     writeError: path => diskProbe.lastError(path)?.message ?? null,
     groupFindings,
+    otherFindings: () => context.notifier.findings(),
     async gatheredFindings() {
       const isProbing = context.settings()['probe.enabled']
       const [clients, reports] = await Promise.all([

@@ -29,7 +29,8 @@ export async function createAdminServer(address: HttpAddress, context: AdminOpti
   const heapSnapshotBytesMax = (): number => context.settings()['admin.heap.snapshot.max.bytes']
   const webConsole = new WebConsole(context)
   const page = (acceptEncoding: string | undefined): Promise<AdminResponse> => webConsole.page(acceptEncoding)
-  const routes = adminRoutes({ ...context, log, heapSnapshotBytesMax, page, readMirrors: mirrorReader(context) })
+  const others = { readMirrors: mirrorReader(context), notifications: context }
+  const routes = adminRoutes({ ...context, log, heapSnapshotBytesMax, page, ...others })
   const mounted = [context.schemas.mounted, webConsole.mounted]
   const isMetricsOpen = context.config.values['admin.metrics.open']
   const isOpen = (path: string): boolean => isOpenPath(path, isMetricsOpen)

@@ -29,6 +29,7 @@ import { SHARE_GROUP_VERSION } from '../../rpc/table.ts'
 import type { BaseContext, BrokerContext, BrokerOptions } from './context.ts'
 import { createDiagnosis } from './diagnosis.ts'
 import type { BrokerListener } from './network.ts'
+import { createNotifier } from './notifier.ts'
 import type { RunningSubsystems } from './running.ts'
 
 /** Adds monitoring to the context. */
@@ -83,12 +84,13 @@ export function withMonitoring(context: BaseContext, listeners: () => readonly B
     diagnosis: () => diagnosis.current(),
     history: options => context.events.list(options)
   })
+  const notifier = createNotifier(context, () => diagnosis.current())
   const diagnosis: BrokerContext['diagnosis'] = createDiagnosis(
-    { ...context, ...clusterView, view, diskProbe },
+    { ...context, ...clusterView, view, diskProbe, notifier },
     healthSources
   )
   serveKafkaExporter({ ...context, ...clusterView, view })
-  return { ...context, ...clusterView, runtime, view, diskProbe, health, instruments, diagnosis }
+  return { ...context, ...clusterView, runtime, view, diskProbe, health, instruments, diagnosis, notifier }
 }
 
 function serveKafkaExporter(context: BaseContext & Pick<BrokerContext, 'view' | 'cluster'>): void {

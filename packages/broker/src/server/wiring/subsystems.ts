@@ -108,8 +108,8 @@ export async function createSubsystems(context: StorageContext): Promise<Running
 }
 
 function monitoringServices(context: StorageContext, parts: Pick<RunningSubsystems, 'partitions' | 'lag'>): Services {
-  const { viewServices, diagnosis, events } = context
-  const historyServices = { ...events.services, ...fetchServices(parts) }
+  const { viewServices, diagnosis, notifier, events } = context
+  const historyServices = { ...events.services, ...notifier.services, ...fetchServices(parts) }
   return servicesOf({ ...parts.lag.services, ...viewServices, ...diagnosis.services, ...historyServices })
 }
 

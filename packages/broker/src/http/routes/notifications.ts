@@ -1,0 +1,115 @@
+// /api/v1/notifications: the state of the destinations, a test of them, and silences.
+import { detail, parseSubject, SUBJECT_KINDS, subjectText } from '@streambus/admin/history'
+import type { Clock, Prng } from '@streambus/base'
+import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
+import { type Silence, silenceKey } from '../../notify/ledger.ts'
+import type { Notifier, NotifierStatus } from '../../notify/notifier.ts'
+import { httpClient } from '../../observability/history/identities.ts'
+import { type AdminResponse, failure, json, type Route, timestamp } from '../route.ts'
+
+const SILENCES_MAX = 200
+const SILENCE_DAYS_MAX = 30
+const NAME_LENGTH_MAX = 512
+/** No incident is about these. */
+const OTHER_KINDS = ['user', 'schema', 'mirror']
+
+export interface NotificationRoutesOptions {
+  readonly notifier: Notifier
+  readonly clock: Clock
+  readonly prng: Prng
+  readonly addEvent: (draft: EventDraft) => void
+}
+
+export function notificationRoutes(options: NotificationRoutesOptions): Route[] {
+  const { notifier, prng } = options
+  return [
+    {
+      method: 'GET',
+      path: '/api/v1/notifications',
+      summary: 'the destinations of notifications, and the silences',
+      clusterOperation: 'DESCRIBE_CONFIGS',
+      async handle() {
+        const [status] = await Promise.all([notifier.status(), notifier.share()])
+        return json(200, { ...describeStatus(status), silences: notifier.ledger.silences().map(describeSilence) })
+      }
+    },
+    {
+      method: 'PUT',
+      path: '/api/v1/notifications/test',
+      summary: 'send a test message to each destination: {}',
+      access: 'token-if-set',
+      clusterOperation: 'ALTER_CONFIGS',
+      handle: async () => json(200, describeStatus(await notifier.test(`test-${prng.u32()}-${prng.u32()}`)))
+    },
+    silenceRoute(options)
+  ]
+}
+
+function silenceRoute({ notifier, clock, addEvent }: NotificationRoutesOptions): Route {
+  return {
+    method: 'PUT',
+    path: '/api/v1/notifications/silence',
+    summary: 'silence a subject: {"subject":"group:billing","duration_ms":3600000}; a duration of 0 ends the silence',
+    access: 'token-if-set',
+    clusterOperation: 'ALTER_CONFIGS',
+    async handle({ body, caller }) {
+      const request = parseSilence(body)
+      if ('status' in request) return request
+      const { subject, cause, durationMs } = request
+      await notifier.share()
+      const silences = notifier.ledger.silences()
+      const previous = silences.find(each => silenceKey(each) === silenceKey(request))
+      if (previous === undefined && durationMs === 0)
+        return failure(404, 'silence_not_found', 'there is no silence with this subject and cause')
+      if (previous === undefined && silences.length >= SILENCES_MAX)
+        return failure(409, 'too_many_silences', `there are ${SILENCES_MAX} silences; end some first`)
+      // A time in the past has also passed for a broker whose clock is behind.
+      const silence = { subject, cause, untilMs: durationMs === 0 ? 0 : clock.wallMs() + durationMs }
+      const described = describeSilence(silence)
+      notifier.ledger.silence(silence)
+      const values = { oldValue: previous ? timestamp(previous.untilMs) : null, newValue: described.until }
+      addEvent({
+        kind: 'change',
+        subject,
+        summary: `${subjectText(subject)}: notifications ${durationMs === 0 ? 'no longer ' : ''}silenced`,
+        details: [detail(`${cause ?? 'every cause'} until`, values)],
+        clients: [httpClient('admin API', { ...caller })]
+      })
+      const changed = { subject: subjectText(subject), cause, until: described.until }
+      return { ...json(200, { ...described, missing_brokers: await notifier.share() }), changed }
+    }
+  }
+}
+
+function parseSilence(body: unknown): (Omit<Silence, 'untilMs'> & { readonly durationMs: number }) | AdminResponse {
+  const invalid = (message: string): AdminResponse => failure(400, 'invalid_silence', message)
+  const { subject: text, cause = null, duration_ms: durationMs, ...others } = { ...(body as Record<string, unknown>) }
+  if (Object.keys(others).length > 0) return invalid('known fields are subject, cause and duration_ms')
+  const subject = typeof text === 'string' && text.length <= NAME_LENGTH_MAX ? parseSubject(text) : null
+  if (
+    subject === null ||
+    OTHER_KINDS.includes(subject.kind) ||
+    (subject.kind === 'broker' && !/^\d+$/.test(subject.name))
+  ) {
+    const kinds = SUBJECT_KINDS.filter(kind => kind !== 'cluster' && !OTHER_KINDS.includes(kind))
+    return invalid(`the subject must be the cluster, or a name after one of ${kinds.join(', ')}`)
+  }
+  if (cause !== null && (typeof cause !== 'string' || !/^[a-z][a-z-]{0,63}$/.test(cause)))
+    return invalid('the cause must be that of a finding, such as consumer-stopped')
+  if (typeof durationMs !== 'number' || !(durationMs >= 0 && durationMs <= SILENCE_DAYS_MAX * 86_400_000))
+    return invalid(`the duration must be from 0 ms to ${SILENCE_DAYS_MAX} days`)
+  return { subject, cause, durationMs }
+}
+
+function describeStatus({ destinations, missingBrokers }: NotifierStatus): object {
+  return {
+    destinations: destinations.map(({ name, type, senderId, brokerIds, pendingCount, problem }) => {
+      return { name, type, sender: senderId, brokers: brokerIds, pending: pendingCount, problem }
+    }),
+    missing_brokers: missingBrokers
+  }
+}
+
+function describeSilence({ subject, cause, untilMs }: Silence): Omit<Silence, 'untilMs'> & { until: string | null } {
+  return { subject, cause, until: untilMs === 0 ? null : timestamp(untilMs) }
+}

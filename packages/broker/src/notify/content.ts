@@ -1,0 +1,76 @@
+// What a notification says about one incident, or about several in a digest. All texts are bounded and on one line.
+import type { Diagnosis, Finding, Incident } from '@streambus/admin/diagnosis'
+import { counted, printable } from '@streambus/admin/format'
+import { CLUSTER, changedBefore, eventLine, type HistoryEvent, subjectText } from '@streambus/admin/history'
+
+const TITLE_LENGTH_MAX = 200
+const TEXT_LENGTH_MAX = 500
+const LINES_MAX = 5
+const DIGEST_SUBJECTS_MAX = 3
+
+export interface Content extends Pick<Finding, 'cause' | 'severity' | 'subject' | 'title' | 'evidence' | 'next'> {
+  readonly consequences: readonly string[]
+  readonly changedBefore: readonly string[]
+  readonly incidentCount: number
+}
+
+/** `incidents` has the most urgent first. More than one make a digest. */
+export function contentOf(
+  incidents: readonly [Incident, ...Incident[]],
+  { omitted }: Pick<Diagnosis, 'omitted'>,
+  events: readonly HistoryEvent[]
+): Content {
+  const [first] = incidents
+  const { cause, subject, title, evidence, next } = incidents.length === 1 ? first : digestOf(incidents, omitted)
+  const changes = new Set(changedBefore(incidents, events).flat())
+  return {
+    cause,
+    severity: first.severity,
+    subject: { kind: subject.kind, name: line(subject.name, TITLE_LENGTH_MAX) },
+    title: line(title, TITLE_LENGTH_MAX),
+    evidence: lines(evidence),
+    next: line(next),
+    consequences: lines(incidents.flatMap(({ consequences }) => consequences.map(each => each.title))),
+    changedBefore: lines(Array.from(changes, event => `${isoTime(event.timeMs)} ${eventLine(event)}`)),
+    incidentCount: incidents.length
+  }
+}
+
+function digestOf(
+  incidents: readonly [Incident, ...Incident[]],
+  omitted: number
+): Pick<Content, 'cause' | 'subject' | 'title' | 'evidence' | 'next'> {
+  const [first] = incidents
+  const byCause = Map.groupBy(incidents, ({ cause }) => cause)
+  const causeLine = ([cause, some]: [string, Incident[]]): string => {
+    const subjects = some.slice(0, DIGEST_SUBJECTS_MAX).map(({ subject }) => clipped(subjectText(subject), 80))
+    const more = some.length > subjects.length ? ` and ${some.length - subjects.length} more` : ''
+    return `${cause}: ${subjects.join(', ')}${more}.`
+  }
+  return {
+    cause: byCause.size === 1 ? first.cause : 'several',
+    subject: CLUSTER,
+    title: `${omitted > 0 ? 'At least ' : ''}${counted(incidents.length, 'incident')}, such as: ${first.title}`,
+    evidence: [...Array.from(byCause, causeLine), ...first.evidence],
+    next: first.next
+  }
+}
+
+function lines(texts: readonly string[]): string[] {
+  const moreCount = texts.length - LINES_MAX
+  return [...texts.slice(0, LINES_MAX).map(text => line(text)), ...(moreCount > 0 ? [`And ${moreCount} more.`] : [])]
+}
+
+function line(text: string, lengthMax = TEXT_LENGTH_MAX): string {
+  return clipped(printable(text.slice(0, lengthMax + 1)), lengthMax)
+}
+
+/** At most `lengthMax` UTF-16 code units, without half a surrogate pair. */
+export function clipped(text: string, lengthMax: number): string {
+  return (text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text).toWellFormed()
+}
+
+/** RFC 3339 in UTC with whole seconds. */
+export function isoTime(wallMs: number): string {
+  return `${new Date(wallMs).toISOString().slice(0, 19)}Z`
+}

@@ -1,0 +1,193 @@
+// Turns an announcement into the HTTP requests that each type of destination expects.
+import { createHmac } from 'node:crypto'
+import { formatDuration } from '@streambus/admin/format'
+import type { Destination } from '../config/destinations.ts'
+import { type Content, clipped, isoTime } from './content.ts'
+import { type Announcement, latestOf, type Revision, type Stage, stageOf } from './ledger.ts'
+import type { HttpRequest } from './send-http.ts'
+
+/** Alertmanager resolves an open alert if it is not repeated within this time. */
+const ALERT_LIFETIME_MS = 300_000
+/** Together with the link, these stay within the 2,000 characters of Discord. */
+const SLACK_LENGTHS = { title: 200, evidence: 500, consequences: 200, next: 400, changedBefore: 300 }
+const ZERO_WIDTH_SPACE = '\u200b'
+
+export interface Message {
+  /** An escalation is `opened` for a destination that has missed the opening. */
+  readonly type: Stage | 'test'
+  readonly announcement: Announcement
+}
+
+export interface Sender {
+  readonly clusterId: string
+  /** Without a trailing slash. Null if there is no console. */
+  readonly consoleUrl: string | null
+  readonly nowMs: number
+}
+
+/** The requests must be sent in order, and can be repeated. Only Alertmanager takes several messages at once. */
+export function requestsOf(destination: Destination, messages: readonly Message[], sender: Sender): HttpRequest[] {
+  const { type, url, authorization, keys } = destination
+  const credentials = authorization === null ? {} : { Authorization: authorization }
+  const post = (body: string, headers = {}): HttpRequest => ({
+    url,
+    body,
+    headers: { ...credentials, ...headers, 'Content-Type': 'application/json' }
+  })
+  switch (type) {
+    case 'heartbeat':
+      return [{ url, body: null, headers: credentials }]
+    case 'slack':
+      return messages.map(each => post(JSON.stringify({ text: slackText(each, sender), unfurl_links: false })))
+    case 'pagerduty':
+      return messages
+        .flatMap(each => pagerDutyEvents(each, sender))
+        .map(event => post(JSON.stringify({ routing_key: keys[0], ...event })))
+    case 'alertmanager':
+      return [post(JSON.stringify(messages.flatMap(each => alertsOf(each, sender))))]
+    case 'webhook':
+      return messages.map(each => {
+        const body = JSON.stringify(webhookEvent(each, sender))
+        const id = `msg_${each.announcement.id}_${stageOf(each.announcement)}`
+        return post(body, signatureHeaders(keys, id, sender.nowMs, body))
+      })
+  }
+}
+
+function linkOf({ type }: Message, { consoleUrl }: Sender): string | null {
+  return consoleUrl && `${consoleUrl}/#/${type === 'closed' ? 'history?kind=incident' : ''}`
+}
+
+/** Text that clients may have chosen is put in code spans, where neither markup nor links apply. */
+function slackText(message: Message, sender: Sender): string {
+  const { type, announcement } = message
+  const { content } = latestOf(announcement)
+  const part = (name: keyof typeof SLACK_LENGTHS, heading = ''): string[] => {
+    const text = slackEscaped([content[name]].flat().join('\n'))
+    return text === '' ? [] : [heading + clipped(text, SLACK_LENGTHS[name])]
+  }
+  const severity = content.severity === 'critical' ? '🔴 *Critical*' : '🟠 *Warning*'
+  const duration = formatDuration((announcement.closedMs ?? 0) - announcement.sinceMs)
+  const status = {
+    opened: severity,
+    escalated: '🔴 *Now critical*',
+    closed: `🟢 *Closed* after ${duration}`,
+    test: '*Test*'
+  }
+  const advice = [
+    ...part('consequences', '\nConsequences:\n'),
+    ...part('next', '\nNext step: '),
+    ...part('changedBefore', '\nChanged before:\n')
+  ]
+  const link = linkOf(message, sender)
+  return [
+    `${status[type]}: \`${part('title').join('')}\``,
+    '```',
+    ...part('evidence'),
+    ...(type === 'closed' ? [] : advice),
+    '```',
+    `${content.cause} in cluster \`${sender.clusterId}\`${link === null ? '' : ` · <${link}|Open the console>`}`
+  ].join('\n')
+}
+
+/** Slack notifies for `<!channel>`, and Mattermost and Discord for `@name`. A backtick would end the code span. */
+function slackEscaped(text: string): string {
+  const replacements: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '`': "'" }
+  return text.replace(/[&<>`]|@|:(?=\/\/)/g, each => replacements[each] ?? each + ZERO_WIDTH_SPACE)
+}
+
+/** A receiver cannot raise the severity of an alert, so an escalation ends the first alert and starts another. */
+function spansOf({ opened, escalated, closedMs }: Announcement): (Revision & { readonly endMs: number | null })[] {
+  if (escalated === null) return [{ ...opened, endMs: closedMs }]
+  return [
+    { ...escalated, endMs: closedMs },
+    { ...opened, endMs: escalated.atMs }
+  ]
+}
+
+/** Digests with the same causes can be open at the same time. */
+function alertKeyOf({ id, key, digestCauses }: Announcement): string {
+  return digestCauses.length > 0 ? id : key
+}
+
+function pagerDutyEvents(message: Message, sender: Sender): object[] {
+  const { type, announcement } = message
+  const link = linkOf(message, sender)
+  return spansOf(announcement).flatMap(({ content, endMs }) => {
+    const alert = { dedup_key: `streambus-${alertKeyOf(announcement)}-${content.severity}` }
+    const resolve = { ...alert, event_action: 'resolve' }
+    if (endMs !== null) return resolve
+    const payload = {
+      summary: content.title,
+      source: `StreamBus cluster ${sender.clusterId}`,
+      severity: type === 'test' ? 'info' : content.severity,
+      timestamp: isoTime(announcement.sinceMs),
+      class: content.cause,
+      custom_details: detailsOf(content)
+    }
+    const links = link === null ? [] : [{ href: link, text: 'Open the console' }]
+    return [{ ...alert, event_action: 'trigger', payload, links }, ...(type === 'test' ? [resolve] : [])]
+  })
+}
+
+function alertsOf(message: Message, sender: Sender): object[] {
+  const { announcement } = message
+  const link = linkOf(message, sender)
+  return spansOf(announcement).map(({ content, endMs }) => {
+    const { cause, severity, subject, title, evidence, next, consequences, changedBefore } = content
+    const endsMs = endMs ?? sender.nowMs + ALERT_LIFETIME_MS
+    return {
+      labels: {
+        alertname: 'StreamBusIncident',
+        cluster_id: sender.clusterId,
+        key: alertKeyOf(announcement),
+        cause,
+        severity,
+        subject_kind: subject.kind,
+        ...(subject.name !== '' && { subject: subject.name })
+      },
+      annotations: {
+        summary: title,
+        description: [...evidence, next].join('\n'),
+        consequences: consequences.join('\n'),
+        changed_before: changedBefore.join('\n')
+      },
+      // The times may come from different brokers, and an alert that ends before its start is rejected.
+      startsAt: isoTime(Math.min(announcement.sinceMs, endsMs)),
+      endsAt: isoTime(endsMs),
+      ...(link !== null && { generatorURL: link })
+    }
+  })
+}
+
+function webhookEvent(message: Message, sender: Sender): object {
+  const { type, announcement } = message
+  const { id, key, sinceMs, closedMs } = announcement
+  const { atMs, content } = latestOf(announcement)
+  return {
+    type: type === 'test' ? 'test' : `incident.${type}`,
+    timestamp: isoTime(closedMs ?? atMs),
+    data: {
+      id,
+      key,
+      cluster_id: sender.clusterId,
+      since: isoTime(sinceMs),
+      url: linkOf(message, sender),
+      title: content.title,
+      severity: content.severity,
+      ...detailsOf(content)
+    }
+  }
+}
+
+function detailsOf({ cause, subject, evidence, next, consequences, changedBefore, incidentCount }: Content): object {
+  return { cause, subject, evidence, next, consequences, changed_before: changedBefore, incident_count: incidentCount }
+}
+
+/** The headers of Standard Webhooks. There is one signature for each key, so that a key can be rotated. */
+function signatureHeaders(keys: readonly string[], id: string, nowMs: number, body: string): Record<string, string> {
+  const seconds = String(Math.floor(nowMs / 1000))
+  const sign = (key: string): string =>
+    `v1,${createHmac('sha256', Buffer.from(key, 'base64')).update(`${id}.${seconds}.${body}`).digest('base64')}`
+  return { 'webhook-id': id, 'webhook-timestamp': seconds, 'webhook-signature': keys.map(sign).join(' ') }
+}

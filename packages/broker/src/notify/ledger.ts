@@ -1,0 +1,147 @@
+// What the cluster has announced, delivered and silenced. The records are private events of the history, which every
+// broker copies and stores without needing a quorum or a writable disk.
+import { CLUSTER, detail, type EventSubject, type HistoryEvent, subjectKey } from '@streambus/admin/history'
+import type { Clock } from '@streambus/base'
+import { type EventTable, PRIVATE_KIND_PREFIX } from '../cluster-view/history/event-table.ts'
+import type { Content } from './content.ts'
+
+/** A record that is still needed is rewritten this often, because the table evicts the least recently updated. */
+const REFRESH_MS = 10 * 60_000
+
+export interface Revision {
+  readonly atMs: number
+  readonly content: Content
+}
+
+/** One incident, or a digest of several, as the destinations know it. Times are wall times. */
+export interface Announcement {
+  readonly id: string
+  /** The same for each recurrence of the problem. */
+  readonly key: string
+  readonly sinceMs: number
+  readonly opened: Revision
+  readonly escalated: Revision | null
+  readonly closedMs: number | null
+  /** The keys of its incidents that have not ended. */
+  readonly members: readonly string[]
+  /** For a digest, the causes of its incidents. Otherwise empty. */
+  readonly digestCauses: readonly string[]
+  /** The ids of the destinations that existed when it closed. One that is added later is not told of it. */
+  readonly destinations: readonly string[]
+}
+
+export type Stage = 'opened' | 'escalated' | 'closed'
+
+export function stageOf({ escalated, closedMs }: Announcement): Stage {
+  if (closedMs !== null) return 'closed'
+  return escalated === null ? 'opened' : 'escalated'
+}
+
+export function latestOf({ opened, escalated }: Announcement): Revision {
+  return escalated ?? opened
+}
+
+export interface Silence {
+  /** The cluster stands for every subject. */
+  readonly subject: EventSubject
+  /** Null for every cause. */
+  readonly cause: string | null
+  readonly untilMs: number
+}
+
+interface Records {
+  readonly announcement: Announcement
+  /** The last stage of one announcement that one destination has received. */
+  readonly delivery: Stage
+  readonly silence: Silence
+}
+
+export class Ledger {
+  readonly #table: EventTable
+  readonly #clock: Pick<Clock, 'wallMs'>
+  readonly #values = new WeakMap<HistoryEvent, unknown>()
+
+  constructor(table: EventTable, clock: Pick<Clock, 'wallMs'>) {
+    this.#table = table
+    this.#clock = clock
+  }
+
+  announcements(): Announcement[] {
+    return this.#all('announcement')
+  }
+
+  announce(announcement: Announcement): void {
+    this.#put('announcement', announcement.id, announcement)
+  }
+
+  deliveredStage({ id }: Announcement, destinationId: string): Stage | null {
+    const event = this.#table.get(eventId('delivery', `${id} ${destinationId}`))
+    return event === undefined ? null : this.#valueOf<'delivery'>(event)
+  }
+
+  recordDelivery(announcement: Announcement, destinationId: string): void {
+    this.#put('delivery', `${announcement.id} ${destinationId}`, stageOf(announcement))
+  }
+
+  /** The silences that have not ended. */
+  silences(): Silence[] {
+    return this.#all('silence').filter(({ untilMs }) => untilMs > this.#clock.wallMs())
+  }
+
+  /** Replaces the silence of the same subject and cause. */
+  silence(silence: Silence): void {
+    this.#put('silence', silenceKey(silence), silence)
+  }
+
+  /** Keeps the open announcements, their deliveries and the current silences from eviction. */
+  refresh(destinationIds: readonly string[]): void {
+    const open = this.announcements().filter(({ closedMs }) => closedMs === null)
+    const ids = [
+      ...open.map(({ id }) => eventId('announcement', id)),
+      ...open.flatMap(({ id }) => destinationIds.map(each => eventId('delivery', `${id} ${each}`))),
+      ...this.silences().map(each => eventId('silence', silenceKey(each)))
+    ]
+    for (const event of ids.flatMap(id => this.#table.get(id) ?? [])) {
+      if (this.#clock.wallMs() - event.updatedMs >= REFRESH_MS) this.#table.put(event)
+    }
+  }
+
+  #all<Type extends keyof Records>(type: Type): Records[Type][] {
+    return this.#table.ofKind(PRIVATE_KIND_PREFIX + type).map(event => this.#valueOf<Type>(event))
+  }
+
+  #valueOf<Type extends keyof Records>(event: HistoryEvent): Records[Type] {
+    if (!this.#values.has(event)) this.#values.set(event, JSON.parse(event.details[0]?.text ?? 'null'))
+    return this.#values.get(event) as Records[Type]
+  }
+
+  /** An earlier release lists the event, but only to a caller who may read the cluster's settings. */
+  #put<Type extends keyof Records>(type: Type, key: string, value: Records[Type]): void {
+    this.#table.put({
+      id: eventId(type, key),
+      kind: PRIVATE_KIND_PREFIX + type,
+      subject: CLUSTER,
+      isConfig: true,
+      summary: `notification record: ${type}`,
+      details: [detail(JSON.stringify(value))],
+      omittedDetails: 0,
+      timeMs: Math.floor(this.#clock.wallMs()),
+      endMs: null,
+      count: 1,
+      cause: null,
+      severity: null,
+      clients: [],
+      brokers: [],
+      topics: [],
+      hasMoreTopics: false
+    })
+  }
+}
+
+function eventId(type: keyof Records, key: string): string {
+  return `${type} ${key}`
+}
+
+export function silenceKey({ subject, cause }: Omit<Silence, 'untilMs'>): string {
+  return `${cause ?? ''} ${subjectKey(subject)}`
+}

@@ -1,0 +1,135 @@
+// Chooses what one destination receives next. There is no queue: the ledger says what the destination lacks.
+
+import { CLUSTER } from '@streambus/admin/history'
+import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
+import type { Channel, Failure } from './channel.ts'
+import type { Content } from './content.ts'
+import { type Message, requestsOf, type Sender } from './formats.ts'
+import { type Announcement, type Ledger, latestOf, stageOf } from './ledger.ts'
+
+/** The interval of heartbeats, and of the open alerts that Alertmanager must be sent again. */
+const REPEAT_MS = 58_000
+/** A destination that has failed for this long is no longer told of closed incidents that it has not heard of. */
+const EXPIRY_MS = 24 * 3_600_000
+/** Below the timeout of an RPC. */
+const TEST_WAIT_MS = 2_000
+
+const TEST: Content = {
+  cause: 'test',
+  severity: 'warning',
+  subject: CLUSTER,
+  title: 'StreamBus can notify this destination',
+  evidence: ['An operator ran `streambus notify test`.'],
+  next: 'No action is needed.',
+  consequences: [],
+  changedBefore: [],
+  incidentCount: 0
+}
+
+export interface OutboxOptions {
+  readonly clock: Clock
+  readonly ledger: Ledger
+  readonly sender: () => Sender
+  /** Called after each attempt to send a new message, and after each failure. */
+  readonly onAttempt: (channel: Channel, message: Message | null, failure: Failure | null) => void
+}
+
+export interface TestResult {
+  readonly isDone: boolean
+  readonly problem: string | null
+}
+
+export class Outbox {
+  readonly channel: Channel
+  readonly #options: OutboxOptions
+  #repeatedMs = Number.NEGATIVE_INFINITY
+  #test: { readonly id: string; readonly done: Promise<void>; result: TestResult } | null = null
+
+  constructor(channel: Channel, options: OutboxOptions) {
+    this.channel = channel
+    this.#options = options
+  }
+
+  /** The messages that the destination lacks, the most urgent first. Each has the latest stage of its announcement. */
+  pending(): Message[] {
+    const { ledger, clock } = this.#options
+    const { id, type } = this.channel.destination
+    const messages = (type === 'heartbeat' ? [] : ledger.announcements()).flatMap((announcement): Message[] => {
+      const [stage, delivered] = [stageOf(announcement), ledger.deliveredStage(announcement, id)]
+      const isRecent = clock.wallMs() - (announcement.closedMs ?? 0) < EXPIRY_MS
+      const isKnown = stage !== 'closed' || delivered !== null || (isRecent && announcement.destinations.includes(id))
+      if (delivered === stage || delivered === 'closed' || !isKnown) return []
+      return [{ announcement, type: stage === 'escalated' && delivered === null ? 'opened' : stage }]
+    })
+    return messages.sort((a, b) => urgencyOf(b) - urgencyOf(a) || openedMsOf(a) - openedMsOf(b))
+  }
+
+  /** Sends at most one message, which also keeps within Slack's rate limit. */
+  async sendNext(): Promise<void> {
+    const { ledger, clock, onAttempt } = this.#options
+    const { channel } = this
+    if (!channel.isReady) return
+    const [nowMs, repeats] = [clock.monotonicMs(), this.#repeats()]
+    if (repeats !== null && nowMs - this.#repeatedMs >= REPEAT_MS) {
+      const failure = await this.#send(repeats)
+      if (failure === null || failure.isRejection) this.#repeatedMs = nowMs
+      if (failure !== null) return onAttempt(channel, null, failure)
+    }
+    const pending = this.pending()
+    // The late end of a problem would resolve its recurrence, so it is sent first.
+    const message = pending
+      .filter(({ announcement }) => announcement.key === pending[0]?.announcement.key)
+      .sort((a, b) => openedMsOf(a) - openedMsOf(b))[0]
+    if (message === undefined) return
+    const failure = await this.#send([message])
+    if (failure === null || failure.isRejection) ledger.recordDelivery(message.announcement, channel.destination.id)
+    onAttempt(channel, message, failure)
+  }
+
+  /** Sends a test message once for each `id`. The caller asks again until the test is done. */
+  async test(id: string): Promise<TestResult> {
+    const { clock, onAttempt } = this.#options
+    let test = this.#test
+    if (test?.id !== id) {
+      const atMs = clock.wallMs()
+      const ended = { escalated: null, closedMs: null, members: [], digestCauses: [], destinations: [] }
+      const message: Message = {
+        type: 'test',
+        announcement: { id, key: id, sinceMs: atMs, opened: { atMs, content: TEST }, ...ended }
+      }
+      const done = this.#send([message]).then(failure => {
+        started.result = { isDone: true, problem: failure?.text ?? null }
+        onAttempt(this.channel, message, failure)
+      })
+      const started = { id, done, result: { isDone: false, problem: null } as TestResult }
+      this.#test = test = started
+    }
+    await waitAtMost(clock, TEST_WAIT_MS, test.done)
+    return test.result
+  }
+
+  /** What the destination expects every minute; null if nothing. */
+  #repeats(): Message[] | null {
+    const { ledger } = this.#options
+    const { id, type } = this.channel.destination
+    if (type === 'heartbeat') return []
+    const isFiring = (each: Announcement): boolean =>
+      each.closedMs === null && ledger.deliveredStage(each, id) === stageOf(each)
+    const firing = type === 'alertmanager' ? ledger.announcements().filter(isFiring) : []
+    return firing.length === 0 ? null : firing.map(announcement => ({ type: 'opened', announcement }))
+  }
+
+  #send(messages: readonly Message[]): Promise<Failure | null> {
+    return this.channel.send(requestsOf(this.channel.destination, messages, this.#options.sender()))
+  }
+}
+
+function urgencyOf({ type, announcement }: Message): number {
+  if (type === 'closed') return 0
+  return latestOf(announcement).content.severity === 'critical' ? 2 : 1
+}
+
+function openedMsOf({ announcement }: Message): number {
+  return announcement.opened.atMs
+}

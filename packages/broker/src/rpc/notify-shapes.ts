@@ -1,0 +1,14 @@
+// The shapes of the notifiers' reports. table.ts declares the RPCs.
+import { array, boolean, nullable, number, string, struct } from './shape.ts'
+
+const problem = nullable(string)
+
+export const notifierReport = struct({
+  brokerId: number,
+  stableSinceMs: nullable(number),
+  destinations: array(
+    struct({ id: string, name: string, type: string, isSending: boolean, pendingCount: number, problem })
+  )
+})
+
+export const testResult = struct({ isDone: boolean, problem })

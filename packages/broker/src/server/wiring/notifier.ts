@@ -1,0 +1,48 @@
+// Creates the notifier, and connects it to the network and the log.
+import type { Diagnosis } from '@streambus/admin/diagnosis'
+import { addressText, isLoopback } from '../../config/listeners.ts'
+import type { Config } from '../../config/load.ts'
+import type { BoundHttpAddress } from '../../http/server.ts'
+import { latestOf } from '../../notify/ledger.ts'
+import { Notifier } from '../../notify/notifier.ts'
+import { sendHttp } from '../../notify/send-http.ts'
+import { NO_OTHER_BROKERS } from '../../rpc/other-brokers.ts'
+import type { BaseContext } from './context.ts'
+
+export function createNotifier(context: BaseContext, diagnosis: () => Promise<Diagnosis | null>): Notifier {
+  const { config, nodeId, parts, running, repeated } = context
+  const log = context.log.named('notify')
+  return new Notifier({
+    ...context,
+    values: config.values,
+    diagnosis,
+    sendHttp: context.sendHttp ?? sendHttp,
+    others: { call: (...args) => (running()?.peers ?? NO_OTHER_BROKERS).call(...args) },
+    brokerIds: () => [...new Set([nodeId, ...(parts()?.controller.image.brokers.keys() ?? [])])],
+    onAttempt({ name: destination }, message, failure) {
+      if (failure !== null) {
+        const fields = { event: 'notification_failed', destination, reason: failure.text }
+        const line = { log, level: 'warn', message: 'failed to send a notification', fields } as const
+        repeated.remind(`notify ${destination} ${failure.text}`, line)
+      } else if (message !== null) {
+        const { cause, subject } = latestOf(message.announcement).content
+        const fields = { destination, type: message.type, cause, subject_kind: subject.kind, subject: subject.name }
+        log.info('notification sent', { event: 'notification_sent', ...fields })
+      }
+    },
+    onError(err) {
+      if (running() === null) return
+      const fields = { event: 'notifier_failed', err }
+      repeated.remind('notifier', { log, level: 'error', message: 'failed to prepare the notifications', fields })
+    }
+  })
+}
+
+/** The console's URL, without a trailing slash. `kafkaAddress` is the advertised `host:port` of a listener. */
+export function consoleUrlOf({ values }: Config, admin: BoundHttpAddress | null, kafkaAddress: string): string | null {
+  const configured = values['notify.console.url']
+  if (configured !== '') return configured.replace(/\/+$/, '')
+  if (admin === null) return null
+  const address = isLoopback(admin.host) ? addressText(admin) : kafkaAddress.replace(/\d+$/, String(admin.port))
+  return `${admin.isTls ? 'https' : 'http'}://${address}`
+}

@@ -1,0 +1,76 @@
+// A webhook that the simulated brokers notify. It checks what a person would see: no repeats, and nothing left open.
+import { holds } from '../../kit/violation.ts'
+import type { SendHttp } from '../parts.ts'
+import type { SimCluster } from '../sim-cluster.ts'
+
+export const NOTIFY_SETTINGS = {
+  'notify.urls': `https://receiver.test/hook#whsec_${Buffer.alloc(32).toString('base64')}`,
+  'notify.heartbeat.url': 'https://receiver.test/heartbeat'
+}
+
+export interface Notification {
+  readonly type: string
+  readonly id: string
+  readonly key: string
+  /** The cause and the subject's name. */
+  readonly name: string
+  readonly senderId: number
+  readonly atMs: number
+}
+
+interface Body {
+  readonly type: string
+  readonly data: { id: string; key: string; cause: string; subject: { name: string } }
+}
+
+export class Receiver {
+  /** The accepted notifications, including repeats. */
+  readonly notifications: Notification[] = []
+  readonly heartbeatsMs: number[] = []
+  /** The status of the webhook's responses, or `hang`. */
+  behavior: number | 'hang' = 200
+  readonly #cluster: SimCluster
+
+  constructor(cluster: SimCluster) {
+    this.#cluster = cluster
+    cluster.sendHttp = (senderId, request) => this.#respond(senderId, request)
+  }
+
+  /** The notifications that were opened and not closed. */
+  get open(): Notification[] {
+    const closedIds = new Set(this.notifications.filter(({ type }) => type === 'closed').map(({ id }) => id))
+    return this.notifications.filter(({ type, id }) => type === 'opened' && !closedIds.has(id))
+  }
+
+  /** `isExcused` says whether a message's sender failed or was cut off before it could tell the others. */
+  checkNoRepeats(isExcused: (earlier: Notification, later: Notification) => boolean): void {
+    const latest = new Map<string, Notification>()
+    for (const each of this.notifications) {
+      const earlier = latest.get(each.key)
+      latest.set(each.key, each)
+      if (earlier === undefined) continue
+      const isInOrder = each.id === earlier.id ? follows(each.type, earlier.type) : earlier.type === 'closed'
+      holds(isInOrder || isExcused(earlier, each), 'REPEATED', () => JSON.stringify([earlier, each]))
+    }
+  }
+
+  async #respond(senderId: number, { body }: Parameters<SendHttp>[0]): ReturnType<SendHttp> {
+    const { behavior } = this
+    const cluster = this.#cluster
+    if (body === null) this.heartbeatsMs.push(cluster.nowMs)
+    else if (behavior === 'hang') return new Promise(() => {})
+    else if (behavior === 200) {
+      const { type, data } = JSON.parse(body) as Body
+      const name = `${data.cause} ${data.subject.name}`.trim()
+      const { id, key } = data
+      this.notifications.push({ type: type.replace('incident.', ''), id, key, name, senderId, atMs: cluster.nowMs })
+      cluster.trace.add(`NOTIFICATION from n${senderId}: ${type} ${name} ${id}`)
+    }
+    return { status: body === null ? 200 : Number(behavior), retryAfter: undefined }
+  }
+}
+
+function follows(type: string, earlierType: string): boolean {
+  const order = ['opened', 'escalated', 'closed']
+  return order.indexOf(type) > order.indexOf(earlierType)
+}
