@@ -1,9 +1,10 @@
 // The ids and titles of all dashboards, and the type that describes one dashboard.
-import type { Variable } from './grafana/model.ts'
+import type { DashboardLink, Variable } from './grafana/model.ts'
 import type { Section } from './layout.ts'
 
 /** Dashboard titles by uid, in navigation order. The uid gives the URL `/d/<uid>` and the file name. */
 export const BOARDS = {
+  'streambus-starter': 'StreamBus Starter',
   'streambus-overview': 'StreamBus Overview',
   'streambus-performance': 'StreamBus Performance',
   'streambus-consumers': 'StreamBus Consumers',
@@ -29,5 +30,7 @@ export interface Board {
   readonly description: string
   /** Variables in addition to the data source, job, cluster and instance. */
   readonly variables: readonly Variable[]
+  /** The links at the top. Default: one to each other dashboard. */
+  readonly links?: readonly DashboardLink[]
   readonly sections: readonly Section[]
 }

@@ -4,7 +4,7 @@ import { BOARDS, type Board } from './board.ts'
 import { gauge, rate, sum } from './expr.ts'
 import { type Annotation, type Dashboard, type DataSourceRef, SCHEMA_VERSION, type Variable } from './grafana/model.ts'
 import { layOut } from './layout.ts'
-import { navigation } from './links.ts'
+import { navigation, TAG } from './links.ts'
 import { PROMETHEUS } from './panel.ts'
 import { cluster, instance, job, namespace, sourceVariable } from './variables.ts'
 
@@ -14,14 +14,14 @@ const SOURCES: Readonly<Record<'prometheus' | 'loki', readonly Variable[]>> = {
 }
 
 /** The classic JSON model, as it is provisioned. */
-export function dashboardOf({ uid, description, variables, sections }: Board): Dashboard {
+export function dashboardOf({ uid, description, variables, links, sections }: Board): Dashboard {
   const isLogs = uid === 'streambus-logs'
   return {
     id: null,
     uid,
     title: BOARDS[uid],
     description,
-    tags: ['streambus'],
+    tags: [TAG],
     timezone: 'utc',
     editable: false,
     graphTooltip: 1,
@@ -32,7 +32,7 @@ export function dashboardOf({ uid, description, variables, sections }: Board): D
     timepicker: {},
     fiscalYearStartMonth: 0,
     weekStart: '',
-    links: navigation(uid),
+    links: links ?? navigation(uid),
     templating: { list: [...(isLogs ? SOURCES.loki : SOURCES.prometheus), ...variables] },
     annotations: { list: [GRAFANAS_OWN, ...(isLogs ? [] : EVENTS)] },
     panels: layOut(sections)

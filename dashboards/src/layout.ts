@@ -20,6 +20,11 @@ export function collapsed(title: string, panels: readonly PanelDraft[]): Section
   return { title, collapsed: true, panels }
 }
 
+/** Gives a panel that several dashboards show its size on one of them. */
+export function sized(panel: PanelDraft, width: number, height: number): PanelDraft {
+  return { ...panel, width, height }
+}
+
 interface Cursor {
   y: number
   id: number

@@ -147,16 +147,16 @@ export function customVariable(name: string, description: string, values: readon
   }
 }
 
-export function textVariable(name: string, label: string, description: string): Variable {
+export function textVariable(name: string, label: string, description: string, value = ''): Variable {
   return {
     name,
     label,
     description,
     type: 'textbox',
-    query: '',
-    current: { selected: false, text: '', value: '' },
+    query: value,
+    current: { selected: false, text: value, value },
     hide: 0,
-    options: [{ selected: true, text: '', value: '' }],
+    options: [{ selected: true, text: value, value }],
     skipUrlSync: false
   }
 }

@@ -16,7 +16,7 @@ import { panelsOf } from './rules/walk.ts'
 
 const files = dashboardFiles()
 const dashboards = boards.map(dashboardOf)
-const overview = dashboards[0] as Dashboard
+const [starter, overview] = dashboards as [Dashboard, Dashboard]
 
 test('the files are what the generator writes: npm run dashboards', () => {
   expect(fs.readdirSync(PROVISIONED).toSorted()).toEqual([...files.keys()].toSorted())
@@ -38,21 +38,27 @@ test.each(dashboards.map(dashboard => [dashboard.title, dashboard] as const))(
   }
 )
 
+const SUMMARY = [
+  'Message Throughput',
+  'Byte Throughput',
+  'P99 Produce Latency',
+  'P99 Consume Latency',
+  'Broker Status',
+  'Broker Activity',
+  'Storage'
+]
+
+test('the starter dashboard begins with the incidents, has the summary panels, and needs no scrolling', () => {
+  const titles = starter.panels.map(({ title }) => title)
+  expect(titles.slice(0, 2)).toEqual(['Diagnosis', 'Incidents'])
+  expect(titles).toEqual(expect.arrayContaining(SUMMARY))
+  // 20 rows of 38 pixels leave 320 of 1080 for the browser, Grafana's header and two lines of variables.
+  expect(Math.max(...starter.panels.map(({ gridPos: { y, h } }) => y + h))).toBeLessThanOrEqual(20)
+})
+
 test('the summary panels and the golden signals are on the first screen of the overview', () => {
   expect(firstScreen(overview)).toEqual(
-    expect.arrayContaining([
-      'Message Throughput',
-      'Byte Throughput',
-      'P99 Produce Latency',
-      'P99 Consume Latency',
-      'Broker Status',
-      'Broker Activity',
-      'Storage',
-      'Latency',
-      'Traffic',
-      'Errors',
-      'Saturation'
-    ])
+    expect.arrayContaining([...SUMMARY, 'Latency', 'Traffic', 'Errors', 'Saturation'])
   )
   const types = new Map(panelsOf(overview).map(({ title, type }) => [title, type]))
   expect([types.get('P99 Produce Latency'), types.get('P99 Consume Latency')]).toEqual(['gauge', 'gauge'])
@@ -126,12 +132,20 @@ describe('each rule can fail', () => {
       { links: [{ title: 'x', url: '/d/streambus-nowhere' }] },
       'a link leads to streambus-nowhere, which does not exist'
     ],
+    [{ links: [{ title: 'x', url: '${console:raw}' }] }, 'a link leads to ${console:raw}, which does not exist'],
     [
       { fieldConfig: { defaults: { ...second.fieldConfig.defaults, unit: 'furlongs' }, overrides: [] } },
       'Byte Throughput: unit furlongs is not known'
     ]
   ])('%j', (change, problem) => {
     expect(problemsWith(change).join('\n')).toContain(problem)
+  })
+
+  test('a menu of a tag that no dashboard has', () => {
+    const links = starter.links.map(link => ({ ...link, tags: ['other'] }))
+    expect(formProblems('streambus-starter.json', { ...starter, links })).toEqual([
+      'streambus-starter.json: a link leads to the tag other, which does not exist'
+    ])
   })
 
   test('a head that differs', () => {

@@ -6,11 +6,18 @@ import { knownSeries, OTHER_RANGES, queryProblems } from './rules/queries.ts'
 import { panelsOf, promqlOf } from './rules/walk.ts'
 
 const dashboards = boards.map(dashboardOf)
+const [starter, overview] = dashboards as [Dashboard, Dashboard]
 const known = knownSeries()
 const metrics = Object.entries(catalogue) as readonly (readonly [MetricKey, Definition])[]
 
 test.each(dashboards.map(dashboard => [dashboard.title, dashboard] as const))('queries of %s', (_, dashboard) => {
   expect(queryProblems(dashboard, known)).toEqual([])
+})
+
+test('the starter dashboard needs no recording rules', () => {
+  const names = promqlOf(starter).flatMap(({ expr }) => [...namesIn(expr)])
+  expect(names).toContain('streambus_finding')
+  expect(names.filter(name => known.get(name)?.isRecorded)).toEqual([])
 })
 
 /** The metric behind a series of a histogram. */
@@ -52,8 +59,6 @@ test('every query that may have another range has one', () => {
 })
 
 describe('each rule can fail', () => {
-  const overview = dashboards[0] as Dashboard
-
   function problemsOf(expr: string, legendFormat = ''): string[] {
     const [panel] = panelsOf(overview)
     const [target] = panel?.targets ?? []

@@ -14,11 +14,13 @@ import { remote } from './remote.ts'
 import { runtime } from './runtime.ts'
 import { security } from './security.ts'
 import { serviceLevels } from './service-levels.ts'
+import { starter } from './starter.ts'
 import { storage } from './storage.ts'
 import { topics } from './topics.ts'
 import { transactions } from './transactions.ts'
 
 export const boards: readonly Board[] = [
+  starter,
   overview,
   performance,
   consumers,

@@ -17,12 +17,11 @@ import {
   topk,
   total
 } from '../expr.ts'
-import { section } from '../layout.ts'
+import { section, sized } from '../layout.ts'
 import { to } from '../links.ts'
-import { bars, gaugePanel, stat, table, timeseries } from '../panels.ts'
+import { bars, stat, table, timeseries } from '../panels.ts'
 import { budgetLeft } from './service-levels.ts'
 import {
-  brokerStatus,
   connectionShare,
   cpuShare,
   diskShare,
@@ -30,80 +29,25 @@ import {
   loopUtilization,
   memoryShare,
   offlinePartitions,
-  STATUS,
   topicBytes,
   worst
 } from './shared.ts'
+import {
+  brokerActivity,
+  brokerStatus,
+  byteThroughput,
+  consumeLatency,
+  firingAlerts,
+  maxTimeLag,
+  messageThroughput,
+  produceLatency,
+  storage
+} from './summary.ts'
 
-/** Keep these titles: users search for them. */
 const summary = [
-  timeseries('Message Throughput', {
-    description: 'Records per second over the selected brokers.',
-    queries: [
-      { expr: sum(rate(m.messagesProduced)), legend: 'produced' },
-      { expr: sum(rate(m.messagesConsumed)), legend: 'consumed' }
-    ],
-    unit: 'recps',
-    height: 7,
-    links: to('streambus-topics')
-  }),
-  timeseries('Byte Throughput', {
-    description: 'Record batch bytes per second over the selected brokers.',
-    queries: [
-      { expr: sum(rate(m.bytesProduced)), legend: 'produced' },
-      { expr: sum(rate(m.bytesConsumed)), legend: 'consumed' }
-    ],
-    height: 7,
-    links: to('streambus-topics')
-  }),
-  timeseries('Storage', {
-    description: 'Used and available space of all log directories, stacked.',
-    queries: [
-      { expr: sum(gauge(m.storageUsed)), legend: 'used' },
-      { expr: sum(gauge(m.storageAvailable)), legend: 'available' }
-    ],
-    stack: true,
-    height: 7,
-    links: to('streambus-storage')
-  }),
-  gaugePanel('P99 Produce Latency', {
-    description: 'HighProduceLatency fires above 100 ms.',
-    queries: [{ expr: quantile(0.99, m.produceLatency) }],
-    limits: { warn: 0.05, bad: 0.1 },
-    max: 0.25,
-    noValue: 'idle',
-    links: to('streambus-performance')
-  }),
-  gaugePanel('P99 Consume Latency', {
-    description: 'Excludes the time that a fetch waits for data.',
-    queries: [{ expr: quantile(0.99, m.consumeLatency) }],
-    limits: { warn: 0.05, bad: 0.1 },
-    max: 0.25,
-    noValue: 'idle',
-    links: to('streambus-performance')
-  }),
-  stat('Broker Status', {
-    description: 'Lifecycle status of each broker. A broker that Prometheus cannot scrape is shown as down.',
-    queries: [{ expr: brokerStatus }],
-    unit: 'none',
-    mappings: [STATUS],
-    isFilled: true,
-    limits: 'plain',
-    width: 4,
-    height: 5,
-    noValue: 'no broker',
-    links: to('streambus-cluster')
-  }),
-  timeseries('Broker Activity', {
-    description: 'Open connections and requests in flight, including delayed requests.',
-    queries: [
-      { expr: sum(gauge(m.brokerConnections)), legend: 'connections' },
-      { expr: sum(gauge(m.brokerActiveRequests)), legend: 'active requests' }
-    ],
-    width: 12,
-    height: 5,
-    links: to('streambus-performance')
-  })
+  ...[messageThroughput, byteThroughput, storage].map(panel => sized(panel, 8, 7)),
+  ...[produceLatency, consumeLatency, brokerStatus].map(panel => sized(panel, 4, 5)),
+  sized(brokerActivity, 12, 5)
 ]
 
 const goldenSignals = section('Golden signals: latency, traffic, errors, saturation', [
@@ -152,10 +96,6 @@ const goldenSignals = section('Golden signals: latency, traffic, errors, saturat
 ])
 
 const ZERO_IS_GOOD = { bad: 1 } as const
-
-const firing = ofPrometheus(
-  'count(ALERTS{alertstate="firing",alertname!~"Watchdog|IncidentRecovering",cluster=~"$cluster|",namespace=~"$namespace|"})'
-)
 
 /** Six on a line. */
 const SIXTH = { unit: 'none', width: 4 } as const
@@ -231,22 +171,7 @@ const health = section('Health', [
     noValue: 'none yet',
     links: to('streambus-slo')
   }),
-  stat('Max Time Lag', {
-    description: 'Age of the oldest unconsumed record of any group whose lag is known.',
-    queries: [{ expr: max(perGroup(m.consumerGroupLagSeconds)) }],
-    ...SIXTH,
-    unit: 's',
-    limits: { warn: 300, bad: 1800 },
-    noValue: 'no group',
-    links: to('streambus-consumers')
-  }),
-  stat('Firing Alerts', {
-    description: 'Alerts of this cluster and alerts without a cluster label, except Watchdog.',
-    queries: [{ expr: promql(firing)`${firing} or ${sum(gauge(m.brokerStatus))} * 0` }],
-    limits: { warn: 1 },
-    links: to('streambus-monitoring'),
-    ...SIXTH
-  })
+  ...[maxTimeLag, firingAlerts].map(panel => sized(panel, SIXTH.width, 4))
 ])
 
 const furthest = topk(10, perGroup(m.consumerGroupLag, { group: { not: '' } }))
@@ -296,7 +221,7 @@ const where = section('Top topics, groups and brokers', [
 
 export const overview: Board = {
   uid: 'streambus-overview',
-  description: 'Throughput, latency, storage and health on one screen, with links to the detailed dashboards.',
+  description: 'Throughput, latency, storage, golden signals and health, with links to the detailed dashboards.',
   variables: [],
   sections: [section(null, summary), goldenSignals, health, where]
 }

@@ -64,13 +64,18 @@ function overlap(a: GridPos, b: GridPos): boolean {
 
 function linkProblems(dashboard: Dashboard): string[] {
   const urls = [
-    ...dashboard.links.map(({ url }) => url),
+    ...dashboard.links.map(({ type, url, tags }) => (type === 'link' ? url : `the tag ${tags.join()}`)),
     ...panelsOf(dashboard).flatMap(({ links = [], fieldConfig: { defaults } }) =>
       [...links, ...(defaults.links ?? [])].map(({ url }) => url)
     )
   ]
-  const uids = urls.map(url => /^\/d\/([\w-]+)/.exec(url)?.[1] ?? url)
-  return uids.filter(uid => !Object.hasOwn(BOARDS, uid)).map(uid => `a link leads to ${uid}, which does not exist`)
+  const known = new Set([
+    ...Object.keys(BOARDS),
+    ...dashboard.tags.map(tag => `the tag ${tag}`),
+    ...dashboard.templating.list.map(({ name }) => `\${${name}:raw}`)
+  ])
+  const targets = urls.map(url => /^\/d\/([\w-]+)/.exec(url)?.[1] ?? url)
+  return targets.filter(target => !known.has(target)).map(target => `a link leads to ${target}, which does not exist`)
 }
 
 function panelProblems({ type, title, description, targets, fieldConfig, datasource }: Panel): string[] {

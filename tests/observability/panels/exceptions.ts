@@ -7,6 +7,7 @@ const NO_PROBE = 'no scene enables the end-to-end probe'
 const PROBE_PANELS = ['Availability', 'Latency (p99)', 'Outcomes'].map(
   name => `StreamBus Service Levels / Probe ${name}`
 )
+const NO_INCIDENT = 'a scene may end before it is an incident; the part `starter` causes one'
 const NO_FEATURE = 'no scene has an object store or a mirror'
 const FEATURE_PANELS = dashboards
   .filter(({ uid }) => uid === 'streambus-remote' || uid === 'streambus-mirrors')
@@ -20,6 +21,7 @@ const FEATURE_PANELS = dashboards
 export const CAN_BE_EMPTY: Reasons = {
   ...Object.fromEntries(PROBE_PANELS.map(name => [name, NO_PROBE])),
   ...Object.fromEntries(FEATURE_PANELS.map(({ name }) => [name, NO_FEATURE])),
+  'StreamBus Starter / Incidents': NO_INCIDENT,
   'StreamBus Cluster / Findings': 'a scene may end within the hold time of its finding',
   'StreamBus Monitoring / Firing Alerts': 'no alerts are loaded',
   'StreamBus Monitoring / Failed Notifications': 'no Alertmanager is scraped',
@@ -47,6 +49,9 @@ const MACHINE = 'depends on the limits of the machine'
 /** Queries that may stay at zero, because no scene reliably changes them. */
 export const CAN_STAY_ZERO: Reasons = {
   ...Object.fromEntries(PROBE_PANELS.map(name => [`${name} A`, NO_PROBE])),
+  'StreamBus Starter / Diagnosis A': NO_INCIDENT,
+  'StreamBus Starter / Incidents A': NO_INCIDENT,
+  'StreamBus Starter / Firing Alerts A': PROMETHEUS,
   'StreamBus Cluster / Findings A': SOON_OVER,
   'StreamBus Cluster / Findings B': SOON_OVER,
   ...Object.fromEntries(
