@@ -1,5 +1,5 @@
-# StreamBus alerting rules for Prometheus 2.42 or later. Load streambus-recording.yml too: the SLO and
-# consumer alerts and InsecureConnections read its series.
+# The full set of StreamBus alerts, for Prometheus 2.42 or later. It replaces starter/streambus-alerts.yml. Load
+# streambus-recording.yml too: the SLO and consumer alerts and InsecureConnections read its series.
 #
 #   severity       critical: page now. warning: handle on the next working day. info: no action required.
 #   component      the affected part, used by Alertmanager's inhibit rules. The first group has none.
@@ -390,7 +390,7 @@ groups:
           component: diagnosis
         annotations:
           summary: "No broker has a current diagnosis"
-          description: "The newest diagnosis is {{ $value | humanizeDuration }} old, so each symptom pages separately. First step: find the active controller with `streambus cluster status` and check its log."
+          description: "The newest diagnosis is {{ $value | humanizeDuration }} old, so Incident cannot report problems. First step: find the active controller with `streambus cluster status` and check its log."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/DiagnosisStale"
           dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-cluster?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}"
 

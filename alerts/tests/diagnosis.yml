@@ -64,7 +64,7 @@ tests:
           - exp_labels: { job: streambus, severity: warning, component: diagnosis }
             exp_annotations:
               summary: "No broker has a current diagnosis"
-              description: "The newest diagnosis is 2m 0s old, so each symptom pages separately. First step: find the active controller with `streambus cluster status` and check its log."
+              description: "The newest diagnosis is 2m 0s old, so Incident cannot report problems. First step: find the active controller with `streambus cluster status` and check its log."
               runbook_url: "http://localhost:8080/runbooks/DiagnosisStale"
               dashboard_url: "http://localhost:3000/d/streambus-cluster?var-job=streambus&var-cluster=&var-namespace="
     promql_expr_test:

@@ -22,6 +22,11 @@ const config = parse(fs.readFileSync(path.join(root, 'alerts/alertmanager.yml'),
   readonly inhibit_rules: readonly { source_matchers: string[]; target_matchers: string[]; equal?: string[] }[]
 }
 
+/** The cause and subject of an Incident, or the name of another alert. */
+export function nameOf({ alertname, cause, subject = '' }: AlertLabels): string {
+  return `${cause ?? alertname} ${subject}`.trim()
+}
+
 function matches(alert: AlertLabels, matchers: readonly string[]): boolean {
   return matchers.every(matcher => {
     const [, label = '', operator = '', value] = /^(\w+)(\W+?)"(.*)"$/.exec(matcher) ?? []

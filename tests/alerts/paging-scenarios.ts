@@ -493,11 +493,11 @@ function targetOf({ name, down, isKubernetes }: Scenario, minute: number, broker
   return `job="streambus",cluster="${name}",namespace="a",service="brokers",pod="b${broker}",instance="${address}"`
 }
 
-/** Scrapes all scenarios. The brokers' scrape times differ by up to 30 s. */
-export function scrapeScenarios(): Scrape[] {
+/** Scrapes the scenarios. The brokers' scrape times differ by up to 30 s. */
+export function scrapeScenarios(scraped: readonly Scenario[]): Scrape[] {
   return Array.from({ length: (MINUTES * 60_000) / STEP_MS }, (_, step) => {
     const scrape = new Map<string, number>()
-    for (const scenario of scenarios) {
+    for (const scenario of scraped) {
       for (let broker = 1; broker <= (scenario.brokers ?? 5); broker++) {
         const minute = (Math.max(0, step - (broker % 3)) * STEP_MS) / 60_000
         const target = targetOf(scenario, minute, broker)

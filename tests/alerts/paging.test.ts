@@ -2,10 +2,9 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { alertTimeline, STEP_MS } from './alert-timeline.ts'
 import { hasPromtool } from './debian-tools.ts'
 import { type AlertLabels, hasAlertmanager, LiveAlertmanager } from './live-alertmanager.ts'
-import { isInhibited, pagesOf, routeOf } from './pager-model.ts'
+import { isInhibited, nameOf, pagesOf, routeOf } from './pager-model.ts'
 import { healthyScenarios, scenarios, scrapeScenarios } from './paging-scenarios.ts'
 
-const nameOf = ({ alertname, cause, subject = '' }: AlertLabels): string => `${cause ?? alertname} ${subject}`.trim()
 const isCritical = ({ severity }: AlertLabels): boolean => severity === 'critical'
 const isIncident = ({ alertname }: AlertLabels): boolean => alertname === 'Incident'
 const stepAt = (minute: number): number => (minute * 60_000) / STEP_MS
@@ -17,7 +16,7 @@ describe.skipIf(!hasPromtool)('pages over the life of an incident (skipped witho
   const firingAtPeak = (): AlertLabels[] => timeline[Math.floor(timeline.length * 0.44)] ?? []
 
   beforeAll(() => {
-    timeline = alertTimeline(scrapeScenarios())
+    timeline = alertTimeline('full', scrapeScenarios(scenarios))
   }, 480_000)
 
   test.each(scenarios)('$name', ({ name, pages, warnings = [], unresolved = [] }) => {

@@ -4,17 +4,20 @@ import { startBroker, tempDir } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
 import { hasPromtool, run } from './debian-tools.ts'
 import { healthyBrokerTest } from './healthy-broker.ts'
-import { root, rules } from './shipped.ts'
+import { root, ruleFilesOf, rules, starterRules } from './shipped.ts'
 import { unitTestFiles } from './unit-tests.ts'
 
-const files = ['streambus-alerts.yml', 'streambus-recording.yml'].map(name => path.join(root, 'alerts', name))
+const SETS = [
+  { set: 'starter', ...starterRules },
+  { set: 'full', ...rules }
+] as const
 const SLOW_MS = 180_000
 
 describe.skipIf(!hasPromtool)('promtool (skipped without it)', () => {
-  test('check rules', () => {
-    const { output, status } = run('promtool', ['check', 'rules', ...files])
+  test.each(SETS)('check rules: $set', ({ set, alerts, records }) => {
+    const { output, status } = run('promtool', ['check', 'rules', ...ruleFilesOf(set)])
     const found = [...output.matchAll(/SUCCESS: (\d+) rules found/g)].reduce((sum, [, count]) => sum + Number(count), 0)
-    expect(found).toBe(rules.alerts.length + rules.records.length)
+    expect(found).toBe(alerts.length + records.length)
     expect(status).toBe(0)
   })
 
@@ -28,7 +31,7 @@ describe.skipIf(!hasPromtool)('promtool (skipped without it)', () => {
   test('a renamed metric makes the unit tests fail', { timeout: SLOW_MS }, () => {
     const directory = tempDir('alerts')
     try {
-      const [alerts = ''] = files
+      const alerts = path.join(root, 'alerts/streambus-alerts.yml')
       const renamed = fs.readFileSync(alerts, 'utf8').replaceAll('streambus_ready', 'streambus_is_ready')
       fs.writeFileSync(path.join(directory.path, 'streambus-alerts.yml'), renamed)
       fs.mkdirSync(path.join(directory.path, 'tests'))
@@ -42,13 +45,13 @@ describe.skipIf(!hasPromtool)('promtool (skipped without it)', () => {
     }
   })
 
-  test('a broker that has just started is no reason for any alert', { timeout: SLOW_MS }, async () => {
+  test.each(SETS)('a new broker raises no alert: $set', { timeout: SLOW_MS }, async ({ set, alerts }) => {
     const directory = tempDir('alerts')
     const broker = await startBroker({ memory: true })
     try {
       const text = await (await fetch(`${broker.adminUrl}/metrics`)).text()
       const file = path.join(directory.path, 'healthy.yml')
-      fs.writeFileSync(file, JSON.stringify(healthyBrokerTest({ text, ruleFiles: files, alerts: rules.alerts })))
+      fs.writeFileSync(file, JSON.stringify(healthyBrokerTest({ text, ruleFiles: ruleFilesOf(set), alerts })))
       const { output, status } = run('promtool', ['test', 'rules', file])
       expect(output).toContain('SUCCESS')
       expect(status).toBe(0)

@@ -10,7 +10,7 @@ import {
   withRecorded
 } from '../../tools/promql/index.ts'
 import { alertProblems, recordProblems } from './rule-problems.ts'
-import { context, rules } from './shipped.ts'
+import { context, rules, starterRules } from './shipped.ts'
 
 const GRAFANA = '{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/'
 
@@ -24,7 +24,7 @@ test('every recording rule asks for what there is and is tested', () => {
 
 test('no rule mixes the series of two clusters', () => {
   const identity = ['job', 'cluster', 'namespace']
-  const mixing = [...rules.alerts, ...rules.records].filter(({ expr }) => {
+  const mixing = [...rules.alerts, ...rules.records, ...starterRules.alerts].filter(({ expr }) => {
     if (![...namesIn(expr)].some(name => name.includes('streambus_'))) return false
     return [...walk(parsePromql(expr))].some(node => {
       if (node.kind === 'aggregation') return identity.some(label => !resultLabels(node, context.known).has(label))

@@ -10,6 +10,7 @@ interface ExpectedAlert {
 }
 
 interface UnitTestFile {
+  readonly rule_files: readonly string[]
   readonly tests: readonly {
     readonly alert_rule_test?: readonly {
       readonly alertname: string
@@ -25,13 +26,14 @@ export function unitTestFiles(root: string): string[] {
   return fs.readdirSync(folder).map(name => path.join(folder, name))
 }
 
-/** The alerts and series that the unit tests cover. Does not run the tests. */
-export function testedRules(root: string): Pick<Context, 'firing' | 'silent' | 'asked'> {
+/** The alerts and series that the unit tests of these rule files cover. Does not run the tests. */
+export function testedRules(root: string, ruleFiles: readonly string[]): Pick<Context, 'firing' | 'silent' | 'asked'> {
   const firing = new Set<string>()
   const silent = new Set<string>()
   const asked = new Set<string>()
   for (const file of unitTestFiles(root)) {
-    const { tests } = parse(fs.readFileSync(file, 'utf8')) as UnitTestFile
+    const { rule_files: loaded, tests } = parse(fs.readFileSync(file, 'utf8')) as UnitTestFile
+    if (!loaded.some(name => ruleFiles.includes(path.resolve(path.dirname(file), name)))) continue
     for (const { alert_rule_test: alerts = [], promql_expr_test: expressions = [] } of tests) {
       for (const { alertname, exp_alerts: expected } of alerts) {
         if (expected.length === 0) silent.add(alertname)

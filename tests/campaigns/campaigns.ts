@@ -137,6 +137,7 @@ const WITH_TOOLS: readonly Campaign[] = [
   { name: 'minio', seconds: 90, needs: ['minio|$STREAMBUS_MINIO'] },
   { name: 'observability tally', seconds: 70, needs: PROMETHEUS },
   { name: 'observability panels', seconds: 300, needs: PROMETHEUS },
+  { name: 'observability starter', seconds: 200, needs: PROMETHEUS },
   { name: 'observability alerts', seconds: 800, needs: PROMETHEUS },
   { name: 'incidents', seconds: 1_100, needs: ['prometheus', 'prometheus-alertmanager', 'python3'] },
   { name: 'notifications', seconds: 800, needs: ['prometheus-alertmanager'] },

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { runCommand } from '../../tools/drill/run-cli.ts'
 import { hasAmtool, hasPromtool, run } from '../alerts/debian-tools.ts'
+import { starterRules } from '../alerts/shipped.ts'
 import { blocksOf, rowsBelow } from './markdown.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -25,6 +26,14 @@ test('names only metrics that exist', () => {
   const recorded = /^(streambus_(messages_produced|request_errors_per_requests)|nodejs_eventloop_utilization)$/
   const unknown = named.filter(name => !known.has(name) && !known.has(plain(name)))
   expect(unknown.filter(name => !recorded.test(name))).toEqual([])
+})
+
+test('lists the starter alerts with their severities', () => {
+  const shipped = [...Map.groupBy(starterRules.alerts, ({ alert }) => alert)].map(([name, levels]) => [
+    `[${name}](runbooks/${name}.md)`,
+    levels.map(({ labels }) => labels['severity']).join(' or ')
+  ])
+  expect(new Set(rowsBelow(guide, 'Alert').map(cells => cells.slice(0, 2)))).toEqual(new Set(shipped))
 })
 
 describe('code blocks', () => {

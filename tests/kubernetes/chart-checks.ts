@@ -18,6 +18,7 @@ const INVALID: readonly (readonly [values: object, problem: RegExp])[] = [
   [{ tls: { issuerRef: { name: 'ca' } } }, /tls\.issuerRef has no effect/],
   [{ tls: { secretName: 'certificate' } }, /tls\.secretName has no effect/],
   [{ scaleDown: { decommission: false, clientSecretName: 'login' } }, /clientSecretName has no effect/],
+  [{ monitoring: { rules: { set: 'small' } } }, /rules.set/],
   [{ ports: { kafka: 9093 } }, /ports\.brokers and ports\.kafka/],
   [{ external: { enabled: true, host: 'kafka.example.test' } }, /must contain \{id\}/],
   [{ external: { enabled: true, type: 'ClusterIP' } }, /external\.host is required/],
@@ -36,7 +37,13 @@ export async function checkChart(plane: ControlPlane, step: Step): Promise<void>
   await step('the packaged chart contains the rules and dashboards', async () => {
     const archive = /\S+\.tgz/.exec(await plane.run('helm', ['package', CHART, '-d', plane.folder]))?.[0] ?? ''
     const rendered = await plane.run('helm', ['template', archive, `--set=${MONITORING}`])
-    assert.ok(rendered.includes('alert: BrokerDown') && rendered.includes('streambus-overview.json'))
+    assert.ok(rendered.includes('alert: Watchdog') && rendered.includes('streambus-starter.json'))
+    const options = [`--set=${MONITORING},monitoring.rules.set=starter`, '--show-only=templates/prometheus-rules.yaml']
+    const starter = parseAllDocuments(await plane.run('helm', ['template', archive, ...options]))
+    assert.deepEqual(
+      starter.map(document => document.toJS().spec),
+      [parse(readText('alerts/starter/streambus-alerts.yml'))]
+    )
   })
   await step('an external IP address is an IP SAN of the certificate', async () => {
     const values = `--set=${FEATURES},external.host=192.0.2.1`

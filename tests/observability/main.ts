@@ -5,6 +5,7 @@ import { tempDir } from '@streambus/testkit'
 import { suppressWarnings } from '../../tools/drill/warnings.ts'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { checkAlerts, whyNotAlerts } from './alerts/check-alerts.ts'
+import { checkStarter } from './alerts/check-starter.ts'
 import { checkWholeLoad, whyNotLoad } from './load/whole-load.ts'
 import { checkPanels, whyNotPanels } from './panels/check-panels.ts'
 
@@ -15,13 +16,14 @@ interface Part {
   readonly run: (options: { readonly say: (line: string) => void; readonly folder: string }) => Promise<string[]>
 }
 
-const USAGE = `usage: npm run test:long observability -- [tally | panels | alerts [WORD…]]
+const USAGE = `usage: npm run test:long observability -- [tally | panels | starter | alerts [WORD…]]
 
-Needs Prometheus and Alertmanager. Without an argument, all three parts run.
+Needs Prometheus and Alertmanager. Without an argument, all parts run.
 
-  tally   counters equal an independent tally
-  panels  panels and recording rules have data
-  alerts  alerts fire and resolve; WORD selects the scenarios whose name contains it`
+  tally    counters equal an independent tally
+  panels   panels and recording rules have data
+  starter  the starter alerts and dashboard work without other rules
+  alerts   the alerts of the full set fire and resolve; WORD selects the scenarios whose name contains it`
 
 const [wanted, ...words] = parseOptions(USAGE, { allowPositionals: true }).positionals
 // KafkaJS sets timers in the past.
@@ -34,6 +36,7 @@ const parts: readonly Part[] = [
     whyNot: whyNotPanels,
     run: checkPanels
   },
+  { name: 'starter', what: 'the starter set works without other rules', whyNot: whyNotAlerts, run: checkStarter },
   {
     name: 'alerts',
     what: 'alerts that can be provoked fire and resolve',

@@ -232,6 +232,17 @@ test('the image needs no settings and can take over a root-owned bind mount', ()
   expect(textOf('USER')).toEqual([])
 })
 
+test('the minimal stack begins with the starter alerts and dashboard', () => {
+  const { prometheus, grafana } = readYaml<ComposeFile>('docker/minimal/compose.yaml').services
+  expect(readPrometheus('docker/minimal/prometheus.yml').rule_files).toEqual(['/etc/prometheus/rules/streambus-*.yml'])
+  expect(prometheus?.volumes?.filter(volume => volume.includes('streambus-alerts'))).toEqual([
+    '../../alerts/starter/streambus-alerts.yml:/etc/prometheus/rules/streambus-alerts.yml:ro'
+  ])
+  expect(grafana?.environment).toEqual({
+    GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: '/etc/grafana/provisioning/dashboards/provisioned/streambus-starter.json'
+  })
+})
+
 describe.each(['docker/compose.yaml', 'docker/cluster.yaml', 'docker/minimal/compose.yaml'])('%s', file => {
   const { services, volumes: declared = {} } = readYaml<ComposeFile>(file)
   const brokers = Object.keys(services).filter(name => services[name]?.build !== undefined)

@@ -16,7 +16,7 @@ test('the chart has the version of the package', () => {
 })
 
 test('the chart links to the shipped rules and dashboards', () => {
-  for (const file of ['streambus-alerts.yml', 'streambus-recording.yml'])
+  for (const file of ['starter/streambus-alerts.yml', 'streambus-alerts.yml', 'streambus-recording.yml'])
     expect(read(`${CHART}/files/rules/${file}`)).toBe(read(`alerts/${file}`))
   const overview = 'streambus-overview.json'
   expect(read(`${CHART}/files/dashboards/${overview}`)).toBe(read(`dashboards/provisioned/${overview}`))

@@ -123,6 +123,8 @@ monitoring:
   # Rules and dashboards cover all clusters of a Prometheus: enable them in one release only.
   rules:
     enabled: false
+    # starter: nine alerts. full: all alerts, and the recording rules.
+    set: full
   dashboards:
     enabled: false
     # The labels and annotations that Grafana's sidecar looks for.

@@ -16,6 +16,11 @@ export interface Act {
   perform(stage: Stage): Promise<void>
 }
 
+/** The names that an act may use for an alert: plain, or with its severity or window. */
+export function namesOf({ alert, labels }: { alert: string; labels: Readonly<Record<string, string>> }): string[] {
+  return [alert, `${alert}/${labels['severity']}`, `${alert}/${labels['window']}`]
+}
+
 export interface TargetOptions {
   /** The `job` label. Default: the name of the act, which identifies its alerts. */
   readonly job?: string

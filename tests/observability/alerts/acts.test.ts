@@ -1,14 +1,10 @@
 import { expect, test } from 'vitest'
 import { rules } from '../../alerts/shipped.ts'
+import { namesOf } from './act.ts'
 import { acts, nothingScraped } from './acts/index.ts'
 import { whyUnprovoked } from './unprovoked.ts'
 
 const provoked = [...acts, nothingScraped].flatMap(({ alerts }) => alerts)
-
-/** The names that an act may use for an alert: plain, or with its severity or window. */
-function namesOf({ alert, labels }: { alert: string; labels: Readonly<Record<string, string>> }): string[] {
-  return [alert, `${alert}/${labels['severity']}`, `${alert}/${labels['window']}`]
-}
 
 test('every alert is provoked by an act, or there is a reason why not', () => {
   const forgotten = rules.alerts.filter(

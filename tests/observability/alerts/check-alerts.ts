@@ -37,23 +37,9 @@ export function whyNotAlerts(): string | null {
 export function checkAlerts({ say, folder, words = [] }: AlertsOptions): Promise<string[]> {
   return withCleanup(async cleanup => {
     const isWanted = ({ name }: Act): boolean => words.length === 0 || words.some(word => name.includes(word))
-    const theatre = await AlertHarness.open(path.join(root, 'alerts'), folder, cleanup)
-    const problems: string[] = []
-    const play = async (act: Act): Promise<void> => {
-      const reason = act.whyNot?.() ?? null
-      if (reason !== null) return say(`SKIPPED ${act.alerts.join(', ')}: ${reason}`)
-      const found = await theatre.play(act, { cleanup, say })
-      problems.push(...found)
-      if (found.length === 0) say(`${act.name}: ${act.alerts.join(', ')} fired and resolved`)
-      for (const problem of found) say(problem)
-    }
-    if (words.length === 0) problems.push(...(await checkIdleBroker(theatre, { cleanup, say })))
-    const left = acts.filter(isWanted)
-    const turns = Array.from({ length: CONCURRENT_ACTS }, async () => {
-      for (let act = left.shift(); act !== undefined; act = left.shift()) await play(act)
-    })
-    await Promise.all(turns)
-    if (isWanted(nothingScraped)) await play(nothingScraped)
+    const theatre = await AlertHarness.open('full', path.join(root, 'alerts'), folder, cleanup)
+    const problems = words.length === 0 ? await checkIdleBroker(theatre, { cleanup, say }) : []
+    problems.push(...(await playAll(theatre, [...acts, nothingScraped].filter(isWanted), { cleanup, say })))
     if (words.length === 0) {
       if (!theatre.told.has('Watchdog')) problems.push('Watchdog was not told')
       problems.push(...(await renamedControl(folder, cleanup)))
@@ -61,6 +47,31 @@ export function checkAlerts({ say, folder, words = [] }: AlertsOptions): Promise
     }
     return problems
   })
+}
+
+/** Plays the acts that can run on this machine, several at a time. Returns one message per problem. */
+export async function playAll(
+  theatre: AlertHarness,
+  chosen: readonly Act[],
+  { cleanup, say }: { readonly cleanup: Cleanup; readonly say: (line: string) => void }
+): Promise<string[]> {
+  const problems: string[] = []
+  const play = async (act: Act): Promise<void> => {
+    const reason = act.whyNot?.() ?? null
+    if (reason !== null) return say(`SKIPPED ${act.alerts.join(', ')}: ${reason}`)
+    const found = await theatre.play(act, { cleanup, say })
+    problems.push(...found)
+    if (found.length === 0) say(`${act.name}: ${act.alerts.join(', ')} fired and resolved`)
+    for (const problem of found) say(problem)
+  }
+  const isLast = ({ name }: Act): boolean => name === nothingScraped.name
+  const left = chosen.filter(act => !isLast(act))
+  const turns = Array.from({ length: CONCURRENT_ACTS }, async () => {
+    for (let act = left.shift(); act !== undefined; act = left.shift()) await play(act)
+  })
+  await Promise.all(turns)
+  for (const act of chosen.filter(isLast)) await play(act)
+  return problems
 }
 
 function unprovoked(): { alert: string; why: string }[] {
@@ -80,7 +91,7 @@ async function renamedControl(folder: string, cleanup: Cleanup): Promise<string[
     const file = path.join(shipped, name)
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replaceAll(metric, `${metric}_renamed`))
   }
-  const theatre = await AlertHarness.open(shipped, own, cleanup)
+  const theatre = await AlertHarness.open('full', shipped, own, cleanup)
   const found = await theatre.play({ ...act, limitMs }, { cleanup, say() {} })
   return found.length > 0 ? [] : [`negative control: ${alert} fires although its rule reads another metric`]
 }

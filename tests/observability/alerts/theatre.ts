@@ -4,6 +4,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parse, stringify } from 'yaml'
 import { type AlertLabels, LiveAlertmanager } from '../../alerts/live-alertmanager.ts'
+import { RULE_SETS, type RuleSet } from '../../alerts/shipped.ts'
 import { startBroker } from '../../durability/broker.ts'
 import { Cleanup } from '../../durability/cleanup.ts'
 import { LivePrometheus } from '../prometheus.ts'
@@ -14,7 +15,6 @@ import { Webhook } from './webhook.ts'
 
 const LIMIT_MS = 180_000
 const POLL_MS = 200
-const RULES = ['streambus-recording.yml', 'streambus-alerts.yml']
 
 /** `wanted` is a name such as 'HighConsumerLag', 'EventLoopBlocked/critical' or 'ErrorBudgetBurnFast/1h'. */
 function matches(wanted: string, labels: AlertLabels): boolean {
@@ -52,7 +52,7 @@ export class AlertHarness {
   }
 
   /** `alertsFolder` has the shipped rules and routes. `folder` receives their sped-up copies. */
-  static async open(alertsFolder: string, folder: string, cleanup: Cleanup): Promise<AlertHarness> {
+  static async open(set: RuleSet, alertsFolder: string, folder: string, cleanup: Cleanup): Promise<AlertHarness> {
     fs.mkdirSync(folder, { recursive: true })
     const webhook = await Webhook.start()
     cleanup.add('webhook', () => webhook.stop())
@@ -61,8 +61,8 @@ export class AlertHarness {
     fs.writeFileSync(routes, withoutIncidentInhibitions(compressAlertmanager(shippedRoutes, webhook.url)))
     const alertmanager = await LiveAlertmanager.start(routes)
     cleanup.add('Alertmanager', () => alertmanager.stop())
-    const ruleFiles = RULES.map(name => {
-      const file = path.join(folder, name)
+    const ruleFiles = RULE_SETS[set].map(name => {
+      const file = path.join(folder, path.basename(name))
       fs.writeFileSync(file, compressRules(fs.readFileSync(path.join(alertsFolder, name), 'utf8')))
       return file
     })

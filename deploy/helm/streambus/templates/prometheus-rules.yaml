@@ -1,5 +1,7 @@
 {{- if .Values.monitoring.rules.enabled }}
-{{- range $kind := list "alerts" "recording" }}
+{{- $isStarter := eq (.Values.monitoring.rules.set | default "full") "starter" }}
+{{- $folder := ternary "files/rules/starter" "files/rules" $isStarter }}
+{{- range $kind := ternary (list "alerts") (list "alerts" "recording") $isStarter }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -9,6 +11,6 @@ metadata:
   labels:
     {{- merge dict $.Values.monitoring.labels (include "streambus.labels" $ | fromYaml) | toYaml | nindent 4 }}
 spec:
-  {{- $.Files.Get (printf "files/rules/streambus-%s.yml" $kind) | required "files/rules is missing: package the chart in a clone" | nindent 2 }}
+  {{- $.Files.Get (printf "%s/streambus-%s.yml" $folder $kind) | required "files/rules is missing: package the chart in a clone" | nindent 2 }}
 {{- end }}
 {{- end }}

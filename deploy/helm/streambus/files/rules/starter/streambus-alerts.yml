@@ -1,0 +1,1 @@
+../../../../../../alerts/starter/streambus-alerts.yml
