@@ -20,7 +20,7 @@ beforeAll(async () => {
 test('no alert in any rule file misses its first event', () => {
   const folder = path.join(root, 'alerts')
   const files = fs
-    .readdirSync(folder)
+    .readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter(name => name.endsWith('.yml'))
     .map(name => fs.readFileSync(path.join(folder, name), 'utf8'))
     .filter(text => /^groups:/m.test(text))
