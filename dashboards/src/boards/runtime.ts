@@ -220,7 +220,7 @@ const http = collapsed('Admin port and tracing details', [
     width: 6
   }),
   timeseries('Span Queue', {
-    description: 'Spans queued for export. New spans are dropped at 8,192.',
+    description: 'Spans queued for export. New spans are dropped while the queue is full.',
     queries: [{ expr: sum(gauge(m.otelQueueSize), byBroker) }],
     unit: 'none',
     width: 6

@@ -38,7 +38,7 @@ export const adminMetrics = {
     ),
     otelQueueSize: gauge(
       'streambus_otel_queue_size',
-      'Spans queued or being exported; new spans are dropped at 8,192.',
+      'Spans queued or being exported; new spans are dropped at OTEL_BSP_MAX_QUEUE_SIZE, by default 8,192.',
       signal
     ),
     otelExport: histogram('streambus_otel_export_seconds', 'Time to export one batch of spans, including retries.', {
