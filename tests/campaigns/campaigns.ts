@@ -140,7 +140,7 @@ const WITH_TOOLS: readonly Campaign[] = [
   { name: 'observability starter', seconds: 200, needs: PROMETHEUS },
   { name: 'observability alerts', seconds: 800, needs: PROMETHEUS },
   { name: 'incidents', seconds: 1_100, needs: ['prometheus', 'prometheus-alertmanager', 'python3'] },
-  { name: 'notifications', seconds: 800, needs: ['prometheus-alertmanager'] },
+  { name: 'notifications', seconds: 900, needs: ['prometheus-alertmanager'] },
   {
     name: 'stack',
     seconds: 120,

@@ -20,7 +20,7 @@ const STEP_MS_MAX = 240_000
 const QUIET_MS = 40_000
 const SECRET = `whsec_${randomBytes(32).toString('base64')}`
 
-parseOptions('usage: npm run test:long notifications\n\nNeeds prometheus-alertmanager, and takes about 12 min.', {})
+parseOptions('usage: npm run test:long notifications\n\nNeeds prometheus-alertmanager, and takes about 15 min.', {})
 
 await runCampaign('notifications', 0, async (_, cleanup) => {
   const [receiver, alertmanager] = [await Receiver.start(), await LiveAlertmanager.startWithoutDelivery()]
@@ -62,10 +62,13 @@ async function stageIncidents(brokers: readonly ClusterBroker[], check: Check): 
   const controller = await brokerWith('/api/v1/cluster', /"controller_id": (\d+)/)
   await controller.kill()
   await check('the controller is killed', `opened broker-down ${controller.nodeId}`)
-  const sender = await brokerWith('/api/v1/notifications', /"sender": (\d+)/)
   await controller.start()
-  await sender.kill().then(() => sender.start())
-  await check('it returns, and the sender crashes', `closed broker-down ${controller.nodeId}`)
+  await check('it returns', `closed broker-down ${controller.nodeId}`)
+  const sender = await brokerWith('/api/v1/notifications', /"sender": (\d+)/)
+  await sender.kill()
+  await check('the sender is killed', `opened broker-down ${sender.nodeId}`)
+  await sender.start()
+  await check('it returns', `closed broker-down ${sender.nodeId}`)
   await rollingRestart()
   await check('a rolling restart during an incident')
   await Promise.all(brokers.map(broker => broker.kill()))

@@ -1,6 +1,7 @@
 // Findings about the cluster as a whole: lost brokers, the metadata quorum, replication and clock skew.
 import { listed } from '../doctor/finding.ts'
 import { counted, formatBytes, formatCount, formatDuration } from '../format.ts'
+import { holdMsOf } from './causes.ts'
 import { aboutBroker, CLUSTER, finding, type Observation } from './finding.ts'
 
 export const FAILURE_WINDOW_MS = 10 * 60_000
@@ -46,16 +47,26 @@ export function livenessFindings(broker: BrokerLiveness, hasResponded: boolean):
     findings.push({ ...brokerDown(id, 'It was shut down, or has not finished starting.'), holdMs: RESTART_MS })
   } else if (!hasResponded) {
     findings.push(
-      finding({
-        ...aboutBroker(id),
-        cause: 'broker-unresponsive',
-        title: `Broker ${id} does not respond`,
-        evidence: ['It is not fenced, but inter-broker requests to it time out.'],
-        next: 'Check its CPU load, its log and the network between the brokers.'
-      })
+      confirmed(
+        finding({
+          ...aboutBroker(id),
+          cause: 'broker-unresponsive',
+          title: `Broker ${id} does not respond`,
+          evidence: ['It is not fenced, but inter-broker requests to it time out.'],
+          next: 'Check its CPU load, its log and the network between the brokers.'
+        })
+      )
     )
   }
   return findings
+}
+
+/**
+ * Applies the hold time to a consequence too. When a network partition ends, the requests of the broker that was cut
+ * off still time out once.
+ */
+function confirmed(observation: Observation): Observation {
+  return { ...observation, holdMs: holdMsOf(observation.cause) }
 }
 
 function brokerDown(id: number, evidence: string): Observation {
@@ -98,7 +109,7 @@ export function quorumFindings({ brokerId, voters, brokers, unreachable }: Quoru
   })
   // A broker that is alone may be isolated, so it reports only the brokers that were already fenced.
   const down = brokers.filter(({ id, state }) => unreachable.includes(id) && !(isAlone && state === 'live'))
-  return [quorumLost, ...down.map(({ id }) => brokerDown(id, `It does not respond to broker ${brokerId}.`))]
+  return [quorumLost, ...down.map(({ id }) => confirmed(brokerDown(id, `It does not respond to broker ${brokerId}.`)))]
 }
 
 /** A partition that is offline, or has replicas outside its ISR. */

@@ -55,11 +55,15 @@ export class Outbox {
   pending(): Message[] {
     const { ledger, clock } = this.#options
     const { id, type } = this.channel.destination
-    const messages = (type === 'heartbeat' ? [] : ledger.announcements()).flatMap((announcement): Message[] => {
+    const all = type === 'heartbeat' ? [] : ledger.announcements()
+    const messages = all.flatMap((announcement): Message[] => {
       const [stage, delivered] = [stageOf(announcement), ledger.deliveredStage(announcement, id)]
       const isRecent = clock.wallMs() - (announcement.closedMs ?? 0) < EXPIRY_MS
       const isKnown = stage !== 'closed' || delivered !== null || (isRecent && announcement.destinations.includes(id))
       if (delivered === stage || delivered === 'closed' || !isKnown) return []
+      const isCopy = (other: Announcement): boolean =>
+        covers(other, announcement) && ledger.deliveredStage(other, id) !== null
+      if (delivered === null && all.some(isCopy)) return []
       return [{ announcement, type: stage === 'escalated' && delivered === null ? 'opened' : stage }]
     })
     return messages.sort((a, b) => urgencyOf(b) - urgencyOf(a) || openedMsOf(a) - openedMsOf(b))
@@ -123,6 +127,14 @@ export class Outbox {
   #send(messages: readonly Message[]): Promise<Failure | null> {
     return this.channel.send(requestsOf(this.channel.destination, messages, this.#options.sender()))
   }
+}
+
+/** Brokers that cannot reach each other announce the same incident separately, and one of these is enough. */
+function covers(a: Announcement, b: Announcement): boolean {
+  if (a.key !== b.key || a.digestCauses.length > 0) return false
+  return b.closedMs === null
+    ? a.closedMs === null
+    : a.opened.atMs < b.closedMs && b.opened.atMs < (a.closedMs ?? Infinity)
 }
 
 function urgencyOf({ type, announcement }: Message): number {
