@@ -19,6 +19,8 @@ const QUIET_MS = 40_000
 const NOTIFY_CLOSE_MS_MAX = 1_200_000
 /** The time in which a sender tells the other brokers of a delivery. */
 const SHARE_MS = 100
+/** How long the diagnosis may still list a problem that has ended. */
+const STALE_MS = 85_000
 
 export function simulateDiagnosis(options: { seed: number; linesMax: number }): Promise<ClusterOutcome> {
   const brokers = options.seed % 2 === 0 ? 5 : 3
@@ -36,6 +38,7 @@ class DiagnosisRun {
   readonly #diskRepairs: (() => void)[] = []
   readonly #receiver: Receiver
   #hasReceiverFailed = false
+  #healedMs = 0
   /** The periods in which a broker could not reach all others. */
   readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []
 
@@ -63,6 +66,7 @@ class DiagnosisRun {
     this.#heal()
     this.#receiver.behavior = 200
     await cluster.healed()
+    this.#healedMs = cluster.nowMs
     await cluster.sleep(QUIET_MS)
     await cluster.until(() => this.#remainingProblem(), CLOSE_MS_MAX)
     await this.#checkNotifications()
@@ -78,6 +82,8 @@ class DiagnosisRun {
     const unclosed = (): Notification | undefined => receiver.open.find(each => !isForgotten(each))
     await this.#cluster.until(() => (unclosed() ? `${unclosed()?.name} is not closed` : null), NOTIFY_CLOSE_MS_MAX)
     receiver.checkNoRepeats((earlier, later) => wasCutOff(earlier) || wasCutOff(later))
+    const late = receiver.notifications.find(({ type, name, atMs }) => type !== 'closed' && name === 'quorum-lost' && atMs > this.#healedMs + STALE_MS)
+    holds(late === undefined, 'LATE_PAGE', () => JSON.stringify(late))
     this.counts.set('notifications', receiver.notifications.length)
   }
 
@@ -91,6 +97,7 @@ class DiagnosisRun {
     const cutOff = fault === 'cut link' ? [id, other] : fault === 'fill disk' || fault === 'hang fsync' ? [] : [id]
     for (const each of cutOff) this.#outages.push({ id: each, fromMs: cluster.nowMs, toMs: Infinity })
     if (fault === 'kill' || fault === 'power') this.#crashed.add(id)
+    if (fault === 'isolate' && cluster.random.chance(0.5)) this.#receiver.cutOffIds.add(id)
     if (fault === 'pause') cluster.pause(id)
     else if (fault === 'isolate') cluster.isolate(id)
     else if (fault === 'fill disk') this.#diskRepairs.push(machine.fillDisk('/data/triple'))
@@ -105,6 +112,7 @@ class DiagnosisRun {
     this.#cluster.trace.add('HEAL')
     for (const repair of this.#diskRepairs.splice(0)) repair()
     this.#crashed.clear()
+    this.#receiver.cutOffIds.clear()
     for (const outage of this.#outages) outage.toMs = Math.min(outage.toMs, this.#cluster.nowMs + ROUND_MS)
     this.#cluster.reconnect()
     this.#cluster.start(...this.#cluster.ids)

@@ -1,5 +1,5 @@
 export { type BrokerSignals, brokerFindings, type DirectorySignals, fullInMs } from './broker.ts'
-export { COORDINATOR_STALLS } from './causes.ts'
+export { COORDINATOR_STALLS, LOST_BROKER } from './causes.ts'
 export * from './client-facts.ts'
 export { clientFindings, failing } from './clients.ts'
 export {

@@ -46,7 +46,9 @@ export function parseHeartbeat(text: string): Destination | string {
 }
 
 function httpUrl(text: string): URL | null {
-  return /^https?:\/\/[^/]/i.test(text) ? URL.parse(text) : null
+  const url = /^https?:\/\/[^/]/i.test(text) ? URL.parse(text) : null
+  // A second URL follows a wrong separator.
+  return url?.pathname.includes('://') ? null : url
 }
 
 function impliedType(url: URL, keys: readonly string[]): (typeof TYPES)[number] | undefined {

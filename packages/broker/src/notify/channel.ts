@@ -5,7 +5,7 @@ import { type HttpRequest, type HttpResponse, REQUEST_TIMEOUT_MS, type SendHttp 
 
 const BACKOFF_MS = { min: 5_000, max: 120_000 }
 const RETRY_AFTER_MS_MAX = 3_600_000
-/** The destination rejects this message, and would reject it again. */
+/** With these, the destination may reject only this message. */
 const REJECTED = [400, 413, 422]
 const GONE = 410
 
@@ -23,10 +23,13 @@ export class Channel {
   readonly name: string
   /** Null after a success. */
   failure: Failure | null = null
+  failureCount = 0
+  /** The wall time of the last success. */
+  sentMs = 0
   readonly #clock: Clock
   readonly #sendHttp: SendHttp
   readonly #requests = new Set<AbortController>()
-  #failureCount = 0
+  #failedMs = 0
   #notBeforeMs = 0
   #isClosed = false
 
@@ -37,12 +40,9 @@ export class Channel {
     this.#sendHttp = options.sendHttp
   }
 
-  get isSending(): boolean {
-    return this.#requests.size > 0
-  }
-
-  get isReady(): boolean {
-    return !this.isSending && this.#clock.monotonicMs() >= this.#notBeforeMs
+  /** Whether a request is in flight, or the wait after a failure has not ended. */
+  get isBusy(): boolean {
+    return this.#requests.size > 0 || this.#clock.monotonicMs() < this.#notBeforeMs
   }
 
   /** Sends the requests in order, until one fails. Returns that failure. */
@@ -50,18 +50,22 @@ export class Channel {
     for (const request of requests) {
       const result = await this.#attempt(request)
       if (typeof result !== 'string' && result.status >= 200 && result.status < 300) continue
-      const backoffMs = Math.min(BACKOFF_MS.max, BACKOFF_MS.min * 2 ** this.#failureCount++)
+      const backoffMs = Math.min(BACKOFF_MS.max, BACKOFF_MS.min * 2 ** this.failureCount++)
       const waitMs = typeof result === 'string' ? backoffMs : Math.max(backoffMs, this.#requestedWaitMs(result))
       this.#notBeforeMs = this.#clock.monotonicMs() + waitMs
+      this.#failedMs = this.#clock.wallMs()
       return (this.failure = typeof result === 'string' ? networkFailure(result) : statusFailure(result.status))
     }
-    this.reset()
+    this.sentMs = this.#clock.wallMs()
+    this.recoverIfBefore(Infinity)
     return null
   }
 
-  reset(): void {
+  /** Forgets the failures if the last one precedes a success, which may be that of another broker. */
+  recoverIfBefore(successMs: number): void {
+    if (this.#failedMs >= successMs) return
     this.failure = null
-    this.#failureCount = 0
+    this.failureCount = 0
     this.#notBeforeMs = 0
   }
 
@@ -109,7 +113,7 @@ function statusFailure(status: number): Failure {
   const [isRejection, isTemporary] = [REJECTED.includes(status), status >= 500 || status === 408 || status === 429]
   let advice = 'Check the URL and its credentials'
   if (isTemporary) advice = 'The request is retried'
-  else if (isRejection) advice = 'The message is not retried. Check the format and the key in the URL'
+  else if (isRejection) advice = 'Check the format and the key or secret in the URL'
   else if (status === GONE) advice = 'The destination is disabled until a test succeeds or the broker restarts'
   else if (status < 400) advice = 'Redirects are not followed, so configure the final URL'
   return { text: `the response has HTTP status ${status}. ${advice}`, isTemporary, isRejection }

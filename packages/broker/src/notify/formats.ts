@@ -74,18 +74,18 @@ function slackText(message: Message, sender: Sender): string {
     closed: `🟢 *Closed* after ${duration}`,
     test: '*Test*'
   }
-  const advice = [
+  const details = [
+    '```',
+    ...part('evidence'),
     ...part('consequences', '\nConsequences:\n'),
     ...part('next', '\nNext step: '),
-    ...part('changedBefore', '\nChanged before:\n')
+    ...part('changedBefore', '\nChanged before:\n'),
+    '```'
   ]
   const link = linkOf(message, sender)
   return [
     `${status[type]}: \`${part('title').join('')}\``,
-    '```',
-    ...part('evidence'),
-    ...(type === 'closed' ? [] : advice),
-    '```',
+    ...(type === 'closed' ? [] : details),
     `${content.cause} in cluster \`${sender.clusterId}\`${link === null ? '' : ` · <${link}|Open the console>`}`
   ].join('\n')
 }
@@ -142,7 +142,7 @@ function alertsOf(message: Message, sender: Sender): object[] {
         cluster_id: sender.clusterId,
         key: alertKeyOf(announcement),
         cause,
-        severity,
+        severity: message.type === 'test' ? 'info' : severity,
         subject_kind: subject.kind,
         ...(subject.name !== '' && { subject: subject.name })
       },

@@ -13,6 +13,16 @@ export interface Revision {
   readonly content: Content
 }
 
+/** One finding that an announcement covers. */
+export interface Member {
+  readonly key: string
+  readonly cause: string
+  /** The subject, if that is a broker. */
+  readonly brokerId: number | null
+  /** Whether it was announced as critical. */
+  readonly isCritical: boolean
+}
+
 /** One incident, or a digest of several, as the destinations know it. Times are wall times. */
 export interface Announcement {
   readonly id: string
@@ -21,9 +31,10 @@ export interface Announcement {
   readonly sinceMs: number
   readonly opened: Revision
   readonly escalated: Revision | null
+  /** When the last member was last seen; null while it is open. */
   readonly closedMs: number | null
-  /** The keys of its incidents that have not ended. */
-  readonly members: readonly string[]
+  /** Those that have not ended. */
+  readonly members: readonly Member[]
   /** For a digest, the causes of its incidents. Otherwise empty. */
   readonly digestCauses: readonly string[]
   /** The ids of the destinations that existed when it closed. One that is added later is not told of it. */
@@ -74,9 +85,13 @@ export class Ledger {
     this.#put('announcement', announcement.id, announcement)
   }
 
-  deliveredStage({ id }: Announcement, destinationId: string): Stage | null {
+  deliveredStage({ id, closedMs }: Announcement, destinationId: string): Stage | null {
     const event = this.#table.get(eventId('delivery', `${id} ${destinationId}`))
-    return event === undefined ? null : this.#valueOf<'delivery'>(event)
+    if (event !== undefined) return this.#valueOf<'delivery'>(event)
+    // An evicted record must not cause a repeat, whose record would evict another.
+    const droppedUntilMs = this.#table.droppedUntilMs.get(`${PRIVATE_KIND_PREFIX}delivery`) ?? 0
+    const updatedMs = this.#table.get(eventId('announcement', id))?.updatedMs ?? Infinity
+    return closedMs !== null && updatedMs <= droppedUntilMs ? 'closed' : null
   }
 
   recordDelivery(announcement: Announcement, destinationId: string): void {

@@ -1,4 +1,4 @@
-// Runs the rounds of notifications on one broker, and chooses the broker that sends to each destination.
+// Runs the rounds of notifications on one broker, and serves the status and the tests of all.
 import { type Diagnosis, finding, type Observation } from '@streambus/admin/diagnosis'
 import { CLUSTER } from '@streambus/admin/history'
 import type { Clock, Timer } from '@streambus/base'
@@ -8,10 +8,12 @@ import { type Destination, parseDestination, parseHeartbeat } from '../config/de
 import type { ConfigValues } from '../config/schema.ts'
 import type { OtherBrokers } from '../rpc/other-brokers.ts'
 import { Channel } from './channel.ts'
-import { Ledger } from './ledger.ts'
+import { Ledger, type Silence } from './ledger.ts'
 import { Outbox, type OutboxOptions, type TestResult } from './outbox.ts'
-import { hasQuorum, Planner } from './planner.ts'
+import { plan } from './planner.ts'
 import type { SendHttp } from './send-http.ts'
+import { type DestinationStatus, type NotifierReport, plannerOf, withSenders } from './senders.ts'
+import { findingsOf, hasQuorum, Sightings, silences } from './sightings.ts'
 
 const ROUND_MS = 5_000
 const RPC_TIMEOUT_MS = 3_000
@@ -22,41 +24,21 @@ const CHOICE_MS_MAX = 7_000
 /** A failure that may end by itself is a finding after this time. */
 const TEMPORARY_HOLD_MS = 60_000
 
-export interface DestinationReport {
-  readonly id: string
-  readonly name: string
-  readonly type: string
-  readonly isSending: boolean
-  readonly pendingCount: number
-  readonly problem: string | null
-}
-
-export interface NotifierReport {
-  readonly brokerId: number
-  /** The wall time since which the broker has had a diagnosis with a quorum; null if it has none. */
-  readonly stableSinceMs: number | null
-  readonly destinations: readonly DestinationReport[]
-}
-
 /** A response is null while the broker is starting or stopping. */
 export interface NotifierServices {
   describeNotifier(): Promise<NotifierReport | null>
   testDestination(destinationId: string, testId: string): Promise<TestResult | null>
 }
 
-/** A destination as its sender sees it, and all brokers that have it. */
-export interface DestinationStatus extends DestinationReport {
-  readonly senderId: number
-  readonly brokerIds: readonly number[]
-}
-
 export interface NotifierStatus {
+  readonly plannerId: number | undefined
   readonly destinations: readonly DestinationStatus[]
   readonly missingBrokers: readonly number[]
 }
 
 export interface NotifierOptions extends Pick<OutboxOptions, 'onAttempt'> {
   readonly nodeId: number
+  /** The cluster's clock, which corrects this broker's clock skew. */
   readonly clock: Clock
   readonly values: Pick<ConfigValues, 'notify.urls' | 'notify.heartbeat.url'>
   readonly events: Pick<EventHistory, 'table' | 'catchUp' | 'flush' | 'publicEvents'>
@@ -68,32 +50,41 @@ export interface NotifierOptions extends Pick<OutboxOptions, 'onAttempt'> {
   readonly onError: (error: Error) => void
 }
 
+interface Running {
+  readonly clusterId: string
+  readonly sightings: Sightings
+  readonly outboxes: readonly Outbox[]
+}
+
 export class Notifier {
   readonly services: NotifierServices
   readonly ledger: Ledger
+  readonly clock: Clock
   readonly #options: NotifierOptions
   readonly #calls: BrokerCalls<NotifierServices>
   /** Null unless the broker is running. */
-  #running: { readonly planner: Planner; readonly outboxes: readonly Outbox[] } | null = null
+  #running: Running | null = null
   #timer: Timer | null = null
   #stableSinceMs: number | null = null
   #observedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: NotifierOptions) {
     this.#options = options
+    this.clock = options.clock
     this.ledger = new Ledger(options.events.table, options.clock)
     this.services = {
       describeNotifier: async () => this.#report(),
-      testDestination: async (destinationId, testId) =>
-        this.#running?.outboxes.find(({ channel }) => channel.destination.id === destinationId)?.test(testId) ?? null
+      testDestination: async (destinationId, testId) => this.#outboxOf(destinationId)?.test(testId) ?? null
     }
     this.#calls = new BrokerCalls({ ...options, local: this.services, timeoutMs: RPC_TIMEOUT_MS })
   }
 
   start({ clusterId, consoleUrl }: { readonly clusterId: string; readonly consoleUrl: string | null }): void {
     const { clock, onAttempt } = this.#options
+    const sightings = new Sightings(clock, clusterId)
     const options: OutboxOptions = {
       clock,
+      sightings,
       ledger: this.ledger,
       sender: () => ({ clusterId, consoleUrl, nowMs: clock.wallMs() }),
       onAttempt: (...attempt) => {
@@ -104,7 +95,7 @@ export class Notifier {
       }
     }
     const outboxes = channelsOf(this.#options).map(channel => new Outbox(channel, options))
-    this.#running = { planner: new Planner(clock, clusterId), outboxes }
+    this.#running = { clusterId, sightings, outboxes }
     if (outboxes.length > 0) this.#schedule()
   }
 
@@ -132,8 +123,10 @@ export class Notifier {
   async status(): Promise<NotifierStatus> {
     const ids = this.#options.brokerIds()
     const responses = await Promise.all(ids.map(id => this.#calls.call(id, 'describeNotifier')))
+    const reports = responses.filter(report => report !== null)
     return {
-      destinations: withSenders(responses.filter(report => report !== null)),
+      plannerId: plannerOf(reports),
+      destinations: withSenders(reports),
       missingBrokers: ids.filter((_, index) => responses[index] === null)
     }
   }
@@ -148,6 +141,12 @@ export class Notifier {
       return { ...destination, problem: result === null ? `broker ${senderId} did not respond` : result.problem }
     }
     return { ...status, destinations: await Promise.all(status.destinations.map(test)) }
+  }
+
+  /** The number of current findings that a silence applies to; null without a diagnosis. */
+  async countMatches(silence: Silence): Promise<number | null> {
+    const diagnosis = await this.#options.diagnosis()
+    return diagnosis && findingsOf(diagnosis).filter(each => silences(silence, each)).length
   }
 
   /** Stores the ledger and exchanges it with the other brokers. Returns the ids of those that did not respond. */
@@ -168,39 +167,62 @@ export class Notifier {
     const { clock, nodeId, events, onError } = this.#options
     const diagnosis = await this.#options.diagnosis()
     if (diagnosis === null || this.#running === null) return
-    const { planner, outboxes } = this.#running
-    planner.observe(diagnosis, this.ledger.announcements(), this.#isStable)
-    this.#stableSinceMs = hasQuorum(diagnosis)
-      ? ((this.#isStable ? this.#stableSinceMs : null) ?? clock.wallMs())
-      : null
-    this.#observedMs = clock.monotonicMs()
-    const { destinations } = await this.status()
+    const running = this.#running
+    this.#observe(running, diagnosis)
+    const { destinations, plannerId } = await this.status()
     const chosenMs = clock.monotonicMs()
     const isCurrent = (): boolean => this.#running !== null && clock.monotonicMs() - chosenMs < CHOICE_MS_MAX
-    const ownIds = destinations.filter(({ senderId }) => senderId === nodeId).map(({ id }) => id)
-    const own = outboxes.filter(({ channel }) => ownIds.includes(channel.destination.id))
-    for (const outbox of outboxes) if (!own.includes(outbox)) outbox.channel.reset()
     await events.catchUp()
     const receivers = destinations.filter(({ type }) => type !== 'heartbeat')
-    if (receivers[0]?.senderId === nodeId && isCurrent()) await this.#plan(planner, diagnosis, receivers)
-    // The heartbeat says that the cluster works, and that it could report an incident.
-    const isAlive =
-      hasQuorum(diagnosis) && (receivers.length === 0 || receivers.some(({ problem }) => problem === null))
-    for (const outbox of isCurrent() ? own : []) {
-      if (isAlive || outbox.channel.destination.type !== 'heartbeat') outbox.sendNext().catch(onError)
+    if (plannerId === nodeId && isCurrent()) await this.#plan(running, diagnosis, receivers)
+    // The heartbeat says that the cluster works, and that it can report its incidents.
+    const isStuck = ({ problem, pendingCount }: DestinationStatus): boolean => problem !== null && pendingCount > 0
+    const isAlive = hasQuorum(diagnosis) && (receivers.length === 0 || !receivers.every(isStuck))
+    for (const { id, type, senderId, isBusy, sentMs } of destinations) {
+      const outbox = this.#outboxOf(id)
+      outbox?.channel.recoverIfBefore(sentMs)
+      if (senderId === nodeId && !isBusy && isCurrent() && (isAlive || type !== 'heartbeat'))
+        outbox?.sendNext().catch(onError)
+    }
+  }
+
+  #observe({ sightings, outboxes }: Running, diagnosis: Diagnosis): void {
+    const { clock } = this.#options
+    const wasStable = this.#isStable
+    sightings.observe(
+      diagnosis,
+      { announcements: this.ledger.announcements(), silences: this.ledger.silences() },
+      wasStable
+    )
+    this.#observedMs = clock.monotonicMs()
+    if (!hasQuorum(diagnosis)) this.#stableSinceMs = null
+    else if (!wasStable) {
+      this.#stableSinceMs = clock.wallMs()
+      // The failures of a broker that was cut off say nothing about the destinations.
+      for (const { channel } of outboxes) if (channel.failure?.isTemporary) channel.recoverIfBefore(Infinity)
     }
   }
 
   /** The other brokers learn of an announcement before it is sent, so that one of them can close it. */
-  async #plan(planner: Planner, diagnosis: Diagnosis, receivers: readonly DestinationStatus[]): Promise<void> {
+  async #plan(running: Running, diagnosis: Diagnosis, receivers: readonly DestinationStatus[]): Promise<void> {
     const { ledger } = this
-    const destinationIds = receivers.map(({ id }) => id)
-    const records = { announcements: ledger.announcements(), silences: ledger.silences() }
-    const events = (): ReturnType<EventHistory['publicEvents']> => this.#options.events.publicEvents()
-    const changes = planner.plan({ diagnosis, ...records, events, destinationIds })
+    const { clock, events: history } = this.#options
+    const [announcements, destinationIds] = [ledger.announcements(), receivers.map(({ id }) => id)]
+    const changes = plan({
+      ...running,
+      clock,
+      diagnosis,
+      announcements,
+      destinationIds,
+      events: () => history.publicEvents()
+    })
     for (const announcement of changes) ledger.announce(announcement)
     ledger.refresh(destinationIds)
     if (changes.length > 0) await this.share()
+  }
+
+  #outboxOf(destinationId: string): Outbox | undefined {
+    return this.#running?.outboxes.find(({ channel }) => channel.destination.id === destinationId)
   }
 
   get #isStable(): boolean {
@@ -210,9 +232,18 @@ export class Notifier {
   #report(): NotifierReport | null {
     if (this.#running === null) return null
     const destinations = this.#running.outboxes.map(outbox => {
-      const { destination, name, isSending, failure } = outbox.channel
+      const { destination, name, isBusy, failureCount, sentMs, failure } = outbox.channel
       const { id, type } = destination
-      return { id, name, type, isSending, pendingCount: outbox.pending().length, problem: failure?.text ?? null }
+      return {
+        id,
+        name,
+        type,
+        isBusy,
+        failureCount,
+        sentMs,
+        pendingCount: outbox.pending().length,
+        problem: failure?.text ?? null
+      }
     })
     return { brokerId: this.#options.nodeId, stableSinceMs: this.#isStable ? this.#stableSinceMs : null, destinations }
   }
@@ -230,19 +261,4 @@ function channelsOf(options: NotifierOptions): Channel[] {
   return channels.filter(({ destination }, index) =>
     channels.slice(0, index).every(earlier => earlier.destination.id !== destination.id)
   )
-}
-
-/**
- * A destination's sender is the broker that has been stable for longest, so a returning broker never takes over. A
- * broker with a request in flight stays the sender. The sender of the first destination also plans.
- */
-function withSenders(reports: readonly NotifierReport[]): DestinationStatus[] {
-  const sinceMsOf = ({ stableSinceMs }: NotifierReport): number => stableSinceMs ?? Number.MAX_SAFE_INTEGER
-  const candidates = reports
-    .toSorted((a, b) => sinceMsOf(a) - sinceMsOf(b) || a.brokerId - b.brokerId)
-    .flatMap(({ brokerId, destinations }) => destinations.map(each => ({ ...each, senderId: brokerId })))
-  return Array.from(Map.groupBy(candidates, ({ id }) => id).values(), all => ({
-    ...(all.find(({ isSending }) => isSending) ?? (all[0] as (typeof all)[number])),
-    brokerIds: all.map(({ senderId }) => senderId).sort((a, b) => a - b)
-  }))
 }

@@ -7,6 +7,7 @@ import type { Channel, Failure } from './channel.ts'
 import type { Content } from './content.ts'
 import { type Message, requestsOf, type Sender } from './formats.ts'
 import { type Announcement, type Ledger, latestOf, stageOf } from './ledger.ts'
+import type { Sightings } from './sightings.ts'
 
 /** The interval of heartbeats, and of the open alerts that Alertmanager must be sent again. */
 const REPEAT_MS = 58_000
@@ -30,6 +31,7 @@ const TEST: Content = {
 export interface OutboxOptions {
   readonly clock: Clock
   readonly ledger: Ledger
+  readonly sightings: Pick<Sightings, 'isAudible'>
   readonly sender: () => Sender
   /** Called after each attempt to send a new message, and after each failure. */
   readonly onAttempt: (channel: Channel, message: Message | null, failure: Failure | null) => void
@@ -43,6 +45,8 @@ export interface TestResult {
 export class Outbox {
   readonly channel: Channel
   readonly #options: OutboxOptions
+  /** The keys of the rejected messages, the least recent first. */
+  #rejectedKeys: readonly string[] = []
   #repeatedMs = Number.NEGATIVE_INFINITY
   #test: { readonly id: string; readonly done: Promise<void>; result: TestResult } | null = null
 
@@ -53,41 +57,53 @@ export class Outbox {
 
   /** The messages that the destination lacks, the most urgent first. Each has the latest stage of its announcement. */
   pending(): Message[] {
-    const { ledger, clock } = this.#options
+    const { ledger, clock, sightings } = this.#options
     const { id, type } = this.channel.destination
     const all = type === 'heartbeat' ? [] : ledger.announcements()
     const messages = all.flatMap((announcement): Message[] => {
+      const { closedMs, members, destinations } = announcement
       const [stage, delivered] = [stageOf(announcement), ledger.deliveredStage(announcement, id)]
-      const isRecent = clock.wallMs() - (announcement.closedMs ?? 0) < EXPIRY_MS
-      const isKnown = stage !== 'closed' || delivered !== null || (isRecent && announcement.destinations.includes(id))
-      if (delivered === stage || delivered === 'closed' || !isKnown) return []
-      const isCopy = (other: Announcement): boolean =>
-        covers(other, announcement) && ledger.deliveredStage(other, id) !== null
-      if (delivered === null && all.some(isCopy)) return []
-      return [{ announcement, type: stage === 'escalated' && delivered === null ? 'opened' : stage }]
+      if (delivered === stage || delivered === 'closed') return []
+      // Nobody is paged late for a problem that is silenced by now, or that only an isolated broker saw.
+      if (closedMs === null && !members.some(member => sightings.isAudible(member))) return []
+      if (delivered !== null) return [{ announcement, type: stage }]
+      if (closedMs !== null && (clock.wallMs() - closedMs >= EXPIRY_MS || !destinations.includes(id))) return []
+      if (all.some(other => covers(other, announcement) && ledger.deliveredStage(other, id) !== null)) return []
+      return [{ announcement, type: closedMs === null ? 'opened' : 'closed' }]
     })
-    return messages.sort((a, b) => urgencyOf(b) - urgencyOf(a) || openedMsOf(a) - openedMsOf(b))
+    // A rejected message is retried last, so that it cannot block the others.
+    const turnOf = ({ announcement }: Message): number => this.#rejectedKeys.indexOf(announcement.key)
+    return messages.sort(
+      (a, b) => turnOf(a) - turnOf(b) || urgencyOf(b) - urgencyOf(a) || openedMsOf(a) - openedMsOf(b)
+    )
   }
 
-  /** Sends at most one message, which also keeps within Slack's rate limit. */
+  /** Sends at most one new message, which also keeps within Slack's rate limit. */
   async sendNext(): Promise<void> {
     const { ledger, clock, onAttempt } = this.#options
     const { channel } = this
-    if (!channel.isReady) return
+    if (channel.isBusy) return
     const [nowMs, repeats] = [clock.monotonicMs(), this.#repeats()]
     if (repeats !== null && nowMs - this.#repeatedMs >= REPEAT_MS) {
       const failure = await this.#send(repeats)
-      if (failure === null || failure.isRejection) this.#repeatedMs = nowMs
       if (failure !== null) return onAttempt(channel, null, failure)
+      this.#repeatedMs = nowMs
     }
     const pending = this.pending()
+    const key = pending[0]?.announcement.key
     // The late end of a problem would resolve its recurrence, so it is sent first.
-    const message = pending
-      .filter(({ announcement }) => announcement.key === pending[0]?.announcement.key)
-      .sort((a, b) => openedMsOf(a) - openedMsOf(b))[0]
-    if (message === undefined) return
+    const [message] = pending
+      .filter(each => each.announcement.key === key)
+      .sort((a, b) => openedMsOf(a) - openedMsOf(b))
+    if (key === undefined || message === undefined) return
     const failure = await this.#send([message])
-    if (failure === null || failure.isRejection) ledger.recordDelivery(message.announcement, channel.destination.id)
+    const isRejected = failure?.isRejection === true
+    // PagerDuty forbids the retry of a rejected event. Other receivers also reject a wrong signature in this way.
+    if (failure === null || (isRejected && channel.destination.type === 'pagerduty'))
+      ledger.recordDelivery(message.announcement, channel.destination.id)
+    const isStillRejected = (each: string): boolean =>
+      each !== key && pending.some(other => other.announcement.key === each)
+    this.#rejectedKeys = [...this.#rejectedKeys.filter(isStillRejected), ...(isRejected ? [key] : [])]
     onAttempt(channel, message, failure)
   }
 

@@ -23,7 +23,7 @@ export const sendHttp: SendHttp = ({ url, headers, body }, signal) =>
     const { protocol, hostname } = new URL(url)
     const transport = process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http')
     // The signal does not reach a connection that still waits for the proxy's tunnel, but the agent's timeout does.
-    const proxy = isLoopback(hostname.replace(/^\[|\]$/g, '')) ? {} : { proxyEnv: process.env }
+    const proxy = isLoopback(hostname.replace(/^\[|\]$/g, '')) ? {} : { proxyEnv: proxyVariables() }
     const agent = new transport.Agent({ ...proxy, timeout: REQUEST_TIMEOUT_MS })
     const method = body === null ? 'GET' : 'POST'
     const options = { method, agent, signal, headers: { ...headers, 'User-Agent': 'StreamBus' } }
@@ -34,3 +34,13 @@ export const sendHttp: SendHttp = ({ url, headers, body }, signal) =>
     request.on('error', reject)
     request.end(body ?? undefined)
   })
+
+/** Node ignores a proxy without a scheme, which curl and Go accept. */
+function proxyVariables(): NodeJS.ProcessEnv {
+  const variables = { ...process.env }
+  for (const name of ['http_proxy', 'HTTP_PROXY', 'https_proxy', 'HTTPS_PROXY']) {
+    if (variables[name]?.includes('://') === false && variables[name] !== '')
+      variables[name] = `http://${variables[name]}`
+  }
+  return variables
+}

@@ -7,7 +7,16 @@ export const notifierReport = struct({
   brokerId: number,
   stableSinceMs: nullable(number),
   destinations: array(
-    struct({ id: string, name: string, type: string, isSending: boolean, pendingCount: number, problem })
+    struct({
+      id: string,
+      name: string,
+      type: string,
+      isBusy: boolean,
+      failureCount: number,
+      sentMs: number,
+      pendingCount: number,
+      problem
+    })
   )
 })
 

@@ -39,6 +39,7 @@ test.each([
   ['slack+file:///hidden', 'URL 2 is not a valid http or https URL'],
   ['webhook+https://hidden.test', 'URL 2 must end with its signing secret'],
   ['https://hidden.test#whsec_hidden', 'URL 2 must end with its signing secret'],
+  ['slack+https://hidden.test/a;slack+https://hidden.test/b', 'URL 2 is not a valid'],
   ['pagerduty://hidden', 'URL 2 needs an integration key'],
   ['slack+https://hidden.test/#hidden', 'URL 2 has a #']
 ])('the setting rejects %s without quoting it', (text, reason) => {

@@ -58,7 +58,7 @@ test('Alertmanager gets an open alert again within 3 min, with the same labels',
   await rig.run(600)
   const alerts = rig.bodies('alertmanager').flat()
   expect(new Set(alerts.map(({ labels }) => JSON.stringify(labels))).size).toBe(1)
-  expect(alerts.at(-1).endsAt).toBe(new Date(1_700_001_815_000).toISOString().replace('.000', ''))
+  expect(alerts.at(-1).endsAt).toBe(new Date(1_700_001_800_000).toISOString().replace('.000', ''))
 })
 
 test('a retry after 10 min has the same id and a new signature, which each secret verifies', async () => {

@@ -40,8 +40,27 @@ describe('an incident', () => {
     const rig = new Rig()
     await rig.run(60, [down, stopped])
     rig.restart()
+    rig.missingBrokers = [2]
     expect(await rig.run(90)).toEqual([])
+    rig.missingBrokers = []
     expect(await rig.run(120, [stopped])).toEqual(['closed broker-down broker 2'])
+  })
+
+  test('is not closed while its broker cannot report', async () => {
+    const [rig, skew] = [new Rig(), incident('clock-skew broker 3')]
+    await rig.run(200, [skew])
+    rig.missingBrokers = [3]
+    expect(await rig.run(600)).toEqual([])
+    rig.missingBrokers = []
+    expect([...(await rig.run(60)), ...(await rig.run(200, [skew]))]).toEqual([])
+  })
+
+  test('does not hide that another broker has the same problem later', async () => {
+    const rig = new Rig()
+    const alike = (...ids: number[]) => ({ ...down, consequences: ids.map(id => incident(`broker-down broker ${id}`)) })
+    expect(await rig.run(60, [alike(3)])).toEqual(['opened broker-down broker 2'])
+    expect(await rig.run(60, [alike(3, 4)])).toEqual(['opened broker-down broker 4'])
+    expect(await rig.run(60, [incident('broker-down broker 3')])).toEqual(['closed broker-down broker 4'])
   })
 
   test('is not closed while the quorum is lost, nor are clients blamed', async () => {
@@ -52,6 +71,14 @@ describe('an incident', () => {
     expect(await rig.run(60)).toEqual(['closed quorum-lost cluster'])
     expect(await rig.run(600, [stopped])).toEqual([])
   })
+
+  test('is not repeated after its record of delivery is evicted', async () => {
+    const rig = new Rig(Array.from({ length: 10 }, (_, index) => URLS.slack + index))
+    for (let count = 0; count < 280; count++) await rig.run(10, [incident(`broker-down broker ${count}`)])
+    await rig.run(60)
+    expect([...rig.events.table.droppedUntilMs.keys()]).toEqual(['_delivery'])
+    expect(rig.requests).toHaveLength(280 * 2 * 10)
+  }, 120_000)
 
   test('stays known although thousands of later messages fill the ledger', async () => {
     const rig = new Rig()
@@ -88,6 +115,17 @@ describe('a digest', () => {
     expect(await rig.run(60, [down, ...groups(1, 6)])).toEqual(['opened consumer-stopped group g5'])
     expect(await rig.run(60, [down, ...groups(0, 6)])).toEqual(['opened consumer-stopped group g0'])
   })
+
+  test('escalates once, and hides neither a later escalation nor another cause while its own is truncated', async () => {
+    const rig = new Rig()
+    const all = [...groups(0, 100), incident('consumer-stuck group first')]
+    await rig.run(600, all, 50)
+    const worse = (count: number) => all.map((each, index) => (index < count ? { ...each, ...critical } : each))
+    expect(await rig.run(60, worse(1), 50)).toEqual(['escalated consumer-stopped group g0'])
+    expect(await rig.run(60, worse(2), 50)).toEqual(['opened consumer-stopped group g1'])
+    const later = incident('consumer-stuck group later')
+    expect(await rig.run(60, [...worse(2), later], 50)).toEqual(['opened consumer-stuck group later'])
+  })
 })
 
 test('a silence delays an incident until it ends, and does not hide the end of a known one', async () => {
@@ -100,8 +138,19 @@ test('a silence delays an incident until it ends, and does not hide the end of a
   expect(await rig.run(60, [{ ...down, ...critical }, ...silenced])).toEqual([])
   expect(await rig.run(60, silenced)).toEqual(['closed broker-down broker 2'])
   const twoDown = { ...down, consequences: [incident('broker-down broker 3')] }
-  expect(await rig.run(3_400, [twoDown, ...silenced])).toEqual(['opened broker-down broker 2'])
-  expect(await rig.run(120, [twoDown, stopped])).toEqual(['opened consumer-stopped group billing'])
+  expect(await rig.run(3_400, [twoDown, ...silenced])).toEqual(['opened broker-down broker 3'])
+  expect(await rig.run(120, [twoDown, stopped])).toEqual(['opened broker-down broker 2', 'opened consumer-stopped group billing'])
+})
+
+test('a silence stops a message that waits, but that of a broker does not hide offline partitions', async () => {
+  const rig = new Rig()
+  rig.respond = () => ({ status: 503 })
+  await rig.run(10, [down])
+  rig.notifier.ledger.silence({ subject: down.subject, cause: null, untilMs: rig.clock.wallMs() + 3_600_000 })
+  rig.respond = () => ({})
+  expect(await rig.run(60, [down])).toEqual([])
+  const offline = { ...down, ...critical, consequences: [incident('partitions-offline cluster', critical)] }
+  expect(await rig.run(60, [offline])).toEqual(['opened broker-down broker 2'])
 })
 
 describe('a destination', () => {
@@ -117,7 +166,7 @@ describe('a destination', () => {
   })
 
   test.each([
-    [400, 1, undefined],
+    [400, 9, undefined],
     [410, 1, undefined],
     [302, 9, undefined],
     [404, 9, undefined],
@@ -135,9 +184,19 @@ describe('a destination', () => {
       rig.respond = () => ({})
       expect((await rig.notifier.test('t')).destinations).toMatchObject([{ problem: null }])
       expect(rig.notifier.findings()).toEqual([])
-      expect(await rig.run(10, [down])).toHaveLength(status === 400 ? 0 : 1)
+      expect(await rig.run(10, [down])).toHaveLength(1)
     }
   )
+
+  test('that rejects one message gets the others, and PagerDuty gets no retry', async () => {
+    const rig = new Rig([URLS.webhook, URLS.pagerduty])
+    rig.respond = ({ body }) => (body?.includes('disk-full') ? { status: 400 } : {})
+    const incidents = [down, incident('disk-full broker 1', critical)]
+    expect(await rig.run(60, incidents)).toEqual(['opened broker-down broker 2'])
+    rig.respond = () => ({})
+    expect(await rig.run(130, incidents)).toEqual(['opened disk-full broker 1'])
+    expect(rig.requests.filter(({ url }) => url.includes('pagerduty'))).toHaveLength(2)
+  })
 
   test('that hangs delays neither another destination nor the shutdown', async () => {
     const rig = new Rig([URLS.slack, URLS.webhook])
@@ -154,7 +213,7 @@ describe('a destination', () => {
   test('that is new gets the open incidents, but not the closed ones', async () => {
     const rig = new Rig([URLS.slack])
     await rig.run(60, [down, stopped])
-    await rig.run(60, [down])
+    await rig.run(200, [down])
     rig.restart([URLS.slack, URLS.webhook, URLS.webhook])
     expect(await rig.run(60, [down])).toEqual(['opened broker-down broker 2'])
     expect(rig.bodies('slack')).toHaveLength(3)

@@ -27,6 +27,7 @@ export class Rig {
   readonly events: EventHistory
   readonly requests: (HttpRequest & { readonly atMs: number; isAccepted: boolean })[] = []
   respond: (request: HttpRequest) => Partial<HttpResponse> | Promise<never> = () => OK
+  missingBrokers: number[] = []
   notifier!: Notifier
   #diagnosis = { incidents: [] as readonly Incident[], omitted: 0 }
 
@@ -47,7 +48,7 @@ export class Rig {
       values: { 'notify.urls': urls, 'notify.heartbeat.url': heartbeatUrl },
       others: NO_OTHER_BROKERS,
       brokerIds: () => [1],
-      diagnosis: async () => ({ ...this.#diagnosis, computedMs: clock.wallMs(), computedBy: 1, missingBrokers: [] }),
+      diagnosis: async () => ({ ...this.#diagnosis, computedMs: clock.wallMs(), computedBy: 1, missingBrokers: this.missingBrokers }),
       sendHttp: async request => {
         const entry = { ...request, atMs: clock.monotonicMs(), isAccepted: false }
         this.requests.push(entry)

@@ -108,7 +108,9 @@ export const VIEW_SAMPLES = {
     {
       brokerId: 2,
       stableSinceMs: MS,
-      destinations: [{ id: 'd', name: 'n', type: 'slack', isSending: true, pendingCount: 3, problem: 'p' }]
+      destinations: [
+        { id: 'd', name: 'n', type: 'slack', isBusy: true, failureCount: 1, sentMs: MS, pendingCount: 3, problem: 'p' }
+      ]
     }
   ],
   testDestination: [['d', 't'], { isDone: true, problem: 'p' }],

@@ -65,9 +65,11 @@ export function notifyUnsilence(call: Call<Omit<SilenceOptions, 'for'>>): Promis
 async function setSilence(call: Call<Omit<SilenceOptions, 'for'>>, durationMs: number): Promise<number> {
   const { args, options, io } = call
   const body = { subject: args.join(':'), cause: options.cause ?? null, duration_ms: durationMs }
-  const silence = await request<Silence>(call, '/silence', body)
+  const silence = await request<Silence & { readonly matches: number | null }>(call, '/silence', body)
   if (options.json) printJson(io.stdout, silence)
   else io.stdout.line(silenceText(silence))
+  if (durationMs > 0 && silence.matches === 0)
+    io.stderr.line('no current finding matches; if one should, check the names')
   return ExitCode.ok
 }
 

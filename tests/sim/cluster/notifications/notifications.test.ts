@@ -100,3 +100,22 @@ scenario('a failing destination is an incident, and catches up', async (cluster,
   await cluster.sleep(240_000)
   expect(received()).toEqual(['opened broker-down 5', 'opened notification-failing', 'closed notification-failing'])
 })
+
+scenario('another broker sends if the sender cannot reach the receiver', async (cluster, receiver, received) => {
+  for (const id of [1, 2, 3]) receiver.cutOffIds.add(id)
+  await cluster.stop('kill', 5)
+  await cluster.sleep(180_000)
+  expect(received()).toEqual(['opened broker-down 5'])
+  expect(cluster.nowMs - receiver.heartbeatsMs.at(-1)!).toBeLessThan(65_000)
+})
+
+scenario('a broker that was cut off from everything pages nobody when it returns', async (cluster, receiver, received) => {
+  cluster.isolate(3)
+  receiver.cutOffIds.add(3)
+  await cluster.sleep(120_000)
+  cluster.reconnect()
+  receiver.cutOffIds.clear()
+  await cluster.sleep(240_000)
+  expect(received().filter(each => !each.startsWith('closed'))).toEqual(['opened broker-down 3'])
+  expect(receiver.open).toEqual([])
+})

@@ -29,6 +29,8 @@ export class Receiver {
   readonly heartbeatsMs: number[] = []
   /** The status of the webhook's responses, or `hang`. */
   behavior: number | 'hang' = 200
+  /** The brokers that cannot reach the receiver. */
+  readonly cutOffIds = new Set<number>()
   readonly #cluster: SimCluster
 
   constructor(cluster: SimCluster) {
@@ -57,6 +59,7 @@ export class Receiver {
   async #respond(senderId: number, { body }: Parameters<SendHttp>[0]): ReturnType<SendHttp> {
     const { behavior } = this
     const cluster = this.#cluster
+    if (this.cutOffIds.has(senderId)) throw Object.assign(new Error('no route'), { code: 'ENETUNREACH' })
     if (body === null) this.heartbeatsMs.push(cluster.nowMs)
     else if (behavior === 'hang') return new Promise(() => {})
     else if (behavior === 200) {

@@ -1,6 +1,6 @@
 // /api/v1/notifications: the state of the destinations, a test of them, and silences.
 import { detail, parseSubject, SUBJECT_KINDS, subjectText } from '@streambus/admin/history'
-import type { Clock, Prng } from '@streambus/base'
+import type { Prng } from '@streambus/base'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import { type Silence, silenceKey } from '../../notify/ledger.ts'
 import type { Notifier, NotifierStatus } from '../../notify/notifier.ts'
@@ -15,7 +15,6 @@ const OTHER_KINDS = ['user', 'schema', 'mirror']
 
 export interface NotificationRoutesOptions {
   readonly notifier: Notifier
-  readonly clock: Clock
   readonly prng: Prng
   readonly addEvent: (draft: EventDraft) => void
 }
@@ -45,7 +44,7 @@ export function notificationRoutes(options: NotificationRoutesOptions): Route[] 
   ]
 }
 
-function silenceRoute({ notifier, clock, addEvent }: NotificationRoutesOptions): Route {
+function silenceRoute({ notifier, addEvent }: NotificationRoutesOptions): Route {
   return {
     method: 'PUT',
     path: '/api/v1/notifications/silence',
@@ -64,7 +63,7 @@ function silenceRoute({ notifier, clock, addEvent }: NotificationRoutesOptions):
       if (previous === undefined && silences.length >= SILENCES_MAX)
         return failure(409, 'too_many_silences', `there are ${SILENCES_MAX} silences; end some first`)
       // A time in the past has also passed for a broker whose clock is behind.
-      const silence = { subject, cause, untilMs: durationMs === 0 ? 0 : clock.wallMs() + durationMs }
+      const silence = { subject, cause, untilMs: durationMs === 0 ? 0 : notifier.clock.wallMs() + durationMs }
       const described = describeSilence(silence)
       notifier.ledger.silence(silence)
       const values = { oldValue: previous ? timestamp(previous.untilMs) : null, newValue: described.until }
@@ -76,7 +75,8 @@ function silenceRoute({ notifier, clock, addEvent }: NotificationRoutesOptions):
         clients: [httpClient('admin API', { ...caller })]
       })
       const changed = { subject: subjectText(subject), cause, until: described.until }
-      return { ...json(200, { ...described, missing_brokers: await notifier.share() }), changed }
+      const [missingBrokers, matches] = await Promise.all([notifier.share(), notifier.countMatches(silence)])
+      return { ...json(200, { ...described, matches, missing_brokers: missingBrokers }), changed }
     }
   }
 }

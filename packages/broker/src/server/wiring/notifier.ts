@@ -10,10 +10,15 @@ import { NO_OTHER_BROKERS } from '../../rpc/other-brokers.ts'
 import type { BaseContext } from './context.ts'
 
 export function createNotifier(context: BaseContext, diagnosis: () => Promise<Diagnosis | null>): Notifier {
-  const { config, nodeId, parts, running, repeated } = context
+  const { config, clock, nodeId, parts, running, repeated } = context
   const log = context.log.named('notify')
   return new Notifier({
     ...context,
+    clock: {
+      wallMs: () => (parts()?.peers.clock ?? clock).wallMs(),
+      monotonicMs: () => clock.monotonicMs(),
+      after: (delayMs, run) => clock.after(delayMs, run)
+    },
     values: config.values,
     diagnosis,
     sendHttp: context.sendHttp ?? sendHttp,
