@@ -107,7 +107,9 @@ test('any broker takes a silence or a test, with the token, also if it has no de
   for (const command of ['notify test', 'notify silence cluster --for 1h'])
     expect(await runCli(cluster.brokers[0]!, command)).toMatch(/^exit 1: .*requires a token/)
   expect(await cli(1, 'notify test')).toBe('URL 1 of notify.urls (slack): sent (sender: broker 2; configured on 2)\n')
-  expect(await cli(1, 'notify silence group billing --for 2h')).toMatch(/^group billing is silenced until 20.*\nno current finding matches/)
+  expect(await cli(1, 'notify silence group billing --for 2h')).toMatch(
+    /^group billing is silenced until 20.*\nno current finding matches/
+  )
   await cluster.brokers[0]!.kill()
   expect(await cli(3, 'notify status')).toMatch(/no response from broker 1[^]*group billing is silenced until/)
   expect(await cli(3, 'history group billing')).toContain('notifications silenced')
@@ -135,7 +137,9 @@ test.skipIf(!hasAlertmanager)(
     const node = await broker({ config: { 'notify.urls': `alertmanager+${alertmanager.url}` } })
     expect(await runCli(node, 'notify test')).toContain(': sent')
     const alerts = async (): Promise<unknown> => (await fetch(`${alertmanager.url}/api/v2/alerts`)).json()
-    await expect.poll(alerts).toMatchObject([{ labels: { alertname: 'StreamBusIncident', cause: 'test', severity: 'info' } }])
+    await expect
+      .poll(alerts)
+      .toMatchObject([{ labels: { alertname: 'StreamBusIncident', cause: 'test', severity: 'info' } }])
   },
   180_000
 )

@@ -19,8 +19,6 @@ const QUIET_MS = 40_000
 const NOTIFY_CLOSE_MS_MAX = 1_200_000
 /** The time in which a sender tells the other brokers of a delivery. */
 const SHARE_MS = 100
-/** How long the diagnosis may still list a problem that has ended. */
-const STALE_MS = 85_000
 
 export function simulateDiagnosis(options: { seed: number; linesMax: number }): Promise<ClusterOutcome> {
   const brokers = options.seed % 2 === 0 ? 5 : 3
@@ -38,7 +36,8 @@ class DiagnosisRun {
   readonly #diskRepairs: (() => void)[] = []
   readonly #receiver: Receiver
   #hasReceiverFailed = false
-  #healedMs = 0
+  /** By broker id and notification name, the times at which the broker's diagnosis had the finding. */
+  readonly #sightings = new Map<string, number[]>()
   /** The periods in which a broker could not reach all others. */
   readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []
 
@@ -66,7 +65,6 @@ class DiagnosisRun {
     this.#heal()
     this.#receiver.behavior = 200
     await cluster.healed()
-    this.#healedMs = cluster.nowMs
     await cluster.sleep(QUIET_MS)
     await cluster.until(() => this.#remainingProblem(), CLOSE_MS_MAX)
     await this.#checkNotifications()
@@ -82,8 +80,10 @@ class DiagnosisRun {
     const unclosed = (): Notification | undefined => receiver.open.find(each => !isForgotten(each))
     await this.#cluster.until(() => (unclosed() ? `${unclosed()?.name} is not closed` : null), NOTIFY_CLOSE_MS_MAX)
     receiver.checkNoRepeats((earlier, later) => wasCutOff(earlier) || wasCutOff(later))
-    const late = receiver.notifications.find(({ type, name, atMs }) => type !== 'closed' && name === 'quorum-lost' && atMs > this.#healedMs + STALE_MS)
-    holds(late === undefined, 'LATE_PAGE', () => JSON.stringify(late))
+    const isFounded = ({ senderId, name, atMs }: Notification): boolean =>
+      this.#sightings.get(`${senderId} ${name}`)?.some(seenMs => Math.abs(seenMs - atMs) <= 2 * ROUND_MS) === true
+    const late = receiver.notifications.find(each => each.type === 'opened' && !isFounded(each) && !wasCutOff(each))
+    holds(late === undefined, 'UNFOUNDED', () => `its sender did not see the problem: ${JSON.stringify(late)}`)
     this.counts.set('notifications', receiver.notifications.length)
   }
 
@@ -137,6 +137,10 @@ class DiagnosisRun {
     holds(copy !== null || this.#touched.has(id), 'NO_DIAGNOSIS', () => `n${id} has no diagnosis`)
     for (const incident of copy?.incidents ?? []) {
       this.#count(incident.cause)
+      for (const { cause, subject } of [incident, ...incident.consequences]) {
+        const key = `${id} ${cause} ${subject.name}`.trim()
+        this.#sightings.set(key, [...(this.#sightings.get(key) ?? []), this.#cluster.nowMs])
+      }
       const blamed = [incident, ...incident.consequences].find(
         ({ subject }) => subject.kind === 'broker' && !this.#touched.has(Number(subject.name))
       )

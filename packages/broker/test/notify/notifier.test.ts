@@ -139,7 +139,10 @@ test('a silence delays an incident until it ends, and does not hide the end of a
   expect(await rig.run(60, silenced)).toEqual(['closed broker-down broker 2'])
   const twoDown = { ...down, consequences: [incident('broker-down broker 3')] }
   expect(await rig.run(3_400, [twoDown, ...silenced])).toEqual(['opened broker-down broker 3'])
-  expect(await rig.run(120, [twoDown, stopped])).toEqual(['opened broker-down broker 2', 'opened consumer-stopped group billing'])
+  expect(await rig.run(120, [twoDown, stopped])).toEqual([
+    'opened broker-down broker 2',
+    'opened consumer-stopped group billing'
+  ])
 })
 
 test('a silence stops a message that waits, but that of a broker does not hide offline partitions', async () => {

@@ -48,7 +48,12 @@ export class Rig {
       values: { 'notify.urls': urls, 'notify.heartbeat.url': heartbeatUrl },
       others: NO_OTHER_BROKERS,
       brokerIds: () => [1],
-      diagnosis: async () => ({ ...this.#diagnosis, computedMs: clock.wallMs(), computedBy: 1, missingBrokers: this.missingBrokers }),
+      diagnosis: async () => ({
+        ...this.#diagnosis,
+        computedMs: clock.wallMs(),
+        computedBy: 1,
+        missingBrokers: this.missingBrokers
+      }),
       sendHttp: async request => {
         const entry = { ...request, atMs: clock.monotonicMs(), isAccepted: false }
         this.requests.push(entry)

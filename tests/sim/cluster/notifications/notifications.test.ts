@@ -109,13 +109,16 @@ scenario('another broker sends if the sender cannot reach the receiver', async (
   expect(cluster.nowMs - receiver.heartbeatsMs.at(-1)!).toBeLessThan(65_000)
 })
 
-scenario('a broker that was cut off from everything pages nobody when it returns', async (cluster, receiver, received) => {
-  cluster.isolate(3)
-  receiver.cutOffIds.add(3)
-  await cluster.sleep(120_000)
-  cluster.reconnect()
-  receiver.cutOffIds.clear()
-  await cluster.sleep(240_000)
-  expect(received().filter(each => !each.startsWith('closed'))).toEqual(['opened broker-down 3'])
-  expect(receiver.open).toEqual([])
-})
+scenario(
+  'a broker that was cut off from everything pages nobody when it returns',
+  async (cluster, receiver, received) => {
+    cluster.isolate(3)
+    receiver.cutOffIds.add(3)
+    await cluster.sleep(120_000)
+    cluster.reconnect()
+    receiver.cutOffIds.clear()
+    await cluster.sleep(240_000)
+    expect(received().filter(each => !each.startsWith('closed'))).toEqual(['opened broker-down 3'])
+    expect(receiver.open).toEqual([])
+  }
+)
