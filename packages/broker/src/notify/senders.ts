@@ -35,8 +35,8 @@ export function plannerOf(reports: readonly NotifierReport[]): number | undefine
 }
 
 /**
- * A busy broker stays the sender, so a pause that the receiver asks for holds for all. Then the brokers take turns until
- * one succeeds, because the failure may be in the sender's own network. That broker stays the sender.
+ * A busy broker stays the sender, so a pause that the receiver asks for holds for all. Then the brokers take turns
+ * until one succeeds, because the failure may be in the sender's own network. That broker stays the sender.
  */
 export function withSenders(reports: readonly NotifierReport[]): DestinationStatus[] {
   const candidates = byStability(reports).flatMap(({ brokerId, stableSinceMs, destinations }) =>
