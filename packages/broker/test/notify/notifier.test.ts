@@ -86,6 +86,8 @@ describe('an incident', () => {
     for (let count = 0; count < 500; count++)
       await rig.run(20, [stopped, incident(`disk-slow broker ${count}`, { evidence })])
     expect(rig.events.table.droppedUntilMs.size).toBeGreaterThan(0)
+    const kept = rig.notifier.ledger.announcements().find(({ opened }) => opened.content.cause === stopped.cause)
+    expect(kept?.opened.atMs).toBeLessThan(stopped.sinceMs + 60_000)
     expect(rig.bodies('webhook').filter(({ data }) => data.cause === stopped.cause)).toHaveLength(1)
     expect(await rig.events.list({ isFresh: false })).toMatchObject({ events: [], droppedUntilMs: new Map() })
   })

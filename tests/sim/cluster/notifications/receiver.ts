@@ -48,8 +48,8 @@ export class Receiver {
   checkNoRepeats(isExcused: (earlier: Notification, later: Notification) => boolean): void {
     const latest = new Map<string, Notification>()
     for (const each of this.notifications) {
-      const earlier = latest.get(each.key)
-      latest.set(each.key, each)
+      const earlier = latest.get(each.id) ?? latest.get(each.key)
+      latest.set(each.id, each).set(each.key, each)
       if (earlier === undefined) continue
       const isInOrder = each.id === earlier.id ? follows(each.type, earlier.type) : earlier.type === 'closed'
       holds(isInOrder || isExcused(earlier, each), 'REPEATED', () => JSON.stringify([earlier, each]))
