@@ -48,7 +48,7 @@ export class Outbox {
   /** The keys of the rejected messages, the least recent first. */
   #rejectedKeys: readonly string[] = []
   #repeatedMs = Number.NEGATIVE_INFINITY
-  #test: { readonly id: string; readonly done: Promise<void>; result: TestResult } | null = null
+  #test: { readonly ids: Set<string>; readonly done: Promise<void>; result: TestResult } | null = null
 
   constructor(channel: Channel, options: OutboxOptions) {
     this.channel = channel
@@ -107,11 +107,11 @@ export class Outbox {
     onAttempt(channel, message, failure)
   }
 
-  /** Sends a test message once for each `id`. The caller asks again until the test is done. */
+  /** Starts a test, or joins the one in progress. The caller asks again with the same `id` until it is done. */
   async test(id: string): Promise<TestResult> {
     const { clock, onAttempt } = this.#options
     let test = this.#test
-    if (test?.id !== id) {
+    if (test === null || (test.result.isDone && !test.ids.has(id))) {
       const atMs = clock.wallMs()
       const ended = { escalated: null, closedMs: null, members: [], digestCauses: [], destinations: [] }
       const message: Message = {
@@ -122,9 +122,10 @@ export class Outbox {
         started.result = { isDone: true, problem: failure?.text ?? null }
         onAttempt(this.channel, message, failure)
       })
-      const started = { id, done, result: { isDone: false, problem: null } as TestResult }
+      const started = { ids: new Set<string>(), done, result: { isDone: false, problem: null } as TestResult }
       this.#test = test = started
     }
+    test.ids.add(id)
     await waitAtMost(clock, TEST_WAIT_MS, test.done)
     return test.result
   }

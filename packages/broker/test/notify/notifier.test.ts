@@ -215,6 +215,16 @@ describe('a destination', () => {
     expect(rig.clock.timerCount).toBe(0)
   })
 
+  test('that is slow gets one message for two concurrent tests', async () => {
+    const rig = new Rig()
+    rig.respond = () => new Promise(() => {})
+    const tests = Promise.all([rig.notifier.test('a'), rig.notifier.test('b')])
+    await new Promise(setImmediate)
+    await rig.run(20)
+    expect(rig.requests).toHaveLength(1)
+    for (const { destinations } of await tests) expect(destinations[0]?.problem).toContain('ETIMEDOUT')
+  })
+
   test('that is new gets the open incidents, but not the closed ones', async () => {
     const rig = new Rig([URLS.slack])
     await rig.run(60, [down, stopped])
