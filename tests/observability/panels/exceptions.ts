@@ -60,6 +60,8 @@ export const CAN_STAY_ZERO: Reasons = {
   'StreamBus Overview / Errors B': BUG,
   'StreamBus Consumers / Partitions with Unknown Lag A': 'no scene takes a consumed partition offline',
   'StreamBus Queues / Partitions with Unknown Backlog A': 'no scene takes a partition of a queue offline',
+  'StreamBus Queues / Schedule Lag A': 'no scene keeps a schedule from adding its job',
+  'StreamBus Cluster / Remaining Balancing Reassignments A': 'no scene has the balancer move replicas',
   'StreamBus Queues / Errors C': "no scene makes a queue's coordinator or log fail",
   'StreamBus Overview / Firing Alerts A': 'alerts wait longer than the scenes last',
   'StreamBus Performance / Handler Failures and Parse Errors A': BUG,

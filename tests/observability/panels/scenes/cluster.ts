@@ -67,7 +67,9 @@ async function movePartition({ kafka, broker }: Stage): Promise<void> {
   await producer.send({ topic: MOVED_TOPIC, messages: [{ value: Buffer.alloc(3 * MOVED_BYTES_PER_SECOND) }] })
   await producer.disconnect()
   const throttle = ['--throttle', String(MOVED_BYTES_PER_SECOND)]
-  await mustRun(broker.bootstrap, ['cluster', 'reassign', MOVED_TOPIC, '--brokers', '2,3', '--yes', ...throttle])
+  // The partition leaves the scraped broker, and returns to it.
+  for (const brokers of ['2,3', '1'])
+    await mustRun(broker.bootstrap, ['cluster', 'reassign', MOVED_TOPIC, '--brokers', brokers, '--yes', ...throttle])
 }
 
 /** Writes so much metadata that a broker which is down needs a snapshot to catch up. */

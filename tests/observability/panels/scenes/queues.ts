@@ -1,5 +1,6 @@
 // A scene of the dashboard test: job queues whose jobs succeed, fail, wait and are dead-lettered.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Queue } from '@streambus/client/queue'
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { createDeadLetterTopic, createQueue, DEAD_LETTER_TOPIC, enqueue, startWorker } from '../../queue-load.ts'
 import type { Scene } from '../scene.ts'
@@ -17,6 +18,8 @@ async function runJobs({ broker: { bootstrap } }: Stage): Promise<void> {
     const deadLetters = group === 'discarding' ? [] : [`${DEAD_LETTER_TOPIC}=dlq.${group}`]
     await createQueue(bootstrap, { group, topics: [TOPIC], settings: ['share.delay.enable=true', ...deadLetters] })
   }
+  const withIds = new Queue('with-ids', { bootstrap })
+  await withIds.add({}, { id: 'first' }).finally(() => withIds.close())
   const stops = groups.map(group => startWorker(bootstrap, group, TOPIC))
   for (let round = 0; round < ROUNDS; round++) {
     await sleep(ROUND_MS)
