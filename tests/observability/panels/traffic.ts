@@ -108,12 +108,13 @@ export class Traffic {
       groupId,
       maxWaitTimeInMs: 250,
       sessionTimeout: 6000,
-      heartbeatInterval: 500
+      heartbeatInterval: 500,
+      // It ends with its broker. If it is disconnected while it rejoins, KafkaJS blocks the event loop forever.
+      retry: { restartOnFailure: async () => !this.#isStopped }
     })
     await consumer.connect()
     await consumer.subscribe({ topic, fromBeginning: true })
     await consumer.run({ autoCommitInterval: 500, eachMessage: () => Promise.resolve() })
-    this.#closers.push(() => consumer.disconnect())
   }
 
   #consumeByConsumerProtocol(groupId: string, topic: string): void {
