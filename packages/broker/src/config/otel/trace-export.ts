@@ -1,4 +1,5 @@
 // Decides where and how spans are exported, from `tracing.otlp.endpoint` and OpenTelemetry's environment variables.
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { RawValue } from '../entries.ts'
 import { ENDPOINT_FROM_ENVIRONMENT } from '../settings/tracing.ts'
 import type { Environment } from '../sources.ts'
@@ -51,6 +52,8 @@ const DEFAULT_COLLECTOR = 'http://localhost:4318'
 const DEFAULT_TIMEOUT_MS = 10_000
 /** About 8 MB, or several seconds of slow and failed requests at the rate limit. */
 const DEFAULT_QUEUED_SPANS = 8_192
+/** The spans of a trace are queued together. */
+const QUEUED_SPANS_MIN = 16
 const QUEUED_SPANS_MAX = 262_144
 const DEFAULT_BATCH_SPANS = 512
 const DEFAULT_BATCH_DELAY_MS = 1_000
@@ -163,6 +166,8 @@ function readUrls(endpoint: string, variables: OtelVariables): TraceExport['urls
   const urls = variables.read<TraceExport['urls'] | DisabledBy>(names, (text, name) => {
     const url = /^https?:\/\//i.test(text) ? URL.parse(text) : null
     if (url === null) return { value: { variable: name, state: `must be a URL such as ${DEFAULT_COLLECTOR}` } }
+    if (!succeeds(() => decodeURIComponent(`${url.username}:${url.password}`)))
+      return { value: { variable: name, state: 'has a % in its credentials; write it as %25' } }
     return { value: [name === names[0] ? url.href : withTracesPath(url)] }
   })
   return urls ?? [DEFAULT_COLLECTOR + TRACES_PATH]
@@ -223,10 +228,23 @@ function readTls(variables: OtelVariables, url: string, readFile: TracingInput['
   }
   const [ca, cert, key] = names.map(each => variables.read(each, pemFile))
   const trust = ca ? { ca: ca.pem } : {}
-  if (cert && key) return { ...trust, cert: cert.pem, key: key.pem }
+  if (cert && key) {
+    if (succeeds(() => new X509Certificate(cert.pem).checkPrivateKey(createPrivateKey(key.pem))))
+      return { ...trust, cert: cert.pem, key: key.pem }
+    variables.remark(`${cert.name} and ${key.name} have no effect: they are not a certificate and its unencrypted key`)
+    return trust
+  }
   const unpaired = cert ?? key
   if (unpaired) variables.remark(`${unpaired.name} has no effect: a client certificate and its key must both be set`)
   return trust
+}
+
+function succeeds(check: () => unknown): boolean {
+  try {
+    return Boolean(check())
+  } catch {
+    return false
+  }
 }
 
 function readResource(variables: OtelVariables): TraceExport['resource'] {
@@ -241,7 +259,7 @@ function readBatching(
   variables: OtelVariables
 ): Pick<TraceExport, 'queuedSpansMax' | 'batchSpansMax' | 'batchDelayMs'> {
   const queuedSpansMax =
-    variables.read(['OTEL_BSP_MAX_QUEUE_SIZE'], integer(1, QUEUED_SPANS_MAX)) ?? DEFAULT_QUEUED_SPANS
+    variables.read(['OTEL_BSP_MAX_QUEUE_SIZE'], integer(QUEUED_SPANS_MIN, QUEUED_SPANS_MAX)) ?? DEFAULT_QUEUED_SPANS
   return {
     queuedSpansMax,
     batchSpansMax:

@@ -1,13 +1,15 @@
+import { makeCertificate } from '@streambus/base/certificates'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 
 type Texts = Readonly<Record<string, string>>
 
+const CLIENT = makeCertificate({ commonName: 'client', authority: null, fromMs: 1_700_000_000_000, days: 1 })
 const FILES: Texts = {
   '/ca.pem': '-----BEGIN CERTIFICATE-----ca',
-  '/client.pem': '-----BEGIN CERTIFICATE-----client',
-  '/client.key': '-----BEGIN PRIVATE KEY-----',
+  '/client.pem': CLIENT.certificate,
+  '/client.key': CLIENT.key,
   '/ca.der': 'binary'
 }
 
@@ -47,7 +49,8 @@ describe('the export', () => {
     ['OTEL_SDK_DISABLED', 'TRUE', 'is true'],
     ['OTEL_TRACES_EXPORTER', 'none', 'is none'],
     ['OTEL_TRACES_SAMPLER', 'parentbased_always_off', 'is parentbased_always_off'],
-    ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT', 'collector:4317', 'must be a URL such as http://localhost:4318']
+    ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT', 'collector:4317', 'must be a URL such as http://localhost:4318'],
+    ['OTEL_EXPORTER_OTLP_ENDPOINT', 'http://ann:p%ss@collector', 'has a % in its credentials; write it as %25']
   ])('is disabled by %s=%s', async (name, value, reason) => {
     const { traceExport, notes } = await load('env', { [name]: value, OTEL_SERVICE_NAME: 'a' })
     expect(traceExport).toBeUndefined()
@@ -194,4 +197,15 @@ test('in any environment, each variable has an effect or is named in a note, and
     }
   })
   await fc.assert(property, { numRuns: 100 })
+})
+
+test('a corrupt client certificate, and a queue that is too small for one trace, are named in notes', async () => {
+  const { traceExport, notes } = await load('https://collector', {
+    OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: '/ca.pem',
+    OTEL_EXPORTER_OTLP_CLIENT_KEY: '/client.key',
+    OTEL_BSP_MAX_QUEUE_SIZE: '2'
+  })
+  expect([traceExport?.tls, traceExport?.queuedSpansMax]).toEqual([{}, 8_192])
+  expect(notes.join()).toMatch(/CLIENT_CERTIFICATE and \w+_CLIENT_KEY have no effect/)
+  expect(notes.join()).toContain('OTEL_BSP_MAX_QUEUE_SIZE has no effect')
 })

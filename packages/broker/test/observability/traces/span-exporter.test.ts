@@ -209,17 +209,17 @@ describe("OpenTelemetry's variables", () => {
   test('size the queue and the batches, and set the delay of a batch', async () => {
     const received: Received[] = []
     const { sink, counted } = await open(await listening(http.createServer(recordInto(received))), {
-      OTEL_BSP_MAX_QUEUE_SIZE: '3',
-      OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '2',
+      OTEL_BSP_MAX_QUEUE_SIZE: '17',
+      OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '16',
       OTEL_BSP_SCHEDULE_DELAY: '3600000'
     })
-    expect([1, 2, 3, 4].map(() => sink.emit([SPAN], IDS))).toEqual([true, true, true, false])
-    await expect.poll(counted).toEqual([2, 0, 1, 0])
-    // The default delay would have exported the third span by now.
+    expect(Array.from({ length: 18 }, () => sink.emit([SPAN], IDS)).indexOf(false)).toBe(17)
+    await expect.poll(counted).toEqual([16, 0, 1, 0])
+    // The default delay would have exported the last span by now.
     await new Promise(resolve => setTimeout(resolve, 1_200))
     expect(received).toHaveLength(1)
     await sink.close(60_000)
-    expect(counted()).toEqual([3, 0, 1, 0])
+    expect(counted()).toEqual([17, 0, 1, 0])
   })
 
   test('limit the time for which a collector may hang', async () => {
