@@ -64,7 +64,9 @@ async function join(stage: Stage, nodeId: number): Promise<SpawnedBroker> {
 async function movePartition({ kafka, broker }: Stage): Promise<void> {
   const producer = kafka.producer()
   await producer.connect()
-  await producer.send({ topic: MOVED_TOPIC, messages: [{ value: Buffer.alloc(3 * MOVED_BYTES_PER_SECOND) }] })
+  // A fetch returns a whole batch, so only many batches are throttled.
+  for (let count = 0; count < 20; count++)
+    await producer.send({ topic: MOVED_TOPIC, messages: [{ value: Buffer.alloc(MOVED_BYTES_PER_SECOND / 2) }] })
   await producer.disconnect()
   const throttle = ['--throttle', String(MOVED_BYTES_PER_SECOND)]
   // The partition leaves the scraped broker, and returns to it.

@@ -19,7 +19,9 @@ async function runJobs({ broker: { bootstrap } }: Stage): Promise<void> {
     await createQueue(bootstrap, { group, topics: [TOPIC], settings: ['share.delay.enable=true', ...deadLetters] })
   }
   const withIds = new Queue('with-ids', { bootstrap })
-  await withIds.add({}, { id: 'first' }).finally(() => withIds.close())
+  // An id is indexed when the next job is added.
+  for (const id of ['first', 'second']) await withIds.add({}, { id })
+  await withIds.close()
   const stops = groups.map(group => startWorker(bootstrap, group, TOPIC))
   for (let round = 0; round < ROUNDS; round++) {
     await sleep(ROUND_MS)
