@@ -132,10 +132,7 @@ function loadTracing(
   rawValues: ReadonlyMap<SettingName, RawValue>,
   { problems, notes }: Diagnostics
 ): Omit<Tracing, 'notes'> {
-  const endpoint = valueOf(
-    SETTINGS['tracing.otlp.endpoint'] as Setting<unknown>,
-    rawValues.get('tracing.otlp.endpoint')
-  ) as string
+  const endpoint = valueOf(SETTINGS['tracing.otlp.endpoint'], rawValues.get('tracing.otlp.endpoint')) as string
   if (endpoint !== '' && endpoint !== ENDPOINT_FROM_ENVIRONMENT && !URL.canParse(endpoint)) {
     problems.push(`tracing.otlp.endpoint is "${endpoint}": must be a URL such as http://localhost:4318, port 1 … 65535`)
     return { traceExport: null, sampleRatio: null }

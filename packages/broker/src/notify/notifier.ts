@@ -157,10 +157,11 @@ export class Notifier {
 
   #schedule(): void {
     const { clock, onError } = this.#options
-    this.#timer = clock.after(ROUND_MS, async () => {
+    const run = async (): Promise<void> => {
       await this.#round().catch(onError)
       if (this.#running !== null) this.#schedule()
-    })
+    }
+    this.#timer = clock.after(ROUND_MS, () => void run())
   }
 
   async #round(): Promise<void> {
