@@ -64,7 +64,7 @@ export class Outbox {
       const { closedMs, members, destinations } = announcement
       const [stage, delivered] = [stageOf(announcement), ledger.deliveredStage(announcement, id)]
       if (delivered === stage || delivered === 'closed') return []
-      // Nobody is paged late for a problem that is silenced by now, or that only an isolated broker saw.
+      // Do not open an incident that has since been silenced, or that only an isolated broker saw.
       if (closedMs === null && !members.some(member => sightings.isAudible(member))) return []
       if (delivered !== null) return [{ announcement, type: stage }]
       if (closedMs !== null && (clock.wallMs() - closedMs >= EXPIRY_MS || !destinations.includes(id))) return []

@@ -110,7 +110,7 @@ scenario('another broker sends if the sender cannot reach the receiver', async (
 })
 
 scenario(
-  'a broker that was cut off from everything pages nobody when it returns',
+  'an isolated broker that could not reach the receiver opens no incident after it reconnects',
   async (cluster, receiver, received) => {
     cluster.isolate(3)
     receiver.cutOffIds.add(3)
