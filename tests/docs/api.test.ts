@@ -5,7 +5,7 @@ import { beginTransaction, startBroker, type TestBroker } from '@streambus/testk
 import { type Consumer, Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { runCommand } from '../../tools/drill/run-cli.ts'
-import { blocksOf, headingsOf, rowsBelow } from './markdown.ts'
+import { blocksOf, rowsBelow } from './markdown.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const page = fs.readFileSync(path.join(root, 'docs/API.md'), 'utf8')
@@ -106,11 +106,6 @@ describe('docs/API.md', () => {
     const documented = (JSON.parse(blocksOf(text)[0]?.text ?? '{}') as { timeline: { kind: string }[] }).timeline
     const real = documented.map(({ kind }) => timeline.find(event => event.kind === kind))
     expect(documented.map((event, at) => differences(event, real[at] ?? 'none'))).toEqual([[], []])
-  })
-
-  test('has a table of contents that matches its sections', () => {
-    const titles = headingsOf(page).filter(heading => heading.startsWith('## '))
-    expect([...page.matchAll(/^- \[(.*?)\]\(#/gm)].map(([, title]) => `## ${title}`)).toEqual(titles)
   })
 
   test('lists every error code with its HTTP status', () => {

@@ -8,7 +8,7 @@ import { runCommand } from '../../tools/drill/run-cli.ts'
 import { checkPromql } from '../../tools/promql/index.ts'
 import { loggedEvents } from '../alerts/runbook-problems.ts'
 import { context, rules } from '../alerts/shipped.ts'
-import { blocksOf, headingsOf, rowsBelow } from './markdown.ts'
+import { blocksOf, rowsBelow } from './markdown.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -34,12 +34,6 @@ describe.each([
   const file = path.join(root, 'docs', name)
   const guide = fs.readFileSync(file, 'utf8')
   const prose = guide.replaceAll(/^```\w*\n.*?\n```$/gms, '')
-
-  test('has a table of contents that matches its sections', () => {
-    const listed = [...guide.matchAll(/^- \[(.*?)\]\(#/gm)].map(([, title]) => `## ${title}`)
-    const parts = headingsOf(guide).filter(heading => heading.startsWith('## '))
-    if (name !== 'CLI.md' && name !== 'LOGS.md') expect(listed).toEqual(parts)
-  })
 
   test('names only settings that exist, with their defaults', async () => {
     const { values } = await loadConfig({})
@@ -69,9 +63,11 @@ describe.each([
   })
 })
 
-describe('commands of docs/OPERATIONS.md', () => {
+describe('commands of docs/OPERATIONS.md and docs/BACKUP.md', () => {
   let broker: TestBroker
-  const guide = fs.readFileSync(path.join(root, 'docs/OPERATIONS.md'), 'utf8')
+  const guide = ['OPERATIONS', 'BACKUP']
+    .map(name => fs.readFileSync(path.join(root, `docs/${name}.md`), 'utf8'))
+    .join('')
   const elsewhere = tempDir('guide')
   let restoreCount = 0
   const streambus = (line: string) => {

@@ -8,7 +8,8 @@ import { brokenLinks } from './markdown.ts'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const patterns = [
   '*.md',
-  '{bench,dashboards,docs,docs/runbooks,packages,tests/compat,tests/formats}/*.md',
+  '{bench,dashboards,docs,docs/runbooks,examples,packages,tests}/*.md',
+  '{examples,tests}/*/*.md',
   'packages/*/README.md',
   'packages/*/src/**/README.md'
 ]

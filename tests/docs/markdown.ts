@@ -23,7 +23,7 @@ function prose(text: string): string {
 }
 
 /** The headings in order, such as '## Metrics'. */
-export function headingsOf(text: string): string[] {
+function headingsOf(text: string): string[] {
   return [...prose(text).matchAll(/^#{1,4} .+$/gm)].map(([heading]) => heading)
 }
 
