@@ -5,8 +5,9 @@ import { inRepository, readText } from './files.ts'
 
 const guide = readText('docs/DEPLOY.md')
 
-test('docs/DEPLOY.md names files that are there', () => {
-  const named = [...guide.matchAll(/(?<![\w/.-])(?:docker|deploy|alerts|tools|docs)\/[\w./-]*\w(?![\w*-])/g)].map(
+test('docs/DEPLOY.md and docker/README.md name files that are there', () => {
+  const pages = guide + readText('docker/README.md')
+  const named = [...pages.matchAll(/(?<![\w/.-])(?:docker|deploy|alerts|tools|docs)\/[\w./-]*\w(?![\w*-])/g)].map(
     ([file]) => file
   )
   expect(new Set(named).size).toBeGreaterThan(15)
