@@ -29,6 +29,7 @@ const TOP_LEVEL_FOLDERS = [
   'deploy',
   'docker',
   'docs',
+  'examples',
   'packages',
   'tests',
   'tools'
