@@ -234,6 +234,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/producer-faults/clients': 'A process for each client, which hosts its producers',
   'tests/exactly-once': 'Real clients in transactions, while the broker is killed',
   'tests/exactly-once/clients': 'Each client with its documented transactional loop',
+  'tests/examples': 'Runs the commands of the examples as a reader types them',
   'tests/failover': 'Failover time and data loss with real clients',
   'tests/formats': 'A small directory written by each format of the data',
   'tests/fuzz': 'Malformed requests',

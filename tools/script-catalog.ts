@@ -76,6 +76,7 @@ const LONG_TESTS: readonly Script[] = [
   script('notifications', 'tests/notifications/main.ts', 'what Slack, PagerDuty, Alertmanager and a webhook receive'),
   script('stack', 'tests/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),
   script('kubernetes', 'tests/kubernetes/main.ts', 'the Helm chart against a real API server, with real brokers'),
+  script('examples', 'tests/examples/main.ts', 'the examples in Node, Python, Java and Go, as their README runs them'),
   script('package', 'tests/package/main.ts', 'the packed package with each package manager and Node version')
 ]
 

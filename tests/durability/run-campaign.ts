@@ -1,4 +1,4 @@
-// Runs a seeded campaign with real processes as a command, and keeps its directory if it fails.
+// Runs a campaign with real processes as a command, and keeps its directory if it fails.
 import { tempDir } from '@streambus/testkit'
 import { reapOnExit } from '@streambus/testkit/reaper'
 import { Cleanup } from './cleanup.ts'
@@ -6,7 +6,7 @@ import { Cleanup } from './cleanup.ts'
 /** Exits the process after the cleanup. An unhandled rejection also fails the campaign. */
 export async function runCampaign(
   name: string,
-  seed: number,
+  seed: number | null,
   run: (directory: string, cleanup: Cleanup) => Promise<void>
 ): Promise<never> {
   const directory = tempDir(name)
@@ -20,7 +20,8 @@ export async function runCampaign(
   })
   await cleanup.run()
   cancelReaping()
+  const replay = seed === null ? '' : ` with --seed ${seed}`
   if (failure === null) directory.remove()
-  else console.log(`FAILED with --seed ${seed}: ${failure.message}\nthe data and logs are in ${directory.path}`)
+  else console.log(`FAILED${replay}: ${failure.message}\nthe data and logs are in ${directory.path}`)
   process.exit(failure === null ? 0 : 1)
 }
