@@ -23,6 +23,17 @@ const parts: readonly Part[] = page
   .slice(1)
   .map(text => ({ route: text.split('\n', 1)[0] ?? '', text: text.split(/^## /m)[0] ?? '' }))
 
+function exampleIn(text: string): Record<string, unknown> {
+  return JSON.parse(blocksOf(text)[0]?.text ?? '{}') as Record<string, unknown>
+}
+
+/** The example of one group or queue omits the fields that the example of the list shows. */
+function listedFields(route: string): object {
+  const [, list, key = ''] = /^(GET \/api\/v1\/(groups|queues))\/:id$/.exec(route) ?? []
+  const items = exampleIn(parts.find(part => part.route === list)?.text ?? '')[key] as object[] | undefined
+  return items?.[0] ?? {}
+}
+
 /** Objects whose keys are data, such as topic names, and not fixed fields. */
 const MAPS: ReadonlySet<string> = new Set(['configs', 'loggers', 'active_resources', 'assignment', 'partitions'])
 
@@ -95,9 +106,8 @@ describe('docs/API.md', () => {
 
   const shown = parts.filter(({ route, text }) => route.startsWith('GET') && text.includes('```json'))
   test.each(shown.map(part => [part.route, part] as const))('shows the response of %s', async (_, { route, text }) => {
-    const [block] = blocksOf(text)
     const real: unknown = await (await request(route.split(' ')[1] ?? '')).json()
-    expect(differences(JSON.parse(block?.text ?? 'null'), real)).toEqual([])
+    expect(differences({ ...listedFields(route), ...exampleIn(text) }, real)).toEqual([])
   })
 
   test('shows the fields of group timeline events', async () => {

@@ -307,8 +307,8 @@ export class DiskFaults {
 
   /**
    * Restores the disk snapshot. Raft cannot detect a rolled-back voter, so all other voters must have the entries that
-   * it loses: see "Durability" in docs/CLUSTER.md. With `isBlackout`, all brokers stop first. The brokers `earlyIds`
-   * shut down before that.
+   * it loses: see "Starting a broker from a disk snapshot" in docs/CLUSTER.md. With `isBlackout`, all brokers stop
+   * first. The brokers `earlyIds` shut down before that.
    */
   async rollBack(isBlackout = false, earlyIds: readonly number[] = []): Promise<void> {
     const { cluster, random, oracle, processes, count } = this.#scene
