@@ -50,6 +50,11 @@ A value with two plausible readings is rejected, and the error names both.
 * **Numbers.** A point is the decimal separator: \`1.500GB\` is 1.5 GB. Do not group thousands.
 * **CSV records.** The first row determines the separator (comma, semicolon or tab) and the number of columns. It is a
   header only if it is \`value\`, \`key,value\` or \`value,key\`. \`alice,\` is a key with an empty value.
+* **Offsets files.** \`--from-file\` takes \`topic,partition,offset\`, optionally with the group first. A header row may
+  name the group's column \`group\`, \`group_id\` or \`consumer_group\`. Only the lines of the group on the command line
+  are used, and the others cause a warning.
+* **Client settings.** \`-X\` overrides \`--command-config\`, also under librdkafka's names: \`sasl.mechanisms\`
+  overrides \`sasl.mechanism\`, and \`metadata.broker.list\` overrides \`bootstrap.servers\`.
 `
 
 export async function cliPage(help: Help): Promise<string> {
