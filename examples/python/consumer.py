@@ -12,7 +12,8 @@ GROUP_ID = os.environ.get("GROUP_ID", "greetings-python")
 
 def handle(message):
     """Your work goes here. After a crash it may get a record again, so make it safe to repeat."""
-    key, value = (message.key() or b"").decode(), (message.value() or b"").decode()
+    key = (message.key() or b"").decode(errors="replace")
+    value = (message.value() or b"").decode(errors="replace")
     print(f"received partition={message.partition()} offset={message.offset()} key={key} value={value}", flush=True)
 
 
