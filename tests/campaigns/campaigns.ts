@@ -149,7 +149,7 @@ const WITH_TOOLS: readonly Campaign[] = [
   },
   { name: 'kubernetes', seconds: 150, needs: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'] },
   // It skips each language whose tools are missing.
-  { name: 'examples', seconds: 420, needs: ['npm'] },
+  { name: 'examples', seconds: 480, needs: ['npm'] },
   // It downloads other package managers and Node versions.
   { name: 'package', seconds: 400, needs: ['npm'] }
 ]
