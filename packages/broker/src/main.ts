@@ -22,6 +22,7 @@ import { ConfigErrors } from './config/errors.ts'
 import type { Config } from './config/load.ts'
 import { startConfig } from './config/start-config.ts'
 import { type LocalAdmin, localAdmin } from './local-admin.ts'
+import { isBriefStartup, routineStartupEvents } from './observability/logs/brief-startup.ts'
 import { isLogLevel, type Log } from './observability/logs/log.ts'
 import { createPinoLog, type LogFormat, type PinoLogOptions } from './observability/logs/pino-log.ts'
 import { bindLogLines } from './observability/metrics/broker.ts'
@@ -54,6 +55,8 @@ export interface RunOptions {
   readonly flags?: Readonly<Record<string, string>>
   /** Runs before the broker prints that it is ready. If it rejects, startup fails and the broker shuts down. */
   readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal, addresses: Addresses) => Promise<void>
+  /** The lines that follow the ready line on a terminal, in place of the routine log lines of a startup. */
+  readonly greeting?: (config: Config, addresses: Addresses) => readonly string[]
   /** For the testkit, which adds its hooks. Default: `new Broker(options)`. */
   readonly createBroker?: (options: BrokerOptions) => Broker
   /** For the testkit, whose `createBroker` may keep the data in memory. Default: the real disk. */
@@ -74,6 +77,7 @@ export async function runBroker(options: RunOptions): Promise<number> {
   try {
     const readFile = (file: string): Buffer => fs.readFileSync(file)
     const baseConfig = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
+    const isBrief = options.greeting !== undefined && isBriefStartup(baseConfig, process.stderr.isTTY ?? false)
     const stopRequested = stopSignals(process, nodeClock, () => halt(ExitCode.failed))
     const config = await identified(baseConfig, {
       disk: options.disk ?? nodeDisk,
@@ -84,9 +88,9 @@ export async function runBroker(options: RunOptions): Promise<number> {
     }).catch((error: unknown) => reportStartFailure(error, baseConfig, errors))
     if (typeof config === 'number') return config
     if (config.values['remote.storage.url'] !== '') tuneGcForDownloads()
-    const instance = createBroker(config, errors, options.createBroker ?? (brokerOptions => new Broker(brokerOptions)))
+    const instance = createBroker(config, { errors, isBrief }, options.createBroker ?? (each => new Broker(each)))
     log = instance.log
-    return await serve(instance, { ...options, stopRequested, output, errors })
+    return await serve(instance, { ...options, stopRequested, output, errors, isBrief })
   } catch (error) {
     if (!(error instanceof ConfigErrors)) throw error
     errors.write(`${error.message}\n`)
@@ -96,7 +100,8 @@ export async function runBroker(options: RunOptions): Promise<number> {
   }
 }
 
-interface ServeOptions extends Pick<RunOptions, 'onStarted' | 'disk'> {
+interface ServeOptions extends Pick<RunOptions, 'onStarted' | 'disk' | 'greeting'> {
+  readonly isBrief: boolean
   readonly stopRequested: AbortSignal
   readonly output: LineOutput
   readonly errors: LineOutput
@@ -104,7 +109,7 @@ interface ServeOptions extends Pick<RunOptions, 'onStarted' | 'disk'> {
 
 async function serve(
   { broker, log, config, removed }: CreatedBroker,
-  { stopRequested, output, errors, onStarted, disk }: ServeOptions
+  { stopRequested, output, errors, onStarted, disk, greeting, isBrief }: ServeOptions
 ): Promise<number> {
   try {
     const addresses = await broker.start(stopRequested)
@@ -117,6 +122,7 @@ async function serve(
     }
     releaseStartupMemory()
     output.write(`${readyLine(addresses)}\n`)
+    if (isBrief) for (const line of greeting?.(config, addresses) ?? []) errors.write(`${line}\n`)
     if (disk === undefined) warnOfNoDirectoryFsync(addresses, log)
   } catch (error) {
     return reportStartFailure(error, config, errors)
@@ -141,13 +147,18 @@ interface CreatedBroker {
   readonly removed: Promise<Error | undefined>
 }
 
-function createBroker(config: Config, errors: LineOutput, create: (options: BrokerOptions) => Broker): CreatedBroker {
+function createBroker(
+  config: Config,
+  { errors, isBrief }: Pick<ServeOptions, 'errors' | 'isBrief'>,
+  create: (options: BrokerOptions) => Broker
+): CreatedBroker {
   const { values } = config
   const metrics = createBrokerMetrics(nodeClock, values['metrics.enabled'])
   const lines = bindLogLines(metrics)
   const options = logOptions(config, errors)
   const { log, control } = createPinoLog({
     ...options,
+    ...(isBrief && { omittedEvents: routineStartupEvents(config) }),
     clusterId: () => broker.clusterId,
     onLine: level => lines.written(level)
   })

@@ -5,7 +5,12 @@ import type { RunOptions } from '@streambus/broker'
 import { ExitCode } from '../exit-codes.ts'
 import { type Call, type Io, warn } from '../io.ts'
 import type { SharedOptions } from '../local-cluster/run.ts'
+import { greeting } from '../output/greeting.ts'
 import { lastValues, parsePairs } from '../usage-error.ts'
+
+const RESTART_DELAY_MS = 2_000
+/** `npm run cluster` is for trying things out: a killed broker stays down until the diagnosis has reported it. */
+const TRIAL_RESTART_DELAY_MS = 30_000
 
 export interface StartOptions {
   readonly config?: string
@@ -15,6 +20,7 @@ export interface StartOptions {
   readonly logDirs?: string
   readonly join?: string
   readonly brokers?: number
+  readonly localCluster?: boolean
   readonly withParent?: boolean
   readonly requireData?: boolean
   readonly secure?: boolean
@@ -34,10 +40,16 @@ export async function start(call: Call<StartOptions>): Promise<number> {
       options.secure === true
         ? await (await import('../secure/secured-start.ts')).securedStart(baseOptions, io)
         : baseOptions
-    if (options.brokers !== undefined)
-      return await startLocalCluster(options.brokers, { ...runOptions, applyFile: file }, io)
+    if (options.brokers !== undefined) {
+      const restartDelayMs = options.localCluster === true ? TRIAL_RESTART_DELAY_MS : RESTART_DELAY_MS
+      return await startLocalCluster(options.brokers, { ...runOptions, applyFile: file, restartDelayMs }, io)
+    }
     const { runBroker } = await import('@streambus/broker')
-    return await runBroker({ ...runOptions, ...hook })
+    return await runBroker({
+      ...runOptions,
+      ...hook,
+      greeting: (config, { admin }) => greeting({ config, admin, workingDirectory: process.cwd() })
+    })
   } catch (error) {
     const { ConfigErrors } = await import('@streambus/broker/config')
     if (!(error instanceof ConfigErrors)) throw error
@@ -54,11 +66,18 @@ function stopWithParent(): void {
   else process.once('disconnect', stop)
 }
 
-async function startLocalCluster(count: number, runOptions: SharedOptions, io: Io): Promise<number> {
+async function startLocalCluster(count: number, runOptions: Omit<SharedOptions, 'terminal'>, io: Io): Promise<number> {
   const { startConfig } = await import('@streambus/broker/config')
-  const [{ planBrokers }, { runBrokers }, { localClusterId, portProblem }, { nodeDisk, nodePrng }] = await Promise.all([
+  const [
+    { planBrokers },
+    { runBrokers },
+    { ClusterTerminal },
+    { isBriefStartup, localClusterId, portProblem },
+    { nodeDisk, nodePrng }
+  ] = await Promise.all([
     import('../local-cluster/plan.ts'),
     import('../local-cluster/run.ts'),
+    import('../local-cluster/terminal.ts'),
     import('@streambus/broker/local-cluster'),
     import('@streambus/base/node')
   ])
@@ -78,11 +97,15 @@ async function startLocalCluster(count: number, runOptions: SharedOptions, io: I
     existsSync(path.join(directory, 'meta.properties'))
   )
   if (singleBrokerDir !== undefined) {
-    const remedy = 'to grow that broker into a cluster, start the other brokers with --join'
-    io.stderr.line(`the topics of the single broker in ${singleBrokerDir} are not in this cluster: ${remedy}`)
+    io.stderr.line(
+      `note: the topics of the single broker in ${singleBrokerDir} are not in this cluster, and stay unchanged.`
+    )
+    io.stderr.line('To grow that broker into a cluster instead, start other brokers with --join.')
   }
   const flags = { ...runOptions.flags, 'cluster.id': localClusterId(configs, nodeDisk, nodePrng) }
-  return runBrokers(plans, { ...runOptions, flags }, io)
+  const isColoured = !io.env['NO_COLOR']
+  const terminal = isBriefStartup(config, io.stderr.isTty) ? new ClusterTerminal(config, { isColoured }) : null
+  return runBrokers(plans, { ...runOptions, flags, terminal }, io)
 }
 
 /** Converts the flags into settings. */

@@ -6,13 +6,12 @@ import { fileURLToPath } from 'node:url'
 import type { Clock, Timer } from '@streambus/base'
 
 const CLI_PATH = fileURLToPath(new URL('../../bin/streambus.js', import.meta.url))
-/** The restart delay, which is long enough to observe a failover. */
-const RESTART_DELAY_MS = 2_000
 
 export interface BrokerProcessOptions {
   readonly clock: Clock
   /** Arguments of `streambus start`. */
   readonly args: readonly string[]
+  readonly restartDelayMs: number
   /** Receives the broker's log lines and notices about the process. */
   readonly log: (line: string) => void
 }
@@ -27,9 +26,13 @@ export class BrokerProcess {
     this.#options = options
   }
 
+  get pid(): number | undefined {
+    return this.#child?.pid
+  }
+
   /** Resolves with the broker's "ready" output line, or with its exit code if it cannot start. */
   async start(): Promise<string | number> {
-    const { args, log, clock } = this.#options
+    const { args, log, clock, restartDelayMs } = this.#options
     // A separate process group: Ctrl-C signals the terminal's whole group, but the brokers must stop one at a time.
     const child = spawn(process.execPath, [...process.execArgv, CLI_PATH, 'start', ...args, '--with-parent'], {
       detached: true,
@@ -49,10 +52,19 @@ export class BrokerProcess {
     void exitEvent.then(([code, signal]) => {
       this.#child = null
       if (this.#isStopping) return
-      log(`exited (${signal ?? `exit code ${code}`}); restarting in ${RESTART_DELAY_MS / 1000} s`)
-      this.#restartTimer = clock.after(RESTART_DELAY_MS, () => void this.start())
+      log(`exited (${signal ?? `exit code ${code}`}); restarting in ${restartDelayMs / 1000} s`)
+      this.#restartTimer = clock.after(restartDelayMs, () => void this.#restart())
     })
     return lineOrExitCode
+  }
+
+  async #restart(): Promise<void> {
+    const result = await this.start()
+    if (this.#isStopping) return
+    const isRunning = typeof result === 'string'
+    this.#options.log(
+      isRunning ? `restarted (pid ${this.pid})` : `could not restart (exit code ${result}), and stays down`
+    )
   }
 
   /** Shuts the broker down gracefully. Resolves when it has exited. */

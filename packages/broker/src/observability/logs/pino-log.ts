@@ -1,7 +1,8 @@
 // The broker's log, written synchronously through pino as JSON or as text for a terminal.
 import type { Clock } from '@streambus/base'
 import { type DestinationStream, type Logger, pino } from 'pino'
-import { clientText, LOG_LEVELS, type Log, type LogControl, type LogFields, type LogLevel } from './log.ts'
+import { LOG_LEVELS, type Log, type LogControl, type LogFields, type LogLevel } from './log.ts'
+import { type LogLine, textLine } from './text-line.ts'
 
 /** Long enough for any useful stack trace, but a single field must not fill the disk. */
 const FIELD_LENGTH_MAX = 8_192
@@ -17,6 +18,8 @@ export interface PinoLogOptions {
   readonly destination: number | { write(line: string): void }
   /** Default: JSON. */
   readonly format?: LogFormat
+  /** Events that the text formats leave out. */
+  readonly omittedEvents?: ReadonlySet<unknown>
   readonly clock: Clock
   readonly version: string
   readonly environment: string
@@ -40,7 +43,7 @@ export function createPinoLog(options: PinoLogOptions): { readonly log: Log; rea
       formatters: { level: label => ({ level: label }) },
       mixin: () => ({ cluster: clusterId() })
     },
-    withFormat(openDestination(options.destination), options.format ?? 'json')
+    withFormat(openDestination(options.destination), options)
   )
   const levels = new Levels(options.level)
   return { log: new PinoLog('broker', { logger, levels, onLine: options.onLine ?? (() => {}) }), control: levels }
@@ -54,12 +57,15 @@ function openDestination(destination: PinoLogOptions['destination']): Destinatio
   return stream
 }
 
-function withFormat(destination: DestinationStream, format: LogFormat): DestinationStream {
+function withFormat(destination: DestinationStream, options: PinoLogOptions): DestinationStream {
+  const { format = 'json', omittedEvents } = options
   if (format === 'json') return destination
   return {
     write(json) {
-      const line = textLine(json, format === 'coloured text')
-      if (line !== '') destination.write(line)
+      const line = JSON.parse(json) as LogLine
+      if (omittedEvents?.has(line['event'])) return
+      const text = textLine(line, format === 'coloured text')
+      if (text !== '') destination.write(text)
     }
   }
 }
@@ -163,73 +169,4 @@ function truncateFields(fields: LogFields): Record<string, unknown> {
       typeof value === 'string' && value.length > FIELD_LENGTH_MAX ? `${value.slice(0, FIELD_LENGTH_MAX)}…` : value
   }
   return truncatedFields
-}
-
-/** Fields that are not printed as name=value: they are constant, shown elsewhere, or useful only to machines. */
-const HIDDEN_FIELDS: ReadonlySet<string> = new Set([
-  'level',
-  'timestamp',
-  'service',
-  'version',
-  'environment',
-  'broker_id',
-  'cluster',
-  'logger',
-  'event',
-  'message',
-  'err',
-  'pid',
-  'node_version'
-])
-/** Text logs omit this event, because the process prints the cause of a failed startup when it exits. */
-const START_FAILURE_EVENT = 'broker_not_started'
-
-const COLOURS: Readonly<Record<string, number>> = { debug: 90, info: 32, warn: 33, error: 31, fatal: 31 }
-const DIM = 2
-const LEVEL_WIDTH = 5
-
-interface LoggedError {
-  readonly type?: string
-  readonly message?: string
-  readonly stack?: string
-  /** The system error code. It explains the failure better than a stack trace would. */
-  readonly code?: string
-}
-
-/** Returns the line with a trailing newline, or '' for an omitted event. */
-export function textLine(json: string, isColoured: boolean): string {
-  const line = JSON.parse(json) as Readonly<Record<string, unknown>>
-  if (line['event'] === START_FAILURE_EVENT) return ''
-  const colourize = (text: string, colour: number): string => (isColoured ? `\u001b[${colour}m${text}\u001b[0m` : text)
-  const level = String(line['level'])
-  const fields = Object.entries(line)
-    .filter(([name, value]) => !HIDDEN_FIELDS.has(name) && value !== '' && value !== null)
-    .map(([name, value]) => `${name}=${valueText(value)}`)
-  const parts = [
-    colourize(localTime(String(line['timestamp'])), DIM),
-    colourize(level.toUpperCase().padEnd(LEVEL_WIDTH), COLOURS[level] ?? 0),
-    clientText(String(line['message']), Number.POSITIVE_INFINITY),
-    ...(fields.length === 0 ? [] : [colourize(fields.join(' '), DIM)])
-  ]
-  return `${parts.join(' ')}${errorText(line['err'] as LoggedError | undefined)}\n`
-}
-
-function valueText(value: unknown): string {
-  const text = typeof value === 'string' ? value : JSON.stringify(value)
-  return clientText(/[\s"=]/.test(text) ? JSON.stringify(text) : text, Number.POSITIVE_INFINITY)
-}
-
-/** System errors are printed without a stack trace, which would make a full disk look like a bug. */
-function errorText(error: LoggedError | undefined): string {
-  if (error === undefined) return ''
-  const { type = 'Error', message = '', stack = '', code } = error
-  const lines = code === undefined && stack !== '' ? stack.split('\n') : [`${type}: ${message}`]
-  return lines.map(line => `\n    ${clientText(line.trim(), Number.POSITIVE_INFINITY)}`).join('')
-}
-
-/** The time in the local time zone: `18:51:52.135`. */
-function localTime(iso: string): string {
-  const time = new Date(iso)
-  const offsetMs = time.getTimezoneOffset() * 60_000
-  return new Date(time.getTime() - offsetMs).toISOString().slice(11, 23)
 }

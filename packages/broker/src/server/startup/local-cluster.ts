@@ -7,6 +7,9 @@ import { tryBind } from '../../net/address-checks.ts'
 import { checkPorts } from './check-ports.ts'
 import { startFailure } from './start-failure.ts'
 
+export { isBriefStartup, routineStartupEvents } from '../../observability/logs/brief-startup.ts'
+export { type LogLine, textLine } from '../../observability/logs/text-line.ts'
+
 /** A message for the operator if a port of one of the brokers is not available; null if all are. */
 export async function portProblem(configs: readonly Config[], clock: Clock): Promise<string | null> {
   for (const config of configs) {

@@ -1,0 +1,48 @@
+// What `streambus start` prints on a terminal once it is ready: the console's address, and what to try next.
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import type { Config } from '@streambus/broker/config'
+
+export type GreetingRow = readonly [label: string, text: string]
+
+export interface GreetingOptions {
+  /** The configuration of the broker, or of a local cluster's first broker. */
+  readonly config: Config
+  /** The bound address of the admin port; null if it is disabled. */
+  readonly admin: Config['adminListener']
+  readonly workingDirectory: string
+  /** Further rows, about a local cluster. */
+  readonly rows?: readonly GreetingRow[]
+}
+
+const LABEL_WIDTH = 10
+const WILDCARD_HOSTS = ['', '0.0.0.0', '::']
+/** The address to which the example connects. */
+const EXAMPLE_ADDRESS = { host: '127.0.0.1', port: 9092 }
+
+export function greeting({ config, admin, workingDirectory, rows = [] }: GreetingOptions): string[] {
+  const allRows: GreetingRow[] = []
+  if (admin !== null) allRows.push(['Console', consoleUrl(admin)])
+  // The npm package and the container image have neither the example nor the tutorial.
+  const isInClone = ['examples/shop/main.js', 'packages/cli/bin/streambus.js'].every(file =>
+    existsSync(path.join(workingDirectory, file))
+  )
+  if (isInClone && acceptsExample(config)) allRows.push(['Try', 'npm run example    (in a second terminal)'])
+  if (isInClone) allRows.push(['Tutorial', 'docs/TUTORIAL.md'])
+  else allRows.push(['Next', 'connect a Kafka client to the kafka address above'])
+  allRows.push(...rows, ['Stop', 'Ctrl-C'])
+  return ['', ...allRows.map(([label, text]) => `  ${label.padEnd(LABEL_WIDTH)}${text}`), '']
+}
+
+function consoleUrl({ host, port, isTls }: NonNullable<Config['adminListener']>): string {
+  const name = WILDCARD_HOSTS.includes(host) ? 'localhost' : host
+  return `${isTls ? 'https' : 'http'}://${name.includes(':') ? `[${name}]` : name}:${port}`
+}
+
+/** The example uses the default address, without TLS or authentication. */
+function acceptsExample({ listeners, protocols, values }: Config): boolean {
+  const index = listeners.findIndex(
+    ({ host, port }) => port === EXAMPLE_ADDRESS.port && [EXAMPLE_ADDRESS.host, ...WILDCARD_HOSTS].includes(host)
+  )
+  return protocols[index] === 'PLAINTEXT' && values['authorizer.class.name'] === ''
+}
