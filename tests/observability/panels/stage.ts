@@ -14,6 +14,7 @@ const SMALL_DISK_BYTES = 48 << 20
 /** Above what the background traffic uses, but low enough for a scene to exceed. */
 export const CONNECTIONS_PER_IP_MAX = 60
 export const FETCH_SESSIONS_MAX = 16
+const ATTEMPTS_MAX = 5
 
 /** The environment of the scenes: a dedicated broker, and the services around it. */
 export interface Stage {
@@ -124,4 +125,23 @@ export async function requestAdmin(
   })
   await response.arrayBuffer()
   return response
+}
+
+/** Repeats `provoke` until the broker's counter has increased, for events that depend on timing. */
+export async function repeatUntilCounted(
+  { broker }: Stage,
+  counter: string,
+  provoke: (attempt: number) => Promise<void>
+): Promise<void> {
+  const read = async (): Promise<number> => {
+    const response = await fetch(`${broker.adminUrl}/metrics`, { headers: { authorization: `Bearer ${TOKEN}` } })
+    const series = (await response.text()).split('\n').filter(line => line.startsWith(counter))
+    return series.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
+  }
+  const before = await read()
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    await provoke(attempt)
+    if ((await read()) > before) return
+  }
+  throw new Error(`${counter} has not increased in ${ATTEMPTS_MAX} attempts`)
 }

@@ -4,7 +4,7 @@ import { beginTransaction, freePort, type SpawnedBroker } from '@streambus/testk
 import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { configureTopic } from '../configure.ts'
 import type { Scene } from '../scene.ts'
-import { type Stage, startAnother } from '../stage.ts'
+import { repeatUntilCounted, type Stage, startAnother } from '../stage.ts'
 
 const TOPIC = 'copied'
 const MOVED_TOPIC = 'moved'
@@ -14,6 +14,8 @@ const PAUSE_MS = 50
 const FEW_SCRAPES_MS = 4_000
 /** A leader that is unresponsive for more than 1.5 s is replaced. */
 const LEADER_PAUSE_MS = 4_000
+const UNREPLICATED_RECORDS = 16
+const RECORD_BYTES = 500_000
 /** Together these settings exceed 1 MiB, the size at which the metadata log is snapshotted. */
 const LONG_SETTINGS = 40
 const SETTING_ITEMS = 8_000
@@ -83,17 +85,17 @@ async function writeMuchMetadata(stage: Stage): Promise<void> {
 }
 
 /** The controller pauses until the others have replaced it, and then truncates the records that only it has. */
-async function replaceLeader(stage: Stage): Promise<void> {
+async function replaceLeader(stage: Stage, topic: string): Promise<void> {
   const { broker, kafka } = stage
   const others = peers.get(stage) ?? []
-  await createPartition(stage, 'diverged', [1, 2, 3])
+  await createPartition(stage, topic, [1, 2, 3])
   const producer = kafka.producer()
-  const send = (acks: number) => producer.send({ topic: 'diverged', acks, messages: [{ value: 'a record' }] })
+  const send = (acks: number) => producer.send({ topic, acks, messages: [{ value: Buffer.alloc(RECORD_BYTES) }] })
   await producer.connect()
   await send(-1)
   for (const other of others) other.pause()
-  // The followers' pending fetches still receive the first records.
-  for (let count = 0; count < 6; count++) await send(1).then(() => sleep(PAUSE_MS))
+  // The leader pushes records to the paused followers until their socket buffers are full.
+  for (let count = 0; count < UNREPLICATED_RECORDS; count++) await send(1)
   await producer.disconnect()
   broker.pause()
   for (const other of others) other.resume()
@@ -136,6 +138,10 @@ async function write({ kafka }: Stage, isOver: () => boolean): Promise<void> {
 }
 
 /** Runs last, because it pauses the broker and would block the other scenes. */
-export const replacedLeaderScene: Scene = { name: 'a leader that is replaced', run: replaceLeader }
+export const replacedLeaderScene: Scene = {
+  name: 'a leader that is replaced',
+  run: stage =>
+    repeatUntilCounted(stage, 'streambus_log_truncations_total', attempt => replaceLeader(stage, `diverged-${attempt}`))
+}
 
 export const clusterScenes: readonly Scene[] = [{ name: 'brokers that join, end and come back', run: runThreeBrokers }]

@@ -7,7 +7,7 @@ import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { Crowd } from '../../../chaos/hostile.ts'
 import { withConnection } from '../../connect.ts'
 import type { Scene } from '../scene.ts'
-import { CONNECTIONS_PER_IP_MAX, FETCH_SESSIONS_MAX, type Stage } from '../stage.ts'
+import { CONNECTIONS_PER_IP_MAX, FETCH_SESSIONS_MAX, repeatUntilCounted, type Stage } from '../stage.ts'
 
 /** The connection limit of the admin port. */
 const ADMIN_CONNECTIONS = 256
@@ -151,7 +151,10 @@ function fetchFrame(correlationId: number): Buffer {
 
 export const writeBehindScene: Scene = { name: 'answers behind one that waits', run: writeBehind }
 
-export const crowdScene: Scene = { name: 'more connections than are allowed', run: exceedConnectionLimits }
+export const crowdScene: Scene = {
+  name: 'more connections than are allowed',
+  run: stage => repeatUntilCounted(stage, 'streambus_http_rate_limited_total', () => exceedConnectionLimits(stage))
+}
 
 /** Must run before other brokers join, so that the first broker leads the topic. */
 export const neverReadScene: Scene = { name: 'a client that does not read', run: neverRead }
