@@ -5,6 +5,13 @@ import { CAN_STAY_ZERO } from './exceptions.ts'
 import { rangeOf, type Span } from './query/collect.ts'
 import type { DataSource } from './query/series.ts'
 
+/** A rate must span the scrapes that a paused broker misses, or it would not show what happens right after the pause. */
+const WINDOW_MS_MIN = 15_000
+
+function atLeastWindowMin(_: string, windowMs: string): string {
+  return `[${Math.max(Number(windowMs), WINDOW_MS_MIN)}ms]`
+}
+
 /**
  * One message per query that was always zero, because the test has not shown that it works. Skips queries that need a
  * missing feature or are listed in exceptions.ts.
@@ -22,7 +29,7 @@ export async function alwaysZeroProblems(
       const query = `${name} ${refId}`
       if (isExcused(awaits) || error !== null || query in CAN_STAY_ZERO) continue
       // Run instant queries over the range too, because their value may have been nonzero earlier.
-      const { series } = await prometheus.range(expr, range)
+      const { series } = await prometheus.range(expr.replaceAll(/\[(\d+)ms\]/g, atLeastWindowMin), range)
       if (finiteValues({ series }).every(value => value === 0)) problems.push(`${query}: never moved: ${expr}`)
     }
   }
