@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import { isIP } from 'node:net'
 import path from 'node:path'
 import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
+import { nodeDisk } from '@streambus/base/node'
 import { saltedPassword } from '@streambus/wire-client'
 
 export const ADMIN = 'admin'
@@ -74,9 +75,11 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
   const writtenFiles: string[] = []
   fs.mkdirSync(files.directory, { recursive: true, mode: 0o700 })
   const write = (file: string, text: string, mode = OWNER_ONLY_MODE): void => {
-    // Write and rename, so that a broker never reads a partial file and the mode always applies.
-    fs.writeFileSync(`${file}.new`, text, { mode })
+    // Write and rename, so that a broker never reads a partial file and the mode always applies. Without the fsyncs, a
+    // power loss could keep the user in the metadata, and lose the only copy of its password.
+    fs.writeFileSync(`${file}.new`, text, { mode, flush: true })
     fs.renameSync(`${file}.new`, file)
+    nodeDisk.syncDirectory(files.directory)
     writtenFiles.push(path.basename(file))
   }
   const exists = (file: string): boolean => fs.existsSync(file)
