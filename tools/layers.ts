@@ -167,11 +167,24 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log/verify',
     'wire-client'
   ],
+  // Only the broker's own process loads the broker.
+  embedded: [
+    'base',
+    'base/free-port',
+    'base/node',
+    'broker',
+    'broker/config',
+    'broker/secure',
+    'client/options',
+    'client/queue',
+    'client/settings'
+  ],
   // The testkit creates topics through a client, and exposes the broker's metrics in a prom-client registry.
   testkit: [
     'admin/requests',
     'apply',
     'base',
+    'base/free-port',
     'base/node',
     'base/scheduling',
     'broker',
@@ -179,6 +192,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker/inline-compaction',
     'broker/secure',
     'client',
+    'client/settings',
     'console/batches',
     'metrics',
     'protocol',
@@ -195,6 +209,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base/node',
     'client',
     'client/queue',
+    'embedded',
     'protocol',
     'protocol/consumer-protocol',
     'protocol/records',
@@ -269,6 +284,7 @@ const IO_ALLOWED = [
   'packages/apply/src/file/load.ts',
   'packages/backup/',
   'packages/cli/',
+  'packages/embedded/',
   'packages/testkit/',
   'bench/',
   'dashboards/src/main.ts',
@@ -281,6 +297,8 @@ const COMPOSITION_ROOTS = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   'packages/broker/src/server/wiring/monitoring.ts',
+  // Generates files before a broker exists.
+  'packages/broker/src/server/secure-setup/make-files.ts',
   // These start worker threads.
   'packages/broker/src/replica/log-dirs/cleaner/worker-runner.ts',
   'packages/broker/src/replica/large-batches/worker-validator.ts',

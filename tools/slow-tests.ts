@@ -41,7 +41,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/storage-log/test/compaction': 'any-log compact-log-crash swap',
   'packages/testkit/test': 'admin-port advance-time job-guard log-directories process start-cluster',
   'packages/testkit/test/*': 'chaos cluster-faults options reaper reset',
-  'tests/{alerts,applications,chaos,compaction,durability,exactly-once,examples,formats,fuzz,leaks}': '**',
+  'tests/{alerts,applications,chaos,compaction,durability,embedded,exactly-once,examples,formats,fuzz,leaks}': '**',
   'tests/docs': 'api series',
   'tests/{notifications,observability,package,remote,safety,security,sim}': '**',
   'tests/released': 'declarations',

@@ -29,10 +29,13 @@ export function writeExamples(folder: string): void {
 export function checkTypes(project: Project, compiler: string): void {
   const tsc = (...args: string[]): string => run(project, [project.node, compiler, ...args])
   const entries = ['queue', 'testkit', 'vitest'].map(entry => `export * as ${entry} from 'streambus/${entry}'\n`)
-  fs.writeFileSync(path.join(project.folder, 'entries.mts'), entries.join(''))
+  fs.writeFileSync(
+    path.join(project.folder, 'entries.mts'),
+    ["export * as root from 'streambus'\n", ...entries].join('')
+  )
   fs.writeFileSync(
     path.join(project.folder, 'required.cts'),
-    "import queue = require('streambus/queue')\nexport = queue.Queue\n"
+    "import queue = require('streambus/queue')\nimport root = require('streambus')\nexport = [queue.Queue, root.startBroker]\n"
   )
   // With node16, CommonJS cannot use the declarations of an ES module.
   tsc('entries.mts', 'required.cts', '--noEmit', '--strict', '--module', 'node16', '--target', 'esnext')

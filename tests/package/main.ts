@@ -1,11 +1,13 @@
 // `npm run test:long package`: packs and installs StreamBus as its users do, and runs the examples of the manual.
+import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import { parseOptions } from '../../tools/script-options.ts'
+import { checkEmbeddedApp, checkEmbeddedBundle, checkEmbeddedExample } from './embedded-checks.ts'
 import { checkTypes, faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
-import { checkBundler, checkJest, checkNest, checkOldNode, checkRecipe } from './queue-checks.ts'
+import { type BundleCommand, checkBundler, checkJest, checkNest, checkOldNode, checkRecipe } from './queue-checks.ts'
 
 const USAGE = `usage: npm run test:long package -- [options]
 
@@ -125,6 +127,7 @@ async function checkRunners(): Promise<void> {
   for (const major of NODES) {
     const node = installNode(major)
     await step(`Node ${major}: streambus start, produce, consume`, () => checkCommand({ ...project, node }))
+    await step(`Node ${major}: embedded broker`, () => checkEmbeddedExample({ ...project, node }))
     for (const [runner, args] of Object.entries(EXAMPLES))
       await step(`Node ${major}: ${runner}`, () => void run({ ...project, node }, [node, ...args]))
   }
@@ -133,14 +136,19 @@ async function checkRunners(): Promise<void> {
 async function checkQueue(): Promise<void> {
   const project = install('queue', [packed, ...QUEUE_TOOLS])
   const esbuild = [path.join(project.folder, 'node_modules/.bin/esbuild'), '--bundle', '--platform=node', '--minify']
-  await step('queue: esbuild', () =>
-    checkBundler(project, (input, format, output) => [...esbuild, input, `--format=${format}`, `--outfile=${output}`])
-  )
+  const bundle: BundleCommand = (input, format, file) => [...esbuild, input, `--format=${format}`, `--outfile=${file}`]
+  await step('queue: esbuild', () => checkBundler(project, bundle))
+  await step('embedded: esbuild', () => checkEmbeddedBundle(project, bundle))
   await step('queue: Jest', () => checkJest(project))
   await step('queue: NestJS', () => checkNest(project))
   await step('queue: trace propagation', () => checkRecipe(project, 'tracing'))
-  for (const major of OLD_NODES)
-    await step(`Node ${major} is rejected`, () => checkOldNode(project, [installNode(major)]))
+  for (const major of OLD_NODES) {
+    await step(`Node ${major} is rejected`, () => {
+      const node = installNode(major)
+      checkOldNode(project, [node])
+      assert.throws(() => run(project, [node, path.join(ROOT, 'tools/package/build.mjs')]), /22\.18 or newer/)
+    })
+  }
 }
 
 async function checkManagers(tools: Project): Promise<void> {
@@ -158,6 +166,7 @@ async function checkManagers(tools: Project): Promise<void> {
       writeExamples(project.folder)
       run(project, [...add, `streambus@file:${packed}`, CLIENT])
       run(project, [...node, '--test', 'orders.node.mjs'])
+      checkEmbeddedApp(project, node)
     })
   }
 }
@@ -177,7 +186,7 @@ async function main(): Promise<void> {
   const bin = (name: string): string => path.join(tools.folder, 'node_modules/.bin', name)
   await step('publint', () => void run(tools, [bin('publint'), 'run', packed, '--strict']))
   await step('attw', () => void run(tools, [bin('attw'), packed, '--profile', 'esm-only']))
-  await step('attw, queue from CommonJS', () => void run(tools, [bin('attw'), packed, '--entrypoints', 'queue']))
+  await step('attw, from CommonJS', () => void run(tools, [bin('attw'), packed, '--entrypoints', '.', 'queue']))
   await step('npm install', () => footprint(install('alone', [packed])))
   await checkRunners()
   await checkQueue()
@@ -195,7 +204,9 @@ async function main(): Promise<void> {
   await step('Bun is rejected by name', checkBun)
   await checkManagers(tools)
   await step('npm install from Git, of what is committed', async () => {
-    await checkCommand(install('git', [`git+file://${ROOT}`]))
+    const project = install('git', [`git+file://${ROOT}`])
+    await checkCommand(project)
+    await checkEmbeddedExample(project)
   })
 }
 

@@ -9,13 +9,15 @@ import { gunzipSync } from 'node:zlib'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { brokenLinks } from '../docs/markdown.ts'
 import { encodeStore } from '../security/keystores.ts'
 import { checkedPorts, LOCAL_DEFAULTS } from '../security/listed-ports.ts'
 import { issue } from '../security/pki.ts'
 import { MockS3 } from '../sim/kit/mock-s3.ts'
+import { checkEmbeddedApp, checkEmbeddedBundle, checkEmbeddedExample } from './embedded-checks.ts'
 import { checkTypes, faultExamplesWith, writeExamples } from './examples.ts'
 import { createProject, type Project, pack, roundTripThroughCli, run } from './project.ts'
-import { checkBundler, checkOldNode, checkRecipe } from './queue-checks.ts'
+import { type BundleCommand, checkBundler, checkOldNode, checkRecipe } from './queue-checks.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 /** The packages that the examples need besides StreamBus. */
@@ -126,9 +128,26 @@ test('the testing example of docs/QUEUES.md passes', () => {
 
 test('the outbox of docs/QUEUE-RECIPES.md adds each job once', () => checkRecipe(project, 'outbox'))
 
-test('an application that rolldown has bundled runs compressed jobs without node_modules', async () => {
-  const rolldown = [project.node, path.join(ROOT, 'node_modules/rolldown/bin/cli.mjs'), '--platform', 'node']
-  await checkBundler(project, (input, format, output) => [...rolldown, input, '--format', format, '--file', output])
+const ROLLDOWN = [process.execPath, path.join(ROOT, 'node_modules/rolldown/bin/cli.mjs'), '--platform', 'node']
+const rolldown: BundleCommand = (input, format, output) => [...ROLLDOWN, input, '--format', format, '--file', output]
+
+test('an application that rolldown has bundled runs compressed jobs without node_modules', () =>
+  checkBundler(project, rolldown))
+
+test.skipIf(process.platform === 'win32')('the example of docs/EMBEDDED.md runs, and shuts down gracefully', () =>
+  checkEmbeddedExample(project)
+)
+
+test('an embedded broker starts from CommonJS, and from a bundle', () => {
+  checkEmbeddedApp(project, [project.node, '--no-experimental-require-module'])
+  checkEmbeddedBundle(project, rolldown)
+})
+
+test('the package has the manual, whose only links to other files lead into the repository', () => {
+  const pages = fs.globSync(path.join(directory.path, 'node_modules/streambus/{docs,examples}/*.md'))
+  expect(pages.map(page => path.basename(page))).toEqual(expect.arrayContaining(['EMBEDDED.md', 'QUEUES.md']))
+  const ofRepository = /^\.\.\/(packages|tests|bench|alerts|dashboards|deploy|docker|ARCHITECTURE|CONTRIBUTING)\b/
+  expect(pages.flatMap(brokenLinks).filter(link => !ofRepository.test(link))).toEqual([])
 })
 
 test('streambus/queue loads where require cannot load ES modules, as in Jest', () => {
@@ -139,7 +158,9 @@ test('streambus/queue loads where require cannot load ES modules, as in Jest', (
 test('every entry point rejects an old Node', () => {
   const imitate =
     "Object.defineProperty(process.versions, 'node', { value: '22.17.0' }); delete process.getBuiltinModule"
-  checkOldNode(project, [project.node, '--import', `data:text/javascript,${imitate}`])
+  const oldNode = [project.node, '--import', `data:text/javascript,${imitate}`]
+  checkOldNode(project, oldNode)
+  expect(() => run(project, [...oldNode, path.join(ROOT, 'tools/package/build.mjs')])).toThrow('22.18 or newer')
 })
 
 const LOADED_BY_QUEUE = `

@@ -14,7 +14,9 @@ const NEST_OPTIONS = {
   12: '--module nodenext --target es2023 --isolatedModules --strict'
 }
 
-function copyApp(name: string, folder: string): void {
+export type BundleCommand = (input: string, format: string, output: string) => readonly string[]
+
+export function copyApp(name: string, folder: string): void {
   fs.copyFileSync(path.join(import.meta.dirname, 'apps', name), path.join(folder, name))
 }
 
@@ -26,10 +28,7 @@ async function withBroker(use: (options: string) => void): Promise<void> {
 }
 
 /** Bundles an application in both formats, and runs it in a folder without node_modules. */
-export async function checkBundler(
-  project: Project,
-  command: (input: string, format: string, output: string) => readonly string[]
-): Promise<void> {
+export async function checkBundler(project: Project, command: BundleCommand): Promise<void> {
   copyApp('queue-app.mjs', project.folder)
   const deployed = tempDir('bundle')
   await withBroker(options => {
@@ -76,7 +75,7 @@ export function checkNest(project: Project): void {
 
 /** Checks that every entry point names the Node version that it needs. `node` is the command of an older one. */
 export function checkOldNode(project: Project, node: readonly string[]): void {
-  const scripts = ['queue', 'testkit', 'vitest'].map(entry => ['-e', `import('streambus/${entry}')`])
+  const scripts = ['', '/queue', '/testkit', '/vitest'].map(entry => ['-e', `import('streambus${entry}')`])
   for (const args of [...scripts, ['-e', "require('streambus/queue')"], ['node_modules/streambus/bin/streambus.js']])
     assert.throws(() => run(project, [...node, ...args]), /Node [\d.]+ is too old.* 22\.18 or newer/)
 }

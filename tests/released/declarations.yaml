@@ -1,6 +1,66 @@
 # Written by `npm run released`. declarations.ts explains the keys.
 
 exports:
+  streambus:
+    .LockLostError: typeof LockLostError
+    .Queue: typeof Queue
+    .QueueError: typeof QueueError
+    .RejectError: typeof RejectError
+    .RetryError: typeof RetryError
+    .startBroker:
+      ():
+        "[0]": EmbeddedBroker
+        extends: library Promise
+      (0): BrokerOptions
+    type AddOptions: AddOptions
+    type AddResult: AddResult
+    type AddedJob: AddedJob
+    type BrokerOptions: BrokerOptions
+    type CloseOptions: CloseOptions
+    type Codec: Codec<Data>
+    type Codec<0>: unknown
+    type ConnectionOptions: ConnectionOptions
+    type DeclaredSchedule: DeclaredSchedule
+    type Duration: Duration
+    type EmbeddedBroker: EmbeddedBroker
+    type EmbeddedCredentials: EmbeddedCredentials
+    type Failure: Failure
+    type Handler: Handler<Data>
+    type Handler<0>=: unknown
+    type Handler<0>?: unknown
+    type Job: Job<Data>
+    type Job<0>=: unknown
+    type Job<0>?: unknown
+    type JobCounts: JobCounts
+    type JobReference: JobReference
+    type JobState: JobState
+    type LockLostError: LockLostError
+    type Queue: Queue<Data>
+    type Queue<0>=: unknown
+    type Queue<0>?: unknown
+    type QueueError: QueueError
+    type QueueOptions: QueueOptions<Data>
+    type QueueOptions<0>=: unknown
+    type QueueOptions<0>?: unknown
+    type RateLimit: RateLimit
+    type RejectError: RejectError
+    type RetryError: RetryError
+    type RetryOptions: RetryOptions
+    type SaslOptions: SaslOptions
+    type Schedule: Schedule<Data>
+    type Schedule<0>=: unknown
+    type Schedule<0>?: unknown
+    type ScheduleOptions: ScheduleOptions<Data>
+    type ScheduleOptions<0>=: unknown
+    type ScheduleOptions<0>?: unknown
+    type TlsOptions: TlsOptions
+    type UnfinishedJob: UnfinishedJob<Data>
+    type UnfinishedJob<0>=: unknown
+    type UnfinishedJob<0>?: unknown
+    type Worker: Worker
+    type WorkerOptions: WorkerOptions<Data>
+    type WorkerOptions<0>=: unknown
+    type WorkerOptions<0>?: unknown
   streambus/queue:
     .LockLostError: typeof LockLostError
     .Queue: typeof Queue
@@ -56,6 +116,12 @@ exports:
   streambus/testkit:
     .ChaosError: typeof ChaosError
     .SpawnedBroker: typeof SpawnedBroker
+    .beginTransaction:
+      ():
+        "[0]": BegunTransaction
+        extends: library Promise
+      (0): string
+      (1): TransactionOptions
     .chaos:
       ():
         "[0]": ChaosResult
@@ -79,6 +145,7 @@ exports:
       (0)?: [ undefined, number ]
       (1)?: [ undefined, ClusterOptions ]
     type ApiName: [ '"AcquireJobPermits"', '"AddJobs"', '"AddOffsetsToTxn"', '"AddPartitionsToTxn"', '"AddRaftVoter"', '"AlterBalance"', '"AlterClientQuotas"', '"AlterConfigs"', '"AlterMirror"', '"AlterPartitionReassignments"', '"AlterReplicaLogDirs"', '"AlterSchedule"', '"AlterShareGroupOffsets"', '"AlterUserScramCredentials"', '"ApiVersions"', '"AppendBatches"', '"ApplyReplicaPlan"', '"BeginTopicRestore"', '"ConsumerGroupDescribe"', '"ConsumerGroupHeartbeat"', '"ControlJob"', '"ControlMirror"', '"CountJobs"', '"CreateAcls"', '"CreatePartitions"', '"CreateTopics"', '"DeleteAcls"', '"DeleteGroups"', '"DeleteRecords"', '"DeleteShareGroupOffsets"', '"DeleteTopics"', '"DescribeAcls"', '"DescribeBalance"', '"DescribeClientQuotas"', '"DescribeCluster"', '"DescribeConfigs"', '"DescribeGroups"', '"DescribeLogDirs"', '"DescribeMirrors"', '"DescribeProducers"', '"DescribeQuorum"', '"DescribeShareGroupOffsets"', '"DescribeTopicPartitions"', '"DescribeTransactions"', '"DescribeUserScramCredentials"', '"ElectLeaders"', '"EndTopicRestore"', '"EndTxn"', '"ExportMetadata"', '"Fetch"', '"FindCoordinator"', '"Heartbeat"', '"HoldCommits"', '"IncrementalAlterConfigs"', '"InitProducerId"', '"JoinGroup"', '"LeaveGroup"', '"ListConfigResources"', '"ListDeletedTopics"', '"ListGroups"', '"ListOffsets"', '"ListPartitionReassignments"', '"ListSchedules"', '"ListTopicRestores"', '"ListTransactions"', '"Metadata"', '"MoveMirrorGroup"', '"OffsetCommit"', '"OffsetDelete"', '"OffsetFetch"', '"OffsetForLeaderEpoch"', '"Produce"', '"PromoteMirror"', '"PurgeTopic"', '"RemoveRaftVoter"', '"RestoreGroupOffsets"', '"ReverseMirror"', '"SaslAuthenticate"', '"SaslHandshake"', '"ShareAcknowledge"', '"ShareFetch"', '"ShareGroupDescribe"', '"ShareGroupHeartbeat"', '"SyncGroup"', '"TxnOffsetCommit"', '"UndeleteTopic"', '"UnregisterBroker"', '"UpdateFeatures"', '"WriteTxnMarkers"' ]
+    type BegunTransaction: BegunTransaction
     type ChaosError: ChaosError
     type ChaosFault: ChaosFault
     type ChaosOptions: ChaosOptions<Target>
@@ -87,7 +154,9 @@ exports:
     type ChaosResult: ChaosResult
     type ChaosRun: ChaosRun
     type ChaosTarget: ChaosTarget
-    type ClientSettings: ClientSettings
+    type ClientSettings: ClientSettings<Protocol>
+    type ClientSettings<0>=: '"sasl_ssl"'
+    type ClientSettings<0>?: unknown
     type ClusterBroker: ClusterBroker
     type ClusterOptions: ClusterOptions
     type CommittedOffsets: CommittedOffsets
@@ -122,6 +191,7 @@ exports:
     type TopicRecord<0>?: unknown
     type TopicSchema: TopicSchema
     type Topics: Topics
+    type TransactionOptions: TransactionOptions
     type WaitForLagOptions: WaitForLagOptions
     type WaitForRecordsOptions: WaitForRecordsOptions<Value>
     type WaitForRecordsOptions<0>=: unknown
@@ -214,6 +284,30 @@ types:
     .id: string
     .offset: number
     .partition: number
+  BegunTransaction:
+    .end:
+      ():
+        "[0]": void
+        extends: library Promise
+      (0): [ "false", "true" ]
+    .producerEpoch: number
+    .producerId: number
+    .write:
+      ():
+        "[0]": void
+        extends: library Promise
+  BrokerOptions:
+    .adminPort?: [ undefined, number ]
+    .config?:
+      - undefined
+      - "[string]": [ undefined, string, number, "false", "true" ]
+    .dataDir: string
+    .onError?:
+      - undefined
+      - (): void
+        (0):
+          extends: library Error
+    .port?: [ undefined, number ]
   ChaosError:
     .name: '"ChaosError"'
     .schedule:
@@ -335,7 +429,68 @@ types:
       (1)?: [ undefined, number, WaitForRecordsOptions<Value> ]
       <0>=: unknown
       <0>?: unknown
-  ClientSettings:
+  ClientSettings<"sasl_plaintext">:
+    .kafkajs:
+      .brokers:
+        "[0]": string
+        extends: library Array
+      .sasl?:
+        - undefined
+        - .mechanism: '"plain"'
+          .password: string
+          .username: string
+        - .mechanism: '"scram-sha-256"'
+          .password: string
+          .username: string
+        - .mechanism: '"scram-sha-512"'
+          .password: string
+          .username: string
+      .ssl?:
+        - undefined
+        - .ca: string
+    .librdkafka:
+      .bootstrap.servers: string
+      .sasl.mechanisms?: [ undefined, string ]
+      .sasl.password?: [ undefined, string ]
+      .sasl.username?: [ undefined, string ]
+      .security.protocol?: [ undefined, '"sasl_plaintext"' ]
+      .ssl.ca.location?: [ undefined, string ]
+    .platformatic:
+      .bootstrapBrokers:
+        "[0]": string
+        extends: library Array
+      .sasl?:
+        - undefined
+        - .mechanism: '"PLAIN"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-256"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-512"'
+          .password: string
+          .username: string
+      .tls?:
+        - undefined
+        - .ca: string
+    .queue:
+      .bootstrap: string
+      .sasl?:
+        - undefined
+        - .mechanism: '"PLAIN"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-256"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-512"'
+          .password: string
+          .username: string
+      .tls?:
+        - undefined
+        - .ca: string
+      .waitForBroker?: [ undefined, "false", "true" ]
+  ClientSettings<"sasl_ssl">:
     .kafkajs:
       .brokers:
         "[0]": string
@@ -395,6 +550,68 @@ types:
       .tls?:
         - undefined
         - .ca: string
+      .waitForBroker?: [ undefined, "false", "true" ]
+  ClientSettings<Protocol>:
+    .kafkajs:
+      .brokers:
+        "[0]": string
+        extends: library Array
+      .sasl?:
+        - undefined
+        - .mechanism: '"plain"'
+          .password: string
+          .username: string
+        - .mechanism: '"scram-sha-256"'
+          .password: string
+          .username: string
+        - .mechanism: '"scram-sha-512"'
+          .password: string
+          .username: string
+      .ssl?:
+        - undefined
+        - .ca: string
+    .librdkafka:
+      .bootstrap.servers: string
+      .sasl.mechanisms?: [ undefined, string ]
+      .sasl.password?: [ undefined, string ]
+      .sasl.username?: [ undefined, string ]
+      .security.protocol?: [ undefined, type parameter ]
+      .ssl.ca.location?: [ undefined, string ]
+    .platformatic:
+      .bootstrapBrokers:
+        "[0]": string
+        extends: library Array
+      .sasl?:
+        - undefined
+        - .mechanism: '"PLAIN"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-256"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-512"'
+          .password: string
+          .username: string
+      .tls?:
+        - undefined
+        - .ca: string
+    .queue:
+      .bootstrap: string
+      .sasl?:
+        - undefined
+        - .mechanism: '"PLAIN"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-256"'
+          .password: string
+          .username: string
+        - .mechanism: '"SCRAM-SHA-512"'
+          .password: string
+          .username: string
+      .tls?:
+        - undefined
+        - .ca: string
+      .waitForBroker?: [ undefined, "false", "true" ]
   CloseOptions:
     .timeout?: [ undefined, string, number ]
   ClusterBroker:
@@ -480,6 +697,7 @@ types:
               - "[0]": string
                 extends: library Promise
     .tls?: [ undefined, "false", "true", TlsOptions ]
+    .waitForBroker?: [ undefined, "false", "true" ]
   Credentials:
     .adminToken: string
     .ca: string
@@ -492,6 +710,29 @@ types:
     .nextRunAt:
       extends: library Date
   Duration: [ string, number ]
+  EmbeddedBroker:
+    .Symbol.asyncDispose:
+      ():
+        "[0]": void
+        extends: library Promise
+    .adminUrl: string
+    .bootstrap: string
+    .clients: ClientSettings<"sasl_plaintext">
+    .closed:
+      "[0]": void
+      extends: library Promise
+    .credentials: EmbeddedCredentials
+    .dataDir: string
+    .pid: [ "null", number ]
+    .stop:
+      ():
+        "[0]": void
+        extends: library Promise
+  EmbeddedCredentials:
+    .mechanism: '"SCRAM-SHA-512"'
+    .password: string
+    .passwordFile: string
+    .username: string
   ErrorName: [ '"BROKER_ID_NOT_REGISTERED"', '"BROKER_NOT_AVAILABLE"', '"CLUSTER_AUTHORIZATION_FAILED"', '"CONCURRENT_TRANSACTIONS"', '"CONTROLLER_ID_NOT_REGISTERED"', '"COORDINATOR_LOAD_IN_PROGRESS"', '"COORDINATOR_NOT_AVAILABLE"', '"CORRUPT_MESSAGE"', '"DELEGATION_TOKEN_AUTHORIZATION_FAILED"', '"DELEGATION_TOKEN_AUTH_DISABLED"', '"DELEGATION_TOKEN_EXPIRED"', '"DELEGATION_TOKEN_NOT_FOUND"', '"DELEGATION_TOKEN_OWNER_MISMATCH"', '"DELEGATION_TOKEN_REQUEST_NOT_ALLOWED"', '"DUPLICATE_BROKER_REGISTRATION"', '"DUPLICATE_RESOURCE"', '"DUPLICATE_SEQUENCE_NUMBER"', '"DUPLICATE_VOTER"', '"ELECTION_NOT_NEEDED"', '"ELIGIBLE_LEADERS_NOT_AVAILABLE"', '"FEATURE_UPDATE_FAILED"', '"FENCED_INSTANCE_ID"', '"FENCED_LEADER_EPOCH"', '"FENCED_MEMBER_EPOCH"', '"FENCED_STATE_EPOCH"', '"FETCH_SESSION_ID_NOT_FOUND"', '"FETCH_SESSION_TOPIC_ID_ERROR"', '"GROUP_AUTHORIZATION_FAILED"', '"GROUP_DELETION_FAILED"', '"GROUP_ID_NOT_FOUND"', '"GROUP_MAX_SIZE_REACHED"', '"GROUP_SUBSCRIBED_TO_TOPIC"', '"ILLEGAL_GENERATION"', '"ILLEGAL_SASL_STATE"', '"INCONSISTENT_CLUSTER_ID"', '"INCONSISTENT_GROUP_PROTOCOL"', '"INCONSISTENT_TOPIC_ID"', '"INCONSISTENT_VOTER_SET"', '"INELIGIBLE_REPLICA"', '"INVALID_COMMIT_OFFSET_SIZE"', '"INVALID_CONFIG"', '"INVALID_FETCH_SESSION_EPOCH"', '"INVALID_FETCH_SIZE"', '"INVALID_GROUP_ID"', '"INVALID_PARTITIONS"', '"INVALID_PRINCIPAL_TYPE"', '"INVALID_PRODUCER_EPOCH"', '"INVALID_PRODUCER_ID_MAPPING"', '"INVALID_RECORD"', '"INVALID_RECORD_STATE"', '"INVALID_REGISTRATION"', '"INVALID_REGULAR_EXPRESSION"', '"INVALID_REPLICATION_FACTOR"', '"INVALID_REPLICA_ASSIGNMENT"', '"INVALID_REQUEST"', '"INVALID_REQUIRED_ACKS"', '"INVALID_SESSION_TIMEOUT"', '"INVALID_SHARE_SESSION_EPOCH"', '"INVALID_TIMESTAMP"', '"INVALID_TOPIC_EXCEPTION"', '"INVALID_TRANSACTION_TIMEOUT"', '"INVALID_TXN_STATE"', '"INVALID_UPDATE_VERSION"', '"INVALID_VOTER_KEY"', '"KAFKA_STORAGE_ERROR"', '"LEADER_NOT_AVAILABLE"', '"LISTENER_NOT_FOUND"', '"LOG_DIR_NOT_FOUND"', '"MEMBER_ID_REQUIRED"', '"MESSAGE_TOO_LARGE"', '"MISMATCHED_ENDPOINT_TYPE"', '"NETWORK_EXCEPTION"', '"NEW_LEADER_ELECTED"', '"NON_EMPTY_GROUP"', '"NOT_CONTROLLER"', '"NOT_COORDINATOR"', '"NOT_ENOUGH_REPLICAS"', '"NOT_ENOUGH_REPLICAS_AFTER_APPEND"', '"NOT_LEADER_OR_FOLLOWER"', '"NO_REASSIGNMENT_IN_PROGRESS"', '"OFFSET_METADATA_TOO_LARGE"', '"OFFSET_MOVED_TO_TIERED_STORAGE"', '"OFFSET_NOT_AVAILABLE"', '"OFFSET_OUT_OF_RANGE"', '"OPERATION_NOT_ATTEMPTED"', '"OUT_OF_ORDER_SEQUENCE_NUMBER"', '"POLICY_VIOLATION"', '"POSITION_OUT_OF_RANGE"', '"PREFERRED_LEADER_NOT_AVAILABLE"', '"PRINCIPAL_DESERIALIZATION_FAILURE"', '"PRODUCER_FENCED"', '"REASSIGNMENT_IN_PROGRESS"', '"REBALANCE_IN_PROGRESS"', '"REBOOTSTRAP_REQUIRED"', '"RECORD_LIST_TOO_LARGE"', '"REPLICA_NOT_AVAILABLE"', '"REQUEST_TIMED_OUT"', '"RESOURCE_NOT_FOUND"', '"SASL_AUTHENTICATION_FAILED"', '"SECURITY_DISABLED"', '"SHARE_SESSION_LIMIT_REACHED"', '"SHARE_SESSION_NOT_FOUND"', '"SNAPSHOT_NOT_FOUND"', '"STALE_BROKER_EPOCH"', '"STALE_CONTROLLER_EPOCH"', '"STALE_MEMBER_EPOCH"', '"STREAMS_INVALID_TOPOLOGY"', '"STREAMS_INVALID_TOPOLOGY_EPOCH"', '"STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED"', '"STREAMS_TOPOLOGY_FENCED"', '"TELEMETRY_TOO_LARGE"', '"THROTTLING_QUOTA_EXCEEDED"', '"TOPIC_ALREADY_EXISTS"', '"TOPIC_AUTHORIZATION_FAILED"', '"TOPIC_DELETION_DISABLED"', '"TRANSACTIONAL_ID_AUTHORIZATION_FAILED"', '"TRANSACTIONAL_ID_NOT_FOUND"', '"TRANSACTION_ABORTABLE"', '"TRANSACTION_COORDINATOR_FENCED"', '"UNACCEPTABLE_CREDENTIAL"', '"UNKNOWN_CONTROLLER_ID"', '"UNKNOWN_LEADER_EPOCH"', '"UNKNOWN_MEMBER_ID"', '"UNKNOWN_PRODUCER_ID"', '"UNKNOWN_SERVER_ERROR"', '"UNKNOWN_SUBSCRIPTION_ID"', '"UNKNOWN_TOPIC_ID"', '"UNKNOWN_TOPIC_OR_PARTITION"', '"UNRELEASED_INSTANCE_ID"', '"UNSTABLE_OFFSET_COMMIT"', '"UNSUPPORTED_ASSIGNOR"', '"UNSUPPORTED_COMPRESSION_TYPE"', '"UNSUPPORTED_ENDPOINT_TYPE"', '"UNSUPPORTED_FOR_MESSAGE_FORMAT"', '"UNSUPPORTED_SASL_MECHANISM"', '"UNSUPPORTED_VERSION"', '"VOTER_NOT_FOUND"' ]
   Failure:
     .isFinal: [ "null", "false", "true" ]
@@ -788,6 +1029,7 @@ types:
               - "[0]": string
                 extends: library Promise
     .tls?: [ undefined, "false", "true", TlsOptions ]
+    .waitForBroker?: [ undefined, "false", "true" ]
   RateLimit:
     .max: number
     .per: Duration
@@ -960,7 +1202,7 @@ types:
         extends: library Promise
       (0): [ string, number ]
     .bootstrap: string
-    .clients: ClientSettings
+    .clients: ClientSettings<"sasl_ssl">
     .committedOffsets:
       ():
         "[0]": CommittedOffsets
@@ -1086,7 +1328,7 @@ types:
         extends: library Promise
       (0): [ string, number ]
     .bootstrap: string
-    .clients: ClientSettings
+    .clients: ClientSettings<"sasl_ssl">
     .committedOffsets:
       ():
         "[0]": CommittedOffsets
@@ -1178,7 +1420,7 @@ types:
     .brokers:
       "[0]": ClusterBroker
       extends: library ReadonlyArray
-    .clients: ClientSettings
+    .clients: ClientSettings<"sasl_ssl">
     .committedOffsets:
       ():
         "[0]": CommittedOffsets
@@ -1275,7 +1517,7 @@ types:
         extends: library Promise
       (0): [ string, number ]
     .bootstrap: string
-    .clients: ClientSettings
+    .clients: ClientSettings<"sasl_ssl">
     .committedOffsets:
       ():
         "[0]": CommittedOffsets
@@ -1409,6 +1651,13 @@ types:
     - "[string]": TopicOptions
     - "[0]": string
       extends: library ReadonlyArray
+  TransactionOptions:
+    .partitions:
+      "[0]": number
+      extends: library ReadonlyArray
+    .timeoutMs?: [ undefined, number ]
+    .topic: string
+    .transactionalId: string
   UnfinishedJob<Data>:
     .attempts: number
     .data: type parameter

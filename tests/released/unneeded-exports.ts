@@ -7,6 +7,7 @@ import type { Declarations } from './declarations.ts'
 /** The workspace entry points that the package publishes. */
 const PUBLISHED_AS: Readonly<Record<string, string>> = {
   '@streambus/client/queue': 'streambus/queue',
+  '@streambus/embedded': 'streambus',
   '@streambus/testkit': 'streambus/testkit'
 }
 

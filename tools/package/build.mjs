@@ -2,19 +2,22 @@
 // npm runs this (`prepare`) before it packs a checkout or installs one from Git, and after `npm ci` in a clone, where
 // nothing needs it. Plain JavaScript, as the Node that installs from Git need not run TypeScript.
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import fs, { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundle, CLASSIC_LEVEL } from './bundle.mjs'
-import { bundleQueue, QUEUE } from './bundle-queue.mjs'
-import { NODE_CHECK } from './node-check.mjs'
+import { APPLICATION_ENTRIES, bundleForApplications } from './bundle-for-applications.mjs'
+import { NODE_CHECK, nodeProblem } from './node-check.mjs'
 
+// A named import would fail on an old Node, before the check of its version.
+const { globSync } = fs
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 export const DIST = path.join(ROOT, 'dist')
 
 /** What is run, imported, or a thread of its own. */
 export const STARTS = [
   'cli/bin/streambus.js',
+  'embedded/bin/streambus-embedded.js',
   'testkit/src/index.ts',
   'testkit/src/vitest.ts',
   'testkit/src/agent/child-main.js',
@@ -118,6 +121,10 @@ function addNodeCheckToTestkit() {
 }
 
 async function build() {
+  if (nodeProblem() !== null) {
+    console.error(nodeProblem())
+    return 1
+  }
   const compiler = path.join(ROOT, 'node_modules/typescript/bin/tsc')
   if (!existsSync(compiler)) {
     // Installed for running alone (`--omit=dev`, NODE_ENV=production): a clone runs from its sources.
@@ -141,9 +148,9 @@ async function build() {
     const place = path.join(DIST, file)
     writeFileSync(place, relativeImports(readFileSync(place, 'utf8'), file, entries))
   }
-  const reached = reachedFrom([...TESTKIT_ENTRIES, QUEUE].map(entry => `${entry}.d.ts`))
+  const reached = reachedFrom([...TESTKIT_ENTRIES, ...APPLICATION_ENTRIES].map(entry => `${entry}.d.ts`))
   for (const file of files) if (!reached.has(file)) rmSync(path.join(DIST, file))
-  writeLicences([...(await bundleQueue(DIST)), ...(await bundle(STARTS, DIST)), ...(await bundleConsole())])
+  writeLicences([...(await bundleForApplications(DIST)), ...(await bundle(STARTS, DIST)), ...(await bundleConsole())])
   addNodeCheckToTestkit()
   writeRevision()
   return 0

@@ -71,7 +71,8 @@ const collectSources = {
     for (const id of this.getModuleIds()) if (id.startsWith(PACKAGES)) sources.add(id)
   }
 }
-const output = await bundle(['cli/src/main.ts', 'testkit/src/agent/child.ts'], folder, PACKAGES, [collectSources])
+const starts = ['cli/src/main.ts', 'testkit/src/agent/child.ts', 'embedded/src/broker/run.ts']
+const output = await bundle(starts, folder, PACKAGES, [collectSources])
 for (const { fileName, code } of output) writeAtomically(path.join(folder, fileName), code)
 // npm rewrites this file whenever it installs libraries, some of which the bundle contains.
 const installed = path.join(LIBRARIES, '.package-lock.json')

@@ -2,5 +2,5 @@
 import { bundleConsole, DIST, STARTS, writeLicences } from './build.mjs'
 import { bundle } from './bundle.mjs'
 
-const starts = [...STARTS.filter(file => !file.startsWith('testkit/')), 'cli/src/container.ts']
+const starts = [...STARTS.filter(file => !/^(testkit|embedded)\//.test(file)), 'cli/src/container.ts']
 writeLicences([...(await bundle(starts, DIST)), ...(await bundleConsole())])

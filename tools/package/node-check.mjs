@@ -1,6 +1,7 @@
 // The Node version check of the package's entry points. It is added to the built files, because it must run before the
 // imports that a bundler moves to the top.
 import { readFileSync } from 'node:fs'
+import { runInThisContext } from 'node:vm'
 
 const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'))
 const VERSION_MIN = engines.node.replace('>=', '')
@@ -14,3 +15,13 @@ export const NODE_CHECK = `{
     throw new Error('Node ' + node + ' is too old for StreamBus: use ${VERSION_MIN} or newer (https://nodejs.org)')
 }
 `
+
+/** The check's message for the running Node, or null if it is new enough. */
+export function nodeProblem() {
+  try {
+    runInThisContext(NODE_CHECK)
+    return null
+  } catch (error) {
+    return error.message
+  }
+}

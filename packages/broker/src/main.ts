@@ -57,6 +57,12 @@ export interface RunOptions {
   readonly onStarted?: (admin: LocalAdmin, stopRequested: AbortSignal, addresses: Addresses) => Promise<void>
   /** The lines that follow the ready line on a terminal, in place of the routine log lines of a startup. */
   readonly greeting?: (config: Config, addresses: Addresses) => readonly string[]
+  /** Events that a log in text format, as on a terminal, leaves out. Default: those that the greeting replaces. */
+  readonly omittedEvents?: ReadonlySet<unknown>
+  /** Shuts the broker down, in place of the process's signals. */
+  readonly stopRequested?: AbortSignal
+  /** Receives the reason why startup has failed. Default: it is written to stderr. */
+  readonly onStartFailure?: (message: string) => void
   /** For the testkit, which adds its hooks. Default: `new Broker(options)`. */
   readonly createBroker?: (options: BrokerOptions) => Broker
   /** For the testkit, whose `createBroker` may keep the data in memory. Default: the real disk. */
@@ -73,27 +79,29 @@ export async function runBroker(options: RunOptions): Promise<number> {
   const errors = lineOutput(STDERR, lines =>
     log?.warn('log lines were dropped because the log output was not being read', { event: 'log_lines_lost', lines })
   )
+  const { onStartFailure = (message: string): void => errors.write(`${message}\n`) } = options
   let log: Log | null = null
   try {
     const readFile = (file: string): Buffer => fs.readFileSync(file)
     const baseConfig = withResolvedLogDirs(await startConfig({ ...options, environment: process.env, readFile }))
     const isBrief = options.greeting !== undefined && isBriefStartup(baseConfig, process.stderr.isTTY ?? false)
-    const stopRequested = stopSignals(process, nodeClock, () => halt(ExitCode.failed))
+    const { omittedEvents = isBrief ? routineStartupEvents(baseConfig) : new Set() } = options
+    const stopRequested = options.stopRequested ?? stopSignals(process, nodeClock, () => halt(ExitCode.failed))
     const config = await identified(baseConfig, {
       disk: options.disk ?? nodeDisk,
       clock: nodeClock,
       prng: nodePrng,
       log: () => createPinoLog({ ...logOptions(baseConfig, errors), clusterId: () => null }).log,
       cancelled: stopRequested
-    }).catch((error: unknown) => reportStartFailure(error, baseConfig, errors))
+    }).catch((error: unknown) => reportStartFailure(error, baseConfig, onStartFailure))
     if (typeof config === 'number') return config
     if (config.values['remote.storage.url'] !== '') tuneGcForDownloads()
-    const instance = createBroker(config, { errors, isBrief }, options.createBroker ?? (each => new Broker(each)))
+    const instance = createBroker(config, { errors, omittedEvents }, options.createBroker ?? (each => new Broker(each)))
     log = instance.log
-    return await serve(instance, { ...options, stopRequested, output, errors, isBrief })
+    return await serve(instance, { ...options, stopRequested, output, errors, onStartFailure, isBrief })
   } catch (error) {
     if (!(error instanceof ConfigErrors)) throw error
-    errors.write(`${error.message}\n`)
+    onStartFailure(error.message)
     return ExitCode.config
   } finally {
     await Promise.all([output.flushed(OUTPUT_DRAIN_MS), errors.flushed(OUTPUT_DRAIN_MS)])
@@ -105,11 +113,12 @@ interface ServeOptions extends Pick<RunOptions, 'onStarted' | 'disk' | 'greeting
   readonly stopRequested: AbortSignal
   readonly output: LineOutput
   readonly errors: LineOutput
+  readonly onStartFailure: (message: string) => void
 }
 
 async function serve(
   { broker, log, config, removed }: CreatedBroker,
-  { stopRequested, output, errors, onStarted, disk, greeting, isBrief }: ServeOptions
+  { stopRequested, output, errors, onStarted, onStartFailure, disk, greeting, isBrief }: ServeOptions
 ): Promise<number> {
   try {
     const addresses = await broker.start(stopRequested)
@@ -125,17 +134,17 @@ async function serve(
     if (isBrief) for (const line of greeting?.(config, addresses) ?? []) errors.write(`${line}\n`)
     if (disk === undefined) warnOfNoDirectoryFsync(addresses, log)
   } catch (error) {
-    return reportStartFailure(error, config, errors)
+    return reportStartFailure(error, config, onStartFailure)
   }
   const stopCause = stopRequested.aborted ? null : await Promise.race([once(stopRequested, 'abort'), removed])
   await broker.stop()
   return stopCause instanceof Error ? ExitCode.failed : ExitCode.ok
 }
 
-/** Prints why startup failed, and returns the exit code. */
-function reportStartFailure(error: unknown, config: Config, errors: LineOutput): number {
+/** Reports why startup failed, and returns the exit code. */
+function reportStartFailure(error: unknown, config: Config, report: (message: string) => void): number {
   if (error instanceof StartCancelled) return ExitCode.ok
-  errors.write(`${startFailure(error, config)}\n`)
+  report(startFailure(error, config))
   return error instanceof ConfigErrors ? ExitCode.config : ExitCode.failed
 }
 
@@ -149,7 +158,7 @@ interface CreatedBroker {
 
 function createBroker(
   config: Config,
-  { errors, isBrief }: Pick<ServeOptions, 'errors' | 'isBrief'>,
+  { errors, omittedEvents }: { readonly errors: LineOutput; readonly omittedEvents: ReadonlySet<unknown> },
   create: (options: BrokerOptions) => Broker
 ): CreatedBroker {
   const { values } = config
@@ -158,7 +167,7 @@ function createBroker(
   const options = logOptions(config, errors)
   const { log, control } = createPinoLog({
     ...options,
-    ...(isBrief && { omittedEvents: routineStartupEvents(config) }),
+    omittedEvents,
     clusterId: () => broker.clusterId,
     onLine: level => lines.written(level)
   })

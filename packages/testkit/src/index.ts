@@ -3,6 +3,10 @@
  * types and may change in any version.
  */
 /** @internal */
+
+/** @internal */
+export { freePort } from '@streambus/base/free-port'
+export type { ClientSettings } from '@streambus/client/settings'
 export { type BegunTransaction, beginTransaction, type TransactionOptions } from './begin-transaction.ts'
 export { type ChaosOptions, type ChaosResult, chaos } from './chaos/chaos.ts'
 export { ChaosError } from './chaos/report.ts'
@@ -36,8 +40,6 @@ export type {
   RequestLog
 } from './faults/types.ts'
 /** @internal */
-export { freePort } from './free-port.ts'
-/** @internal */
 export { type History, type HistoryFaults, historyFaults, NO_FAULTS } from './history.ts'
 /** @internal */
 export { ManualClock } from './manual-clock.ts'
@@ -53,7 +55,7 @@ export {
 export { SeededPrng } from './seeded-prng.ts'
 /** @internal */
 export { environmentOf } from './setting-values.ts'
-export type { ClientSettings, Credentials } from './setup/client-settings.ts'
+export type { Credentials } from './setup/credentials.ts'
 export type { Logger } from './setup/logger.ts'
 export type { SetupOptions } from './setup/options.ts'
 export type { TestSetup } from './setup/test-setup.ts'

@@ -1,7 +1,7 @@
 // `startCluster(3)`: a replicated cluster for testing failover.
 import path from 'node:path'
+import { freePort } from '@streambus/base/free-port'
 import { type ClusterBroker, clusterBroker } from './cluster-broker.ts'
-import { freePort } from './free-port.ts'
 import type { SettingValues } from './setting-values.ts'
 import type { BrokerNode } from './setup/broker-node.ts'
 import { LocalNode } from './setup/local-node.ts'

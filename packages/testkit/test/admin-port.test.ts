@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '@streambus/base'
+import { freePort } from '@streambus/base/free-port'
 import { nodeClock } from '@streambus/base/node'
 import { createTopicsApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { freePort } from '../src/free-port.ts'
 import { MemoryDisk } from '../src/memory-disk.ts'
 import { startBroker, type TestBroker } from '../src/start-broker.ts'
 

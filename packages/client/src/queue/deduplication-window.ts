@@ -2,9 +2,10 @@
 import { DUE_AHEAD_MS_MAX, Errors, JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import { describeConfigs } from '../admin/configs.ts'
+import { invalidOption } from '../check-options.ts'
 import { QueueError } from './errors.ts'
 import { isDenied } from './explain.ts'
-import { invalidOption, millisecondsOf } from './options.ts'
+import { millisecondsOf } from './options.ts'
 import type { QueueClient } from './queue-client.ts'
 import type { Duration } from './types.ts'
 

@@ -1,7 +1,8 @@
 // The errors of `streambus/queue`.
 import { types } from 'node:util'
 import { DUE_AHEAD_MS_MAX } from '@streambus/protocol'
-import { checkNames, invalidOption, millisecondsOf } from './options.ts'
+import { checkNames, invalidOption } from '../check-options.ts'
+import { millisecondsOf } from './options.ts'
 import type { Duration } from './types.ts'
 
 /** Marks the errors that control a job. `instanceof` fails if an application has loaded two copies of this module. */

@@ -3,11 +3,11 @@ import { type ApiSchema, controlJobApi, countJobsApi, Errors, type Input } from 
 import type { BatchRecord } from '@streambus/protocol/records'
 import { BrokerError, type ClusterClient, type Connection, formatAddress } from '@streambus/wire-client'
 import { check } from '../check.ts'
+import { invalidOption } from '../check-options.ts'
 import { QueueError } from './errors.ts'
 import { messageOf } from './explain.ts'
 import { jobIdOf } from './job-fields.ts'
 import type { JobCounts, JobReference, JobState, JobStatus } from './job-states.ts'
-import { invalidOption } from './options.ts'
 
 /** These requests have their own connections, so that they do not delay `add`. */
 const PURPOSE = 'job-control'

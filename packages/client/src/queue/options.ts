@@ -3,21 +3,8 @@ import { inspect, types } from 'node:util'
 import { ADDED_HEADER, JOB_ID_HEADER } from '@streambus/protocol'
 import { DELAY_HEADER, ORIGIN_HEADER } from '@streambus/protocol/records'
 import { durationAmbiguity, spelledDurationOf } from '../admin/units.ts'
+import { invalidOption } from '../check-options.ts'
 import type { AddOptions, Codec, Duration, QueueOptions } from './types.ts'
-
-/** An unknown option throws, because a misspelled or BullMQ-only option would otherwise have no effect. */
-export function checkNames(apiName: string, options: unknown, validNames: readonly string[]): void {
-  if (typeof options !== 'object' || options === null)
-    throw invalidOption(`the options of ${apiName}`, options, 'an object')
-  for (const name in options) {
-    if (!validNames.includes(name))
-      throw new TypeError(`${apiName} has no option ${name}; it has ${validNames.join(', ')}`)
-  }
-}
-
-export function invalidOption(name: string, value: unknown, expected: string): TypeError {
-  return new TypeError(`${name} is ${inspect(value)}; expected ${expected}`)
-}
 
 export function millisecondsOf(name: string, duration: Duration, maxMs: number): number {
   const ambiguity = typeof duration === 'string' ? durationAmbiguity(duration) : null

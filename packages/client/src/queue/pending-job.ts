@@ -8,9 +8,10 @@ import {
   JOB_ID_BYTES_MAX,
   JOB_ID_HEADER
 } from '@streambus/protocol'
+import { invalidOption } from '../check-options.ts'
 import type { Header, RecordExtras } from '../producer/batch-writer.ts'
 import { QueueError } from './errors.ts'
-import { headersOf, invalidOption, millisecondsOf, textOf } from './options.ts'
+import { headersOf, millisecondsOf, textOf } from './options.ts'
 import type { AddOptions, AddResult } from './types.ts'
 
 export class PendingJob implements RecordExtras {

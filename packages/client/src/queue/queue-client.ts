@@ -15,11 +15,12 @@ import {
   WireError
 } from '@streambus/wire-client'
 import { type ConfigResource, type Configs, describeConfigs, setConfigs } from '../admin/configs.ts'
+import { checkNames, invalidOption } from '../check-options.ts'
 import type { ClientOptions } from '../connect.ts'
 import { isFatal } from '../share/share-member.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf } from './explain.ts'
-import { checkNames, invalidOption, textOf } from './options.ts'
+import { booleanOf, textOf } from './options.ts'
 import type { ConnectionOptions, SaslOptions } from './types.ts'
 
 interface Runtime extends Pick<ClientOptions, 'dial'> {
@@ -32,6 +33,8 @@ export const RUNTIME: unique symbol = Symbol('runtime')
 const NODE_RUNTIME: Runtime = { clock: { ...nodeClock, nextTurn: inNextTurn }, prng: nodePrng }
 /** About half of the retry timeout, so that a request to a hung broker can be retried on another broker. */
 export const REQUEST_TIMEOUT_MS = DEFAULT_RETRY.totalMs / 2 - 1000
+/** A wrong address or wrong security settings should fail soon. */
+const FIRST_CONNECT_RETRY = { ...DEFAULT_RETRY, totalMs: 3000 }
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
 
 export class QueueClient {
@@ -42,11 +45,12 @@ export class QueueClient {
   readonly #clientId: string
   readonly #tls: ClientTls | null
   readonly #sasl: SaslOptions | null
+  readonly #waitsForBroker: boolean
   #isClosed = false
 
   /** Connects on first use. Throws TypeError. */
   constructor(options: ConnectionOptions & { readonly [RUNTIME]?: Runtime }) {
-    const { bootstrap = '127.0.0.1:9092', clientId = 'streambus-queue', tls, sasl } = options
+    const { bootstrap = '127.0.0.1:9092', clientId = 'streambus-queue', tls, sasl, waitForBroker = false } = options
     const { clock, prng, dial } = options[RUNTIME] ?? NODE_RUNTIME
     this.clock = clock
     this.prng = prng
@@ -54,8 +58,15 @@ export class QueueClient {
     this.#clientId = textOf('clientId', clientId)
     this.#tls = tlsOf(tls)
     this.#sasl = sasl === undefined ? null : checkedSasl(sasl)
+    this.#waitsForBroker = booleanOf('waitForBroker', waitForBroker)
     const addresses = parseBootstrap(String(bootstrap))
     this.cluster = new ClusterClient({ bootstrap: addresses, clock, open: address => this.#open(address) })
+  }
+
+  /** Sends the first request. */
+  async connect(): Promise<void> {
+    const request = (): Promise<unknown> => this.cluster.metadata([])
+    await (this.#waitsForBroker ? this.retry(request) : this.cluster.retry(request, FIRST_CONNECT_RETRY))
   }
 
   /** Retries for 30 seconds, through failovers and broker restarts. */

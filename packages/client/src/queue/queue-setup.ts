@@ -1,6 +1,6 @@
 // Creates a queue's topics and configures its group, or checks what an administrator has set up.
 import { Errors, shareFetchApi } from '@streambus/protocol'
-import { BrokerError, DEFAULT_RETRY, formatAddress } from '@streambus/wire-client'
+import { BrokerError, formatAddress } from '@streambus/wire-client'
 import { type ConfigResource, type Configs, describeConfigs } from '../admin/configs.ts'
 import { EARLIEST, logOffsets } from '../admin/list-offsets.ts'
 import { MissingBrokers } from '../admin/missing-brokers.ts'
@@ -33,8 +33,6 @@ export interface QueueSetupOptions {
   readonly onWarning: (error: Error) => void
 }
 
-/** A wrong address or wrong security settings should fail soon. */
-const FIRST_CONNECT_RETRY = { ...DEFAULT_RETRY, totalMs: 3000 }
 /** How long a successful check of the delay settings is trusted. */
 const DELAY_CHECK_MS = 10_000
 const WITHOUT_DEFAULT = { backoff: 'may retry jobs without a backoff', deadLetter: 'may discard failed jobs' }
@@ -224,7 +222,7 @@ export class QueueSetup {
 
   async #checkBroker(): Promise<void> {
     const { cluster } = this.#options.client
-    await cluster.retry(() => cluster.metadata([]), FIRST_CONNECT_RETRY)
+    await this.#options.client.connect()
     const connection = await this.#options.client.retry(() => cluster.any())
     if (connection.versionOf(shareFetchApi) !== null) return
     const reason = `the broker at ${formatAddress(connection.address)} does not support share groups`

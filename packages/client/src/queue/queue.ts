@@ -1,12 +1,13 @@
 // A job queue: a topic, and the share group whose workers run its jobs.
 
+import { checkNames, invalidOption } from '../check-options.ts'
 import { deduplicationWindowOf } from './deduplication-window.ts'
 import { QueueError } from './errors.ts'
 import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
 import type { JobCounts, JobReference, UnfinishedJob } from './job-states.ts'
 import { JobWriter } from './job-writer.ts'
-import { checkNames, codecOf, integerOf, invalidOption } from './options.ts'
+import { codecOf, integerOf } from './options.ts'
 import { QueueClient } from './queue-client.ts'
 import { QueueControl } from './queue-control.ts'
 import { QueueSetup } from './queue-setup.ts'
@@ -27,6 +28,7 @@ const OPTION_NAMES: readonly (keyof QueueOptions)[] = [
   'tls',
   'sasl',
   'clientId',
+  'waitForBroker',
   'group',
   'codec',
   'attempts',

@@ -1,9 +1,10 @@
 // A queue's repeating jobs: converts the options, results and errors of the schedule requests.
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { alterSchedule, listSchedules, type ScheduleQueue } from '../admin/schedules.ts'
+import { checkNames } from '../check-options.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf, toQueueError } from './explain.ts'
-import { checkNames, headersOf, textOf } from './options.ts'
+import { headersOf, textOf } from './options.ts'
 import type { QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { DeclaredSchedule, Schedule, ScheduleOptions } from './schedule-types.ts'

@@ -30,6 +30,8 @@ export interface ConnectionOptions {
   readonly sasl?: SaslOptions | undefined
   /** Default: `streambus-queue`. */
   readonly clientId?: string | undefined
+  /** Retries the first connection for 30 seconds, like later ones. Default: it fails at once, as for a wrong address. */
+  readonly waitForBroker?: boolean | undefined
 }
 
 /** Converts a job's data to and from the record's value. If `decode` throws, the job is rejected. */

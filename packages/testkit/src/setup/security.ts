@@ -12,7 +12,7 @@ import {
   SECURE_DIRECTORY,
   secureSettings
 } from '@streambus/broker/secure'
-import type { Credentials } from './client-settings.ts'
+import type { Credentials } from './credentials.ts'
 import type { Settings } from './settings.ts'
 
 export interface SecuritySetup {

@@ -1,6 +1,7 @@
 // The settings of a test broker: the test defaults, and ports that stay the same across restarts.
+
+import { freePort } from '@streambus/base/free-port'
 import type { Addresses } from '@streambus/broker'
-import { freePort } from '../free-port.ts'
 
 export type Settings = Readonly<Record<string, string>>
 

@@ -1,9 +1,11 @@
 // The members that `startBroker`, `SpawnedBroker.start` and `startCluster` all return.
 /// <reference lib="esnext.disposable" preserve="true" />
+
+import { type ClientSettings, clientSettings } from '@streambus/client/settings'
 import type { Registry } from 'prom-client'
 import { Controls } from '../controls.ts'
 import { type BrokerNode, urlsOf } from './broker-node.ts'
-import { type ClientSettings, type Credentials, clientSettings } from './client-settings.ts'
+import type { Credentials } from './credentials.ts'
 import type { Setup } from './setup.ts'
 
 type RunningSetup = Pick<Setup, 'rig' | 'nodes' | 'secured' | 'dataDir' | 'registry' | 'fatal'>

@@ -25,6 +25,13 @@ export async function freePort(extraOffsets: readonly number[] = []): Promise<nu
   }
 }
 
+export function isPortFree(port: number): Promise<boolean> {
+  return probe(port).then(
+    () => true,
+    () => false
+  )
+}
+
 /** Rejects if the port is in use. */
 async function probe(port: number): Promise<void> {
   const server = net.createServer({ noDelay: true }).listen(port, '127.0.0.1')

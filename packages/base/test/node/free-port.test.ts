@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { freePort } from '../src/free-port.ts'
+import { freePort } from '../../src/node/free-port.ts'
 
 test('a port is not offered again while its broker may still be starting', async () => {
   const ports = new Set<number>()

@@ -1,0 +1,87 @@
+// Runs the broker of an embedded broker's process, for as long as an application has a lease on it.
+import { once } from 'node:events'
+import { replaceWhole } from '@streambus/base'
+import { nodeDisk } from '@streambus/base/node'
+import { type Addresses, ExitCode, runBroker } from '@streambus/broker'
+import { Leases } from '../lease.ts'
+import {
+  type BrokerRecord,
+  embeddedFile,
+  identityOf,
+  LOOPBACK,
+  type StartRequest,
+  type StartResponse
+} from '../protocol.ts'
+import type { EmbeddedCredentials } from '../types.ts'
+import { claimDirectory } from './data-directory.ts'
+import { applicationConfig, clientProperties, setUp } from './settings.ts'
+
+/**
+ * systemd, nodemon and others signal every process of an application at once. The broker must outlast the
+ * application's workers, so only the end of its leases shuts it down.
+ */
+const IGNORED_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT', 'SIGUSR2'] as const
+const OWNER_ONLY_UMASK = 0o077
+
+/** Resolves to the exit code. */
+export async function runEmbedded(): Promise<number> {
+  // The application has exited while this process was loading.
+  if (!process.connected) return ExitCode.ok
+  const leases = new Leases()
+  process.once('disconnect', leases.add())
+  for (const signal of IGNORED_SIGNALS) process.on(signal, () => {})
+  process.umask(OWNER_ONLY_UMASK)
+  try {
+    const [request] = (await once(process, 'message', { signal: leases.unused })) as [StartRequest]
+    return await serve(request, leases)
+  } catch (error) {
+    await respond({ kind: 'failed', message: (error as Error).message })
+    return ExitCode.failed
+  }
+}
+
+async function serve(request: StartRequest, leases: Leases): Promise<number> {
+  const config = await applicationConfig(request)
+  const holder = claimDirectory(request.dataDir, request.restartPorts !== null)
+  if (holder !== null) return respond({ kind: 'locked', holder }).then(() => ExitCode.ok)
+  const { flags, credentials } = await setUp(request, config)
+  let failure: string | undefined
+  const exitCode = await runBroker({
+    flags,
+    stopRequested: leases.unused,
+    // A developer at a terminal knows that the directory is new. In a service's log, it can reveal a missing volume.
+    omittedEvents: new Set(['log_dir_new']),
+    onStartFailure: message => void (failure = message),
+    async onStarted(admin, _, addresses) {
+      const { username, mechanism, password, passwordFile } = credentials
+      if (!(await admin.hasPassword(username, mechanism, password)))
+        throw new Error(`the user ${username} has another password: write it into ${passwordFile}`)
+      publish(request, addresses, { credentials, lease: await leases.listen() })
+      await respond({ kind: 'ready' })
+    }
+  })
+  if (failure === undefined) return exitCode
+  const command = `streambus start --secure --log-dirs ${request.dataDir}`
+  throw new Error(`${failure}\nSettings go into the option config. To use any flag or setting, run \`${command}\``)
+}
+
+/** Writes the files through which applications and the CLI find this broker. */
+function publish(
+  { dataDir, settings }: StartRequest,
+  { kafka, admin }: Addresses,
+  { credentials, lease }: { readonly credentials: EmbeddedCredentials; readonly lease: BrokerRecord['lease'] }
+): void {
+  const ports = { kafka: kafka[0]?.port ?? 0, admin: admin?.port ?? 0 }
+  const host = (admin?.host ?? '').replace(/^(0\.0\.0\.0|::|)$/, LOOPBACK).replace(/^.*:.*$/, '[$&]')
+  const adminUrl = `${admin?.isTls ? 'https' : 'http'}://${host}:${ports.admin}`
+  const directory = identityOf(dataDir)
+  const record: BrokerRecord = { pid: process.pid, directory, settings, ports, adminUrl, credentials, lease }
+  const properties = clientProperties(ports.kafka, credentials)
+  replaceWhole(nodeDisk, embeddedFile(dataDir, 'client.properties'), Buffer.from(properties))
+  replaceWhole(nodeDisk, embeddedFile(dataDir, 'broker.json'), Buffer.from(JSON.stringify(record)))
+}
+
+/** Ignores a failure, which means that the application has exited. */
+function respond(response: StartResponse): Promise<void> {
+  return new Promise(resolve => void process.send?.(response, () => resolve()))
+}

@@ -1,0 +1,111 @@
+// The settings of an embedded broker: those of `start --secure`, but with loopback listeners that need no TLS.
+import fs from 'node:fs'
+import path from 'node:path'
+import { freePort, isPortFree } from '@streambus/base/free-port'
+import { nodeClock } from '@streambus/base/node'
+import { type Config, ConfigErrors, NO_DYNAMIC_SETTINGS, resolveListener, startConfig } from '@streambus/broker/config'
+import { ADMIN, filesIn, hostsOf, makeFiles, SECURE_DIRECTORY, secureSettings } from '@streambus/broker/secure'
+import { LOOPBACK, type Ports, readRecord, type StartRequest } from '../protocol.ts'
+import type { EmbeddedCredentials } from '../types.ts'
+
+const PROTOCOL = 'SASL_PLAINTEXT'
+const MECHANISM = 'SCRAM-SHA-512'
+const SERVE_INSTEAD = 'for remote clients or a cluster, serve the directory with `streambus start --secure`'
+
+/** The settings that `startBroker` controls, each with its alternative. */
+const RESERVED = {
+  'log.dirs': 'use the option dataDir',
+  listeners: `use the option port; ${SERVE_INSTEAD}`,
+  'advertised.listeners': SERVE_INSTEAD,
+  'listener.security.protocol.map': SERVE_INSTEAD,
+  'cluster.listener': SERVE_INSTEAD,
+  'cluster.join': SERVE_INSTEAD
+} as const
+
+/** The application's settings override these. */
+const DEFAULTS = { 'log.level': 'warn', 'admin.metrics.open': 'false' } as const
+
+export interface BrokerSetup {
+  readonly flags: Readonly<Record<string, string>>
+  readonly credentials: EmbeddedCredentials
+}
+
+/** Validates the application's settings, including those in the environment. Writes nothing. */
+export async function applicationConfig({ dataDir, settings }: StartRequest): Promise<Config> {
+  const config = await load(settings.config)
+  const problems = Object.entries(RESERVED)
+    .filter(([name]) => config.sources.has(name as keyof typeof RESERVED))
+    .map(([name, remedy]) => `${name} cannot be set for an embedded broker: ${remedy}`)
+  if (config.sources.has('admin.listener') && (settings.adminPort !== null || !config.adminListener?.port))
+    problems.push('admin.listener needs a fixed port, and excludes the option adminPort')
+  if (!resolveListener(config, NO_DYNAMIC_SETTINGS, PROTOCOL)['sasl.enabled.mechanisms'].includes(MECHANISM))
+    problems.push(`sasl.enabled.mechanisms must include ${MECHANISM}, which the application's clients use`)
+  // log.dirs is a comma-separated list.
+  if (dataDir.includes(',')) problems.push(`dataDir must not contain a comma: ${dataDir}`)
+  if (problems.length > 0) throw new ConfigErrors(problems)
+  return config
+}
+
+/** Chooses the ports, and generates the credentials at the first start. The directory must be locked. */
+export async function setUp(request: StartRequest, own: Config): Promise<BrokerSetup> {
+  const { dataDir, settings, restartPorts } = request
+  const ports = restartPorts ?? (await choosePorts(request))
+  await requireFree(ports.kafka, 'port')
+  if (!own.sources.has('admin.listener')) await requireFree(ports.admin, 'adminPort')
+  const defaults = Object.entries({ ...DEFAULTS, 'admin.listener': `http://${LOOPBACK}:${ports.admin}` })
+  const flags = {
+    ...Object.fromEntries(defaults.filter(([name]) => !own.sources.has(name as keyof typeof DEFAULTS))),
+    ...settings.config,
+    ...(restartPorts !== null && { 'log.dirs.require.data': 'true' }),
+    'log.dirs': dataDir,
+    listeners: `${PROTOCOL}://${LOOPBACK}:${ports.kafka}`,
+    'cluster.listener': 'none'
+  }
+  const config = await load(flags)
+  if (config.values['log.dirs'][0] !== dataDir)
+    throw new Error(`dataDir is not a valid value of log.dirs: "${dataDir}"`)
+  const files = filesIn(path.join(dataDir, SECURE_DIRECTORY))
+  await makeFiles({ directory: files.directory, hosts: hostsOf(config), nowMs: nodeClock.wallMs(), isRenewal: false })
+  const password = fs.readFileSync(files.password, 'utf8').replace(/\r?\n$/, '')
+  return {
+    flags: { ...flags, ...secureSettings(config, files) },
+    credentials: { mechanism: MECHANISM, username: ADMIN, password, passwordFile: files.password }
+  }
+}
+
+/** For `streambus --command-config`, and for Kafka's tools. */
+export function clientProperties(port: number, { username, password }: EmbeddedCredentials): string {
+  return `bootstrap.servers=${LOOPBACK}:${port}
+security.protocol=${PROTOCOL}
+sasl.mechanism=${MECHANISM}
+sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="${username}" password="${password}";
+`
+}
+
+/** Reuses the last ports while they are free, so that a bookmark of the console keeps working. */
+async function choosePorts({ dataDir, settings }: StartRequest): Promise<Ports> {
+  const last = readRecord(dataDir)?.ports
+  const choose = async (lastPort: number | undefined): Promise<number> => {
+    const isTaken = lastPort === settings.port || lastPort === settings.adminPort
+    return lastPort !== undefined && !isTaken && (await isPortFree(lastPort)) ? lastPort : freePort()
+  }
+  return {
+    kafka: settings.port ?? (await choose(last?.kafka)),
+    admin: settings.adminPort ?? (await choose(last?.admin))
+  }
+}
+
+/** The broker's own message would suggest a command-line flag. */
+async function requireFree(port: number, option: string): Promise<void> {
+  if (await isPortFree(port)) return
+  throw new Error(`port ${port} is in use, or needs root privileges: free it, or change the option ${option}`)
+}
+
+function load(flags: Readonly<Record<string, string>>): Promise<Config> {
+  return startConfig({
+    flags,
+    environment: process.env,
+    readFile: file => fs.readFileSync(file),
+    willHaveClusterCa: true
+  })
+}
