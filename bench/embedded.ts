@@ -24,7 +24,7 @@ if (!Number.isSafeInteger(repeats) || repeats < 1 || !(idleSeconds >= 0)) exitWi
 const samples = new Map<string, number[]>()
 const record = (name: string, value: number): void => void samples.set(name, [...(samples.get(name) ?? []), value])
 
-/** The resident memory, and the part of it that is not Node's executable and libraries, which the application shares. */
+/** The resident memory, and the part of it that is not Node's executable, which the application shares. */
 function recordMemory(name: string, pid: number | null): void {
   const status = fs.readFileSync(`/proc/${pid}/status`, 'utf8')
   const megabytes = (field: string): number =>

@@ -175,9 +175,9 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker',
     'broker/config',
     'broker/secure',
-    'client/options',
+    'client/check-options',
     'client/queue',
-    'client/settings'
+    'client/client-settings'
   ],
   // The testkit creates topics through a client, and exposes the broker's metrics in a prom-client registry.
   testkit: [
@@ -192,7 +192,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker/inline-compaction',
     'broker/secure',
     'client',
-    'client/settings',
+    'client/client-settings',
     'console/batches',
     'metrics',
     'protocol',

@@ -76,7 +76,12 @@ const LONG_TESTS: readonly Script[] = [
   script('notifications', 'tests/notifications/main.ts', 'what Slack, PagerDuty, Alertmanager and a webhook receive'),
   script('stack', 'tests/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),
   script('kubernetes', 'tests/kubernetes/main.ts', 'the Helm chart against a real API server, with real brokers'),
-  script('examples', 'tests/examples/main.ts', 'the examples in Node, Python, Java and Go, as their README runs them'),
+  script('examples', 'tests/examples/main.ts', 'the tutorial, and the examples in Node, Python, Java and Go'),
+  script(
+    'embedded',
+    'tests/embedded/main.ts',
+    'an embedded job queue, while the application and the broker are killed'
+  ),
   script('package', 'tests/package/main.ts', 'the packed package with each package manager and Node version')
 ]
 
@@ -101,6 +106,7 @@ const BENCHMARKS: readonly Script[] = [
   script('tls', 'bench/tls.ts', 'the CPU cost of TLS'),
   script('raft', 'packages/raft/bench/main.ts', 'Raft proposals per second and failover time, against etcd'),
   script('apply', 'bench/apply.ts', '`streambus apply` with 1,000 topics'),
+  script('embedded', 'bench/embedded.ts', 'startup and memory of an embedded broker'),
   script('testkit', 'bench/testkit/main.ts', 'startup of in-memory test brokers and clusters'),
   script('micro', 'bench/micro-main.ts', 'microbenchmarks of checksums, codecs and other primitives'),
   script('cores', 'bench/cores.ts', 'batch validation in a worker thread, against the event loop'),

@@ -183,7 +183,7 @@ function endOfPath(name: string): RegExp {
 }
 
 const TEXT_FILE = /\.(ts|mjs|js|json|md|ya?ml|sh|py|java|txt)$|^\.ci\/|^(LICENSE|\.gitignore)$/
-const FOLDERS = ['packages', 'bench', 'dashboards', 'tests', 'tools', '.ci', 'docs']
+const FOLDERS = ['packages', 'bench', 'dashboards', 'tests', 'tools', '.ci', 'docs', 'examples']
 
 /** The contents of the repository's text files by path, except lock files and generated folders. */
 export function readTexts(root: string): Map<string, string> {

@@ -149,7 +149,8 @@ const WITH_TOOLS: readonly Campaign[] = [
   },
   { name: 'kubernetes', seconds: 150, needs: ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kubectl', 'helm'] },
   // It skips each language whose tools are missing.
-  { name: 'examples', seconds: 480, needs: ['npm'] },
+  { name: 'examples', seconds: 720, needs: ['npm', 'git', 'script'] },
+  { name: 'embedded', args: '--seed SEED --kills SIZE', seconds: 240, size: [50, 12], smoke: '--seed SEED --kills 1' },
   // It downloads other package managers and Node versions.
   { name: 'package', seconds: 400, needs: ['npm'] }
 ]

@@ -38,7 +38,7 @@ async function addJobs(lane) {
   }
 }
 
-process.on('SIGINT', shutDown).on('SIGTERM', shutDown)
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void shutDown())
 queue.work(run, { concurrency: 20, onCompleted: ({ data }) => print('completed', data) })
 print('ready', broker.pid)
 if (jobPrefix !== undefined) await Promise.all([0, 1, 2].map(addJobs))

@@ -31,14 +31,17 @@ async function start(options: BrokerOptions): Promise<EmbeddedBroker> {
 
 async function addJob({ clients }: EmbeddedBroker, data: string): Promise<void> {
   const queue = new Queue('jobs', clients.queue)
-  await queue.add(data).finally(() => queue.close())
+  await queue.add(data)
+  await queue.close()
 }
 
 async function takeJob(settings: EmbeddedBroker['clients']['queue']): Promise<unknown> {
   const queue = new Queue('jobs', settings)
-  return new Promise(resolve => queue.work(() => {}, { onCompleted: ({ data }) => resolve(data) })).finally(() =>
-    queue.close()
-  )
+  const data = await new Promise((resolve, reject) => {
+    queue.work(() => {}, { onCompleted: job => resolve(job.data) }).closed.catch(reject)
+  })
+  await queue.close()
+  return data
 }
 
 async function occupy(port: number): Promise<net.Server> {
@@ -83,9 +86,11 @@ test('Kafka clients and the CLI connect with its settings', async () => {
   const { clients, dataDir } = await start({ dataDir: newDataDir() })
   const admin = new Kafka({ ...clients.kafkajs, logLevel: logLevel.NOTHING }).admin()
   await admin.connect()
-  await admin.createTopics({ topics: [{ topic: 'orders' }] }).finally(() => admin.disconnect())
+  await admin.createTopics({ topics: [{ topic: 'orders' }] })
+  await admin.disconnect()
   const producer = new Producer({ ...clients.platformatic, clientId: 'shop', serializers: stringSerializers })
-  await producer.send({ messages: [{ topic: 'orders', value: 'one book' }] }).finally(() => producer.close())
+  await producer.send({ messages: [{ topic: 'orders', value: 'one book' }] })
+  await producer.close()
   const cli = (...args: string[]) =>
     runCommand([...args, '--command-config', path.join(dataDir, '.embedded/client.properties')], { env: {} })
   expect((await cli('consume', 'orders')).output).toContain('one book')
@@ -96,7 +101,8 @@ test('Kafka clients and the CLI connect with its settings', async () => {
 test('another local user can use neither its ports nor its files', async () => {
   const { bootstrap, adminUrl, credentials, dataDir } = await start({ dataDir: newDataDir() })
   const anonymous = new Kafka({ brokers: [bootstrap], retry: { retries: 0 }, logLevel: logLevel.NOTHING }).admin()
-  await expect(anonymous.listTopics().finally(() => anonymous.disconnect())).rejects.toThrow(/closed connection/i)
+  await expect(anonymous.listTopics()).rejects.toThrow(/closed connection/i)
+  await anonymous.disconnect()
   const authorization = `Basic ${btoa(`${credentials.username}:${credentials.password}`)}`
   for (const route of ['/', '/metrics', '/api/v1/topics']) {
     expect((await fetch(adminUrl + route)).status, route).toBe(401)

@@ -1,4 +1,4 @@
-// `npm run test:long examples`: runs the commands of examples/README.md in a temporary copy.
+// `npm run test:long examples`: runs the commands of examples/README.md and of the tutorial in temporary copies.
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { runCampaign } from '../durability/run-campaign.ts'
 import { isOnPath } from '../installed.ts'
@@ -14,6 +14,7 @@ import {
 } from './guarantees.ts'
 import { type Example, exampleOf, type Language, TOOLCHAINS } from './readme.ts'
 import { copyExamples, install, type Stage } from './stage.ts'
+import { tutorial } from './tutorial.ts'
 
 /** In the order in which they run. A part throws if it fails, and `--only` selects it by its function's name. */
 const PARTS: readonly ((stage: Stage) => Promise<void>)[] = [
@@ -27,13 +28,15 @@ const PARTS: readonly ((stage: Stage) => Promise<void>)[] = [
   flush,
   commitAfterProcessing,
   deliveryErrors,
-  failover
+  failover,
+  tutorial
 ]
 const LANGUAGES = Object.keys(TOOLCHAINS) as Language[]
 
 const USAGE = `usage: npm run test:long examples -- [options]
 
 Needs npm, Python 3, JDK 17 or newer with Maven, Go, and their package registries. Skips a language without its tools.
+The tutorial needs Linux, git, script, and the default ports of a local cluster.
 
   --only A,B       the parts to run (default: all of ${PARTS.map(({ name }) => name).join(', ')})
   --languages A,B  the examples to run (default ${LANGUAGES.join()})`

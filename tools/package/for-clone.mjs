@@ -71,7 +71,7 @@ const collectSources = {
     for (const id of this.getModuleIds()) if (id.startsWith(PACKAGES)) sources.add(id)
   }
 }
-const starts = ['cli/src/main.ts', 'testkit/src/agent/child.ts', 'embedded/src/broker/run.ts']
+const starts = ['cli/src/main.ts', 'testkit/src/agent/child.ts', 'embedded/src/broker/main.ts']
 const output = await bundle(starts, folder, PACKAGES, [collectSources])
 for (const { fileName, code } of output) writeAtomically(path.join(folder, fileName), code)
 // npm rewrites this file whenever it installs libraries, some of which the bundle contains.

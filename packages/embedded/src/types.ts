@@ -1,5 +1,5 @@
 // The public types of the embedded broker.
-import type { ClientSettings } from '@streambus/client/settings'
+import type { ClientSettings } from '@streambus/client/client-settings'
 
 export interface BrokerOptions {
   /** The directory for the broker's data. It is created if necessary, and never removed. */

@@ -6,7 +6,7 @@
 
 /** @internal */
 export { freePort } from '@streambus/base/free-port'
-export type { ClientSettings } from '@streambus/client/settings'
+export type { ClientSettings } from '@streambus/client/client-settings'
 export { type BegunTransaction, beginTransaction, type TransactionOptions } from './begin-transaction.ts'
 export { type ChaosOptions, type ChaosResult, chaos } from './chaos/chaos.ts'
 export { ChaosError } from './chaos/report.ts'

@@ -5,7 +5,7 @@ import { CAN_STAY_ZERO } from './exceptions.ts'
 import { rangeOf, type Span } from './query/collect.ts'
 import type { DataSource } from './query/series.ts'
 
-/** A rate must span the scrapes that a paused broker misses, or it would not show what happens right after the pause. */
+/** A rate must span the scrapes that a paused broker misses, or it would not show what follows the pause. */
 const WINDOW_MS_MIN = 15_000
 
 function atLeastWindowMin(_: string, windowMs: string): string {

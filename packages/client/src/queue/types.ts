@@ -30,7 +30,7 @@ export interface ConnectionOptions {
   readonly sasl?: SaslOptions | undefined
   /** Default: `streambus-queue`. */
   readonly clientId?: string | undefined
-  /** Retries the first connection for 30 seconds, like later ones. Default: it fails at once, as for a wrong address. */
+  /** Retries the first connection for 30 seconds, like later ones. Default: it fails at once. */
   readonly waitForBroker?: boolean | undefined
 }
 

@@ -10,6 +10,7 @@ import type { EmbeddedCredentials } from '../types.ts'
 
 const PROTOCOL = 'SASL_PLAINTEXT'
 const MECHANISM = 'SCRAM-SHA-512'
+const LOGIN_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule'
 const SERVE_INSTEAD = 'for remote clients or a cluster, serve the directory with `streambus start --secure`'
 
 /** The settings that `startBroker` controls, each with its alternative. */
@@ -78,7 +79,7 @@ export function clientProperties(port: number, { username, password }: EmbeddedC
   return `bootstrap.servers=${LOOPBACK}:${port}
 security.protocol=${PROTOCOL}
 sasl.mechanism=${MECHANISM}
-sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="${username}" password="${password}";
+sasl.jaas.config=${LOGIN_MODULE} required username="${username}" password="${password}";
 `
 }
 

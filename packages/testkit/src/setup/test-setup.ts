@@ -1,7 +1,7 @@
 // The members that `startBroker`, `SpawnedBroker.start` and `startCluster` all return.
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import { type ClientSettings, clientSettings } from '@streambus/client/settings'
+import { type ClientSettings, clientSettings } from '@streambus/client/client-settings'
 import type { Registry } from 'prom-client'
 import { Controls } from '../controls.ts'
 import { type BrokerNode, urlsOf } from './broker-node.ts'
