@@ -48,8 +48,8 @@ const QUEUE_TOOLS = [
 
 /** The limits on what installing StreamBus adds to an application. */
 const PACKAGES_MAX = 20
-/** Includes 2.6 MiB of LevelDB binaries for five platforms. */
-const MEBIBYTES_MAX = 21
+/** Includes 2.6 MiB of LevelDB binaries for five platforms, and 1.7 MiB of manual and examples. */
+const MEBIBYTES_MAX = 24
 
 /** The Node arguments that run each example. */
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
