@@ -15,6 +15,8 @@ export interface ApplicationOptions {
   readonly jobPrefix?: string
   /** How long each job takes. */
   readonly jobMs?: number
+  /** Default: true. */
+  readonly hasWorker?: boolean
   readonly nodeArgs?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
 }

@@ -4,7 +4,7 @@ import { writeSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Queue, startBroker } from '@streambus/embedded'
 
-const { options, jobPrefix, jobMs = 0 } = JSON.parse(process.argv[2])
+const { options, jobPrefix, jobMs = 0, hasWorker = true } = JSON.parse(process.argv[2])
 const print = (event, detail = '') => writeSync(1, `${event} ${detail}\n`)
 
 subscribe('child_process', ({ process: child }) => child.once('spawn', () => print('spawned', child.pid)))
@@ -39,6 +39,6 @@ async function addJobs(lane) {
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => void shutDown())
-queue.work(run, { concurrency: 20, onCompleted: ({ data }) => print('completed', data) })
+if (hasWorker) queue.work(run, { concurrency: 20, onCompleted: ({ data }) => print('completed', data) })
 print('ready', broker.pid)
 if (jobPrefix !== undefined) await Promise.all([0, 1, 2].map(addJobs))

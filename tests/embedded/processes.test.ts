@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { until } from '../../tools/wait.ts'
 import { Application, type ApplicationOptions, isRunning } from './application-process.ts'
 import { killFirstStarts, killUnderLoad } from './kills.ts'
 
@@ -29,6 +30,14 @@ describe.skipIf(process.platform === 'win32')('an application with an embedded b
     await application.signal(signal)
     expect(application.all('completed').toSorted()).toEqual(application.all('started').toSorted())
     expect([application.all('error'), application.all('stopped'), wasShutDown(dataDir)]).toEqual([[], [''], true])
+  })
+
+  test('can stop while its broker restarts', async () => {
+    const application = run(newFolder(), { hasWorker: false })
+    process.kill(Number(await application.first('ready')), 'SIGKILL')
+    await until(() => application.all('spawned').length === 2, 'the broker is restarted')
+    await application.signal('SIGINT')
+    expect(application.all('stopped')).toEqual([''])
   })
 
   test('leaves a graceful shutdown behind when it is killed', async () => {

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import net from 'node:net'
+import os from 'node:os'
 import path from 'node:path'
 import { Producer, stringSerializers } from '@platformatic/kafka'
 import { type BrokerOptions, type EmbeddedBroker, Queue, startBroker } from '@streambus/embedded'
@@ -125,6 +126,9 @@ test('concurrent starts share one broker, which runs until the last has stopped'
   await expect(start({ dataDir, config: { 'num.partitions': 3 } })).rejects.toThrow(
     `(process ${pid}) is running with another value of num.partitions`
   )
+  vi.stubEnv('STREAMBUS_NUM_PARTITIONS', '3')
+  await expect(start({ dataDir })).rejects.toThrow('another value of STREAMBUS_NUM_PARTITIONS')
+  vi.unstubAllEnvs()
   await Promise.all([first.stop(), second.stop()])
   await addJob(last, 'still served')
   expect(last.pid).toBe(pid)
@@ -181,7 +185,8 @@ test('invalid options and settings fail with their names, and create nothing', a
     [{ datadir: 'x' }, 'has no option datadir'],
     [{ port: '9092' }, "port is '9092'"],
     [{ config: { 'num.partitions': [1] } }, "config['num.partitions']"],
-    [{ config: { 'num.partition': 3 } }, 'num.partitions'],
+    [{ config: { 'num.partition': 3 } }, 'option config'],
+    [{ config: { 'controller.quorum.voters': '7@127.0.0.1:1' } }, 'controller.quorum.voters cannot be set'],
     [{ config: { listeners: ':9092' } }, 'streambus start --secure'],
     [{ config: { 'admin.listener': 'none' } }, 'admin.listener needs a fixed port'],
     [{ config: { 'sasl.enabled.mechanisms': 'PLAIN' } }, 'must include SCRAM-SHA-512'],
@@ -210,8 +215,42 @@ test('it reads STREAMBUS_ variables, and not those of Kafka', async () => {
 test('a directory with other files is left alone', async () => {
   const dataDir = newDataDir()
   fs.mkdirSync(path.join(dataDir, 'backup-1'), { recursive: true })
-  await expect(start({ dataDir })).rejects.toThrow('has other files, such as backup-1')
-  expect(fs.readdirSync(dataDir)).toEqual(['backup-1'])
+  fs.writeFileSync(path.join(dataDir, '.lock'), '')
+  const fromHome = `~/${path.relative(os.homedir(), dataDir)}`
+  await expect(start({ dataDir: fromHome })).rejects.toThrow(`${dataDir} has other files, such as backup-1`)
+  expect(fs.readdirSync(dataDir).toSorted()).toEqual(['.lock', 'backup-1'])
+})
+
+test('the CLI trusts an admin port with HTTPS', async () => {
+  const config = { 'admin.listener': `127.0.0.1:${await freePort()}` }
+  const { adminUrl, dataDir } = await start({ dataDir: newDataDir(), config })
+  const args = ['cluster', 'health', '--command-config', path.join(dataDir, '.embedded/client.properties')]
+  expect(adminUrl).toBe(`https://${config['admin.listener']}`)
+  expect(await runCommand(args, { env: {} })).toMatchObject({ exitCode: 0 })
+})
+
+test('a broker that another caller has restarted with other settings is not used', async () => {
+  const [dataDir, errors] = [newDataDir(), [] as Error[]]
+  const first = await start({ dataDir, onError: error => errors.push(error) })
+  const closed = expect(first.closed).rejects.toThrow('has other options')
+  process.kill(first.pid as number, 'SIGKILL')
+  // This keeps the first caller from restarting the broker.
+  await eventually(async () => void (await occupy(portOf(first.bootstrap))))
+  const port = await freePort()
+  await eventually(async () => void (await start({ dataDir, port, config: { 'log.retention.hours': 1 } })))
+  await closed
+})
+
+test.skipIf(process.platform === 'win32')('stop kills a broker that hangs', async () => {
+  const errors: string[] = []
+  const broker = await start({ dataDir: newDataDir(), onError: ({ message }) => errors.push(message) })
+  process.kill(broker.pid as number, 'SIGSTOP')
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  const stopped = broker.stop()
+  vi.runOnlyPendingTimers()
+  vi.useRealTimers()
+  await stopped
+  expect(errors).toEqual([expect.stringContaining('has not shut down in 60 s')])
 })
 
 test.skipIf(process.platform !== 'linux')('its directory can be served, and can grow into a cluster', async () => {

@@ -31,9 +31,16 @@ export async function readClientSettings(
       warn?.(`-X ${describePair(name, index)} is ignored: it is not a TLS or SASL setting`)
   }
   const values = new Map([...lastValues(filePairs, file ?? '', warn), ...lastValues(overrides, '-X', warn)])
-  return parseClientSettings(values, fileBytes).catch((error: unknown) => {
+  const settings = await parseClientSettings(values, fileBytes).catch((error: unknown) => {
     throw error instanceof ClientSettingError ? new UsageError(error.message) : error
   })
+  if (settings.security.tls !== null || ![...values.keys()].some(name => name.startsWith('ssl.'))) return settings
+  // The admin port may have TLS although the Kafka listener does not. Most commands work without these settings.
+  const adminTls = await parseClientSettings(values.set('security.protocol', 'SSL'), fileBytes).then(
+    ({ security }) => security.tls,
+    (error: Error) => (warn?.(`the TLS settings are ignored: ${error.message}`), null)
+  )
+  return { ...settings, security: { ...settings.security, adminTls } }
 }
 
 function fileBytes(name: string, path: string): Buffer {

@@ -1,51 +1,63 @@
 // Spawns the process of an embedded broker, without the application's Node options and process group.
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import type { StartRequest, StartResponse } from './protocol.ts'
 
 const ENTRY = 'bin/streambus-embedded.js'
-/** Variables for the application: `node --watch` sets the first, and the others configure Kafka or its clients. */
-const NOT_INHERITED = /^(WATCH_REPORT_DEPENDENCIES$|KAFKA_)/
+/** `node --watch` sets the first, the second configure Kafka or its clients, and the third come from `Settings`. */
+const NOT_INHERITED = /^(WATCH_REPORT_DEPENDENCIES$|KAFKA_|STREAMBUS_)/
 /** Yarn's Plug'n'Play loaders, without which the broker could not be loaded. */
 const YARN_LOADER = /--(?:require|experimental-loader) (?:"[^"]*\.pnp\.[\w.]+"|\S*\.pnp\.[\w.]+)/g
 
 export interface BrokerProcess {
+  readonly pid: number | undefined
   readonly response: Promise<StartResponse>
-  /** Closes the IPC channel, which is the broker's first lease. Without another lease, the broker shuts down. */
-  release(): void
   /** Resolves to the signal or exit code, as text. */
   readonly exited: Promise<string>
+  isRunning(): boolean
+  /** Closes the IPC channel, which is the broker's first lease, and lets this process exit before the broker. */
+  release(): void
 }
 
-export function spawnBroker(request: StartRequest): BrokerProcess {
-  const child: ChildProcess = spawn(process.execPath, [findEntry(), request.dataDir], {
+/** `cancelled` closes the IPC channel. Without another lease, the broker then shuts down. */
+export function spawnBroker(request: StartRequest, cancelled: AbortSignal): BrokerProcess {
+  // The data directory is an argument only so that `ps` shows it.
+  const child = spawn(process.execPath, [findEntry(), request.dataDir], {
     // Ctrl-C signals the terminal's process group, but the application's workers still need the broker to finish.
     detached: true,
     windowsHide: true,
-    env: brokerEnvironment(process.env),
+    env: { ...inheritedEnvironment(process.env), ...request.settings.variables },
     stdio: ['ignore', 'ignore', 'inherit', 'ipc']
   })
+  const disconnect = (): void => void (child.connected && child.disconnect())
+  cancelled.addEventListener('abort', disconnect)
   const exited = new Promise<string>(resolve => {
+    const onEnd = (code: number | null, signal: string | null): void => resolve(signal ?? `exit code ${code}`)
     child.on('error', error => resolve(error.message))
-    child.once('close', (code, signal) => resolve(signal ?? `exit code ${code}`))
-    child.once('exit', (code, signal) => child.connected || resolve(signal ?? `exit code ${code}`))
-  })
+    // While the channel is open, it may still hold the response. After `disconnect`, Node emits no `close`.
+    child.once('close', onEnd).once('exit', (code, signal) => child.connected || onEnd(code, signal))
+  }).finally(() => cancelled.removeEventListener('abort', disconnect))
   const response = new Promise<StartResponse>(resolve => {
     child.on('message', (message: StartResponse) => resolve(message))
     void exited.then(cause => resolve({ kind: 'failed', message: `the broker's process ended (${cause})` }))
   })
   // `send` is missing if the spawn has failed for lack of file descriptors. `exited` reports every failure.
   child.send?.(request, () => {})
-  const release = (): void => {
-    if (child.connected) child.disconnect()
-    child.unref()
+  return {
+    pid: child.pid,
+    response,
+    exited,
+    isRunning: () => child.exitCode === null && child.signalCode === null,
+    release() {
+      disconnect()
+      child.unref()
+    }
   }
-  return { response, release, exited }
 }
 
 /** `NODE_OPTIONS` may have `--inspect` or `--import`, which are meant for the application. */
-function brokerEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+function inheritedEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const inherited = Object.entries(environment).filter(([name]) => !NOT_INHERITED.test(name))
   return { ...Object.fromEntries(inherited), NODE_OPTIONS: environment['NODE_OPTIONS']?.match(YARN_LOADER)?.join(' ') }
 }
@@ -71,6 +83,6 @@ function findEntry(): string {
   }
   throw new Error(
     "the broker's files are missing: it runs from node_modules/streambus, which a bundle does not contain. " +
-      'Install the package streambus beside the bundle, or in the working directory'
+      'Install the package streambus, with all its files, beside the bundle or in the working directory'
   )
 }

@@ -12,6 +12,8 @@ export interface Settings {
   readonly port: number | null
   readonly adminPort: number | null
   readonly config: Readonly<Record<string, string>>
+  /** The STREAMBUS_ variables, which are settings too. */
+  readonly variables: Readonly<Record<string, string | undefined>>
 }
 
 export interface Ports {

@@ -1,17 +1,22 @@
 // `startBroker`: validates its options, attaches to the broker, and restarts the broker whenever it exits.
+import os from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { checkNames, invalidOption } from '@streambus/client/check-options'
 import { type ClientSettings, clientSettings } from '@streambus/client/client-settings'
-import { type Attachment, attach } from './attach.ts'
+import { type Attachment, attach, UNRESPONSIVE_MS_MAX } from './attach.ts'
 import { type BrokerRecord, LOOPBACK, type Settings } from './protocol.ts'
 import type { BrokerOptions, EmbeddedBroker, EmbeddedCredentials } from './types.ts'
 
 const PORT_MAX = 65_535
+/** All but those that tell the CLI where to connect. */
+const SETTING_VARIABLE = /^STREAMBUS_(?!(BOOTSTRAP|ADMIN|COMMAND_CONFIG)$)/
 const RESTART_DELAY_MS = { min: 100, max: 10_000 }
 /** A broker that has run this long is restarted with the shortest delay again. */
 const STABLE_MS = 10_000
+/** Another process may restart the broker. The application can use it only if these are unchanged. */
+const LASTING_FIELDS = ['settings', 'ports', 'credentials'] as const
 /** How long a crash report waits for the exit code, which arrives just after the lease has ended. */
 const EXIT_CODE_WAIT_MS = 100
 
@@ -28,7 +33,8 @@ export async function startBroker(options: BrokerOptions): Promise<EmbeddedBroke
   const { dataDir: directory, onError = console.error } = options
   if (typeof directory !== 'string' || directory.trim() === '') throw invalidOption('dataDir', directory, 'a path')
   if (typeof onError !== 'function') throw invalidOption('onError', onError, 'a function')
-  const [dataDir, settings] = [path.resolve(directory), settingsOf(options)]
+  const dataDir = path.resolve(directory.replace(/^~(?=$|[\\/])/, os.homedir))
+  const settings = settingsOf(options)
   const attachment = await attach({ dataDir, settings, restartPorts: null }, new AbortController().signal)
   const { record, lease } = attachment
   const differences = differencesOf(settings, record.settings)
@@ -50,7 +56,8 @@ function settingsOf({ port, adminPort, config = {} }: BrokerOptions): Settings {
   return {
     port: portOf('port', port),
     adminPort: portOf('adminPort', adminPort),
-    config: Object.fromEntries(entries.map(([name, value]) => [name, String(value)]))
+    config: Object.fromEntries(entries.map(([name, value]) => [name, String(value)])),
+    variables: Object.fromEntries(Object.entries(process.env).filter(([name]) => SETTING_VARIABLE.test(name)))
   }
 }
 
@@ -62,7 +69,9 @@ function portOf(name: string, port: number | undefined): number | null {
 
 /** Only names, because values may be secrets. */
 function differencesOf(...both: [Settings, Settings]): string[] {
-  const [own = {}, other = {}] = both.map(({ config, ...ports }): Record<string, unknown> => ({ ...config, ...ports }))
+  const [own = {}, other = {}] = both.map(
+    ({ config, variables, ...ports }): Record<string, unknown> => ({ ...config, ...variables, ...ports })
+  )
   return Object.keys({ ...own, ...other }).filter(name => own[name] !== other[name])
 }
 
@@ -99,7 +108,9 @@ class SupervisedBroker implements EmbeddedBroker {
   readonly stop = async (): Promise<void> => {
     this.#stopping.abort()
     this.#attachment?.lease.release()
+    const timer = setTimeout(() => this.#killHungBroker(), UNRESPONSIVE_MS_MAX)
     await this.closed.catch(() => {})
+    clearTimeout(timer)
   };
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -113,7 +124,7 @@ class SupervisedBroker implements EmbeddedBroker {
       attachment = await this.#restart(first.record)
     ) {
       const { record, lease, exited } = attachment
-      const isSame = (['ports', 'credentials'] as const).every(key => isDeepStrictEqual(record[key], first.record[key]))
+      const isSame = LASTING_FIELDS.every(field => isDeepStrictEqual(record[field], first.record[field]))
       const attachedMs = performance.now()
       this.#attachment = attachment
       if (!isSame || this.#stopping.signal.aborted) lease.release()
@@ -121,10 +132,12 @@ class SupervisedBroker implements EmbeddedBroker {
       this.#attachment = null
       if (this.#stopping.signal.aborted) return
       if (!isSame)
-        throw new Error(`the broker of ${this.dataDir} has new ports or a new login: restart the application`)
+        throw new Error(
+          `the broker of ${this.dataDir} has other options, ports or credentials: restart the application`
+        )
       if (performance.now() - attachedMs > STABLE_MS) this.#restartDelayMs = RESTART_DELAY_MS.min
       const cause = await Promise.race([exited, sleep(EXIT_CODE_WAIT_MS, null)])
-      this.#report(`the broker's process ${record.pid} has ended${cause === null ? '' : ` (${cause})`}`)
+      this.#reportRestart(`the broker's process ${record.pid} has ended${cause === null ? '' : ` (${cause})`}`)
     }
   }
 
@@ -138,15 +151,30 @@ class SupervisedBroker implements EmbeddedBroker {
         await sleep(delayMs, undefined, { signal })
         return await attach({ dataDir: this.dataDir, settings, restartPorts: ports }, signal)
       } catch (error) {
-        if (!signal.aborted) this.#report((error as Error).message)
+        if (!signal.aborted) this.#reportRestart((error as Error).message)
       }
     }
     return null
   }
 
-  #report(problem: string): void {
-    const error = new Error(`${problem}; restarting it in ${this.#restartDelayMs / 1000} s`)
+  /** No acknowledged record depends on a graceful shutdown, and any other user of the broker restarts it. */
+  #killHungBroker(): void {
+    const { pid } = this
+    if (pid === null) return
+    this.#report(`the broker's process ${pid} has not shut down in ${UNRESPONSIVE_MS_MAX / 1000} s; killing it`)
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch {
+      // It has just exited.
+    }
+  }
+
+  #reportRestart(problem: string): void {
+    this.#report(`${problem}; restarting it in ${this.#restartDelayMs / 1000} s`)
+  }
+
+  #report(message: string): void {
     // An exception in the callback is uncaught, as in an event listener, and does not end the supervision.
-    process.nextTick(this.#onError, error)
+    process.nextTick(this.#onError, new Error(message))
   }
 }

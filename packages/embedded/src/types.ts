@@ -35,7 +35,7 @@ export interface EmbeddedBroker {
   readonly clients: ClientSettings<'sasl_plaintext'>
   /** The broker's process id, or null while it is restarting and after `stop`. */
   readonly pid: number | null
-  /** Resolves after `stop`. Rejects if the broker cannot return with the same address and login. */
+  /** Resolves after `stop`. Rejects if the broker cannot return with the same options, address and login. */
   readonly closed: Promise<void>
   /** Shuts the broker down gracefully and waits for that, unless another caller of `startBroker` still uses it. */
   stop(): Promise<void>

@@ -28,6 +28,8 @@ export interface ClientSecurity {
   readonly tls: ClientTls | null
   /** The SASL credentials, or null to connect without SASL. */
   readonly login: ClientLogin | null
+  /** The TLS settings for an admin port with HTTPS, if the Kafka listener has no TLS. */
+  readonly adminTls?: ClientTls | null
 }
 
 /**

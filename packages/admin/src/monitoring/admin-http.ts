@@ -100,7 +100,7 @@ async function sendRequest(address: AdminAddress, httpRequest: HttpRequest, time
     agent: false,
     method: httpRequest.method ?? (body === undefined ? 'GET' : 'POST')
   }
-  const tlsSettings = security?.tls ?? { checksHostName: true, checksCertificate: true }
+  const tlsSettings = security?.tls ?? security?.adminTls ?? { checksHostName: true, checksCertificate: true }
   const { request: startRequest } = isTls ? (await import('node:https')).default : http
   return new Promise((resolve, reject) => {
     const request = startRequest(isTls ? { ...options, ...tlsOptionsOf(tlsSettings, host) } : options, response => {

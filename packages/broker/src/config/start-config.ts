@@ -10,6 +10,7 @@ export interface StartInput {
   /** The value of `--config`. Default: the file that STREAMBUS_CONFIG names, if any. */
   readonly configFile?: string
   readonly flags?: Readonly<Record<string, string>>
+  readonly flagsFrom?: ConfigInput['flagsFrom']
   readonly environment: Environment
   readonly willHaveClusterCa?: ConfigInput['willHaveClusterCa']
   /** Reads a file, and throws Node's system errors. */
@@ -38,6 +39,7 @@ export function startConfig(input: StartInput): Promise<Config> {
     environment,
     readFile,
     flags,
+    ...(input.flagsFrom !== undefined && { flagsFrom: input.flagsFrom }),
     willHaveClusterCa
   })
 }

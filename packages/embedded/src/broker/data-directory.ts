@@ -9,9 +9,9 @@ const OWNER_ONLY_MODE = 0o700
 /** The broker's own lock, which `streambus start` takes too. */
 const BROKER_LOCK = '.lock'
 /** One of these shows that a broker has used the directory. */
-const BROKER_FILES = [EMBEDDED_DIRECTORY, BROKER_LOCK, 'meta.properties']
-/** What an otherwise empty volume or checkout may contain. */
-const HARMLESS_FILE = /^(lost\+found|\.(gitignore|gitkeep|keep|DS_Store|secure))$/
+const BROKER_FILES = [EMBEDDED_DIRECTORY, 'meta.properties', 'meta.properties.copy']
+/** What an empty volume, a checkout or an interrupted `streambus start` may contain. */
+const HARMLESS_FILE = /^(lost\+found|\.(gitignore|gitkeep|keep|DS_Store|secure|lock|ballast))$/
 
 /** A lock is released if it is garbage collected. */
 const locks: unknown[] = []

@@ -22,6 +22,7 @@ import { applicationConfig, clientProperties, setUp } from './settings.ts'
  */
 const IGNORED_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT', 'SIGUSR2'] as const
 const OWNER_ONLY_UMASK = 0o077
+const IF_LOST = 'If it is lost, back the directory up, and restore it with --drop-user admin (docs/BACKUP.md)'
 
 /** Resolves to the exit code. */
 export async function runEmbedded(): Promise<number> {
@@ -55,7 +56,7 @@ async function serve(request: StartRequest, leases: Leases): Promise<number> {
     async onStarted(admin, _, addresses) {
       const { username, mechanism, password, passwordFile } = credentials
       if (!(await admin.hasPassword(username, mechanism, password)))
-        throw new Error(`the user ${username} has another password: write it into ${passwordFile}`)
+        throw new Error(`the user ${username} has another password: write it into ${passwordFile}. ${IF_LOST}`)
       publish(request, addresses, { credentials, lease: await leases.listen() })
       await respond({ kind: 'ready' })
     }
@@ -76,7 +77,7 @@ function publish(
   const adminUrl = `${admin?.isTls ? 'https' : 'http'}://${host}:${ports.admin}`
   const directory = identityOf(dataDir)
   const record: BrokerRecord = { pid: process.pid, directory, settings, ports, adminUrl, credentials, lease }
-  const properties = clientProperties(ports.kafka, credentials)
+  const properties = clientProperties(dataDir, ports.kafka, credentials)
   replaceWhole(nodeDisk, embeddedFile(dataDir, 'client.properties'), Buffer.from(properties))
   replaceWhole(nodeDisk, embeddedFile(dataDir, 'broker.json'), Buffer.from(JSON.stringify(record)))
 }

@@ -37,6 +37,8 @@ export async function applicationConfig({ dataDir, settings }: StartRequest): Pr
   const problems = Object.entries(RESERVED)
     .filter(([name]) => config.sources.has(name as keyof typeof RESERVED))
     .map(([name, remedy]) => `${name} cannot be set for an embedded broker: ${remedy}`)
+  const { seedSetting } = config.cluster
+  if (seedSetting !== undefined) problems.push(`${seedSetting} cannot be set for an embedded broker: ${SERVE_INSTEAD}`)
   if (config.sources.has('admin.listener') && (settings.adminPort !== null || !config.adminListener?.port))
     problems.push('admin.listener needs a fixed port, and excludes the option adminPort')
   if (!resolveListener(config, NO_DYNAMIC_SETTINGS, PROTOCOL)['sasl.enabled.mechanisms'].includes(MECHANISM))
@@ -75,11 +77,14 @@ export async function setUp(request: StartRequest, own: Config): Promise<BrokerS
 }
 
 /** For `streambus --command-config`, and for Kafka's tools. */
-export function clientProperties(port: number, { username, password }: EmbeddedCredentials): string {
+export function clientProperties(dataDir: string, port: number, { username, password }: EmbeddedCredentials): string {
+  // The CLI needs the CA if the admin port has HTTPS. In a properties file, a backslash would be an escape.
+  const ca = filesIn(path.join(dataDir, SECURE_DIRECTORY)).authority.replaceAll(path.sep, '/')
   return `bootstrap.servers=${LOOPBACK}:${port}
 security.protocol=${PROTOCOL}
 sasl.mechanism=${MECHANISM}
 sasl.jaas.config=${LOGIN_MODULE} required username="${username}" password="${password}";
+ssl.ca.location=${ca}
 `
 }
 
@@ -105,6 +110,7 @@ async function requireFree(port: number, option: string): Promise<void> {
 function load(flags: Readonly<Record<string, string>>): Promise<Config> {
   return startConfig({
     flags,
+    flagsFrom: 'option config',
     environment: process.env,
     readFile: file => fs.readFileSync(file),
     willHaveClusterCa: true
