@@ -15,6 +15,8 @@ const CRASH_WINDOW_MS = 30 * 60_000
 /** Records may wait this long before a lag sample shows them. */
 const UNNOTICED_MS = 10_000
 const REBALANCE_WINDOW_MS = 120_000
+/** Short, or a crash loop that has just been repaired would be reported again as a rebalance loop. */
+const REBALANCE_QUIET_MS = 5_000
 /** This many restarts in a row are a loop. A rolling deploy restarts each consumer once. */
 const RESTARTS_MIN = 3
 /** This many rebalances without a change of members are a loop. */
@@ -93,8 +95,16 @@ function membershipsOf(events: readonly GroupEvent[]): Membership[] {
   return memberships
 }
 
-/** The memberships that followed one another and ended after `sinceMs`. Empty unless they form a current loop. */
-function restartLoop(memberships: readonly Membership[], sinceMs: number, nowMs: number): Membership[] {
+/**
+ * The memberships that followed one another and ended after `sinceMs`. Empty unless they form a current loop. A loop is
+ * over after twice its period without a restart, and at least `quietMs`.
+ */
+function restartLoop(
+  memberships: readonly Membership[],
+  sinceMs: number,
+  nowMs: number,
+  quietMs: number
+): Membership[] {
   const chain: Membership[] = []
   for (const each of memberships) {
     const previous = chain.at(-1)
@@ -105,7 +115,7 @@ function restartLoop(memberships: readonly Membership[], sinceMs: number, nowMs:
   }
   if (chain.length < RESTARTS_MIN) return []
   const [firstMs, lastMs] = [chain[0]?.toMs ?? 0, chain.at(-1)?.toMs ?? 0]
-  return nowMs - lastMs > Math.max(PROBLEM_MS, (2 * (lastMs - firstMs)) / (chain.length - 1)) ? [] : chain
+  return nowMs - lastMs > Math.max(quietMs, (2 * (lastMs - firstMs)) / (chain.length - 1)) ? [] : chain
 }
 
 function crashLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
@@ -113,7 +123,7 @@ function crashLoopReason(observed: ObservedGroup, memberships: readonly Membersh
   const candidates = partitions.filter(({ facts, waitingMs }) => !facts.isHeldBack && waitingMs >= PROBLEM_MS / 2)
   const suspect = maxBy(candidates, each => each.waitingMs)
   if (suspect === undefined) return null
-  const loop = restartLoop(memberships, nowMs - Math.min(suspect.waitingMs, CRASH_WINDOW_MS), nowMs)
+  const loop = restartLoop(memberships, nowMs - Math.min(suspect.waitingMs, CRASH_WINDOW_MS), nowMs, PROBLEM_MS)
   const restarts = loop.length > 0 ? loop : failedStarts(observed, suspect, memberships)
   const latest = restarts.at(-1)
   if (latest === undefined) return null
@@ -157,7 +167,7 @@ function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Memb
   const rebalances = events.filter(({ kind }) => kind === 'rebalance-started')
   const changes = events.filter(event => 'memberId' in event)
   const text = `The group rebalanced ${rebalances.length} times in the last ${formatDuration(windowMs)}`
-  const restarts = restartLoop(memberships, sinceMs, nowMs)
+  const restarts = restartLoop(memberships, sinceMs, nowMs, REBALANCE_QUIET_MS)
   const latest = restarts.at(-1)
   if (latest !== undefined && rebalances.length >= RESTARTS_MIN) {
     const newIds = new Set(changes.filter(({ timeMs }) => timeMs >= latest.fromMs).map(each => each.memberId))

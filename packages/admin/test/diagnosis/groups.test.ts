@@ -35,6 +35,9 @@ const DEPLOY = [35, 28, 21, 14, 7].flatMap(ago => [
   ...event('joined', `new-${ago}`, ago - 1)
 ])
 const REJOINS = { events: [100, 80, 60, 40, 20].flatMap(ago => event('joined', 'a', ago).slice(1)) }
+const REPAIRED = {
+  events: [18, 16, 14, 12].flatMap(ago => [...event('joined', `a${ago}`, ago), ...event('left', `a${ago}`, ago - 1.5)])
+}
 const CRASH = { events: event('expired', 'a', 1) }
 const BROADCAST = { groupId: 'web-0b9f6c1e-52a7-4d0c-9a31-7e5d2c8f4b16', stateName: 'Empty' }
 const RETURNED = { events: [...event('left', 'a', 900), ...event('joined', 'b', 800), ...event('expired', 'b', 1)] }
@@ -54,6 +57,7 @@ test.each<[string, string[], Partial<PartitionLagFacts>, Partial<GroupFacts>, Pa
   ['an initial rebalance delay', [], {}, PREPARING, { events: event('joined', 'a', 5) }],
   ['a long initial rebalance delay', ['rebalance-stuck'], {}, PREPARING, { events: event('joined', 'a', 35) }],
   ['a consumer that keeps rejoining', ['rebalance-loop'], { lag: 0 }, { lag: 0 }, REJOINS],
+  ['a fast loop that has just been repaired', [], { lag: 0, lagSeconds: 0, commitMs: NOW_MS }, { lag: 0 }, REPAIRED],
   ['rejoins in a rolling restart', [], { lag: 0 }, { lag: 0 }, { ...REJOINS, sameLeadersMs: 22_000 }],
   ['a short retention between rare commits', [], { headroomSeconds: 0, lostRecords: 3 }, { hasLostRecords: false }, {}],
   [
