@@ -26,6 +26,8 @@ export async function checkConnection() {
     await admin.close()
   } catch (error) {
     console.error(`cannot connect to ${BOOTSTRAP}: ${describe(error)}`)
+    if (!TLS_CA_FILE)
+      console.error('if the broker runs with --secure, set TLS_CA_FILE, SASL_USERNAME and SASL_PASSWORD')
     process.exit(1)
   }
 }

@@ -13,5 +13,5 @@ export function clientOptions(part) {
 
 /** Options for a queue. It reconnects by itself, and reports to `onError` meanwhile. */
 export function queueOptions(part) {
-  return { clientId: `shop-${part}`, bootstrap, onError: error => console.error(`${part}: ${error.message}`) }
+  return { clientId: `shop-${part}-jobs`, bootstrap, onError: error => console.error(`${part}: ${error.message}`) }
 }

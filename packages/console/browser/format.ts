@@ -30,6 +30,7 @@ export function partialSum(
 
 /** Formats a number compactly, such as '987' or '1.23M'. */
 export function formatCompact(value: number): string {
+  if (value >= 0.001 && value < 0.1) return String(Number(value.toPrecision(1)))
   return value < 10 && value % 1 !== 0 ? value.toFixed(1).replace('.0', '') : COMPACT_FORMAT.format(value)
 }
 

@@ -1,7 +1,7 @@
 import { formatBytes, formatDuration } from '@streambus/admin/format'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { bytes, duration, formatIsoTime, formatTime } from '../browser/format.ts'
+import { bytes, duration, formatCompact, formatIsoTime, formatTime } from '../browser/format.ts'
 
 test('an out-of-range record timestamp is still shown', () => {
   expect([formatIsoTime(1.8e18), formatTime(1.8e18, 0)]).toEqual(['1800000000000000000 ms', '1800000000000000000 ms'])
@@ -17,4 +17,8 @@ test('the console and the CLI format sizes and durations alike', () => {
     }),
     { numRuns: 2_000 }
   )
+})
+
+test('a small rate is not shown as zero', () => {
+  expect([0, 0.0042, 0.033, 0.25, 3].map(formatCompact)).toEqual(['0', '0.004', '0.03', '0.3', '3'])
 })

@@ -386,7 +386,10 @@ export class AdminServer {
     const { audit } = this.#options
     if (isAction) return audit?.adminAction(auditedRequest, changed)
     audit?.adminDenied(auditedRequest, login?.isUser === true)
-    this.#reportDenied(auditedRequest)
+    // A browser asks for the login only after a first request without one.
+    const { authorization, accept = '' } = request.headers
+    if (status !== 401 || authorization !== undefined || !accept.includes('text/html'))
+      this.#reportDenied(auditedRequest)
   }
 
   #reportDenied({ caller, method, path, status, correlationId: id }: AuditedRequest): void {

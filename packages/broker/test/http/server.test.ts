@@ -236,6 +236,8 @@ describe('tokens', () => {
   it('are requested as in RFC 6750, and an invalid token is not logged', async () => {
     const guarded = await startServer([secret], [TOKEN])
     try {
+      await fetch(`${guarded.url}/secret`, { headers: { accept: 'text/html' } })
+      expect(guarded.lines.map(({ fields }) => fields['event'])).not.toContain('admin_refused')
       const response = await fetch(`${guarded.url}/secret`, bearer('wrong-token-987654321'))
       expect(response.headers.get('www-authenticate')).toBe('Bearer realm="streambus"')
       expect(await response.json()).toMatchObject({
