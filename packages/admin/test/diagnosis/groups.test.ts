@@ -57,7 +57,7 @@ test.each<[string, string[], Partial<PartitionLagFacts>, Partial<GroupFacts>, Pa
   ['an initial rebalance delay', [], {}, PREPARING, { events: event('joined', 'a', 5) }],
   ['a long initial rebalance delay', ['rebalance-stuck'], {}, PREPARING, { events: event('joined', 'a', 35) }],
   ['a consumer that keeps rejoining', ['rebalance-loop'], { lag: 0 }, { lag: 0 }, REJOINS],
-  ['a fast loop that has just been repaired', [], { lag: 0, lagSeconds: 0, commitMs: NOW_MS }, { lag: 0 }, REPAIRED],
+  ['a fast loop that has just been repaired', [], { lag: 0, status: 'OK' }, { lag: 0 }, REPAIRED],
   ['rejoins in a rolling restart', [], { lag: 0 }, { lag: 0 }, { ...REJOINS, sameLeadersMs: 22_000 }],
   ['a short retention between rare commits', [], { headroomSeconds: 0, lostRecords: 3 }, { hasLostRecords: false }, {}],
   [
