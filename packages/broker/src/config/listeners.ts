@@ -188,3 +188,9 @@ export function addressText(address: { readonly host: string; readonly port: num
   if (address === undefined) return 'no listener'
   return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`
 }
+
+/** The URL of an HTTP port, for a client on the broker's machine. */
+export function localUrlOf({ host, port, isTls }: Address & { readonly isTls?: boolean }): string {
+  const name = ['', '0.0.0.0', '::'].includes(host) ? 'localhost' : host
+  return `${isTls ? 'https' : 'http'}://${name.includes(':') ? `[${name}]` : name}:${port}`
+}

@@ -1,7 +1,7 @@
 // What `streambus start` prints on a terminal once it is ready: the console's address, and what to try next.
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import type { Config } from '@streambus/broker/config'
+import { type Config, localUrlOf } from '@streambus/broker/config'
 
 export type GreetingRow = readonly [label: string, text: string]
 
@@ -22,8 +22,8 @@ const EXAMPLE_ADDRESS = { host: '127.0.0.1', port: 9092 }
 
 export function greeting({ config, admin, workingDirectory, rows = [] }: GreetingOptions): string[] {
   const allRows: GreetingRow[] = []
-  if (admin !== null) allRows.push(['Console', consoleUrl(admin)])
-  // The npm package and the container image have neither the example nor the tutorial.
+  if (admin !== null) allRows.push(['Console', localUrlOf(admin)])
+  // `npm run example` and the tutorial need a clone.
   const isInClone = ['examples/shop/main.js', 'packages/cli/bin/streambus.js'].every(file =>
     existsSync(path.join(workingDirectory, file))
   )
@@ -32,11 +32,6 @@ export function greeting({ config, admin, workingDirectory, rows = [] }: Greetin
   else allRows.push(['Next', 'connect a Kafka client to the kafka address above'])
   allRows.push(...rows, ['Stop', 'Ctrl-C'])
   return ['', ...allRows.map(([label, text]) => `  ${label.padEnd(LABEL_WIDTH)}${text}`), '']
-}
-
-function consoleUrl({ host, port, isTls }: NonNullable<Config['adminListener']>): string {
-  const name = WILDCARD_HOSTS.includes(host) ? 'localhost' : host
-  return `${isTls ? 'https' : 'http'}://${name.includes(':') ? `[${name}]` : name}:${port}`
 }
 
 /** The example uses the default address, without TLS or authentication. */

@@ -1,17 +1,11 @@
 // Runs the broker of an embedded broker's process, for as long as an application has a lease on it.
 import { once } from 'node:events'
-import { replaceWhole } from '@streambus/base'
+import { assert, replaceWhole } from '@streambus/base'
 import { nodeDisk } from '@streambus/base/node'
 import { type Addresses, ExitCode, runBroker } from '@streambus/broker'
+import { localUrlOf } from '@streambus/broker/config'
 import { Leases } from '../lease.ts'
-import {
-  type BrokerRecord,
-  embeddedFile,
-  identityOf,
-  LOOPBACK,
-  type StartRequest,
-  type StartResponse
-} from '../protocol.ts'
+import { type BrokerRecord, embeddedFile, identityOf, type StartRequest, type StartResponse } from '../protocol.ts'
 import type { EmbeddedCredentials } from '../types.ts'
 import { claimDirectory } from './data-directory.ts'
 import { applicationConfig, clientProperties, setUp } from './settings.ts'
@@ -72,9 +66,9 @@ function publish(
   { kafka, admin }: Addresses,
   { credentials, lease }: { readonly credentials: EmbeddedCredentials; readonly lease: BrokerRecord['lease'] }
 ): void {
-  const ports = { kafka: kafka[0]?.port ?? 0, admin: admin?.port ?? 0 }
-  const host = (admin?.host ?? '').replace(/^(0\.0\.0\.0|::|)$/, LOOPBACK).replace(/^.*:.*$/, '[$&]')
-  const adminUrl = `${admin?.isTls ? 'https' : 'http'}://${host}:${ports.admin}`
+  assert(kafka[0] !== undefined && admin !== null, 'an embedded broker has both ports')
+  const ports = { kafka: kafka[0].port, admin: admin.port }
+  const adminUrl = localUrlOf(admin)
   const directory = identityOf(dataDir)
   const record: BrokerRecord = { pid: process.pid, directory, settings, ports, adminUrl, credentials, lease }
   const properties = clientProperties(dataDir, ports.kafka, credentials)
