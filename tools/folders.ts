@@ -117,6 +117,8 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/replica': "This broker's replicas: leadership, ISR, high watermark and retention",
   'packages/broker/src/net/pipeline': 'The request pipeline, from frame to response',
   'packages/broker/src/replica/log-dirs/recovery': 'Checks logs in worker threads after an unclean shutdown',
+  'packages/broker/src/replica/mirrored':
+    "Replicas of a mirror's topics: imported batches, read-only checks and rewinds",
   'packages/broker/src/replica/replication': 'Followers fetch from leaders',
   'packages/broker/src/http/schema-registry': 'Schemas: the registry on its topic',
   'packages/broker/src/server/secure-setup': 'The generated certificates, credentials and settings of --secure',

@@ -5,7 +5,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr1',
     name: 'mirrored batches keep their producer ids',
-    file: 'replica/imported-batches.ts',
+    file: 'replica/mirrored/imported-batches.ts',
     within: 'prepareImport',
     text: 'mapProducerId(batches, position, position + sizeBytes)',
     replacement: '',
@@ -41,7 +41,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr5',
     name: 'a rewind does not save the records',
-    file: 'replica/rewinds.ts',
+    file: 'replica/mirrored/rewinds.ts',
     within: 'rewindSteps',
     text: 'fromOffset < replica.log.logEndOffset',
     replacement: 'false',
@@ -221,7 +221,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr25',
     name: 'a batch overtakes one that was rejected before the promotion',
-    file: 'replica/read-only.ts',
+    file: 'replica/mirrored/read-only.ts',
     within: 'mirrorRejection',
     text: 'promotedAtMs === null',
     replacement: 'true',

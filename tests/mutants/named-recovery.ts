@@ -5,7 +5,7 @@ export const RECOVERY_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'i1',
     name: 'imported batches keep their producer ids',
-    file: 'replica/imported-batches.ts',
+    file: 'replica/mirrored/imported-batches.ts',
     within: 'importedProducerId',
     text: 'producerId + FIRST_IMPORTED_PRODUCER_ID',
     replacement: 'producerId'

@@ -10,9 +10,9 @@ import type { FollowerReader } from './follower-reader.ts'
 import { appendMissedMarkers, missedMarkers } from './interrupted-transactions.ts'
 import type { IsrHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
+import { pendingRewind, type RewindableReplica, type RewindHost, rewindSteps } from './mirrored/rewinds.ts'
 import type { TopicProbe } from './partition-probe.ts'
 import type { Replica } from './replica.ts'
-import { pendingRewind, type RewindableReplica, type RewindHost, rewindSteps } from './rewinds.ts'
 
 /** The replication interface that partitions use. */
 export interface ReplicationHost extends IsrHost {

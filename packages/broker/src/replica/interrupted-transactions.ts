@@ -5,9 +5,9 @@ import { AppendError, type ProducerEntry } from '@streambus/storage-log'
 import { isHidden } from '../metadata/hidden-topics.ts'
 import { isReadOnly } from '../metadata/mirror-table.ts'
 import type { TopicImage, Undeletion } from '../metadata/records.ts'
-import { isImportedProducer } from './imported-batches.ts'
 import type { Leadership } from './leadership.ts'
-import { acceptsProducer } from './read-only.ts'
+import { isImportedProducer } from './mirrored/imported-batches.ts'
+import { acceptsProducer } from './mirrored/read-only.ts'
 import type { Replica } from './replica.ts'
 
 /** The markers that the log has missed while its topic was deleted. Call it before the new leader epoch begins. */

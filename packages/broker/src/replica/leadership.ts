@@ -21,11 +21,11 @@ import {
 import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-queue.ts'
 import { checkDuplicate } from './duplicate-check.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
-import { importedProducerId, prepareImport } from './imported-batches.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
 import { type LargeBatchValidator, RECOMPRESSED_BYTES_MAX, validateLargeBatch } from './large-batches/validate.ts'
+import { importedProducerId, prepareImport } from './mirrored/imported-batches.ts'
+import { restoreMarkerIds } from './mirrored/returning-markers.ts'
 import type { Isolation, Replica } from './replica.ts'
-import { restoreMarkerIds } from './returning-markers.ts'
 
 /** Batches up to this size are validated within one turn of the event loop, in about 10 ms. */
 const INLINE_VALIDATION_BYTES_MAX = 4 * 1024 * 1024

@@ -1,7 +1,7 @@
 // Finds hanging transactions: those that are open in a partition but unknown to their coordinator.
 
 import type { Clock } from '@streambus/base'
-import { acceptsProducer } from '../../replica/read-only.ts'
+import { acceptsProducer } from '../../replica/mirrored/read-only.ts'
 import type { Replica } from '../../replica/replica.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { isEnding, type Partitions, type Transaction } from './transaction.ts'

@@ -22,7 +22,7 @@ import {
   walkBatches
 } from '@streambus/protocol/records'
 import { fillerFor } from '@streambus/storage-log'
-import { OFFSETS_PER_APPEND_MAX } from '../../replica/imported-batches.ts'
+import { OFFSETS_PER_APPEND_MAX } from '../../replica/mirrored/imported-batches.ts'
 
 export const UNKNOWN_EPOCH = -1
 

@@ -1,4 +1,4 @@
-// Plans the rewind of a topic. Each replica applies it in replica/rewinds.ts.
+// Plans the rewind of a topic. Each replica applies it in replica/mirrored/rewinds.ts.
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 
 /**

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fillerBefore, hasOldFormat, isContradiction, selectBatches } from '../../../src/mirror/copy/source-batches.ts'
 import { sourceEpochAt, withEpochStarts } from '../../../src/mirror/copy/source-epochs.ts'
-import { prepareImport } from '../../../src/replica/imported-batches.ts'
+import { prepareImport } from '../../../src/replica/mirrored/imported-batches.ts'
 
 function batchAt(offset: number, epoch = 0, value = 'a'): Buffer {
   const builder = new RecordBatchBuilder().append({ key: null, value: Buffer.from(value), timestamp: 1 })

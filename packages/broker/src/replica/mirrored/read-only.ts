@@ -1,8 +1,8 @@
 // Decides which writes a partition of a mirrored topic accepts.
 import { mark } from '@streambus/base'
 import { readBaseSequence, readProducerId } from '@streambus/protocol/records'
+import type { Replica } from '../replica.ts'
 import { isImportedProducer } from './imported-batches.ts'
-import type { Replica } from './replica.ts'
 
 /** For this long after a promotion, a producer may still have to retry a batch that was rejected before it. */
 const RETRY_WINDOW_MS = 10_000

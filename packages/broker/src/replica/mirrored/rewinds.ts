@@ -1,10 +1,10 @@
 // Applies a topic's rewinds to one replica: saves the records that they have made void, and truncates the log.
 import { type Disk, DiskError, mark } from '@streambus/base'
 import { isUnreadable } from '@streambus/storage-log'
-import type { TopicImage } from '../metadata/image.ts'
-import type { Rewind } from '../rpc/mirror/rewind-shapes.ts'
-import { DiscardedRecords } from './discarded-records.ts'
-import type { Replica } from './replica.ts'
+import type { TopicImage } from '../../metadata/image.ts'
+import type { Rewind } from '../../rpc/mirror/rewind-shapes.ts'
+import { DiscardedRecords } from '../discarded-records.ts'
+import type { Replica } from '../replica.ts'
 
 type PartitionRewind = Rewind[number]
 

@@ -9,7 +9,7 @@ import {
 import { AppendError } from '@streambus/storage-log'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { prepareImport } from '../../src/replica/imported-batches.ts'
+import { prepareImport } from '../../../src/replica/mirrored/imported-batches.ts'
 
 function batchAt(baseOffset: number, valueBytes = 5): Buffer {
   const builder = new RecordBatchBuilder().append({ key: null, value: Buffer.alloc(valueBytes, 'value'), timestamp: 1 })
