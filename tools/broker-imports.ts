@@ -170,6 +170,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'share',
     'storage-log'
   ],
+  restore: ['config', 'controller', 'metadata', 'raft/embedded', 'schema-registry/log', 'security', 'storage-log'],
   'job-ids': ['config', 'protocol', 'protocol/records', 'replica', 'rpc', 'share', 'storage-log'],
   share: ['config', 'metadata', 'partition-access', 'protocol', 'protocol/records', 'replica', 'rpc', 'storage-log'],
   coordinator: [

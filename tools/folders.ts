@@ -68,6 +68,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/handlers/share': 'Share sessions, and the parts of ShareFetch and ShareAcknowledge',
   'packages/broker/src/handlers/fetch': "Consumers' fetches: long polls, reads and fetch sessions",
   'packages/broker/src/http/history': "The console's graphs and group timelines, sampled and stored in LevelDB",
+  'packages/broker/src/restore': "Turns a backup's metadata into that of a new cluster, before any broker runs",
   'packages/broker/src/rpc':
     'The versioned table of RPCs and metadata records, and the interface for calling other brokers',
   'packages/broker/src/replica/large-batches': 'Validates and recompresses large batches in a worker thread',

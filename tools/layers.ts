@@ -338,11 +338,16 @@ export function importCycles(sources: readonly SourceFile[]): string[] {
   return cyclesIn(targets)
 }
 
-/** Cycles and upward imports that the folder tables would allow. */
+/** Cycles and upward imports that the folder tables would allow, and folders whose direction is unchecked. */
 export function folderOrderViolations(tables: typeof FOLDERS_MAY_IMPORT = FOLDERS_MAY_IMPORT): string[] {
   const cycles = Object.values(tables).flatMap(table => cyclesIn(new Map(Object.entries(table))))
   const upward = upwardImports(tables['broker'] ?? {}, BROKER_LAYERS)
-  return [...cycles.map(cycle => `cycle: ${cycle}`), ...upward.map(edge => `upward: ${edge}`)]
+  const unordered = Object.keys(tables['broker'] ?? {}).filter(folder => !BROKER_LAYERS.includes(folder))
+  return [
+    ...cycles.map(cycle => `cycle: ${cycle}`),
+    ...upward.map(edge => `upward: ${edge}`),
+    ...unordered.map(folder => `missing from BROKER_LAYERS: ${folder}`)
+  ]
 }
 
 /** Imports that the tables allow but no file uses. Such entries weaken the check. */

@@ -194,7 +194,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr22',
     name: 'a restore resumes a mirror',
-    file: 'controller/quorum/restored-mirrors.ts',
+    file: 'restore/restored-mirrors.ts',
     within: 'removeMirrors',
     text: 'state.mirrors.links.clear()',
     replacement: 'return []',

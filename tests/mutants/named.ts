@@ -166,7 +166,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f3',
     name: 'a restore records no log directories',
-    file: 'controller/quorum/restored-metadata.ts',
+    file: 'restore/restored-metadata.ts',
     within: 'planRestore',
     text: 'replicas.map(directoryIdOf)',
     replacement: "replicas.map(() => '')"

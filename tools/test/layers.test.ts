@@ -26,6 +26,7 @@ test('folders import each other without cycles, and only downwards', () => {
 test('a folder cycle and an upward import are reported', () => {
   expect(folderOrderViolations({ raft: { core: ['node'], node: ['core'] } })).toEqual(['cycle: core → node → core'])
   expect(folderOrderViolations({ broker: { replica: ['controller'] } })).toEqual(['upward: replica → controller'])
+  expect(folderOrderViolations({ broker: { feature: ['server'] } })).toEqual(['missing from BROKER_LAYERS: feature'])
 })
 
 test('no arrow is allowed that nobody uses', () => {

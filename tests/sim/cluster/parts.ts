@@ -36,7 +36,6 @@ export type {
 export { ControllerApis } from '../../../packages/broker/src/controller/controller-apis.ts'
 export type { ControllerEvent } from '../../../packages/broker/src/controller/controller-probe.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/controller/node-ids.ts'
-export { topicCatalog } from '../../../packages/broker/src/controller/quorum/saved-topics.ts'
 export {
   abortTransaction,
   commitOffsets,
@@ -71,6 +70,7 @@ export {
   type SubscribeMessage
 } from '../../../packages/broker/src/replica/replication/push-messages.ts'
 export type { PushStream } from '../../../packages/broker/src/replica/replication/push-stream.ts'
+export { topicCatalog } from '../../../packages/broker/src/restore/saved-topics.ts'
 export { CoordinatorError } from '../../../packages/broker/src/rpc/coordinator-error.ts'
 export type { LogReport } from '../../../packages/broker/src/rpc/log-report.ts'
 export {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { planRestore } from '../../src/controller/quorum/restored-metadata.ts'
 import { MetadataState } from '../../src/metadata/image.ts'
 import { RecordCodec } from '../../src/metadata/records.ts'
+import { planRestore } from '../../src/restore/restored-metadata.ts'
 
 test.for([
   { copy: 'backup', withRetained: false, isErased: true },

@@ -1,7 +1,7 @@
 // The remote logs of a restored cluster. Their segments stay in the object store of the cluster that wrote them.
-import type { MetadataImage } from '../../metadata/image.ts'
-import type { MetadataRecord } from '../../metadata/records.ts'
-import { type PartitionRemoteLog, RemoteTable } from '../../metadata/remote-table.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { MetadataRecord } from '../metadata/records.ts'
+import { type PartitionRemoteLog, RemoteTable } from '../metadata/remote-table.ts'
 
 const TIERING_SWITCHES = ['remote.storage.enable', 'remote.log.storage.system.enable']
 

@@ -3,15 +3,20 @@
 import type { Clock, Disk, Prng } from '@streambus/base'
 import { DiskStorage, type OpenedStorage } from '@streambus/raft/embedded'
 import { METADATA_DIRECTORY, METADATA_LOG } from '@streambus/storage-log'
-import { readStaticDefaults } from '../../config/static-defaults.ts'
-import { isExcludedFromBackup } from '../../config/topic.ts'
-import { hiddenTopics } from '../../metadata/hidden-topics.ts'
-import { MetadataState, type PartitionImage } from '../../metadata/image.ts'
-import { chunksOf, type MetadataRecord, RecordCodec } from '../../metadata/records.ts'
-import type { PartitionRemoteLog } from '../../metadata/remote-table.ts'
-import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
-import { randomUuid } from '../../metadata/uuid.ts'
-import { type MetaProperties, raftIdentity, readMetaProperties, writeMetaProperties } from './meta-properties.ts'
+import { readStaticDefaults } from '../config/static-defaults.ts'
+import { isExcludedFromBackup } from '../config/topic.ts'
+import {
+  type MetaProperties,
+  raftIdentity,
+  readMetaProperties,
+  writeMetaProperties
+} from '../controller/quorum/meta-properties.ts'
+import { hiddenTopics } from '../metadata/hidden-topics.ts'
+import { MetadataState, type PartitionImage } from '../metadata/image.ts'
+import { chunksOf, type MetadataRecord, RecordCodec } from '../metadata/records.ts'
+import type { PartitionRemoteLog } from '../metadata/remote-table.ts'
+import { staticDefaultsRecord } from '../metadata/saved-settings.ts'
+import { randomUuid } from '../metadata/uuid.ts'
 import { type RemovedMirrors, removeMirrors } from './restored-mirrors.ts'
 import { enablesTiering, remoteLogsOf, remoteRecordsOf } from './restored-remote-logs.ts'
 import { type RestoredSettings, restoreSettings } from './restored-settings.ts'

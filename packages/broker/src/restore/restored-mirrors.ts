@@ -1,5 +1,5 @@
 // Removes the mirrors from the metadata of a backup. Their topics stay read-only until an operator promotes them.
-import type { MetadataState } from '../../metadata/image.ts'
+import type { MetadataState } from '../metadata/image.ts'
 
 /** The read-only topics of each removed mirror. */
 export type RemovedMirrors = readonly { readonly name: string; readonly topics: readonly string[] }[]

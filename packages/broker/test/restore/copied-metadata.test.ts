@@ -1,8 +1,8 @@
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { MemoryDisk, startBroker } from '@streambus/testkit'
 import { expect, test } from 'vitest'
-import { foundOwnCluster } from '../../../src/controller/quorum/copied-metadata.ts'
-import { readMetaProperties } from '../../../src/controller/quorum/meta-properties.ts'
+import { readMetaProperties } from '../../src/controller/quorum/meta-properties.ts'
+import { foundOwnCluster } from '../../src/restore/copied-metadata.ts'
 
 const DIRECTORIES = ['/a', '/b']
 const config = { 'log.dirs': DIRECTORIES.join(','), 'node.id': 7 }

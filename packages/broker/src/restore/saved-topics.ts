@@ -1,11 +1,11 @@
 // Looks up topics in the metadata of a backup, for a topic restore.
-import { CLEANUP_PAUSE } from '../../config/cleanup-pause.ts'
-import { withoutHiddenTopics } from '../../metadata/hidden-topics.ts'
-import { MetadataState } from '../../metadata/image.ts'
-import { replicationFactorOf } from '../../metadata/min-in-sync.ts'
-import { RecordCodec } from '../../metadata/records.ts'
-import { type RemoteLog, urlsOf } from '../../metadata/remote-table.ts'
-import { type SavedTopicSettings, savedTopicSettings } from '../../metadata/saved-settings.ts'
+import { CLEANUP_PAUSE } from '../config/cleanup-pause.ts'
+import { withoutHiddenTopics } from '../metadata/hidden-topics.ts'
+import { MetadataState } from '../metadata/image.ts'
+import { replicationFactorOf } from '../metadata/min-in-sync.ts'
+import { RecordCodec } from '../metadata/records.ts'
+import { type RemoteLog, urlsOf } from '../metadata/remote-table.ts'
+import { type SavedTopicSettings, savedTopicSettings } from '../metadata/saved-settings.ts'
 
 /** The backup package's `TopicCatalog` documents the fields. */
 interface TopicCatalog {

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { CLEANUP_PAUSE } from '../../../src/config/cleanup-pause.ts'
-import { planRestore, type RestorePlan } from '../../../src/controller/quorum/restored-metadata.ts'
-import { INITIAL_BALANCE } from '../../../src/metadata/balance-state.ts'
-import { MetadataState } from '../../../src/metadata/image.ts'
-import { chunksOf, type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
-import { mayHaveDiverged, type RemoteLog } from '../../../src/metadata/remote-table.ts'
+import { CLEANUP_PAUSE } from '../../src/config/cleanup-pause.ts'
+import { INITIAL_BALANCE } from '../../src/metadata/balance-state.ts'
+import { MetadataState } from '../../src/metadata/image.ts'
+import { chunksOf, type MetadataRecord, RecordCodec } from '../../src/metadata/records.ts'
+import { mayHaveDiverged, type RemoteLog } from '../../src/metadata/remote-table.ts'
+import { planRestore, type RestorePlan } from '../../src/restore/restored-metadata.ts'
 
 const BROKERS = [1, 2, 3, 4, 5]
 

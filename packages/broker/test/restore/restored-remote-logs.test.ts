@@ -1,7 +1,7 @@
 // Which remote logs the restore of a file backup keeps.
 import { expect, test } from 'vitest'
-import { remoteLogsOf } from '../../../src/controller/quorum/restored-remote-logs.ts'
-import { MetadataState } from '../../../src/metadata/image.ts'
+import { MetadataState } from '../../src/metadata/image.ts'
+import { remoteLogsOf } from '../../src/restore/restored-remote-logs.ts'
 
 test('a restore does not need the remote segments of a deleted topic', () => {
   const state = new MetadataState()

@@ -1,10 +1,10 @@
 // The settings that a restore adds to the new cluster's metadata: the old brokers' topic defaults, and cleanup pauses.
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
-import { CLEANUP_PAUSE } from '../../config/cleanup-pause.ts'
-import { STARTUP_ONLY_DEFAULTS } from '../../config/static-defaults.ts'
-import type { MetadataState } from '../../metadata/image.ts'
-import { savedStaticDefaults, savedTopicSettings, staticDefaultsRecord } from '../../metadata/saved-settings.ts'
-import { INTERNAL_TOPICS } from '../../metadata/topic-names.ts'
+import { CLEANUP_PAUSE } from '../config/cleanup-pause.ts'
+import { STARTUP_ONLY_DEFAULTS } from '../config/static-defaults.ts'
+import type { MetadataState } from '../metadata/image.ts'
+import { savedStaticDefaults, savedTopicSettings, staticDefaultsRecord } from '../metadata/saved-settings.ts'
+import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 
 /** The value of `--cleanup-pause` with which no topic is paused, even if it was in the backup. */
 export const NO_PAUSE = 'none'
