@@ -5,13 +5,16 @@ import { nodeClock } from '@streambus/base/node'
 import { produceApi } from '@streambus/protocol'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { printedJson } from '../printed.ts'
 import { expectJobs } from '../share-jobs.ts'
+import { formatNumbers, unpack } from './archives.ts'
 import { type ClientView, readClientView } from './look.ts'
 import { expectReminders } from './reminders.ts'
 
-const GOLDEN = path.join(import.meta.dirname, 'golden')
+const fixtures = tempDir('formats')
+afterAll(() => fixtures.remove())
+const GOLDEN = fixtures.path
 const NEVER = '2147483647'
 /** Nothing in a fixture may expire, even years after it was written. */
 const SETTINGS = {
@@ -28,9 +31,9 @@ const FIRST_WITH_SHARE_GROUPS = 6
 const FIRST_WITH_DELETED_TOPIC = 8
 const FIRST_WITH_REMINDERS = 8
 
-const written = fs
-  .readdirSync(GOLDEN)
-  .flatMap(format => fs.readdirSync(path.join(GOLDEN, format)).map(end => path.join(format, end)))
+const written = formatNumbers().flatMap(format =>
+  fs.readdirSync(unpack(format, GOLDEN)).map(end => path.join(String(format), end))
+)
 
 test.each(written)('what format %s has stored opens whole, and writing goes on', async place => {
   const directory = tempDir('format')

@@ -1,15 +1,15 @@
 // `streambus/queue` on an upgraded broker whose metadata.version has not been raised.
-import fs from 'node:fs'
 import path from 'node:path'
 import { Queue, RejectError } from '@streambus/client/queue'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
+import { unpack } from './archives.ts'
 
 test('below metadata.version 29, a new queue has its defaults, and newer options are UNSUPPORTED', async () => {
   const directory = tempDir('format')
   onTestFinished(() => directory.remove())
-  fs.cpSync(path.join(import.meta.dirname, 'golden/6/stopped/disk'), directory.path, { recursive: true })
-  await using broker = await startBroker({ dataDir: directory.path, config: { 'offsets.topic.num.partitions': 2 } })
+  const dataDir = path.join(unpack(6, directory.path), 'stopped/disk')
+  await using broker = await startBroker({ dataDir, config: { 'offsets.topic.num.partitions': 2 } })
   for (const options of [{ keepLocks: true }, { deduplicationWindow: '1h' }]) {
     await using rejected = new Queue('emails', { ...broker.clients.queue, ...options })
     const message = expect.stringContaining('metadata.version 29')

@@ -3,10 +3,9 @@
 import fs from 'node:fs'
 import { SpawnedBroker } from '@streambus/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { unpack } from '../formats/archives.ts'
 import { MockS3 } from '../sim/kit/mock-s3.ts'
 import { place } from './tiered-topic.ts'
-
-const EARLIER_RELEASE = new URL('../formats/golden/7/stopped/', import.meta.url)
 
 test.each([
   ['a new', 'from-profile'],
@@ -18,8 +17,9 @@ test.each([
   fs.writeFileSync(`${root}/profiles`, profile)
   vi.stubEnv('AWS_CONFIG_FILE', `${root}/profiles`)
   if (kind === 'an upgraded') {
-    fs.cpSync(new URL('disk', EARLIER_RELEASE), `${root}/data`, { recursive: true })
-    const bytes = fs.readFileSync(new URL('store/cluster.json', EARLIER_RELEASE))
+    const earlierRelease = `${unpack(7, root)}/stopped`
+    fs.cpSync(`${earlierRelease}/disk`, `${root}/data`, { recursive: true })
+    const bytes = fs.readFileSync(`${earlierRelease}/store/cluster.json`)
     mock.objects.set('a/cluster.json', { bytes, writer: '' })
   }
   const broker = await SpawnedBroker.start({ dataDir: `${root}/data`, config: { 'remote.storage.url': mock.url('a') } })
