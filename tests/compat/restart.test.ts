@@ -9,6 +9,7 @@ import { openKcat } from './kcat-client.ts'
 import { openPlatformatic } from './platformatic-client.ts'
 import { openRestartable, type Restartable } from './restartable.ts'
 import { openJava, openPython } from './runtimes.ts'
+import { skip } from './skip.ts'
 import { withoutEmptyLines } from './text.ts'
 
 const OPENERS: Readonly<Record<string, OpenClient>> = {
@@ -69,9 +70,9 @@ describe.skipIf(typeof broker === 'string')('through a restart', () => {
     expect(acknowledged.size).toBe(clients.size)
   })
 
-  test.each(Object.keys(OPENERS))('%s: nothing lost, doubled or reordered', async name => {
+  test.for(Object.keys(OPENERS))('%s: nothing lost, doubled or reordered', async (name, context) => {
     const reason = skipped.get(name)
-    if (reason !== undefined) return console.log(`SKIPPED ${name}: ${reason}`)
+    if (reason !== undefined) return skip(context, name, reason)
     const ackedValues = acknowledged.get(name)
     if (!Array.isArray(ackedValues)) throw ackedValues ?? new Error('the stream did not run')
     let end = 0

@@ -1,6 +1,7 @@
 import kafkajs, { type Admin } from 'kafkajs'
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest'
 import { openRestartable, type Restartable } from '../restartable.ts'
+import { skip } from '../skip.ts'
 import { findKcat } from './kcat-host.ts'
 import type { FindGroupClient, GroupProtocol } from './member.ts'
 import { reasonNotServed } from './served.ts'
@@ -95,9 +96,9 @@ describe.skipIf(reason !== null)(`groups through a restart${reason === null ? ''
     await Promise.all([...stages.values()].map(async stage => stage.feeder.add(10)))
   })
 
-  test.each(CLIENTS.map(([name]) => name))('%s: its members go on where they were', async name => {
+  test.for(CLIENTS.map(([name]) => name))('%s: its members go on where they were', async (name, context) => {
     const stage = stages.get(name)
-    if (stage === undefined) return console.log(`SKIPPED ${name}: ${skipped.get(name)}`)
+    if (stage === undefined) return skip(context, name, skipped.get(name))
     await stage.readAll()
     expectExact(stage)
     const changes = stage.ledger.since(positions.get(name) ?? 0, 'a').filter(({ event }) => event === 'assigned')
@@ -112,9 +113,9 @@ describe.skipIf(reason !== null)(`groups through a restart${reason === null ? ''
     await Promise.all([...stages.values()].map(async stage => stage.feeder.add(5)))
   })
 
-  test.each(CLIENTS.map(([name]) => name))('%s: a new member starts at the exact offset', async name => {
+  test.for(CLIENTS.map(([name]) => name))('%s: a new member starts at the exact offset', async (name, context) => {
     const stage = stages.get(name)
-    if (stage === undefined) return console.log(`SKIPPED ${name}: ${skipped.get(name)}`)
+    if (stage === undefined) return skip(context, name, skipped.get(name))
     await stage.join(await stage.host(), 'b')
     await stage.readAll()
     expectExact(stage)
