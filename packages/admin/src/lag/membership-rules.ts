@@ -119,7 +119,7 @@ function restartLoop(
 }
 
 function crashLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
-  const { partitions, nowMs } = observed
+  const { partitions, members, nowMs } = observed
   const candidates = partitions.filter(({ facts, waitingMs }) => !facts.isHeldBack && waitingMs >= PROBLEM_MS / 2)
   const suspect = maxBy(candidates, each => each.waitingMs)
   if (suspect === undefined) return null
@@ -127,6 +127,8 @@ function crashLoopReason(observed: ObservedGroup, memberships: readonly Membersh
   const restarts = loop.length > 0 ? loop : failedStarts(observed, suspect, memberships)
   const latest = restarts.at(-1)
   if (latest === undefined) return null
+  // An operator has reset an offset since. The other partitions only waited for that one, and must not be blamed now.
+  if (members.length === 0 && partitions.some(({ facts }) => facts.commitMs > latest.toMs)) return null
   const endings = new Set(restarts.map(({ hasExpired }) => (hasExpired ? 'timed out' : 'left')))
   const times = restarts.length > 1 ? `${restarts.length} times in a row` : 'after joining'
   return verdict('restarting', {

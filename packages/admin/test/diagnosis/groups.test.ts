@@ -49,6 +49,7 @@ const rejected = (seconds: number): Partial<GroupObservation> => ({
     sinceMs: NOW_MS - seconds * 1000
   }
 })
+const STOPPED = { group: { groupId: 'g', stateName: 'Empty' }, memberCount: 0 }
 const PREPARING = { group: { groupId: 'g', stateName: 'PreparingRebalance' } }
 const CONSOLE = { groupId: 'console-consumer-7', stateName: 'Empty' }
 
@@ -58,6 +59,8 @@ test.each<[string, string[], Partial<PartitionLagFacts>, Partial<GroupFacts>, Pa
   ['a long initial rebalance delay', ['rebalance-stuck'], {}, PREPARING, { events: event('joined', 'a', 35) }],
   ['a consumer that keeps rejoining', ['rebalance-loop'], { lag: 0 }, { lag: 0 }, REJOINS],
   ['a fast loop that has just been repaired', [], { lag: 0, status: 'OK' }, { lag: 0 }, REPAIRED],
+  ['a crash loop', ['consumer-crash-loop'], {}, {}, REPAIRED],
+  ['a crash loop, and then an offset reset', [], { commitMs: NOW_MS - 2_000 }, STOPPED, REPAIRED],
   ['rejoins in a rolling restart', [], { lag: 0 }, { lag: 0 }, { ...REJOINS, sameLeadersMs: 22_000 }],
   ['a short retention between rare commits', [], { headroomSeconds: 0, lostRecords: 3 }, { hasLostRecords: false }, {}],
   [

@@ -182,6 +182,7 @@ function summaryFields(queue: QueueDetails & QueueSchedules): (readonly [string,
     ['delivered', totals && `${totals.delivered}: ${totals.completed} completed, ${totals.retried} retried`],
     ['dead letters', totals && `${totals.deadLettered} written, ${jobs?.deadLetterPending ?? UNKNOWN} pending`],
     ['lost', totals && `${totals.discarded} discarded, ${totals.deleted} deleted unfinished`],
+    ['counted since', totals && 'the last broker restart or leader change'],
     ['dead-letter topic', deadLetterTopic === '' ? 'none: failed jobs are discarded' : (deadLetterTopic ?? null)],
     ['schedules', queue.schedulesError && `unknown: ${queue.schedulesError}`],
     ...overrides.map(({ name, value }) => ['setting', `${name}=${value}`] as const)

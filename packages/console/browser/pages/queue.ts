@@ -64,7 +64,7 @@ function Totals({ totals }: Page): VNode {
       <${Count} name="Discarded" count=${totals?.discarded} isBad />
       <${Count} name="Deleted unfinished" count=${totals?.deleted} isBad />
     </dl>
-    <p class="soft">These counts restart when a partition's leader changes or reloads the queue.</p>`
+    <p class="soft">These counts restart with the broker, or when a leader changes or reloads the queue.</p>`
 }
 
 function DeadLetters({ deadLetterTopic: topic, settings }: Page): VNode | null {

@@ -10,7 +10,7 @@ import type {
   TransactionState
 } from '../../coordinator/transaction/transaction-probe.ts'
 import { clientText, type Log } from '../logs/log.ts'
-import type { Telemetry } from '../telemetry.ts'
+import { roundToThreeDecimals, type Telemetry } from '../telemetry.ts'
 
 type GroupSinks = Omit<Telemetry, 'repeated'> & { readonly timelines: GroupTimelines }
 
@@ -24,7 +24,13 @@ export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupS
     rebalanceEnded(group, generation, { reason, tookMs }) {
       cells.consumerGroupRebalance.child(reason).observe(tookMs / 1000)
       timelines.add(group, clock.wallMs(), { kind: 'rebalance-ended', generation, reason, durationMs: tookMs })
-      log.info('rebalance completed', { event: 'rebalance_ended', group, generation, reason, took_ms: tookMs })
+      log.info('rebalance completed', {
+        event: 'rebalance_ended',
+        group,
+        generation,
+        reason,
+        took_ms: roundToThreeDecimals(tookMs)
+      })
     },
     member(group, kind, { memberId, instanceId, clientId }, sessionTimeoutMs) {
       // The series starts at zero with the first member, so that Prometheus sees the first expiration as an increase.
@@ -61,7 +67,8 @@ export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): ShardProbe {
   return {
     loaded(partition, tookMs, records) {
       cells.coordinatorLoad.child('group').observe(tookMs / 1000)
-      if (records > 0) log.info('groups loaded', { event: 'groups_loaded', partition, took_ms: tookMs, records })
+      if (records > 0)
+        log.info('groups loaded', { event: 'groups_loaded', partition, took_ms: roundToThreeDecimals(tookMs), records })
     },
     skipped(partition, offset, error) {
       const fields = { event: 'group_record_skipped', partition, offset, err: error }
@@ -120,7 +127,7 @@ export function bindTransactionHosts({ cells }: BrokerMetrics, log: Log): ShardP
   return {
     loaded(partition, tookMs, records) {
       cells.coordinatorLoad.child('transaction').observe(tookMs / 1000)
-      const fields = { event: 'transactions_loaded', partition, took_ms: tookMs, records }
+      const fields = { event: 'transactions_loaded', partition, took_ms: roundToThreeDecimals(tookMs), records }
       if (records > 0) log.info('transactions loaded', fields)
     },
     skipped(partition, offset, error) {
