@@ -252,9 +252,14 @@ function reported({ finding: observation, lastSeenMs }: Entry, nowMs: number): F
   const { title, topics } = finding
   return {
     ...finding,
-    title: lastSeenMs === nowMs || title.endsWith(ENDED_SUFFIX) ? title : title + ENDED_SUFFIX,
+    title: lastSeenMs === nowMs || hasEnded(finding) ? title : title + ENDED_SUFFIX,
     topics: isInfrastructure(finding) ? topics.slice(0, TOPICS_MAX) : topics
   }
+}
+
+/** Whether a reported finding is no longer observed, and is about to close. */
+export function hasEnded({ title }: Finding): boolean {
+  return title.endsWith(ENDED_SUFFIX)
 }
 
 /** Whether a finding is about the cluster or a broker. */

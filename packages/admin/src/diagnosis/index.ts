@@ -25,7 +25,7 @@ export {
   unmeasuredBrokersOf
 } from './finding.ts'
 export { groupFindings } from './groups.ts'
-export { IncidentTracker, isInfrastructure, limitPerCause } from './incidents.ts'
+export { hasEnded, IncidentTracker, isInfrastructure, limitPerCause } from './incidents.ts'
 export { type ProbeFacts, type ProbeOutcome, type ProbeResult, probeFindings } from './probe.ts'
 export { queueFindings, queueProblem } from './queues.ts'
 export { roundTripFindings } from './slow-requests.ts'

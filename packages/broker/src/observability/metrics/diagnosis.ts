@@ -1,5 +1,5 @@
 // Reports this broker's copy of the diagnosis as metrics and log events.
-import { type Diagnosis, type Incident, identityOf } from '@streambus/admin/diagnosis'
+import { type Diagnosis, hasEnded, type Incident, identityOf } from '@streambus/admin/diagnosis'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { DiagnosisService } from '../../cluster-view/diagnosis/diagnosis-service.ts'
 import type { Log } from '../logs/log.ts'
@@ -27,7 +27,8 @@ export function logIncidents(log: Log, { incidents }: Diagnosis, previous: Diagn
   const fieldsOf = ({ cause, severity, subject }: Incident) => {
     return { cause, severity, subject_kind: subject.kind, subject: subject.name }
   }
-  for (const incident of difference(incidents, earlier)) {
+  // A broker that has just restarted would otherwise announce the incident of its own crash.
+  for (const incident of difference(incidents, earlier).filter(each => !hasEnded(each))) {
     log.warn(`incident opened: ${incident.title}`, { event: 'incident_opened', ...fieldsOf(incident) })
   }
   for (const incident of difference(earlier, incidents)) {

@@ -1,3 +1,4 @@
+import type { Diagnosis } from '@streambus/admin/diagnosis'
 import { type Finding, finding } from '@streambus/admin/diagnosis'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { ManualClock } from '@streambus/testkit'
@@ -92,6 +93,10 @@ test('an incident is logged once when it opens, and once when it closes', async 
     { event: 'incident_opened', subject: 'g0' },
     { event: 'incident_closed' }
   ])
+  const ended = onUpdate.mock.calls.find(([{ incidents }]) => incidents[0]?.title.endsWith('(no longer observed)'))
+  write.mockClear()
+  logIncidents({ warn: write } as unknown as Log, ended?.[0] as Diagnosis, null)
+  expect(write).not.toHaveBeenCalled()
 })
 
 test('a broker that does not report its clients is missing', async () => {
