@@ -35,6 +35,7 @@ beforeEach(() => {
   write('package.json', '{ "type": "module" }')
   write('packages/cli/src/main.ts', MAIN)
   write('packages/testkit/src/agent/child.ts', "export { main as runChild } from '../../../cli/src/main.ts'")
+  write('packages/embedded/src/broker/main.ts', "export { main as runEmbedded } from '../../../cli/src/main.ts'")
   write('packages/cli/src/word.ts', "export const word: string = 'one'")
   for (const file of ['package-lock.json', 'node_modules/.package-lock.json']) write(file, '{}')
   fs.mkdirSync(path.join(clone.path, 'node_modules/.bin'))
@@ -128,7 +129,7 @@ test.skipIf(process.platform === 'win32')("npm start bundles a read-only clone i
 })
 
 test('npm pack in a fresh clone installs the dependencies, and fails if it still cannot build', () => {
-  for (const file of ['build', 'bundle-queue', 'node-check'].map(name => `tools/package/${name}.mjs`))
+  for (const file of ['build', 'bundle-for-applications', 'node-check'].map(name => `tools/package/${name}.mjs`))
     write(file, fs.readFileSync(path.join(ROOT, file), 'utf8'))
   write('package.json', fs.readFileSync(path.join(ROOT, 'package.json'), 'utf8'))
   write('tools/setup.mjs', "console.error('installing')")
