@@ -93,7 +93,11 @@ export class IncidentTracker {
     linkOpen(openEntries, formerParents, nowMs)
     linkSimultaneous(openEntries, formerRoots)
     const families = Map.groupBy(openEntries, entry => ancestorsOf(entry).at(-1) ?? entry)
-    return Array.from(families, ([root, family]) => incidentOf(root, family, nowMs)).sort(byUrgency)
+    const groups = new Set(observations.flatMap(({ subject }) => (subject.kind === 'group' ? subject.name : [])))
+    // A group's problem has not ended while its next verdict waits for its hold time.
+    const isObserved = ({ lastSeenMs, parent, finding: { subject } }: Entry): boolean =>
+      lastSeenMs === nowMs || (parent === null && subject.kind === 'group' && groups.has(subject.name))
+    return Array.from(families, ([root, family]) => incidentOf(root, family, isObserved)).sort(byUrgency)
   }
 
   #observe(identity: string, finding: Observation, { monotonicMs, wallMs }: RoundTime): void {
@@ -238,21 +242,21 @@ function defer(entry: Entry, cause: Entry, nowMs: number): void {
   if (entry.deferrer === cause || isInfrastructure(entry.finding)) entry.deferredMs = nowMs
 }
 
-function incidentOf(root: Entry, family: readonly Entry[], nowMs: number): Incident {
-  const cause = reported(root, nowMs)
-  const consequences = family.flatMap(each => (each === root ? [] : reported(each, nowMs))).sort(byUrgency)
+function incidentOf(root: Entry, family: readonly Entry[], isObserved: (entry: Entry) => boolean): Incident {
+  const cause = reported(root, isObserved(root))
+  const consequences = family.flatMap(each => (each === root ? [] : reported(each, isObserved(each)))).sort(byUrgency)
   const severity = consequences.some(isCritical) ? 'critical' : cause.severity
   const sameCause = [cause, ...consequences].filter(each => each.cause === cause.cause)
   const brokers = [...new Set(sameCause.flatMap(each => each.brokers))]
   return { ...cause, severity, brokers, sinceMs: root.sinceMs, consequences }
 }
 
-function reported({ finding: observation, lastSeenMs }: Entry, nowMs: number): Finding {
+function reported({ finding: observation }: Entry, isObserved: boolean): Finding {
   const { holdMs: _, needsConsequence: __, lastedMs: ___, ...finding } = observation
   const { title, topics } = finding
   return {
     ...finding,
-    title: lastSeenMs === nowMs || hasEnded(finding) ? title : title + ENDED_SUFFIX,
+    title: isObserved || hasEnded(finding) ? title : title + ENDED_SUFFIX,
     topics: isInfrastructure(finding) ? topics.slice(0, TOPICS_MAX) : topics
   }
 }

@@ -42,6 +42,15 @@ const offline = observed('partitions-offline cluster', { severity: 'critical', b
 const stuck = observed('consumer-stuck group g', { topics: ['t'] })
 const shared = { brokers: [1], topics: ['t'], clients: [{ clientId: 'c', user: null, host: null }] }
 
+test("a group's finding is not shown as ended while its next verdict is pending", () => {
+  const { run, latest } = rounds()
+  run(20, [observed('rebalance-loop group g')])
+  run(5, [observed('consumer-crash-loop group g', { holdMs: 20_000 })])
+  expect(latest()).toMatchObject([{ title: 'rebalance-loop' }])
+  run(5, [])
+  expect(latest()).toMatchObject([{ title: 'rebalance-loop (no longer observed)' }])
+})
+
 test('a lost broker explains a stalled group on an offline topic, but no unrelated group', () => {
   const { run, seen, latest } = rounds()
   const unrelated = observed('consumer-stuck group other', { topics: ['u'] })
