@@ -17,7 +17,7 @@ export interface Lease {
 
 /** Resolves to null if no broker grants a lease at this address. */
 export async function takeLease({ port, applicationSecret, brokerSecret }: LeaseAddress): Promise<Lease | null> {
-  const socket = net.connect({ host: LOOPBACK, port })
+  const socket = net.connect({ host: LOOPBACK, port, noDelay: true })
   const ended = new Promise<void>(resolve => socket.once('close', () => resolve()))
   socket.write(applicationSecret)
   return (await receivesSecret(socket, brokerSecret)) ? { ended, release: () => void socket.end() } : null
@@ -55,8 +55,8 @@ export class Leases {
         if (!this.unused.aborted) socket.end()
       })
     }
-    const server = net.createServer({ allowHalfOpen: true }, socket => void grant(socket)).listen(0, LOOPBACK)
-    await once(server, 'listening')
+    const server = net.createServer({ allowHalfOpen: true, noDelay: true }, socket => void grant(socket))
+    await once(server.listen(0, LOOPBACK), 'listening')
     // A failed accept, as without file descriptors, must not end the broker. The application retries.
     server.on('error', () => {})
     return { port: (server.address() as net.AddressInfo).port, applicationSecret, brokerSecret }

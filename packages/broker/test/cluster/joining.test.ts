@@ -193,7 +193,7 @@ test('voters move to a rack that had none', { timeout: LIMIT_MS }, async () => {
 test('a broker joins its bootstrap server if that only looks like itself', { timeout: LIMIT_MS }, async () => {
   const port = await freePort()
   const shared = { 'controller.quorum.bootstrap.servers': `127.0.0.1:${port}` }
-  const given = await loadConfig({ flags: kafkaNode(2, await place(), {}) })
+  const given = await loadConfig({ flags: kafkaNode(2, await place(), { 'admin.listener': 'none' }) })
   const first = await start(kafkaNode(1, `127.0.0.1:${port}`, shared))
   const presumedSelf = { seeds: [`127.0.0.1:${port}`], seedSetting: 'controller.quorum.bootstrap.servers' } as const
   const world = { disk: new MemoryDisk(), clock: nodeClock, prng: nodePrng, log: () => SILENT_LOG }
