@@ -1,18 +1,18 @@
-// `npm run formats:write -- FORMAT`: writes sample data that later releases must be able to read. It holds a
-// directory after a clean stop, one after a kill and one after a power cut, each with what clients saw last. README.md
-// says how a new format is added.
+// `npm run formats:write -- DIRECTORY [FORMAT]`: writes sample data that later releases must be able to read, and packs
+// it as the fixture of FORMAT. It holds a directory after a clean stop, one after a kill and one after a power cut,
+// each with what clients saw last. README.md says how a new format is added.
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { initProducerIdApi, produceApi } from '@streambus/protocol'
 import { type CodecName, RecordBatchBuilder } from '@streambus/protocol/records'
-import { SpawnedBroker, tempDir } from '@streambus/testkit'
+import { SpawnedBroker } from '@streambus/testkit'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
 import { eventually } from '../../tools/wait.ts'
 import { printed } from '../printed.ts'
 import { leaveJobs } from '../share-jobs.ts'
-import { formatNumbers, pack } from './archives.ts'
+import { pack } from './archives.ts'
 import { readClientView } from './look.ts'
 import { leaveReminders } from './reminders.ts'
 
@@ -23,10 +23,8 @@ const SETTINGS = { 'log.retention.ms': '-1', 'offsets.topic.num.partitions': '2'
 const KEEP_DELETED = { 'delete.topic.retention.ms': String(100 * 365 * 86_400_000) }
 const QUICK_STORE = { 'log.retention.check.interval.ms': '200', 'remote.backup.interval.ms': '3000' }
 
-const format = Number(process.argv[2])
-if (!Number.isInteger(format) || formatNumbers().includes(format)) throw new Error('name the number of a new format')
-const directory = tempDir('format')
-const target = directory.path
+const [, , target, format] = process.argv
+if (target === undefined) throw new Error('name the directory to write to')
 for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   const dataDir = path.join(target, end, 'disk')
   fs.mkdirSync(dataDir, { recursive: true })
@@ -48,8 +46,7 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   // A fixture needs neither lock files nor the ballast, a megabyte of reserved space that each start recreates.
   for (const name of fs.readdirSync(dataDir)) if (/lock|ballast/.test(name)) fs.rmSync(path.join(dataDir, name))
 }
-pack(format, target)
-directory.remove()
+if (format !== undefined) pack(Number(format), target)
 
 /** Waits until some records are only in the object store, and then for a backup that includes all records. */
 async function untilTieredAndBackedUp(dataDir: string, store: string): Promise<void> {
