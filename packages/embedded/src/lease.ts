@@ -1,5 +1,5 @@
 // A lease is a loopback connection from an application to its broker. The broker runs while it has a lease, and the
-// kernel closes the connection when either process ends, so each side learns of the other's crash.
+// kernel closes the connection when either process exits, so each side detects the other's crash.
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import net from 'node:net'
@@ -57,7 +57,7 @@ export class Leases {
     }
     const server = net.createServer({ allowHalfOpen: true, noDelay: true }, socket => void grant(socket))
     await once(server.listen(0, LOOPBACK), 'listening')
-    // A failed accept, as without file descriptors, must not end the broker. The application retries.
+    // A failed accept, as without file descriptors, must not crash the broker. The application retries.
     server.on('error', () => {})
     return { port: (server.address() as net.AddressInfo).port, applicationSecret, brokerSecret }
   }
