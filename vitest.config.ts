@@ -1,4 +1,4 @@
-// Configures vitest for `npm run test:unit`, which runs all tests except those in tests/compat.
+// Configures vitest for `npm run test:unit`, which runs all tests except those in tests/clients/compat.
 // `npm test` runs the projects named quick…, and `npm run test:full` all others.
 import { availableParallelism } from 'node:os'
 import { matchesGlob } from 'node:path'
@@ -65,7 +65,7 @@ export default defineConfig({
         test: { name, include: STORAGE, exclude: SLOW_STORAGE, isolate: false, env: { DISK_PLATFORM: name } }
       }))
     ],
-    exclude: ['**/node_modules/**', 'tests/compat/**'],
+    exclude: ['**/node_modules/**', 'tests/clients/compat/**'],
     setupFiles: ['./tests/vitest-setup.ts'],
     pool: 'threads',
     // One more than there are cores, because many tests wait for timers and child processes.

@@ -2,8 +2,8 @@
 // the kafka-clients jar, which Maven fetches.
 import fs from 'node:fs'
 import path from 'node:path'
-import { jars, KAFKA } from '../tests/client-commands.ts'
-import { runOk } from '../tests/compat/run.ts'
+import { runOk } from '../tests/clients/compat/run.ts'
+import { jars, KAFKA } from '../tests/support/client-commands.ts'
 
 const VERSION = '4.4.0'
 const FOLDER = 'common/message'

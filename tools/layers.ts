@@ -456,8 +456,8 @@ function checkEdge(
 const TEST_FACADES: ReadonlySet<string> = new Set([
   'tests/sim/broker-parts.ts',
   'tests/sim/cluster/parts.ts',
-  'tests/producer-faults/parts.ts',
-  'tests/remote/parts.ts'
+  'tests/clients/producer-faults/parts.ts',
+  'tests/faults/remote/parts.ts'
 ])
 
 function leavesPackage(file: string, specifier: string): boolean {

@@ -21,36 +21,84 @@ function script(name: string, command: string, summary: string): Script {
 
 const LONG_TESTS: readonly Script[] = [
   script('all', 'tests/campaigns/main.ts', 'all of the following within a time budget, with new seeds'),
-  script('compat', 'tests/compat/main.ts', 'real Kafka clients and tools, also with TLS and SASL'),
-  script('admin-tools', 'tests/compat/admin-tools/main.ts', "Kafka's admin tools on StreamBus and Apache Kafka"),
-  script('security', 'tests/security/main.ts', 'the same security settings on StreamBus and Apache Kafka'),
-  script('migration', 'tests/migration/main.ts', 'the migration guides: from Apache Kafka and back, with broker kills'),
-  script('registry', 'tests/registry/main.ts', 'real schema registry clients, and generated schema pairs'),
+  script('compat', 'tests/clients/compat/main.ts', 'real Kafka clients and tools, also with TLS and SASL'),
+  script(
+    'admin-tools',
+    'tests/clients/compat/admin-tools/main.ts',
+    "Kafka's admin tools on StreamBus and Apache Kafka"
+  ),
+  script('security', 'tests/clients/security/main.ts', 'the same security settings on StreamBus and Apache Kafka'),
+  script(
+    'migration',
+    'tests/clients/migration/main.ts',
+    'the migration guides: from Apache Kafka and back, with broker kills'
+  ),
+  script('registry', 'tests/clients/registry/main.ts', 'real schema registry clients, and generated schema pairs'),
   script('registry-interop', 'packages/schema-registry/test/interop/main.ts', 'Avro and Protobuf reference libraries'),
   script('json-schema', 'packages/schema-registry/test/json-suite/main.ts', 'the JSON Schema Test Suite'),
-  script('fuzz', 'tests/fuzz/main.ts', 'malformed requests'),
-  script('pre-auth', 'tests/fuzz/main.ts --before-login --frames 1000000', 'malformed requests before authentication'),
-  script('chaos', 'tests/chaos/main.ts', 'oversized requests and file descriptor exhaustion'),
-  script('applications', 'tests/applications/main.ts', "planted application bugs that the testkit's chaos must find"),
-  script('compaction', 'tests/compaction/main.ts', '10,000 compaction rounds in one broker process'),
-  script('leaks', 'tests/leaks/main.ts', '1,000 starts and stops of test brokers: no memory or handle may leak'),
-  script('soak', 'tests/soak/main.ts', 'three brokers under load for an hour: flat memory, no election or ISR change'),
+  script('fuzz', 'tests/stress/fuzz/main.ts', 'malformed requests'),
+  script(
+    'pre-auth',
+    'tests/stress/fuzz/main.ts --before-login --frames 1000000',
+    'malformed requests before authentication'
+  ),
+  script('chaos', 'tests/stress/chaos/main.ts', 'oversized requests and file descriptor exhaustion'),
+  script(
+    'applications',
+    'tests/clients/applications/main.ts',
+    "planted application bugs that the testkit's chaos must find"
+  ),
+  script('compaction', 'tests/stress/compaction/main.ts', '10,000 compaction rounds in one broker process'),
+  script('leaks', 'tests/stress/leaks/main.ts', '1,000 starts and stops of test brokers: no memory or handle may leak'),
+  script(
+    'soak',
+    'tests/stress/soak/main.ts',
+    'three brokers under load for an hour: flat memory, no election or ISR change'
+  ),
   script('crash', 'packages/storage-log/test/crash/main.ts', 'simulated power loss at every write and fsync of a log'),
   script('model', 'packages/storage-log/test/model/main.ts', 'a log against an in-memory model'),
-  script('planted', 'tests/planted/main.ts', 'mutation testing: each planted bug must fail its test'),
-  script('mutants', 'tests/mutants/main.ts', 'mutation testing: random seeds must notice changed safety conditions'),
-  script('durability', 'tests/durability/main.ts', 'a real broker under kill -9, full disks, fsync errors, power loss'),
-  script('exactly-once', 'tests/exactly-once/main.ts', 'transactional clients while brokers are killed'),
-  script('producer-faults', 'tests/producer-faults/main.ts', 'real producers with a fault at each of their requests'),
-  script('failover', 'tests/failover/main.ts', 'real producers during broker, network and disk faults, and upgrades'),
-  script('failover-groups', 'tests/failover/read-main.ts', 'real consumer groups while brokers fail'),
-  script('failover-many', 'tests/failover/many-main.ts', 'failover with thousands of partitions'),
-  script('upgrade', 'tests/upgrade/main.ts', 'rolling upgrades and rollbacks of earlier releases, under load'),
-  script('kafka-suites', 'tests/kafka-suites/main.ts', "Apache Kafka's own test programs, while brokers are killed"),
-  script('safety', 'tests/safety/main.ts', 'full restarts of three real brokers, one with corrupted files'),
-  script('queues', 'tests/queues/main.ts', 'job queues on five real brokers, while brokers and workers are killed'),
-  script('disaster', 'tests/disaster/main.ts', 'three real brokers lose all disks, and are restored from a bucket'),
-  script('minio', 'tests/remote/minio-main.ts', 'tiered storage and restore against a real MinIO'),
+  script('planted', 'tests/mutation/planted/main.ts', 'mutation testing: each planted bug must fail its test'),
+  script(
+    'mutants',
+    'tests/mutation/mutants/main.ts',
+    'mutation testing: random seeds must notice changed safety conditions'
+  ),
+  script(
+    'durability',
+    'tests/faults/durability/main.ts',
+    'a real broker under kill -9, full disks, fsync errors, power loss'
+  ),
+  script('exactly-once', 'tests/clients/exactly-once/main.ts', 'transactional clients while brokers are killed'),
+  script(
+    'producer-faults',
+    'tests/clients/producer-faults/main.ts',
+    'real producers with a fault at each of their requests'
+  ),
+  script(
+    'failover',
+    'tests/faults/failover/main.ts',
+    'real producers during broker, network and disk faults, and upgrades'
+  ),
+  script('failover-groups', 'tests/faults/failover/read-main.ts', 'real consumer groups while brokers fail'),
+  script('failover-many', 'tests/faults/failover/many-main.ts', 'failover with thousands of partitions'),
+  script('upgrade', 'tests/releases/upgrade/main.ts', 'rolling upgrades and rollbacks of earlier releases, under load'),
+  script(
+    'kafka-suites',
+    'tests/clients/kafka-suites/main.ts',
+    "Apache Kafka's own test programs, while brokers are killed"
+  ),
+  script('safety', 'tests/faults/safety/main.ts', 'full restarts of three real brokers, one with corrupted files'),
+  script(
+    'queues',
+    'tests/faults/queues/main.ts',
+    'job queues on five real brokers, while brokers and workers are killed'
+  ),
+  script(
+    'disaster',
+    'tests/faults/disaster/main.ts',
+    'three real brokers lose all disks, and are restored from a bucket'
+  ),
+  script('minio', 'tests/faults/remote/minio-main.ts', 'tiered storage and restore against a real MinIO'),
   script('raft-kills', 'packages/raft/test/process/main.ts', 'three Raft processes under kill -9'),
   script('raft', 'packages/raft/test/sim/main.ts', 'simulation: a Raft cluster'),
   script('cluster-sim', 'tests/sim/cluster/main.ts', 'simulation: whole brokers under faults and admin operations'),
@@ -71,18 +119,34 @@ const LONG_TESTS: readonly Script[] = [
     'tests/sim/cluster/main.ts --scenario registry',
     'simulation: cluster-sim with the schema registry'
   ),
-  script('observability', 'tests/observability/main.ts', 'metrics, dashboards and alerts in a real Prometheus'),
-  script('incidents', 'tests/incidents/main.ts', 'the diagnosis and the pages for incidents and healthy workloads'),
-  script('notifications', 'tests/notifications/main.ts', 'what Slack, PagerDuty, Alertmanager and a webhook receive'),
-  script('stack', 'tests/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),
-  script('kubernetes', 'tests/kubernetes/main.ts', 'the Helm chart against a real API server, with real brokers'),
-  script('examples', 'tests/examples/main.ts', 'the tutorial, and the examples in Node, Python, Java and Go'),
+  script(
+    'observability',
+    'tests/monitoring/observability/main.ts',
+    'metrics, dashboards and alerts in a real Prometheus'
+  ),
+  script(
+    'incidents',
+    'tests/monitoring/incidents/main.ts',
+    'the diagnosis and the pages for incidents and healthy workloads'
+  ),
+  script(
+    'notifications',
+    'tests/monitoring/notifications/main.ts',
+    'what Slack, PagerDuty, Alertmanager and a webhook receive'
+  ),
+  script('stack', 'tests/delivery/stack/main.ts', 'the Docker image and the Compose, Prometheus and Kubernetes files'),
+  script(
+    'kubernetes',
+    'tests/delivery/kubernetes/main.ts',
+    'the Helm chart against a real API server, with real brokers'
+  ),
+  script('examples', 'tests/delivery/examples/main.ts', 'the tutorial, and the examples in Node, Python, Java and Go'),
   script(
     'embedded',
-    'tests/embedded/main.ts',
+    'tests/faults/embedded/main.ts',
     'an embedded job queue, while the application and the broker are killed'
   ),
-  script('package', 'tests/package/main.ts', 'the packed package with each package manager and Node version')
+  script('package', 'tests/delivery/package/main.ts', 'the packed package with each package manager and Node version')
 ]
 
 const BENCHMARKS: readonly Script[] = [

@@ -41,11 +41,15 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/storage-log/test/compaction': 'any-log compact-log-crash swap',
   'packages/testkit/test': 'admin-port advance-time job-guard log-directories process start-cluster',
   'packages/testkit/test/*': 'chaos cluster-faults options reaper reset',
-  'tests/{alerts,applications,chaos,compaction,durability,embedded,exactly-once,examples,formats,fuzz,leaks}': '**',
-  'tests/docs': 'api series',
-  'tests/{notifications,observability,package,remote,safety,security,sim}': '**',
-  'tests/released': 'declarations',
-  'tests/stack': 'jobs',
+  'tests/clients/{applications,exactly-once,security}': '**',
+  'tests/delivery/{examples,package}': '**',
+  'tests/delivery/docs': 'api series',
+  'tests/delivery/stack': 'jobs',
+  'tests/faults/{durability,embedded,remote,safety}': '**',
+  'tests/monitoring/{alerts,notifications,observability}': '**',
+  'tests/releases/released': 'declarations',
+  'tests/stress/{chaos,compaction,fuzz,leaks}': '**',
+  'tests/{formats,sim}': '**',
   'tools/test': 'map scripts'
 }
 

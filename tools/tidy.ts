@@ -19,7 +19,7 @@ const LONG_FUNCTIONS: ReadonlyMap<string, number> = new Map()
 
 /** Files that are run directly, and so need no importer. */
 const ENTRY_POINT =
-  /(^|\/)(index|\w+-setup|[\w-]*main)\.ts$|\.(test|config|d)\.ts$|^tools\/[\w-]+\.ts$|^tests\/compat\/clients\//
+  /(^|\/)(index|\w+-setup|[\w-]*main)\.ts$|\.(test|config|d)\.ts$|^tools\/[\w-]+\.ts$|\/compat\/clients\//
 
 function isTest(file: string): boolean {
   return file.includes('/test/') || file.endsWith('.test.ts')

@@ -1,5 +1,5 @@
 # Unit tests of the rules in group streambus-diagnosis: promtool test rules alerts/tests/*.yml
-# tests/alerts/paging.test.ts follows whole incidents to the pager.
+# tests/monitoring/alerts/paging.test.ts follows whole incidents to the pager.
 rule_files:
   - ../streambus-recording.yml
   - ../streambus-alerts.yml

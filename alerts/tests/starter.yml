@@ -1,5 +1,5 @@
 # Unit tests of the starter alerts that have their own query: promtool test rules alerts/tests/*.yml
-# tests/alerts/starter.test.ts checks that the others equal those of the full set.
+# tests/monitoring/alerts/starter.test.ts checks that the others equal those of the full set.
 rule_files:
   - ../starter/streambus-alerts.yml
 

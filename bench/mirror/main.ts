@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 import { createTopic, deleteTopic, withClient } from '@streambus/client'
 import { type ClusterClient, parseBootstrap } from '@streambus/wire-client'
-import { jars, KAFKA } from '../../tests/client-commands.ts'
+import { jars, KAFKA } from '../../tests/support/client-commands.ts'
 import { BrokerProcess } from '../broker-process.ts'
 import { count, runBench } from '../command-line.ts'
 import { type Figures, record, table } from '../figures.ts'

@@ -1,7 +1,7 @@
 // `npm run bench queues`: job queues on StreamBus, beside Apache Kafka and BullMQ.
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { KAFKA as GROUP, javaCommand, SLF4J } from '../../tests/client-commands.ts'
+import { KAFKA as GROUP, javaCommand, SLF4J } from '../../tests/support/client-commands.ts'
 import { discardBrokers, startBrokers } from '../broker-cluster.ts'
 import { BrokerProcess } from '../broker-process.ts'
 import { count, runBench } from '../command-line.ts'

@@ -7,7 +7,7 @@ import { fetchPartition, LATEST, listOffsets, Producer, withClient } from '@stre
 import { listCuts, type ObjectStore, PACKS_PREFIX } from '@streambus/tiered-storage'
 import { openStore } from '@streambus/tiered-storage/open'
 import type { ClusterClient } from '@streambus/wire-client'
-import { startMinio } from '../../tests/remote/minio.ts'
+import { startMinio } from '../../tests/faults/remote/minio.ts'
 import { eventually } from '../../tools/wait.ts'
 import { cpuMsOf } from '../broker-process.ts'
 import { count, runBench } from '../command-line.ts'

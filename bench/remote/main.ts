@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { parseArgs, promisify } from 'node:util'
-import { type Minio, startMinio } from '../../tests/remote/minio.ts'
+import { type Minio, startMinio } from '../../tests/faults/remote/minio.ts'
 import { count, runBench } from '../command-line.ts'
 import { type Figures, record, table } from '../figures.ts'
 import { putsPerMinute, replaceSeconds } from './cluster.ts'

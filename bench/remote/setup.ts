@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { listOffsets } from '@streambus/client'
 import { openStore } from '@streambus/tiered-storage/open'
-import type { Minio } from '../../tests/remote/minio.ts'
+import type { Minio } from '../../tests/faults/remote/minio.ts'
 import { eventually } from '../../tools/wait.ts'
 import type { BrokerProcessOptions } from '../broker-process.ts'
 import { type ProduceLoadResult, runProduce } from '../load.ts'

@@ -1,8 +1,14 @@
 // `npm run bench services`: latency and cost of small keyed records on three brokers, beside Kafka and bare Node.
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { type ClientCommand, KAFKA as GROUP, javaCommand, pythonCommand, SLF4J } from '../../tests/client-commands.ts'
-import { type Cleanup, withCleanup } from '../../tests/durability/cleanup.ts'
+import { type Cleanup, withCleanup } from '../../tests/faults/durability/cleanup.ts'
+import {
+  type ClientCommand,
+  KAFKA as GROUP,
+  javaCommand,
+  pythonCommand,
+  SLF4J
+} from '../../tests/support/client-commands.ts'
 import { count, runBench } from '../command-line.ts'
 import { BARE, KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
 import { Client } from './client.ts'

@@ -1,7 +1,7 @@
 // How `npm run test:long all` runs each long test: its arguments, its duration and the tools that it needs.
 import path from 'node:path'
-import { jars } from '../client-commands.ts'
-import { installed, step } from '../installed.ts'
+import { jars } from '../support/client-commands.ts'
+import { installed, step } from '../support/installed.ts'
 
 export interface Campaign {
   /** A name from tools/script-catalog.ts, followed by the arguments that tell its variants apart. */

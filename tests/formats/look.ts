@@ -1,6 +1,6 @@
 // Reads everything that clients see of a broker's data, to compare it between releases.
-import { printedJson } from '../printed.ts'
-import { SHARE_GROUPS } from '../share-jobs.ts'
+import { printedJson } from '../support/printed.ts'
+import { SHARE_GROUPS } from '../support/share-jobs.ts'
 import { REMINDERS } from './reminders.ts'
 
 interface Topic {

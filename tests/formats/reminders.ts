@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { Queue, RetryError } from '@streambus/client/queue'
 import { eventually } from '../../tools/wait.ts'
-import { printed } from '../printed.ts'
-import type { Copy } from '../share-jobs.ts'
+import { printed } from '../support/printed.ts'
+import type { Copy } from '../support/share-jobs.ts'
 
 /** The name of the topic and of its share group. */
 export const REMINDERS = 'reminders'

@@ -1,8 +1,8 @@
 // Both kinds of backup keep share groups: their settings, and which jobs are finished, retried, delayed or blocked.
 import { startBroker, startCluster, tempDir } from '@streambus/testkit'
 import { onTestFinished, test } from 'vitest'
-import { printed } from '../printed.ts'
-import { expectJobs, leaveJobs } from '../share-jobs.ts'
+import { printed } from '../support/printed.ts'
+import { expectJobs, leaveJobs } from '../support/share-jobs.ts'
 
 const config = { 'offsets.topic.num.partitions': 3 }
 

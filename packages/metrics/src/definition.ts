@@ -28,7 +28,7 @@ export type Cardinality = 'A' | 'T' | 'G' | 'P'
  * observation. 'withApi': once any 'withApi' series with the same `api` label is not zero.
  *
  * Prometheus sees no increase in a series' first sample. An alert that one event must fire therefore needs 'atOnce',
- * which tests/alerts/first-event.test.ts checks.
+ * which tests/monitoring/alerts/first-event.test.ts checks.
  */
 export type Appearance = 'atOnce' | 'withValue' | 'withApi'
 

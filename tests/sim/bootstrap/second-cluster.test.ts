@@ -1,6 +1,6 @@
 // A broker that has lost its metadata, or was declared lost, does not serve as a second cluster beside its own.
 import { expect, test } from 'vitest'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { withSimCluster } from '../cluster/scripted.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 

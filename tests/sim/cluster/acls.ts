@@ -1,7 +1,7 @@
 // Builds, creates and deletes ACLs.
 import { type createAcls, type deleteAcls, viaAnyBroker } from '@streambus/admin'
 import type { AclRule } from '@streambus/admin/acl'
-import { finalError, retrying } from '../../safety/session.ts'
+import { finalError, retrying } from '../../faults/safety/session.ts'
 import { holds } from '../kit/violation.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

@@ -1,7 +1,7 @@
 // The replica balancer and brokers with little disk space: it starts no move that cannot complete, and says why.
 import { describeBalanceApi } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
-import type { TopicRef } from '../../safety/session.ts'
+import type { TopicRef } from '../../faults/safety/session.ts'
 import { CoordinatorError } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

@@ -2,7 +2,7 @@
 import type { Disk } from '@streambus/base'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { undelete } from '../../safety/deleted-topics.ts'
+import { undelete } from '../../faults/safety/deleted-topics.ts'
 import { withSimCluster } from './scripted.ts'
 
 /** Calls `onFsync` with the path of each blocking fsync of a directory, or of a file that is opened from now on. */

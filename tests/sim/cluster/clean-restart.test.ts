@@ -1,7 +1,7 @@
 // When a graceful shutdown proves that a replica is complete, so that it may lead while the others are down.
 import { LogDirectory } from '@streambus/storage-log'
 import { expect, test } from 'vitest'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { createPartition, replicaOn, shortenLog, startServing, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

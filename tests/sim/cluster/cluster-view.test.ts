@@ -3,8 +3,8 @@
 import { coordinatorOf } from '@streambus/client'
 import { offsetCommitApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { initProducerId } from '../../safety/producers.ts'
-import { retrying, type TopicRef } from '../../safety/session.ts'
+import { initProducerId } from '../../faults/safety/producers.ts'
+import { retrying, type TopicRef } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

@@ -1,7 +1,7 @@
 import { DiskError } from '@streambus/base'
 import { expect, test, vi } from 'vitest'
-import { PartitionLedger } from '../../safety/ledger.ts'
-import { initProducerId, TransactionalProducer } from '../../safety/producers.ts'
+import { PartitionLedger } from '../../faults/safety/ledger.ts'
+import { initProducerId, TransactionalProducer } from '../../faults/safety/producers.ts'
 import { logged } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 

@@ -4,7 +4,7 @@ import { countOf, type DeadLetterReport, redriveDeadLetters } from '@streambus/c
 import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import { readDeadLetterOrigin } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { retrying } from '../../safety/session.ts'
+import { retrying } from '../../faults/safety/session.ts'
 import { KafkaStore } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

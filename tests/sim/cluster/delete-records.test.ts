@@ -1,6 +1,6 @@
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { produce } from '../../safety/producers.ts'
+import { produce } from '../../faults/safety/producers.ts'
 import { createPartition, replicaOn, untilIsr } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 

@@ -1,9 +1,9 @@
 // Elections after restarts in which one replica has lost data.
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
-import type { Damage } from '../../safety/damage.ts'
-import { produce } from '../../safety/producers.ts'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { Damage } from '../../faults/safety/damage.ts'
+import { produce } from '../../faults/safety/producers.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

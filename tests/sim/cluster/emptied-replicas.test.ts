@@ -2,8 +2,8 @@
 import { listOffsetsApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import type { Configs } from '../../safety/admin.ts'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { Configs } from '../../faults/safety/admin.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

@@ -2,7 +2,7 @@
 import { alterReplicaLogDirsApi, fetchApi } from '@streambus/protocol'
 import { readRecords, walkBatches } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import type { Session } from '../../safety/session.ts'
+import type { Session } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

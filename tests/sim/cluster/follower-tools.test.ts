@@ -2,7 +2,7 @@
 import { describeProducersApi, fetchApi, listOffsetsApi } from '@streambus/protocol'
 import { countRecords } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { errorName, type PartitionRef, type Session } from '../../safety/session.ts'
+import { errorName, type PartitionRef, type Session } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

@@ -1,7 +1,7 @@
 // Clusters that have to heal without an operator, in situations that the safety simulation reaches only by chance.
 import { expect, test } from 'vitest'
-import type { Configs } from '../../safety/admin.ts'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { Configs } from '../../faults/safety/admin.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import type { NetworkPeers } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

@@ -13,8 +13,8 @@ import {
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { initProducerId, produce } from '../../safety/producers.ts'
-import { errorName, finalError, retrying, type Session } from '../../safety/session.ts'
+import { initProducerId, produce } from '../../faults/safety/producers.ts'
+import { errorName, finalError, retrying, type Session } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

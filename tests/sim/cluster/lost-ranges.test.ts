@@ -1,6 +1,6 @@
 // When all replicas have lost an offset range, the other records can still be read and replicated.
 import { expect, test } from 'vitest'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

@@ -2,7 +2,7 @@
 import { makeDurableDirectory, readWhole, replaceWhole } from '@streambus/base'
 import { Broker, type Config, identified, type Log, loadConfig } from '@streambus/broker'
 import { inlineRunner } from '@streambus/broker/inline-compaction'
-import { type Target, targetsIn } from '../../safety/damage.ts'
+import { type Target, targetsIn } from '../../faults/safety/damage.ts'
 import { TimedDisk } from '../kit/disk.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import type { Random } from '../kit/random.ts'

@@ -1,8 +1,8 @@
 // A broker recovers from a corrupt metadata log, identity file or journal without an operator.
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
-import type { Damage, Target } from '../../safety/damage.ts'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { Damage, Target } from '../../faults/safety/damage.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { forceSnapshot } from './force-snapshot.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster, StopKind } from './sim-cluster.ts'

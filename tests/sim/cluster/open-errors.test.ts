@@ -2,7 +2,7 @@
 import { DiskError } from '@streambus/base'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
-import { produce } from '../../safety/producers.ts'
+import { produce } from '../../faults/safety/producers.ts'
 import type { PartitionImage } from '../broker-parts.ts'
 import { createPartition, logged, replicaOn, startServing, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'

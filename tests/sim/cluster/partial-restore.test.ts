@@ -1,6 +1,6 @@
 // A restore from the continuous backup that leaves the disks of some brokers empty.
 import { expect, test } from 'vitest'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { createPartition, shortenLog, startServing, valuesOf } from './partition-script.ts'
 import { nextCut, restoreLastCut } from './remote/backup-script.ts'
 import { withSimCluster } from './scripted.ts'

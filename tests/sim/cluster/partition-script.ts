@@ -1,5 +1,5 @@
 // Helpers for scripted tests of one replicated partition.
-import type { PartitionRef } from '../../safety/session.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { LOG_DIR } from './machine.ts'
 import type { Replica } from './parts.ts'
 import type { SimCluster } from './sim-cluster.ts'

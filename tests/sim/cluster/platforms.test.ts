@@ -3,8 +3,8 @@
 import type { DiskFile } from '@streambus/base'
 import { alterReplicaLogDirsApi } from '@streambus/protocol'
 import { describe, expect, test } from 'vitest'
-import { purge, undelete } from '../../safety/deleted-topics.ts'
-import type { PartitionRef } from '../../safety/session.ts'
+import { purge, undelete } from '../../faults/safety/deleted-topics.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 

@@ -8,7 +8,7 @@ import {
   describeBalanceApi
 } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { errorName, finalError, retrying, type TopicRef } from '../../safety/session.ts'
+import { errorName, finalError, retrying, type TopicRef } from '../../faults/safety/session.ts'
 import { nextCut, restoreLastCut } from './remote/backup-script.ts'
 import { withSimCluster } from './scripted.ts'
 import { SimCluster } from './sim-cluster.ts'

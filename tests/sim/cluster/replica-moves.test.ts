@@ -1,8 +1,8 @@
 // Replicas, also those of coordinators, move between log directories under load and through crashes.
 import { alterReplicaLogDirsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { PartitionLedger } from '../../safety/ledger.ts'
-import { IdempotentProducer, type ProducerSession, TransactionalProducer } from '../../safety/producers.ts'
+import { PartitionLedger } from '../../faults/safety/ledger.ts'
+import { IdempotentProducer, type ProducerSession, TransactionalProducer } from '../../faults/safety/producers.ts'
 import { createPartition, logged, replicaOn, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

@@ -2,7 +2,7 @@
 import { coordinatorOf } from '@streambus/client'
 import { apiVersionsApi, shareGroupHeartbeatApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { finalError, retrying, type Session } from '../../safety/session.ts'
+import { finalError, retrying, type Session } from '../../faults/safety/session.ts'
 import { withSimCluster } from './scripted.ts'
 
 const groupId = 'g'

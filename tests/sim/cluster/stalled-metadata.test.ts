@@ -1,7 +1,7 @@
 // A broker whose fsyncs hang cannot apply metadata changes, so its clients must use other brokers.
 import { deleteTopicsApi, ZERO_UUID } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { errorName } from '../../safety/session.ts'
+import { errorName } from '../../faults/safety/session.ts'
 import { createPartition, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

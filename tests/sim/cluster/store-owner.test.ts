@@ -1,4 +1,5 @@
-// Which object store prefix a cluster accepts as its own, and what it reports. For real clusters, see tests/remote.
+// Which object store prefix a cluster accepts as its own, and what it reports.
+// For real clusters, see tests/faults/remote.
 import { encodeOwner } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
 import { withSimCluster } from './scripted.ts'

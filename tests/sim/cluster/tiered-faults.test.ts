@@ -2,7 +2,7 @@
 import { ShareConsumer } from '@streambus/client'
 import { incrementalAlterConfigsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { applyDamage } from '../../safety/damage.ts'
+import { applyDamage } from '../../faults/safety/damage.ts'
 import { localOffset, type Replica } from './parts.ts'
 import { logged, nextCut } from './remote/backup-script.ts'
 import type { SimCluster } from './sim-cluster.ts'

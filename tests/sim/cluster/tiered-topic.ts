@@ -2,7 +2,7 @@
 
 import { segmentKey, verifySegmentObject } from '@streambus/tiered-storage'
 import { expect } from 'vitest'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { STORE_URL } from '../kit/sim-store.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

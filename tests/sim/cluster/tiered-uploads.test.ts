@@ -3,8 +3,8 @@
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { segmentKey } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
-import { initProducerId, produce } from '../../safety/producers.ts'
-import { retrying } from '../../safety/session.ts'
+import { initProducerId, produce } from '../../faults/safety/producers.ts'
+import { retrying } from '../../faults/safety/session.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { BATCH_BYTES, STORE_URL, TieredPartition, withTiering } from './tiered-topic.ts'
 

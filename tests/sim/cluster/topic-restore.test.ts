@@ -8,7 +8,7 @@ import {
 } from '@streambus/client'
 import * as protocol from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { errorName, type PartitionRef, retrying } from '../../safety/session.ts'
+import { errorName, type PartitionRef, retrying } from '../../faults/safety/session.ts'
 import { Random } from '../kit/random.ts'
 import { cutSource, latestCutWith, planTopicRestore, restoreTopics, savedCut, topicCatalog } from './parts.ts'
 import { type RandomLog, randomLog, sourceOf, targetOf } from './random-backup.ts'

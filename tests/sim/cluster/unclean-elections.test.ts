@@ -1,7 +1,7 @@
 // Which replica an unclean election may choose, and what the other replicas do afterwards.
 import { Errors, electLeadersApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import type { PartitionRef } from '../../safety/session.ts'
+import type { PartitionRef } from '../../faults/safety/session.ts'
 import { createPartition, holdMetadata, logged, shortenLog, startServing, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { loadConfig } from '@streambus/broker/config'
 import { expect, test } from 'vitest'
-import { rowsBelow } from '../../../tests/docs/markdown.ts'
+import { rowsBelow } from '../../../tests/delivery/docs/markdown.ts'
 import { SETTINGS_PAGE, settingsPage } from '../../docs/settings-page.ts'
 
 test('docs/SETTINGS.md is what the tables of settings say: npm run docs:settings', () => {

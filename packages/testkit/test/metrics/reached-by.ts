@@ -3,7 +3,7 @@ import type { MetricKey } from '@streambus/metrics'
 
 /** The tests, below `packages/`, that cover the remaining metrics: errors, short waits and other brokers. */
 const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
-  '../tests/observability/probe.test.ts': ['probeUp', 'probes', 'probeDuration'],
+  '../tests/monitoring/observability/probe.test.ts': ['probeUp', 'probes', 'probeDuration'],
   'client/test/queue/add.test.ts': ['jobIdUsage'],
   'broker/test/observability/metrics/lag.test.ts': ['consumerGroupLostRecords'],
   'broker/test/handlers/fetch/fetch-sessions.test.ts': [

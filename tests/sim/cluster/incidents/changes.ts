@@ -1,6 +1,6 @@
 // The harmful changes from which a generated incident draws one, and what a right diagnosis would name for each.
 import { alterClientQuotasApi } from '@streambus/protocol'
-import type { TopicRef } from '../../../safety/session.ts'
+import type { TopicRef } from '../../../faults/safety/session.ts'
 import { LOG_DIR, nameOf } from '../machine.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { type Application, type Applications, GROUP, TOPIC } from './applications.ts'

@@ -2,7 +2,7 @@
 import { coordinatorOf, TransactionalProducer } from '@streambus/client'
 import { deleteGroupsApi, offsetCommitApi } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
-import { errorName } from '../../../safety/session.ts'
+import { errorName } from '../../../faults/safety/session.ts'
 import { startServing } from '../partition-script.ts'
 import { Group, IMPORT_MS, withGroup } from './group-script.ts'
 

@@ -13,7 +13,7 @@ import {
 } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { expect } from 'vitest'
-import { errorName } from '../../../safety/session.ts'
+import { errorName } from '../../../faults/safety/session.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { withSimMirror } from './scripted.ts'
 import type { SimMirror } from './sim-mirror.ts'

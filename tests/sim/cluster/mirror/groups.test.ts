@@ -12,7 +12,7 @@ import {
 } from '@streambus/client'
 import { controlMirrorApi, promoteMirrorApi, shareGroupHeartbeatApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { errorName } from '../../../safety/session.ts'
+import { errorName } from '../../../faults/safety/session.ts'
 import { type GroupsContext, Importer } from '../parts.ts'
 import { Group, IMPORT_MS, WAIT, withGroup } from './group-script.ts'
 import { promote } from './promotion-script.ts'

@@ -13,7 +13,7 @@ import {
   promoteMirrorApi
 } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
-import { undelete } from '../../../safety/deleted-topics.ts'
+import { undelete } from '../../../faults/safety/deleted-topics.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { remoteNameOf } from '../world.ts'
 import { withSimMirror } from './scripted.ts'

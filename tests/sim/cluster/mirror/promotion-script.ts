@@ -2,8 +2,8 @@
 import { coordinatorOf } from '@streambus/client'
 import { endTxnApi, type Input, type PromoteMirrorRequest, produceApi, promoteMirrorApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { initProducerId, produce } from '../../../safety/producers.ts'
-import { errorName, type PartitionRef, retrying } from '../../../safety/session.ts'
+import { initProducerId, produce } from '../../../faults/safety/producers.ts'
+import { errorName, type PartitionRef, retrying } from '../../../faults/safety/session.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import type { SimMirror } from './sim-mirror.ts'
 

@@ -10,8 +10,8 @@ import {
   writeTxnMarkersApi
 } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { initProducerId } from '../../../safety/producers.ts'
-import { errorName } from '../../../safety/session.ts'
+import { initProducerId } from '../../../faults/safety/producers.ts'
+import { errorName } from '../../../faults/safety/session.ts'
 import {
   batchOf,
   beginTransaction,

@@ -11,7 +11,7 @@ import {
   shareGroupHeartbeatApi
 } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { errorName, type PartitionRef, retrying } from '../../../safety/session.ts'
+import { errorName, type PartitionRef, retrying } from '../../../faults/safety/session.ts'
 import { createPartition, replicaOn, startServing, valuesOf } from '../partition-script.ts'
 import { mirrorRejoin, mirrorSwitch, Sink } from '../parts.ts'
 import { nextCut, restoreLastCut } from '../remote/backup-script.ts'

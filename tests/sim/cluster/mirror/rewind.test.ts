@@ -1,8 +1,8 @@
 // Every replica applies a rewind before it leads, follows or takes part in an election.
 import { describeTopicPartitionsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import { undelete } from '../../../safety/deleted-topics.ts'
-import type { PartitionRef } from '../../../safety/session.ts'
+import { undelete } from '../../../faults/safety/deleted-topics.ts'
+import type { PartitionRef } from '../../../faults/safety/session.ts'
 import { createPartition, replicaOn, startServing, valuesOf } from '../partition-script.ts'
 import { changeMetadata, rewindRecords } from '../parts.ts'
 import { withSimCluster } from '../scripted.ts'

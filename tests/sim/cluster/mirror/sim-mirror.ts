@@ -1,6 +1,6 @@
 // Two simulated clusters on one clock, with a network link between their brokers that a script can cut.
 import { type AlterMirrorRequest, alterMirrorApi, type Input } from '@streambus/protocol'
-import { errorName, type TopicRef } from '../../../safety/session.ts'
+import { errorName, type TopicRef } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { SimCluster, type SimClusterOptions } from '../sim-cluster.ts'
 import { remoteNameOf, World, type WorldOptions } from '../world.ts'

@@ -1,6 +1,6 @@
 // Helpers for scripts with the continuous backup.
 import { leasedCutKey } from '@streambus/tiered-storage'
-import type { PartitionRef } from '../../../safety/session.ts'
+import type { PartitionRef } from '../../../faults/safety/session.ts'
 import { STORE_URL } from '../../kit/sim-store.ts'
 import { planClusterRestore, restoreBrokers, restorePlanner, savedCut } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'

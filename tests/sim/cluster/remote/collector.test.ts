@@ -2,7 +2,7 @@
 
 import { packKey, segmentKey } from '@streambus/tiered-storage'
 import { expect, test } from 'vitest'
-import { purge, undelete } from '../../../safety/deleted-topics.ts'
+import { purge, undelete } from '../../../faults/safety/deleted-topics.ts'
 import { remoteViewOf } from '../parts.ts'
 import { withSimCluster } from '../scripted.ts'
 import type { SimCluster } from '../sim-cluster.ts'

@@ -1,8 +1,8 @@
 // While a backup delays a commit, no client learns of it. Otherwise the backup could contain the client's next write,
 // but not the commit.
 import { expect, test } from 'vitest'
-import { PartitionLedger } from '../../../safety/ledger.ts'
-import { TransactionalProducer } from '../../../safety/producers.ts'
+import { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { TransactionalProducer } from '../../../faults/safety/producers.ts'
 import { withSimCluster } from '../scripted.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL } from '../tiered-topic.ts'

@@ -1,4 +1,4 @@
-// Five brokers lose one object of each kind, and the repair in the manual works. tests/remote covers leases.
+// Five brokers lose one object of each kind, and the repair in the manual works. tests/faults/remote covers leases.
 import { expect, test } from 'vitest'
 import type { SimCluster } from '../sim-cluster.ts'
 import { STORE_URL, TieredPartition, withTiering } from '../tiered-topic.ts'

@@ -18,8 +18,8 @@ import {
   segmentKey,
   verifySegmentObject
 } from '@streambus/tiered-storage'
-import type { ReadRecord, ReplicaView } from '../../../safety/read-replica.ts'
-import { labelOf, type PartitionRef, type TopicRef } from '../../../safety/session.ts'
+import type { ReadRecord, ReplicaView } from '../../../faults/safety/read-replica.ts'
+import { labelOf, type PartitionRef, type TopicRef } from '../../../faults/safety/session.ts'
 import type { SimStore } from '../../kit/sim-store.ts'
 import { holds } from '../../kit/violation.ts'
 import { RecordCodec, RemoteTable, readGroupOffsets, topicCatalog } from '../parts.ts'

@@ -1,5 +1,5 @@
 // Defines a balanced cluster without the planner's code: no single move would improve it, and the balancer is idle.
-import { labelOf } from '../../../safety/session.ts'
+import { labelOf } from '../../../faults/safety/session.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import { BALANCING_VERSION } from '../parts.ts'

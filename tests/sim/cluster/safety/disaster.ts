@@ -2,8 +2,8 @@
 // restored cluster must have all records acknowledged before its cut, with no partial transaction. The restore meets
 // outages of the store, and is resumed after crashes.
 import { listCuts } from '@streambus/tiered-storage'
-import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
-import { labelOf } from '../../../safety/session.ts'
+import type { Entry, PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { labelOf } from '../../../faults/safety/session.ts'
 import type { TopicImage } from '../../broker-parts.ts'
 import { clockUntilCrash, failAfter } from '../../kit/fail-after.ts'
 import { holds } from '../../kit/violation.ts'

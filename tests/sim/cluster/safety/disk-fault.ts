@@ -1,7 +1,7 @@
 // Injects the disk faults of the features `damage`, `metadata-damage`, `rollback`, `open-errors` and `disk-pressure`.
 // At most one disk loses data per episode (one round of faults and repair).
-import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from '../../../safety/damage.ts'
-import type { PartitionRef } from '../../../safety/session.ts'
+import { applyDamage, describeDamage, drawDamage, drawTarget, type Target } from '../../../faults/safety/damage.ts'
+import type { PartitionRef } from '../../../faults/safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { type DiskCopy, LOG_DIR, nameOf } from '../machine.ts'
 import { imposeQuota, shrinkDisk } from './balance-disks.ts'

@@ -1,6 +1,6 @@
 // Picks the partition on which an episode concentrates: one of the model, or one that has a workload's state.
-import { PartitionLedger } from '../../../safety/ledger.ts'
-import { labelOf } from '../../../safety/session.ts'
+import { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { labelOf } from '../../../faults/safety/session.ts'
 import type { Context } from './context.ts'
 import { replicationFactorOf, Setting, type TopicModel } from './model.ts'
 import type { Feature } from './plan.ts'

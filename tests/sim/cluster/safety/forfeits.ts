@@ -1,8 +1,8 @@
 // Recognizes the partitions whose only complete replica is on a bad disk, and checks what must survive even then.
 import { readLeaderEpoch, walkBatches } from '@streambus/protocol/records'
-import type { Target } from '../../../safety/damage.ts'
-import type { Entry, PartitionLedger } from '../../../safety/ledger.ts'
-import { labelOf, type PartitionRef } from '../../../safety/session.ts'
+import type { Target } from '../../../faults/safety/damage.ts'
+import type { Entry, PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { labelOf, type PartitionRef } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
 import type { PartitionHistory } from './history.ts'

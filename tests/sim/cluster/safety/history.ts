@@ -1,5 +1,5 @@
 // The committed records of one partition, and the invariants that its replicas must keep after every event.
-import { labelOf, type PartitionRef, type TopicRef } from '../../../safety/session.ts'
+import { labelOf, type PartitionRef, type TopicRef } from '../../../faults/safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import { type Machine, nameOf } from '../machine.ts'

@@ -1,6 +1,6 @@
 // Sends the controller commands that it must reject or ignore. The checks in rules/ verify most of the responses.
-import type { PartitionLedger } from '../../../safety/ledger.ts'
-import { errorName } from '../../../safety/session.ts'
+import type { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { errorName } from '../../../faults/safety/session.ts'
 import type { PartitionImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import type { IsrChange, RunningSubsystems } from '../parts.ts'

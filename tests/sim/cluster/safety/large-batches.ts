@@ -1,7 +1,7 @@
 // Writes batches at the size limit of a pushed message, which the workload never reaches. The push rules check them.
-import type { PartitionLedger } from '../../../safety/ledger.ts'
-import { builderOf, initProducerId, produce } from '../../../safety/producers.ts'
-import type { Session } from '../../../safety/session.ts'
+import type { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { builderOf, initProducerId, produce } from '../../../faults/safety/producers.ts'
+import type { Session } from '../../../faults/safety/session.ts'
 import { PUSH_BYTES_MAX } from '../parts.ts'
 import type { Context } from './context.ts'
 

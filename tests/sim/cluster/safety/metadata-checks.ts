@@ -1,6 +1,6 @@
 // Checks every partition change that a broker applies, and that acknowledged batches are on enough replicas.
-import type { Acknowledgement } from '../../../safety/producers.ts'
-import { labelOf } from '../../../safety/session.ts'
+import type { Acknowledgement } from '../../../faults/safety/producers.ts'
+import { labelOf } from '../../../faults/safety/session.ts'
 import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import type { SimCluster } from '../sim-cluster.ts'

@@ -1,7 +1,7 @@
 // The expected state after the operator's requests: topics, their record ledgers, and each partition's minimum ISR.
-import type { Configs } from '../../../safety/admin.ts'
-import type { PartitionLedger } from '../../../safety/ledger.ts'
-import type { TopicRef } from '../../../safety/session.ts'
+import type { Configs } from '../../../faults/safety/admin.ts'
+import type { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import type { TopicRef } from '../../../faults/safety/session.ts'
 import type { MetadataImage, PartitionImage } from '../../broker-parts.ts'
 
 /** A setting that changes asynchronously: until the cluster is quiescent, a broker may use any recent value. */

@@ -1,8 +1,8 @@
 // Runs random admin operations in the background, and keeps the model up to date.
-import { BATCH_LIMIT } from '../../../queues/groups.ts'
-import { Admin, type BalanceChange, type Configs } from '../../../safety/admin.ts'
-import { PartitionLedger } from '../../../safety/ledger.ts'
-import { labelOf } from '../../../safety/session.ts'
+import { BATCH_LIMIT } from '../../../faults/queues/groups.ts'
+import { Admin, type BalanceChange, type Configs } from '../../../faults/safety/admin.ts'
+import { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { labelOf } from '../../../faults/safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
 import { clusterReassign, LATEST_VERSION, metadataLevelOf } from '../parts.ts'

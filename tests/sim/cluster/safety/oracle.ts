@@ -1,6 +1,6 @@
 // Watches every replica of every partition after each event, and passes the changes to the partitions' histories.
-import type { Target } from '../../../safety/damage.ts'
-import { labelOf, type PartitionRef } from '../../../safety/session.ts'
+import type { Target } from '../../../faults/safety/damage.ts'
+import { labelOf, type PartitionRef } from '../../../faults/safety/session.ts'
 import type { IsrProposal, IsrResponse, PartitionImage, TopicImage } from '../../broker-parts.ts'
 import { Violation } from '../../kit/violation.ts'
 import type { Machine } from '../machine.ts'

@@ -1,6 +1,6 @@
 // Picks a seed's cluster and its features (the kinds of faults and operations that it may use). Short runs with few
 // features find bugs that long runs with all of them miss, so consecutive seeds enumerate all triples.
-import { BROKER_SETTINGS as QUEUE_SETTINGS } from '../../../queues/groups.ts'
+import { BROKER_SETTINGS as QUEUE_SETTINGS } from '../../../faults/queues/groups.ts'
 import { Random, shuffled } from '../../kit/random.ts'
 import { AUTHORIZER_SETTINGS } from '../acls.ts'
 import { GROUP_SETTINGS } from '../workloads/groups/timing.ts'

@@ -1,6 +1,6 @@
 // Producers that lose responses or change leaders, and then react as real clients do.
-import { PipelinedProducer } from '../../../safety/pipelined-producer.ts'
-import { builderOf, initProducerId, produce, TransactionalProducer } from '../../../safety/producers.ts'
+import { PipelinedProducer } from '../../../faults/safety/pipelined-producer.ts'
+import { builderOf, initProducerId, produce, TransactionalProducer } from '../../../faults/safety/producers.ts'
 import { nameOf } from '../machine.ts'
 import { blockLinks } from './network-steps.ts'
 import type { Scene, Step } from './scene.ts'

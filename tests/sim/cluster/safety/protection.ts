@@ -1,7 +1,7 @@
 // Protects a topic from deletion, and checks that DeleteRecords and DeleteTopics fail once that is acknowledged.
 import { DELETION_PROTECTION, type ErrorName, hasDeletionProtection } from '@streambus/protocol'
-import type { Admin } from '../../../safety/admin.ts'
-import type { TopicRef } from '../../../safety/session.ts'
+import type { Admin } from '../../../faults/safety/admin.ts'
+import type { TopicRef } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
 import type { TopicModel } from './model.ts'

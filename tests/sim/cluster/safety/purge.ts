@@ -1,11 +1,11 @@
 // Part of the feature `undelete`: deletes and purges a topic that has group offsets and open transactions, and reuses
 // its name. The transactions must complete, and the new topic must inherit no offset.
 import { beginTopicRestoreApi } from '@streambus/protocol'
-import { Admin } from '../../../safety/admin.ts'
-import { beginOffsetCommit, commitOffset, offsetsOf, purge } from '../../../safety/deleted-topics.ts'
-import { PartitionLedger } from '../../../safety/ledger.ts'
-import { initProducerId, TransactionalProducer } from '../../../safety/producers.ts'
-import { finalError, retrying, type Session, type TopicRef } from '../../../safety/session.ts'
+import { Admin } from '../../../faults/safety/admin.ts'
+import { beginOffsetCommit, commitOffset, offsetsOf, purge } from '../../../faults/safety/deleted-topics.ts'
+import { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { initProducerId, TransactionalProducer } from '../../../faults/safety/producers.ts'
+import { finalError, retrying, type Session, type TopicRef } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { BackupUsageError, LATEST_VERSION } from '../parts.ts'
 import { targetOf } from '../random-backup.ts'

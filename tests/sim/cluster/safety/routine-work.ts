@@ -1,8 +1,8 @@
 // The feature `wide`: a topic with many partitions is created, rolls all its segments at once, and is deleted. A
 // producer of another topic must not notice, and a failover must not wait for that work.
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { produce } from '../../../safety/producers.ts'
-import { type PartitionRef, retrying } from '../../../safety/session.ts'
+import { produce } from '../../../faults/safety/producers.ts'
+import { type PartitionRef, retrying } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
 import type { Processes } from './processes.ts'

@@ -7,8 +7,8 @@ import {
   readProducerId,
   readRecordCount
 } from '@streambus/protocol/records'
-import { type ReplicaView, readReplica } from '../../../safety/read-replica.ts'
-import { labelOf, type Session } from '../../../safety/session.ts'
+import { type ReplicaView, readReplica } from '../../../faults/safety/read-replica.ts'
+import { labelOf, type Session } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { nameOf } from '../machine.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'

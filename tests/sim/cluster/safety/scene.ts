@@ -1,6 +1,6 @@
 // The state that the steps of an episode (one round of faults and repair) share.
-import type { PartitionLedger } from '../../../safety/ledger.ts'
-import type { PartitionRef } from '../../../safety/session.ts'
+import type { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import type { PartitionRef } from '../../../faults/safety/session.ts'
 import type { Context } from './context.ts'
 import type { TopicModel } from './model.ts'
 import type { Operator } from './operator.ts'

@@ -1,9 +1,9 @@
 // Checks a healed cluster: commits take a few round trips, idle followers send few fetches, and requests get the right
 // responses. Retries and timeouts would otherwise hide a bug that only makes the cluster slow.
 import { listOffsetsApi } from '@streambus/protocol'
-import type { PartitionLedger } from '../../../safety/ledger.ts'
-import { readReplica } from '../../../safety/read-replica.ts'
-import { errorName, labelOf, type Session } from '../../../safety/session.ts'
+import type { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { readReplica } from '../../../faults/safety/read-replica.ts'
+import { errorName, labelOf, type Session } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
 import { writeLargeBatches } from './large-batches.ts'

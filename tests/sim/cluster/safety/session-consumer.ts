@@ -1,8 +1,8 @@
 // A consumer that follows one partition in an incremental fetch session (KIP-227), and must get every committed batch.
 import { fetchApi } from '@streambus/protocol'
 import { readBaseOffset, readLastOffset, readLeaderEpoch, walkBatches } from '@streambus/protocol/records'
-import type { PartitionLedger } from '../../../safety/ledger.ts'
-import { errorName, retrying, type Session } from '../../../safety/session.ts'
+import type { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { errorName, retrying, type Session } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import type { Context } from './context.ts'
 

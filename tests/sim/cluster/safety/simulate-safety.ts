@@ -1,10 +1,10 @@
 // Runs one seed of the cluster simulator: episodes of faults, with the invariants checked after every event. Each
 // episode ends with healing, and a comparison of what every replica serves with what the clients have sent.
-import { offsetsOf } from '../../../safety/deleted-topics.ts'
-import type { PartitionLedger } from '../../../safety/ledger.ts'
-import { initProducerId } from '../../../safety/producers.ts'
-import { labelOf, type Session } from '../../../safety/session.ts'
-import { verifyReplica } from '../../../safety/verify-replica.ts'
+import { offsetsOf } from '../../../faults/safety/deleted-topics.ts'
+import type { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import { initProducerId } from '../../../faults/safety/producers.ts'
+import { labelOf, type Session } from '../../../faults/safety/session.ts'
+import { verifyReplica } from '../../../faults/safety/verify-replica.ts'
 import { collectMarks, enableFaultSites } from '../../kit/points.ts'
 import { holds, Violation } from '../../kit/violation.ts'
 import type { ClusterOutcome } from '../outcome.ts'

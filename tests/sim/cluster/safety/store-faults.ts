@@ -1,5 +1,5 @@
 // The object store of a seed: its settings, and the faults that an episode gives it.
-import type { Configs } from '../../../safety/admin.ts'
+import type { Configs } from '../../../faults/safety/admin.ts'
 import type { Random } from '../../kit/random.ts'
 import type { StoreFault } from '../../kit/sim-store.ts'
 import type { Context } from './context.ts'

@@ -1,5 +1,5 @@
 // Remembers when topics were deleted and which had the same name, because requests by name cannot tell them apart.
-import type { TopicRef } from '../../../safety/session.ts'
+import type { TopicRef } from '../../../faults/safety/session.ts'
 import { TOPIC_RECOVERY_VERSION } from '../parts.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 

@@ -1,10 +1,10 @@
 // The feature `undelete`: deletes a topic and brings it back, while its clients, its ledgers and all faults continue.
 
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
-import { Admin } from '../../../safety/admin.ts'
-import { beginOffsetCommit, commitOffset, offsetsOf, purge, undelete } from '../../../safety/deleted-topics.ts'
-import { TransactionalProducer } from '../../../safety/producers.ts'
-import type { Session, TopicRef } from '../../../safety/session.ts'
+import { Admin } from '../../../faults/safety/admin.ts'
+import { beginOffsetCommit, commitOffset, offsetsOf, purge, undelete } from '../../../faults/safety/deleted-topics.ts'
+import { TransactionalProducer } from '../../../faults/safety/producers.ts'
+import type { Session, TopicRef } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { LATEST_VERSION } from '../parts.ts'
 import { storedCuts } from '../remote/stored-cuts.ts'

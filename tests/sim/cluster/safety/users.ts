@@ -3,7 +3,7 @@
 import { createAcls } from '@streambus/admin'
 import { scramUpsertion } from '@streambus/client'
 import { alterUserScramCredentialsApi } from '@streambus/protocol'
-import { retrying } from '../../../safety/session.ts'
+import { retrying } from '../../../faults/safety/session.ts'
 import { Pipeline } from '../../broker-parts.ts'
 import { Violation } from '../../kit/violation.ts'
 import { aclOf, changeAcls, type Right, requireAccepted } from '../acls.ts'

@@ -1,6 +1,6 @@
 // A workload is an application that runs during the episodes of a seed, and checks what its clients see.
-import { Admin, type Configs } from '../../../safety/admin.ts'
-import type { TopicRef } from '../../../safety/session.ts'
+import { Admin, type Configs } from '../../../faults/safety/admin.ts'
+import type { TopicRef } from '../../../faults/safety/session.ts'
 import { type Random, shuffled } from '../../kit/random.ts'
 import { nameOf } from '../machine.ts'
 import type { Context } from '../safety/context.ts'

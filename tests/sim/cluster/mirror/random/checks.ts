@@ -1,9 +1,9 @@
 // Reads both clusters as clients do, and compares them with the model and with each other.
 import { EARLIEST, fetchCommitted, fetchPartition, listOffsets } from '@streambus/client'
 import { isControl, readLastOffset, readProducerId, readRecords, walkBatches } from '@streambus/protocol/records'
-import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { type ReplicaView, readReplica } from '../../../../safety/read-replica.ts'
-import { labelOf, retrying } from '../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../faults/safety/ledger.ts'
+import { type ReplicaView, readReplica } from '../../../../faults/safety/read-replica.ts'
+import { labelOf, retrying } from '../../../../faults/safety/session.ts'
 import { holds, Violation } from '../../../kit/violation.ts'
 import type { ClientProcess } from '../../sim-cluster.ts'
 import { type Model, partitionIn, type TopicModel } from './model.ts'

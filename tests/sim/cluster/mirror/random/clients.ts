@@ -1,7 +1,7 @@
 // The applications of one period of load: producers at the primary cluster, groups, and a reader of the mirror.
-import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { IdempotentProducer, TransactionalProducer } from '../../../../safety/producers.ts'
-import { labelOf } from '../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../faults/safety/ledger.ts'
+import { IdempotentProducer, TransactionalProducer } from '../../../../faults/safety/producers.ts'
+import { labelOf } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { Tasks } from '../../safety/tasks.ts'
 import type { ClientProcess, SimCluster } from '../../sim-cluster.ts'

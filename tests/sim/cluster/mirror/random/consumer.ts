@@ -1,9 +1,9 @@
 // The only consumer of a group. In either cluster, it must resume exactly at the group's last commit.
 import { coordinatorOf } from '@streambus/client'
 import * as protocol from '@streambus/protocol'
-import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { readReplica } from '../../../../safety/read-replica.ts'
-import { errorName, finalError, retrying } from '../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../faults/safety/ledger.ts'
+import { readReplica } from '../../../../faults/safety/read-replica.ts'
+import { errorName, finalError, retrying } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { ClientProcess, SimCluster } from '../../sim-cluster.ts'
 import { type Commit, type GroupModel, partitionIn } from './model.ts'

@@ -1,9 +1,9 @@
 // The ways in which the secondary cluster becomes the primary, each under faults.
 
 import { commitOffsets, fetchCommitted } from '@streambus/client'
-import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../safety/producers.ts'
-import { retrying } from '../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../faults/safety/ledger.ts'
+import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../faults/safety/producers.ts'
+import { retrying } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { mirrorRejoin, mirrorSwitch } from '../../parts.ts'
 import { Tasks } from '../../safety/tasks.ts'

@@ -1,8 +1,8 @@
 // The random events of a period of load: faults of both clusters and of the link, and changes at the primary cluster.
 
-import type { Configs, NewTopic } from '../../../../safety/admin.ts'
-import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { labelOf, type PartitionRef, retrying } from '../../../../safety/session.ts'
+import type { Configs, NewTopic } from '../../../../faults/safety/admin.ts'
+import type { PartitionLedger } from '../../../../faults/safety/ledger.ts'
+import { labelOf, type PartitionRef, retrying } from '../../../../faults/safety/session.ts'
 import { enableFaultSites } from '../../../kit/points.ts'
 import { shuffled } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'

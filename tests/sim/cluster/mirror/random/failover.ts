@@ -1,6 +1,6 @@
 // Derives the model of the new primary cluster after a forced promotion, which may lose the end of each log.
-import type { Entry, PartitionLedger, Transaction } from '../../../../safety/ledger.ts'
-import { labelOf } from '../../../../safety/session.ts'
+import type { Entry, PartitionLedger, Transaction } from '../../../../faults/safety/ledger.ts'
+import { labelOf } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { replicaOn } from '../../partition-script.ts'
 import { addLedger, type Commit, type Model, type TopicModel } from './model.ts'

@@ -1,7 +1,7 @@
 // The state of a seed: the roles of the two clusters, and what clients have written and committed.
 
-import { type Entry, PartitionLedger, type Transaction } from '../../../../safety/ledger.ts'
-import type { PartitionRef } from '../../../../safety/session.ts'
+import { type Entry, PartitionLedger, type Transaction } from '../../../../faults/safety/ledger.ts'
+import type { PartitionRef } from '../../../../faults/safety/session.ts'
 import { Random } from '../../../kit/random.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { SimCluster } from '../../sim-cluster.ts'

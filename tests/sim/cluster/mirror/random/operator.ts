@@ -9,7 +9,7 @@ import {
   type Input,
   promoteMirrorApi
 } from '@streambus/protocol'
-import { errorName } from '../../../../safety/session.ts'
+import { errorName } from '../../../../faults/safety/session.ts'
 import type { SimCluster } from '../../sim-cluster.ts'
 import { MIRROR } from '../sim-mirror.ts'
 import type { Model } from './model.ts'

@@ -1,6 +1,6 @@
 // The rules for the Fetch requests that a broker gets from its followers, and for its responses.
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
-import { errorName } from '../../../../safety/session.ts'
+import { errorName } from '../../../../faults/safety/session.ts'
 import type { Leadership, ResponseContext } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'

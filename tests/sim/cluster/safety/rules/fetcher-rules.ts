@@ -1,6 +1,6 @@
 // The rules for a broker's connections to its leaders: their sessions, their timeouts, and the pace of new replicas.
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
-import { errorName } from '../../../../safety/session.ts'
+import { errorName } from '../../../../faults/safety/session.ts'
 import type { FollowerFetchState, LeaderLink, MetadataImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'

@@ -15,7 +15,7 @@ import {
   type TopicPartitions
 } from '@streambus/protocol/consumer-protocol'
 import { sleep } from '@streambus/wire-client'
-import { errorName } from '../../../../safety/session.ts'
+import { errorName } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { isSamePartition, Membership, type MembershipOptions, type PartitionId } from './membership.ts'
 import { HEARTBEAT_MS, REBALANCE_MS, SESSION_MS } from './timing.ts'

@@ -1,6 +1,6 @@
 // A member of the consumer group protocol (KIP-848), as in the Java client.
 import { type ConsumerGroupHeartbeatRequest, consumerGroupHeartbeatApi, type Input } from '@streambus/protocol'
-import { errorName, type TopicRef } from '../../../../safety/session.ts'
+import { errorName, type TopicRef } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import { isSamePartition, Membership, type MembershipOptions, type PartitionId } from './membership.ts'
 import { REBALANCE_MS } from './timing.ts'

@@ -10,8 +10,8 @@ import {
   offsetFetchApi
 } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
-import type { PartitionLedger } from '../../../../safety/ledger.ts'
-import { errorName, finalError, retrying } from '../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../faults/safety/ledger.ts'
+import { errorName, finalError, retrying } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { Context } from '../../safety/context.ts'
 import type { ClientProcess } from '../../sim-cluster.ts'

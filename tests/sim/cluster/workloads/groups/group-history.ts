@@ -1,7 +1,7 @@
 // What the clients of one consumer group have seen, and what must hold between their observations. The broker acts at
 // some time between a request and its response, so each check assumes the time most favorable to it.
-import type { PartitionLedger, Transaction } from '../../../../safety/ledger.ts'
-import { labelOf, type PartitionRef } from '../../../../safety/session.ts'
+import type { PartitionLedger, Transaction } from '../../../../faults/safety/ledger.ts'
+import { labelOf, type PartitionRef } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { Context } from '../../safety/context.ts'
 

@@ -2,9 +2,9 @@
 // become zombies, and change their protocol and subscription.
 import { findCoordinator } from '@streambus/client'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
-import { initProducerId, TransactionalProducer } from '../../../../safety/producers.ts'
-import { labelOf, retrying } from '../../../../safety/session.ts'
-import { probeLeader } from '../../../../safety/verify-replica.ts'
+import { initProducerId, TransactionalProducer } from '../../../../faults/safety/producers.ts'
+import { labelOf, retrying } from '../../../../faults/safety/session.ts'
+import { probeLeader } from '../../../../faults/safety/verify-replica.ts'
 import type { Random } from '../../../kit/random.ts'
 import type { Context } from '../../safety/context.ts'
 import type { ClientProcess } from '../../sim-cluster.ts'

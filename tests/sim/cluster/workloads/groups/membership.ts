@@ -2,7 +2,7 @@
 import { coordinatorOf } from '@streambus/client'
 import type { ApiSchema, ErrorName, Input } from '@streambus/protocol'
 import { type Connection, type SendOptions, sleep, WireError } from '@streambus/wire-client'
-import type { TopicRef } from '../../../../safety/session.ts'
+import type { TopicRef } from '../../../../faults/safety/session.ts'
 import { holds, Violation } from '../../../kit/violation.ts'
 import type { Context } from '../../safety/context.ts'
 import type { TopicModel } from '../../safety/model.ts'

@@ -1,6 +1,6 @@
 // Which records a group has processed: each at least once, and with transactions at most once.
-import type { Entry, PartitionLedger, Transaction } from '../../../../safety/ledger.ts'
-import { labelOf } from '../../../../safety/session.ts'
+import type { Entry, PartitionLedger, Transaction } from '../../../../faults/safety/ledger.ts'
+import { labelOf } from '../../../../faults/safety/session.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { Context } from '../../safety/context.ts'
 import { type FetchedOffset, type GroupHistory, NO_OFFSET } from './group-history.ts'

@@ -3,9 +3,9 @@
 import { coordinatorOf } from '@streambus/client'
 import { AcknowledgeType, shareAcknowledgeApi, shareFetchApi, shareGroupHeartbeatApi } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
-import { type Acquired, acquiredIn } from '../../../../queues/events.ts'
-import type { Group } from '../../../../queues/groups.ts'
-import { errorName, retrying, type Session } from '../../../../safety/session.ts'
+import { type Acquired, acquiredIn } from '../../../../faults/queues/events.ts'
+import type { Group } from '../../../../faults/queues/groups.ts'
+import { errorName, retrying, type Session } from '../../../../faults/safety/session.ts'
 
 type Handle = (job: Acquired) => Promise<'accept' | 'release' | 'reject'>
 

@@ -1,6 +1,6 @@
 // Picks the topics, share groups and features of the queue workload.
-import { FEATURES, type Feature, limitedTo } from '../../../../queues/features.ts'
-import { DEFAULT_WINDOW_MS, type GroupSettings } from '../../../../queues/groups.ts'
+import { FEATURES, type Feature, limitedTo } from '../../../../faults/queues/features.ts'
+import { DEFAULT_WINDOW_MS, type GroupSettings } from '../../../../faults/queues/groups.ts'
 import type { Random } from '../../../kit/random.ts'
 
 export interface TopicPlan {

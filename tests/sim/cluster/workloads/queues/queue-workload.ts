@@ -2,8 +2,8 @@
 // backlog must return to zero, and the queue oracle checks every request against the logs.
 import { findCoordinator } from '@streambus/client'
 import { OFFSETS_TOPIC } from '@streambus/protocol'
-import { Application } from '../../../../queues/application.ts'
-import { type QueueEvent, recordShareRequests } from '../../../../queues/events.ts'
+import { Application } from '../../../../faults/queues/application.ts'
+import { type QueueEvent, recordShareRequests } from '../../../../faults/queues/events.ts'
 import {
   BATCH_LIMIT,
   createGroup,
@@ -11,11 +11,11 @@ import {
   deadLetterTopicOf,
   type Group,
   windowConfigOf
-} from '../../../../queues/groups.ts'
-import { JobSource } from '../../../../queues/jobs.ts'
-import { drain, verify } from '../../../../queues/verify.ts'
-import { initProducerId } from '../../../../safety/producers.ts'
-import { retrying } from '../../../../safety/session.ts'
+} from '../../../../faults/queues/groups.ts'
+import { JobSource } from '../../../../faults/queues/jobs.ts'
+import { drain, verify } from '../../../../faults/queues/verify.ts'
+import { initProducerId } from '../../../../faults/safety/producers.ts'
+import { retrying } from '../../../../faults/safety/session.ts'
 import type { Random } from '../../../kit/random.ts'
 import { JOB_CONTROL_VERSION, SHARE_GROUP_VERSION } from '../../parts.ts'
 import type { Context } from '../../safety/context.ts'

@@ -1,8 +1,8 @@
 // Checks the backups of the secondary cluster, and restores that cluster from its bucket.
 import { leasedCutKey } from '@streambus/tiered-storage'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { IdempotentProducer } from '../../../../../safety/producers.ts'
-import { labelOf, type PartitionRef } from '../../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { IdempotentProducer } from '../../../../../faults/safety/producers.ts'
+import { labelOf, type PartitionRef } from '../../../../../faults/safety/session.ts'
 import { STORE_URL } from '../../../../kit/sim-store.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { MetadataState, RecordCodec } from '../../../parts.ts'

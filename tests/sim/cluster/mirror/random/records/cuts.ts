@@ -1,7 +1,7 @@
 // Checks every cut at the moment when the standby stores it, because a failover may return to any of them.
 import { readBaseOffset, readLastOffset, readRecordCount } from '@streambus/protocol/records'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { labelOf } from '../../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { labelOf } from '../../../../../faults/safety/session.ts'
 import type { TopicImage } from '../../../../broker-parts.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { committedIn } from '../../../remote/stored-cuts.ts'

@@ -1,6 +1,6 @@
 // Faults of one broker's disk. A disk loses data only if the other brokers have all of it, so no check is relaxed.
 import { describeTopicPartitionsApi, metadataApi } from '@streambus/protocol'
-import { drawDamage, drawTarget } from '../../../../../safety/damage.ts'
+import { drawDamage, drawTarget } from '../../../../../faults/safety/damage.ts'
 import type { PartitionImage } from '../../../../broker-parts.ts'
 import type { DiskCopy } from '../../../machine.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'

@@ -1,8 +1,8 @@
 // Makes a source diverge from its copy, and checks the failover of a diverged topic by comparing the two clusters.
 import { promoteMirrorApi } from '@streambus/protocol'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { IdempotentProducer } from '../../../../../safety/producers.ts'
-import { retrying } from '../../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { IdempotentProducer } from '../../../../../faults/safety/producers.ts'
+import { retrying } from '../../../../../faults/safety/session.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { committedIn } from '../../../remote/stored-cuts.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'

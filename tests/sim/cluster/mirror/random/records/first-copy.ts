@@ -1,14 +1,14 @@
 // Adds topics that already have records to a running mirror, whose throttle makes their first copy slow.
 import { fillerFor } from '@streambus/storage-log'
-import type { Entry, PartitionLedger } from '../../../../../safety/ledger.ts'
+import type { Entry, PartitionLedger } from '../../../../../faults/safety/ledger.ts'
 import {
   builderOf,
   IdempotentProducer,
   initProducerId,
   type ProducerId,
   produce
-} from '../../../../../safety/producers.ts'
-import { retrying } from '../../../../../safety/session.ts'
+} from '../../../../../faults/safety/producers.ts'
+import { retrying } from '../../../../../faults/safety/session.ts'
 import { shuffled } from '../../../../kit/random.ts'
 import type { ClientProcess } from '../../../sim-cluster.ts'
 import { createTopic, deleteRecords } from '../events.ts'

@@ -1,9 +1,9 @@
 // The records that the secondary cluster must keep although its source no longer has them.
 import { DELETION_PROTECTION } from '@streambus/protocol'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { IdempotentProducer } from '../../../../../safety/producers.ts'
-import type { ReadRecord } from '../../../../../safety/read-replica.ts'
-import { labelOf, type PartitionRef } from '../../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { IdempotentProducer } from '../../../../../faults/safety/producers.ts'
+import type { ReadRecord } from '../../../../../faults/safety/read-replica.ts'
+import { labelOf, type PartitionRef } from '../../../../../faults/safety/session.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import { deleteRecords } from '../events.ts'
 import { type Model, partitionIn } from '../model.ts'

@@ -1,6 +1,6 @@
 // Stalls the copy while the source changes its logs. No other client runs, so a partition can also be idle.
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { IdempotentProducer, TransactionalProducer } from '../../../../../safety/producers.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { IdempotentProducer, TransactionalProducer } from '../../../../../faults/safety/producers.ts'
 import { deleteRecords, electUnclean } from '../events.ts'
 import { type Model, partitionIn, type TopicModel } from '../model.ts'
 import { redefine, throttle } from '../operator.ts'

@@ -1,6 +1,6 @@
 // Reads a leader's log without a request, so that a check sees one moment and costs no simulated events.
 import { isUnreadable } from '@streambus/storage-log'
-import type { PartitionRef } from '../../../../../safety/session.ts'
+import type { PartitionRef } from '../../../../../faults/safety/session.ts'
 import type { Replica } from '../../../parts.ts'
 import { batchesIn } from '../../../remote/stored-cuts.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'

@@ -1,6 +1,6 @@
 // The mirror must report the records that the source deleted before they were copied, and no others.
 import { readRecords } from '@streambus/protocol/records'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import { batchesOf, leaderOf } from './logs.ts'
 

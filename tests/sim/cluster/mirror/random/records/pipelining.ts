@@ -1,7 +1,7 @@
 // A producer with two batches in flight during a promotion.
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { builderOf, initProducerId, produce } from '../../../../../safety/producers.ts'
-import { labelOf } from '../../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { builderOf, initProducerId, produce } from '../../../../../faults/safety/producers.ts'
+import { labelOf } from '../../../../../faults/safety/session.ts'
 import { holds } from '../../../../kit/violation.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import { type Model, partitionIn } from '../model.ts'

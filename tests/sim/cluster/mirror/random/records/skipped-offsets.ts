@@ -1,8 +1,8 @@
 // A copy that has skipped offsets must delete its earlier records before it becomes writable. Otherwise a key returns
 // whose tombstone was skipped. The checks use topics without compaction, in which any missing record shows the fault.
 import { isControl, readRecords } from '@streambus/protocol/records'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { labelOf } from '../../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { labelOf } from '../../../../../faults/safety/session.ts'
 import type { TopicImage } from '../../../../broker-parts.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { replicaOn } from '../../../partition-script.ts'

@@ -1,7 +1,7 @@
 // Compares a snapshot of the secondary cluster, such as a stored cut or a backup, with what clients have sent.
-import type { Entry, PartitionLedger, Transaction } from '../../../../../safety/ledger.ts'
-import type { ReplicaView } from '../../../../../safety/read-replica.ts'
-import { labelOf } from '../../../../../safety/session.ts'
+import type { Entry, PartitionLedger, Transaction } from '../../../../../faults/safety/ledger.ts'
+import type { ReplicaView } from '../../../../../faults/safety/read-replica.ts'
+import { labelOf } from '../../../../../faults/safety/session.ts'
 import { holds } from '../../../../kit/violation.ts'
 import type { Commit, Model } from '../model.ts'
 

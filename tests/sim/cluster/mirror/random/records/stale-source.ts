@@ -1,9 +1,9 @@
 // Changes the source while the mirror still has its earlier settings or leaders. No record may be lost.
 import { DELETION_PROTECTION, OFFSETS_TOPIC } from '@streambus/protocol'
-import type { Configs } from '../../../../../safety/admin.ts'
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../safety/producers.ts'
-import { retrying, type TopicRef } from '../../../../../safety/session.ts'
+import type { Configs } from '../../../../../faults/safety/admin.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { builderOf, IdempotentProducer, initProducerId, produce } from '../../../../../faults/safety/producers.ts'
+import { retrying, type TopicRef } from '../../../../../faults/safety/session.ts'
 import { nameOf, remoteNameOf } from '../../../world.ts'
 import { createTopic } from '../events.ts'
 import { type Model, PROGRESS_MS_MAX } from '../model.ts'

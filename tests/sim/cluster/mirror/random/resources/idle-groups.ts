@@ -1,8 +1,8 @@
 // Groups without running consumers, in the situations that the import of their offsets handles specially.
 import { check, commitOffsets, coordinatorOf, fetchCommitted, type PartitionOffset } from '@streambus/client'
 import { joinGroupApi, leaveGroupApi, offsetFetchApi, syncGroupApi } from '@streambus/protocol'
-import { IdempotentProducer, type TransactionalProducer } from '../../../../../safety/producers.ts'
-import { finalError } from '../../../../../safety/session.ts'
+import { IdempotentProducer, type TransactionalProducer } from '../../../../../faults/safety/producers.ts'
+import { finalError } from '../../../../../faults/safety/session.ts'
 import { holds } from '../../../../kit/violation.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'
 import type { Model } from '../model.ts'

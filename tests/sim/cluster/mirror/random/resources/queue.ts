@@ -11,7 +11,7 @@ import {
 } from '@streambus/client'
 import { describeShareGroupOffsetsApi, moveMirrorGroupApi } from '@streambus/protocol'
 import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
-import { IdempotentProducer } from '../../../../../safety/producers.ts'
+import { IdempotentProducer } from '../../../../../faults/safety/producers.ts'
 import { holds, Violation } from '../../../../kit/violation.ts'
 import { withWireErrors } from '../../../client.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'

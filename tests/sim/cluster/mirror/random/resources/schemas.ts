@@ -1,6 +1,6 @@
 // Registers schemas in both clusters. Each record of the input partition counts as written with all schemas that the
 // primary had acknowledged before, so a cluster that serves the record must resolve their ids.
-import { readReplica } from '../../../../../safety/read-replica.ts'
+import { readReplica } from '../../../../../faults/safety/read-replica.ts'
 import { holds } from '../../../../kit/violation.ts'
 import { callRegistry, type RegistryResponse, schemasLeader } from '../../../registry-client.ts'
 import type { SimCluster } from '../../../sim-cluster.ts'

@@ -1,6 +1,6 @@
 // Clients that still use the source when a group's move or a planned promotion begins, which must wait for them.
-import { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { TransactionalProducer } from '../../../../../safety/producers.ts'
+import { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { TransactionalProducer } from '../../../../../faults/safety/producers.ts'
 import type { Model } from '../model.ts'
 import { IdleGroup, join, leave } from './idle-groups.ts'
 import { BLOCKED_MS_MAX, expectBlocked, inputOf, mayMoveGroups, type Workload } from './workload.ts'

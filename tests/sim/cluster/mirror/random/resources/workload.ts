@@ -1,6 +1,6 @@
 // A workload uses and checks one kind of resource that a mirror copies besides records.
-import type { PartitionLedger } from '../../../../../safety/ledger.ts'
-import { retrying } from '../../../../../safety/session.ts'
+import type { PartitionLedger } from '../../../../../faults/safety/ledger.ts'
+import { retrying } from '../../../../../faults/safety/session.ts'
 import { holds } from '../../../../kit/violation.ts'
 import type { ClientProcess, SimCluster } from '../../../sim-cluster.ts'
 import type { Event } from '../events.ts'

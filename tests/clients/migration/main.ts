@@ -1,0 +1,74 @@
+// `npm run test:long migration`: runs the commands of a migration guide, from Apache Kafka to StreamBus and back.
+import { tempDir } from '@streambus/testkit'
+import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
+import { withCleanup } from '../../faults/durability/cleanup.ts'
+import { jars, KAFKA } from '../../support/client-commands.ts'
+import { startKafka, startStreamBus } from './clusters.ts'
+import { report } from './guide.ts'
+import { migrate } from './migration.ts'
+import { mirrorMakerRoundTrip } from './mirror-maker.ts'
+import { Workload } from './workload.ts'
+
+const USAGE = `usage: npm run test:long migration -- [options]
+
+Follows docs/MIGRATION.md with three Apache Kafka brokers. Needs java and jq.
+
+  --kills N         brokers to kill in each cluster before the cut-over, which kills two more (default 1)
+  --seed N          selects the brokers to kill (default 0)
+  --brokers N       StreamBus brokers, at least 3 (default 5)
+  --mirror-maker    follow docs/MIRRORMAKER.md instead, with one kill in each cluster
+  --classpath PATH  Kafka's libraries, such as 'KAFKA_HOME/libs/*' (default: Maven downloads those of 4.3.1)
+  --port N          the first port; Kafka uses nine, and each StreamBus broker two (default 29300)`
+const JVM_OPTIONS = [
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  '-Xmx400m',
+  '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn'
+]
+const ARTIFACTS = ['kafka_2.13', 'kafka-streams', 'connect-mirror', 'connect-runtime']
+
+const { values } = parseOptions(USAGE, {
+  options: {
+    kills: { type: 'string', default: '1' },
+    seed: { type: 'string', default: '0' },
+    brokers: { type: 'string', default: '5' },
+    'mirror-maker': { type: 'boolean', default: false },
+    classpath: { type: 'string' },
+    port: { type: 'string', default: '29300' }
+  }
+})
+const integer = (text: string, min = 0): number =>
+  /^\d+$/.test(text) && Number(text) >= min ? Number(text) : exitWithUsage(USAGE)
+const [kills, seed, size, port] = [
+  integer(values.kills),
+  integer(values.seed),
+  integer(values.brokers, 3),
+  integer(values.port)
+]
+const artifacts = ARTIFACTS.map(name => `${KAFKA}:${name}:4.3.1`)
+const classpath = values.classpath ?? (await jars([...artifacts, 'org.slf4j:slf4j-simple:1.7.36']))
+if (classpath === null) exitWithUsage(USAGE, 'mvn is not on the PATH; use --classpath')
+const directory = tempDir('migration')
+// A killed JVM leaves its native libraries in its temporary directory.
+const java = [...JVM_OPTIONS, `-Djava.io.tmpdir=${directory.path}`, '-cp', classpath]
+
+try {
+  await withCleanup(async cleanup => {
+    const environment = { java, directory: directory.path, cleanup, seed }
+    const workload = new Workload(environment)
+    const kafka = await startKafka(environment, port)
+    const streambus = await startStreamBus(environment, port + 9, size)
+    for (const cluster of [kafka, streambus]) await cluster.untilHealthy()
+    report('both clusters are ready')
+    await workload.load(kafka)
+    if (values['mirror-maker']) await mirrorMakerRoundTrip(workload, kafka, streambus)
+    else await migrate({ workload, kafka, streambus, kills })
+    await workload.finish(kafka)
+  })
+} catch (error) {
+  console.error(error, `\nthe logs are in ${directory.path}`)
+  // Concurrent steps may still be retrying.
+  process.exit(1)
+}
+directory.remove()
+report('ok')

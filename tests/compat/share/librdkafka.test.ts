@@ -1,9 +1,0 @@
-import path from 'node:path'
-import { pythonCommand } from '../../client-commands.ts'
-import { runShareScenarios } from './run-scenarios.ts'
-
-await runShareScenarios(
-  'librdkafka',
-  await pythonCommand(path.join(import.meta.dirname, 'workers/share_members.py')),
-  []
-)

@@ -1,0 +1,274 @@
+// The embedded broker as one process sees it: options, access, sharing, restarts and the later life of its directory.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import fs from 'node:fs'
+import net from 'node:net'
+import os from 'node:os'
+import path from 'node:path'
+import { Producer, stringSerializers } from '@platformatic/kafka'
+import { type BrokerOptions, type EmbeddedBroker, Queue, startBroker } from '@streambus/embedded'
+import { freePort, tempDir } from '@streambus/testkit'
+import { Kafka, logLevel } from 'kafkajs'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { runCommand } from '../../../tools/drill/run-cli.ts'
+import { eventually } from '../../../tools/wait.ts'
+import { isRunning } from './application-process.ts'
+
+const CLI = path.join(import.meta.dirname, '../../../packages/cli/bin/streambus.js')
+const QUIET = { 'log.level': 'error' }
+const WAIT = { timeout: 60_000 }
+
+function newDataDir(): string {
+  const directory = tempDir('embedded')
+  onTestFinished(() => directory.remove())
+  return path.join(directory.path, 'data')
+}
+
+async function start(options: BrokerOptions): Promise<EmbeddedBroker> {
+  const broker = await startBroker({ ...options, config: { ...QUIET, ...options.config } })
+  onTestFinished(broker.stop)
+  return broker
+}
+
+async function addJob({ clients }: EmbeddedBroker, data: string): Promise<void> {
+  const queue = new Queue('jobs', clients.queue)
+  await queue.add(data)
+  await queue.close()
+}
+
+async function takeJob(settings: EmbeddedBroker['clients']['queue']): Promise<unknown> {
+  const queue = new Queue('jobs', settings)
+  const data = await new Promise((resolve, reject) => {
+    queue.work(() => {}, { onCompleted: job => resolve(job.data) }).closed.catch(reject)
+  })
+  await queue.close()
+  return data
+}
+
+async function occupy(port: number): Promise<net.Server> {
+  const server = net.createServer(socket => socket.destroy()).listen(port, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  return server
+}
+
+/** Runs `streambus start` until `stop` is called or the test ends. */
+async function serve(dataDir: string, ...args: string[]) {
+  const [port, peerPort] = [await freePort(), await freePort()]
+  const settings = ['--listeners', `127.0.0.1:${port}`, '--admin-listener', 'none', '--log-dirs', dataDir]
+  const peer = `127.0.0.1:${peerPort}`
+  const child = spawn(process.execPath, [CLI, 'start', ...settings, '--set', `cluster.listener=${peer}`, ...args], {
+    stdio: ['ignore', 'pipe', 'ignore']
+  })
+  const exited = once(child, 'exit')
+  const stop = (): Promise<unknown> => (child.kill('SIGTERM'), exited)
+  onTestFinished(async () => void (await stop()))
+  expect(String(await Promise.race([once(child.stdout, 'data'), exited]))).toContain('streambus ready')
+  return { bootstrap: `127.0.0.1:${port}`, peer, pid: child.pid, stop }
+}
+
+const portOf = (address: string): number => Number(address.split(':').at(-1))
+
+test('jobs, ports and the login outlast a stop, which waits for the process', async () => {
+  const dataDir = newDataDir()
+  const first = await start({ dataDir })
+  const pid = first.pid as number
+  await addJob(first, 'kept')
+  await first.stop()
+  await first.closed
+  expect([first.pid, fs.existsSync(path.join(dataDir, '.kafka_cleanshutdown'))]).toEqual([null, true])
+  await expect.poll(() => isRunning(pid)).toBe(false)
+  const second = await start({ dataDir })
+  expect([second.clients, second.adminUrl]).toEqual([first.clients, first.adminUrl])
+  expect(await takeJob(second.clients.queue)).toBe('kept')
+})
+
+test('Kafka clients and the CLI connect with its settings', async () => {
+  const { clients, dataDir } = await start({ dataDir: newDataDir() })
+  const admin = new Kafka({ ...clients.kafkajs, logLevel: logLevel.NOTHING }).admin()
+  await admin.connect()
+  await admin.createTopics({ topics: [{ topic: 'orders' }] })
+  await admin.disconnect()
+  const producer = new Producer({ ...clients.platformatic, clientId: 'shop', serializers: stringSerializers })
+  await producer.send({ messages: [{ topic: 'orders', value: 'one book' }] })
+  await producer.close()
+  const cli = (...args: string[]) =>
+    runCommand([...args, '--command-config', path.join(dataDir, '.embedded/client.properties')], { env: {} })
+  expect((await cli('consume', 'orders')).output).toContain('one book')
+  expect(await cli('group', 'lag')).toMatchObject({ exitCode: 0 })
+  expect(clients.librdkafka).toMatchObject({ 'security.protocol': 'sasl_plaintext', 'sasl.username': 'admin' })
+})
+
+test('another local user can use neither its ports nor its files', async () => {
+  const { bootstrap, adminUrl, credentials, dataDir } = await start({ dataDir: newDataDir() })
+  const anonymous = new Kafka({ brokers: [bootstrap], retry: { retries: 0 }, logLevel: logLevel.NOTHING }).admin()
+  await expect(anonymous.listTopics()).rejects.toThrow(/closed connection/i)
+  await anonymous.disconnect()
+  const authorization = `Basic ${btoa(`${credentials.username}:${credentials.password}`)}`
+  for (const route of ['/', '/metrics', '/api/v1/topics']) {
+    expect((await fetch(adminUrl + route)).status, route).toBe(401)
+    expect((await fetch(adminUrl + route, { headers: { authorization } })).status, route).toBe(200)
+  }
+  const { lease } = JSON.parse(fs.readFileSync(path.join(dataDir, '.embedded/broker.json'), 'utf8'))
+  const socket = net.connect(lease.port, '127.0.0.1').end('0'.repeat(lease.applicationSecret.length))
+  expect(await socket.toArray()).toEqual([])
+  if (process.platform === 'win32') return
+  const names = ['.', ...fs.readdirSync(dataDir, { recursive: true, encoding: 'utf8' })]
+  const modeOf = (name: string): number => fs.statSync(path.join(dataDir, name), { throwIfNoEntry: false })?.mode ?? 0
+  expect(names.filter(name => (modeOf(name) & 0o077) !== 0)).toEqual([])
+})
+
+test('concurrent starts share one broker, which runs until the last has stopped', async () => {
+  const dataDir = newDataDir()
+  const [first, second, last] = await Promise.all([start({ dataDir }), start({ dataDir }), start({ dataDir })])
+  const { pid } = first
+  expect([second.pid, last.pid]).toEqual([pid, pid])
+  await expect(start({ dataDir, config: { 'num.partitions': 3 } })).rejects.toThrow(
+    `(process ${pid}) is running with another value of num.partitions`
+  )
+  vi.stubEnv('STREAMBUS_NUM_PARTITIONS', '3')
+  await expect(start({ dataDir })).rejects.toThrow('another value of STREAMBUS_NUM_PARTITIONS')
+  vi.unstubAllEnvs()
+  await Promise.all([first.stop(), second.stop()])
+  await addJob(last, 'still served')
+  expect(last.pid).toBe(pid)
+  const stopped = last.stop()
+  // A start during the shutdown waits for the lock.
+  const next = await start({ dataDir })
+  await stopped
+  expect([next.pid === pid, await takeJob(next.clients.queue)]).toEqual([false, 'still served'])
+})
+
+test('a copy of a running directory gets a broker and ports of its own', async () => {
+  const original = await start({ dataDir: newDataDir() })
+  const dataDir = newDataDir()
+  fs.cpSync(original.dataDir, dataDir, { recursive: true })
+  const copy = await start({ dataDir })
+  expect(copy.pid).not.toBe(original.pid)
+  expect(copy.bootstrap).not.toBe(original.bootstrap)
+})
+
+test('a crashed broker returns on its ports, as soon as they are free', async () => {
+  const errors: string[] = []
+  const broker = await start({ dataDir: newDataDir(), onError: ({ message }) => errors.push(message) })
+  const pid = broker.pid as number
+  await addJob(broker, 'survives')
+  process.kill(pid, 'SIGKILL')
+  let squatter: net.Server | undefined
+  await eventually(async () => void (squatter = await occupy(portOf(broker.bootstrap))))
+  await expect.poll(() => errors.length, WAIT).toBeGreaterThan(1)
+  expect(errors[0]).toMatch(new RegExp(`process ${pid} has ended.*restarting it in 0.1 s`))
+  expect([errors[1], broker.pid]).toEqual([expect.stringMatching(/is in use.*restarting it in 0.2 s/), null])
+  squatter?.close()
+  expect(await takeJob(broker.clients.queue)).toBe('survives')
+})
+
+test('a restart does not replace missing data with an empty broker', async () => {
+  const errors: string[] = []
+  const dataDir = newDataDir()
+  const broker = await start({ dataDir, onError: ({ message }) => errors.push(message) })
+  fs.renameSync(dataDir, `${dataDir}-moved`)
+  process.kill(broker.pid as number, 'SIGKILL')
+  await expect.poll(() => errors.join(), WAIT).toContain(`the data in ${dataDir} is missing`)
+  expect(fs.existsSync(dataDir)).toBe(false)
+  // The application's clients cannot use a broker with a new login.
+  const closed = expect(broker.closed).rejects.toThrow('restart the application')
+  const replacement = await start({ dataDir: `${dataDir}-new` })
+  fs.symlinkSync(replacement.dataDir, dataDir, 'junction')
+  await closed
+})
+
+test('invalid options and settings fail with their names, and create nothing', async () => {
+  const dataDir = newDataDir()
+  const failures: readonly (readonly [object, string])[] = [
+    [{ dataDir: undefined }, 'dataDir is undefined'],
+    [{ datadir: 'x' }, 'has no option datadir'],
+    [{ port: '9092' }, "port is '9092'"],
+    [{ config: { 'num.partitions': [1] } }, "config['num.partitions']"],
+    [{ config: { 'num.partition': 3 } }, 'option config'],
+    [{ config: { 'controller.quorum.voters': '7@127.0.0.1:1' } }, 'controller.quorum.voters cannot be set'],
+    [{ config: { listeners: ':9092' } }, 'streambus start --secure'],
+    [{ config: { 'admin.listener': 'none' } }, 'admin.listener needs a fixed port'],
+    [{ config: { 'sasl.enabled.mechanisms': 'PLAIN' } }, 'must include SCRAM-SHA-512'],
+    [{ dataDir: `${dataDir},b` }, 'comma']
+  ]
+  for (const [options, text] of failures) await expect(startBroker({ dataDir, ...options })).rejects.toThrow(text)
+  expect(fs.readdirSync(path.dirname(dataDir))).toEqual([])
+})
+
+test('it uses the given ports, and names the option of one that is taken', async () => {
+  const [dataDir, port, adminPort] = [newDataDir(), await freePort(), await freePort()]
+  const squatter = await occupy(adminPort)
+  await expect(start({ dataDir, port, adminPort })).rejects.toThrow(/is in use.*adminPort/)
+  squatter.close()
+  const { bootstrap, adminUrl } = await start({ dataDir, port, adminPort })
+  expect([bootstrap, adminUrl]).toEqual([`127.0.0.1:${port}`, `http://127.0.0.1:${adminPort}`])
+})
+
+test('it reads STREAMBUS_ variables, and not those of Kafka', async () => {
+  vi.stubEnv('STREAMBUS_ADMIN_METRICS_OPEN', 'true')
+  vi.stubEnv('KAFKA_SASL_ENABLED_MECHANISMS', 'PLAIN')
+  const { adminUrl } = await start({ dataDir: newDataDir() })
+  expect((await fetch(`${adminUrl}/metrics`)).status).toBe(200)
+})
+
+test('a directory with other files is left alone', async () => {
+  const dataDir = newDataDir()
+  fs.mkdirSync(path.join(dataDir, 'backup-1'), { recursive: true })
+  fs.writeFileSync(path.join(dataDir, '.lock'), '')
+  const fromHome = `~/${path.relative(os.homedir(), dataDir)}`
+  await expect(start({ dataDir: fromHome })).rejects.toThrow(`${dataDir} has other files, such as backup-1`)
+  expect(fs.readdirSync(dataDir).toSorted()).toEqual(['.lock', 'backup-1'])
+})
+
+test('the CLI trusts an admin port with HTTPS', async () => {
+  const config = { 'admin.listener': `127.0.0.1:${await freePort()}` }
+  const { adminUrl, dataDir } = await start({ dataDir: newDataDir(), config })
+  const args = ['cluster', 'health', '--command-config', path.join(dataDir, '.embedded/client.properties')]
+  expect(adminUrl).toBe(`https://${config['admin.listener']}`)
+  expect(await runCommand(args, { env: {} })).toMatchObject({ exitCode: 0 })
+})
+
+test('a broker that another caller has restarted with other settings is not used', async () => {
+  const [dataDir, errors] = [newDataDir(), [] as Error[]]
+  const first = await start({ dataDir, onError: error => errors.push(error) })
+  const closed = expect(first.closed).rejects.toThrow('has other options')
+  process.kill(first.pid as number, 'SIGKILL')
+  // This keeps the first caller from restarting the broker.
+  await eventually(async () => void (await occupy(portOf(first.bootstrap))))
+  const port = await freePort()
+  await eventually(async () => void (await start({ dataDir, port, config: { 'log.retention.hours': 1 } })))
+  await closed
+})
+
+test.skipIf(process.platform === 'win32')('stop kills a broker that hangs', async () => {
+  const errors: string[] = []
+  const broker = await start({ dataDir: newDataDir(), onError: ({ message }) => errors.push(message) })
+  process.kill(broker.pid as number, 'SIGSTOP')
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  const stopped = broker.stop()
+  vi.runOnlyPendingTimers()
+  vi.useRealTimers()
+  await stopped
+  expect(errors).toEqual([expect.stringContaining('has not shut down in 60 s')])
+})
+
+test.skipIf(process.platform !== 'linux')('its directory can be served, and can grow into a cluster', async () => {
+  const dataDir = newDataDir()
+  const embedded = await start({ dataDir })
+  await addJob(embedded, 'from the embedded broker')
+  await embedded.stop()
+  const first = await serve(dataDir, '--secure')
+  await expect(start({ dataDir })).rejects.toThrow(`in use by process ${first.pid}, which is not an embedded broker`)
+  const others = await Promise.all(
+    [newDataDir(), newDataDir()].map(directory => {
+      fs.cpSync(path.join(dataDir, '.secure'), path.join(directory, '.secure'), { recursive: true })
+      return serve(directory, '--secure', '--join', first.peer)
+    })
+  )
+  const tls = { ca: fs.readFileSync(path.join(dataDir, '.secure/ca.pem'), 'utf8') }
+  const settings = { ...embedded.clients.queue, tls, bootstrap: others[1]?.bootstrap ?? '' }
+  expect(await takeJob(settings)).toBe('from the embedded broker')
+  await Promise.all([first, ...others].map(broker => broker.stop()))
+  await expect(start({ dataDir })).rejects.toThrow('streambus start')
+})

@@ -1,0 +1,51 @@
+// A mutant is one small change to a source file, which some test should notice.
+import type { Feature } from '../../sim/cluster/mirror/random/plan.ts'
+
+export type Change =
+  /** The condition is still evaluated, but its result is `value`. */
+  | { readonly kind: 'force'; readonly value: boolean }
+  /** `<` becomes `<=`, and so on. `at` is the position of the operator in the source. */
+  | { readonly kind: 'boundary'; readonly operator: Comparison; readonly at: number }
+  | { readonly kind: 'expression' | 'statement'; readonly replacement: string }
+
+export const MOVED_BOUNDARY = { '<': '<=', '<=': '<', '>': '>=', '>=': '>' } as const
+export type Comparison = keyof typeof MOVED_BOUNDARY
+
+export interface Mutant {
+  readonly id: string
+  /** Relative to packages/broker/src. */
+  readonly file: string
+  /** The enclosing method or top-level function. */
+  readonly within: string
+  /** The original code on one line, and its range in the source. */
+  readonly text: string
+  readonly start: number
+  readonly end: number
+  readonly change: Change
+  /** The fault that a named mutant introduces. Undefined for a generated mutant. */
+  readonly name?: string
+  /** Why the mutant changes no behavior. */
+  readonly equivalent?: string
+  /** The mutant runs on seeds of mirror-sim that have only these features, instead of on cluster-sim. */
+  readonly mirror?: readonly Feature[]
+}
+
+export interface NamedMutant extends Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent' | 'mirror'> {
+  readonly name: string
+  /** One whole expression or statement, on one line, that occurs once in the function. */
+  readonly text: string
+  /**
+   * A baseline run evaluates a replacement expression to compare it with the original, so it must have no side effects.
+   * Replace a statement otherwise: that mutant is tried on every seed that reaches the statement.
+   */
+  readonly replacement: string
+}
+
+export function describeMutant({ file, within, text, change, name }: Omit<Mutant, 'id'>): string {
+  return `${file} ${within}: ${name ?? `\`${text}\` → ${resultOf(change)}`}`
+}
+
+function resultOf(change: Change): string {
+  if (change.kind === 'force') return String(change.value)
+  return change.kind === 'boundary' ? MOVED_BOUNDARY[change.operator] : change.replacement
+}

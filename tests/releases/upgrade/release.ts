@@ -1,0 +1,29 @@
+// Installs an earlier release from the git history, with the dependencies of its own lock file.
+import os from 'node:os'
+import path from 'node:path'
+import { runOk } from '../../clients/compat/run.ts'
+import { installed, step } from '../../support/installed.ts'
+
+const REPOSITORY = path.join(import.meta.dirname, '../../..')
+const EXECUTABLE = 'packages/cli/bin/streambus.js'
+
+export interface Release {
+  readonly name: string
+  /** The path of its `streambus` script. */
+  readonly executable: string
+}
+
+export const WORKING_TREE: Release = { name: 'the working tree', executable: path.join(REPOSITORY, EXECUTABLE) }
+
+/** Installs into the user's cache, because Node does not strip types below node_modules. */
+export async function installRelease(commit: string): Promise<Release> {
+  const cache = process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache')
+  const home = await installed(path.resolve(cache, 'streambus-releases', commit), [commit], async directory => {
+    const input = await runOk('git', ['-C', REPOSITORY, 'archive', commit]).catch((error: Error) => {
+      throw new Error(`release ${commit} needs git and a clone with the full history: ${error.message}`)
+    })
+    await runOk('tar', ['-x', '-C', directory], { input })
+    await step('npm', 'ci', '--prefix', directory, '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund')
+  })
+  return { name: commit, executable: path.join(home, EXECUTABLE) }
+}
