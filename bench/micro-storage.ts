@@ -3,7 +3,7 @@ import path from 'node:path'
 import { BufferPool } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { type BatchRules, validateBatch } from '@streambus/protocol/records'
-import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { type BatchShape, buildBatch, mixHash } from './batch.ts'
 import type { MicroBench } from './micro-bench.ts'
 
@@ -47,7 +47,7 @@ function openLog(directory: string): Log {
     directory,
     config: LOG_CONFIG_DEFAULTS,
     clock: nodeClock,
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     cleanStart: true,
     buffers: new BufferPool(64 * KIB * KIB),
     onFatal: error => {

@@ -1,7 +1,7 @@
 // Partitions to append to, either as real logs or as bare files for comparison.
 import fs from 'node:fs'
 import path from 'node:path'
-import { type Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { type Log, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { check } from './context.ts'
 import { append, type LoadBatch, openLog, verifyLog } from './logs.ts'
 
@@ -38,10 +38,10 @@ export class LogTarget implements AppendTarget {
 
   constructor(options: TargetOptions) {
     const { batch, directory, partitions, flushMs, flushMessages } = options
-    const probe = { ...SILENT_LOG_PROBE, flushed: () => void this.syncs++ }
+    const reporter = { ...SILENT_LOG_REPORTER, flushed: () => void this.syncs++ }
     this.#batch = batch
     this.#logs = Array.from({ length: partitions }, (_, partition) => {
-      const log = openLog(path.join(directory, `append-${partition}`), { probe, config: { flushMs, flushMessages } })
+      const log = openLog(path.join(directory, `append-${partition}`), { reporter, config: { flushMs, flushMessages } })
       log.assignEpoch(0) // done up front, as by a leader, so that its fsyncs are not measured
       log.onDurable(offset => this.onDurable(partition, offset / batch.recordCount))
       return log

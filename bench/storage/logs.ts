@@ -2,7 +2,7 @@
 import { BufferPool } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import type { BatchSummary } from '@streambus/protocol/records'
-import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, type LogOptions, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, Log, type LogConfig, type LogOptions, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { buildBatch, walkBatches } from '../batch.ts'
 import { check } from './context.ts'
 
@@ -49,7 +49,7 @@ export function openLog(
     disk: nodeDisk,
     directory,
     clock: nodeClock,
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     cleanStart: true,
     buffers: BUFFERS,
     onFatal: error => {

@@ -1,6 +1,6 @@
 // Measures how long it takes to find a record by offset or by time in logs of up to 50 GiB.
 import { createHistogram } from 'node:perf_hooks'
-import { type Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { type Log, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { walkBatches } from '../batch.ts'
 import { summary } from '../latency.ts'
 import { type Context, check, inDirectory, recordLatency } from './context.ts'
@@ -61,11 +61,11 @@ class LookupTargets {
 
 /** Opens the log, and fails if an index is rebuilt, because a rebuild would scan the holes of a sparse file. */
 function openSparse(sparse: SparseLog): Log {
-  const probe = {
-    ...SILENT_LOG_PROBE,
+  const reporter = {
+    ...SILENT_LOG_REPORTER,
     indexRebuilt: (file: string) => check(false, `the index of ${file} was not believed`)
   }
-  const log = openLog(sparse.directory, { probe, recoveryPoint: sparse.endOffset })
+  const log = openLog(sparse.directory, { reporter, recoveryPoint: sparse.endOffset })
   check(log.logEndOffset === sparse.endOffset && log.sizeBytes === sparse.sizeBytes, `the log ends elsewhere`)
   return log
 }

@@ -1,7 +1,7 @@
 // Measures how long a log takes to recover after a crash, by the amount of unsynced and of older data.
 import fs from 'node:fs'
 import { crc32c } from '@streambus/base'
-import { type LogConfig, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { type LogConfig, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { type Context, check, inDirectory, recordSample } from './context.ts'
 import { batchOf16, fill, openLog, untilDurable, verifyLog } from './logs.ts'
 import { syncFile } from './page-cache.ts'
@@ -62,15 +62,15 @@ async function crash(directory: string, shape: CrashShape, sizes: StorageSizes['
 function recover(crashed: CrashedLog): number {
   const { directory, config, recoveryPoint, endOffset, unsynced } = crashed
   let scannedBytes = -1
-  const probe = {
-    ...SILENT_LOG_PROBE,
+  const reporter = {
+    ...SILENT_LOG_REPORTER,
     recovered: (scanned: number, cut: number) => {
       scannedBytes = scanned
       check(cut === 0, `a recovery cut ${cut} bytes of a whole log`)
     }
   }
   const startMs = performance.now()
-  const log = openLog(directory, { config, probe, recoveryPoint, cleanStart: false })
+  const log = openLog(directory, { config, reporter, recoveryPoint, cleanStart: false })
   const ms = performance.now() - startMs
   check(log.logEndOffset === endOffset, `the recovered log ends at ${log.logEndOffset}, not at ${endOffset}`)
   check(scannedBytes === unsynced.bytes, `${scannedBytes} bytes were checked, ${unsynced.bytes} were unsynced`)

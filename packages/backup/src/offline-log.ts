@@ -1,7 +1,7 @@
 // Opens a partition's log without a broker, and ends the transactions that are open in it.
 import type { Clock, Disk } from '@streambus/base'
 import { buildEndMarker, summaryOfBuilt } from '@streambus/protocol/records'
-import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 
 export interface OfflineLogOptions {
   readonly disk: Disk
@@ -21,7 +21,7 @@ export function openOfflineLog({
   return Log.open({
     ...options,
     config: { ...LOG_CONFIG_DEFAULTS, segmentBytes, segmentMs: unlimitedMs, producerIdExpirationMs: unlimitedMs },
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     cleanStart: false,
     // Nothing to report here, because the failed operation also throws.
     onFatal() {}

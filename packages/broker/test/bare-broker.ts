@@ -1,7 +1,7 @@
 // Opens a broker without sockets on a disk in memory, for tests.
 import { BufferPool, type Clock, type DiskError, type Prng } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
-import { LOG_CONFIG_DEFAULTS, LogDirectory, OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, LogDirectory, OpenFiles, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { type MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { type ConfigValues, SETTINGS } from '../src/config/schema.ts'
 import type { TopicSettings } from '../src/config/topic.ts'
@@ -13,7 +13,7 @@ import { locateMetadata } from '../src/controller/quorum/metadata-location.ts'
 import { MetadataQuorum } from '../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../src/controller/quorum/metadata-store.ts'
 import { DirectoryState } from '../src/replica/log-dirs/directory-state.ts'
-import type { PartitionProbe } from '../src/replica/partition-probe.ts'
+import type { PartitionReporter } from '../src/replica/partition-reporter.ts'
 import type { Replica } from '../src/replica/replica.ts'
 import { ReplicaManager } from '../src/replica/replica-manager.ts'
 import { plainChanges } from './controller/harness.ts'
@@ -45,7 +45,7 @@ export interface BareBrokerOptions {
   readonly clock: Clock
   /** The settings of every topic. */
   readonly settings: TopicSettings
-  readonly probe: PartitionProbe
+  readonly reporter: PartitionReporter
   readonly onFatal: (error: DiskError) => void
   /** A directory in the log directory that belongs to no topic. */
   readonly onStray: (path: string) => void
@@ -74,7 +74,7 @@ let starts = 0
  * registered once `registered` resolves. The caller applies the metadata to the partitions.
  */
 export function openBareBroker(options: BareBrokerOptions) {
-  const { disk, clock, settings, probe, onFatal, onStray, onDeletable = () => {} } = options
+  const { disk, clock, settings, reporter, onFatal, onStray, onDeletable = () => {} } = options
   const directory = LogDirectory.open(disk, '/data')
   const directoryState = new DirectoryState(directory.path, directory.ballast)
   const pool = new BufferPool(1 << 20)
@@ -88,8 +88,8 @@ export function openBareBroker(options: BareBrokerOptions) {
     stateOf: () => directoryState,
     buffers: pool,
     openFiles: new OpenFiles(64),
-    probe,
-    logProbe: SILENT_LOG_PROBE,
+    reporter,
+    logReporter: SILENT_LOG_REPORTER,
     settingsOf: () => settings,
     onFatal,
     jitterShare: () => 0,
@@ -108,7 +108,7 @@ export function openBareBroker(options: BareBrokerOptions) {
     nodeId: 1,
     clusterId: 'cluster',
     directoryId: 'data',
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     onFatal
   })
   const store = new MetadataStore(clock)

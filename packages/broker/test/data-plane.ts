@@ -41,7 +41,11 @@ import { SharePartitions } from '../src/share/share-partitions.ts'
 import { StateClient } from '../src/share/state-client.ts'
 import { BROKER_DEFAULTS, openBareBroker, TOPIC_DEFAULTS } from './bare-broker.ts'
 import { withSyncsCompleted } from './completed.ts'
-import { SILENT_GROUP_PROBE, SILENT_SHARE_PROBE, SILENT_TRANSACTION_PROBE } from './coordinator/silent-probes.ts'
+import {
+  SILENT_GROUP_REPORTER,
+  SILENT_SHARE_REPORTER,
+  SILENT_TRANSACTION_REPORTER
+} from './coordinator/silent-reporters.ts'
 
 export interface Reply<Res> {
   /** 'none' if the request gets no response, and 'closed' if the connection was closed. */
@@ -79,7 +83,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     () => 500,
     name => INTERNAL_TOPICS.has(name)
   )
-  const probe = bindPartitions(metrics, slots)
+  const reporter = bindPartitions(metrics, slots)
   const bugs: unknown[] = []
   const sessions: Session[] = []
   /** The throttle times that clients got. */
@@ -91,7 +95,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
       disk,
       clock,
       settings: { ...TOPIC_DEFAULTS, ...options.settings },
-      probe,
+      reporter,
       onFatal: error => {
         throw error
       },
@@ -107,7 +111,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   // Loaded now, because a lazy import would complete in an unpredictable turn.
   const patterns = new LazyPatterns()
   await patterns.load()
-  const hostProbe = {
+  const hostReporter = {
     loaded() {},
     skipped() {},
     loadFailed(_partition: number, error: Error): void {
@@ -133,8 +137,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     prng: new SeededPrng(1),
     settings: () => ({ ...BROKER_DEFAULTS, ...options.brokerSettings }),
     listener: lag.groups,
-    groupProbe: {
-      ...SILENT_GROUP_PROBE,
+    groupReporter: {
+      ...SILENT_GROUP_REPORTER,
       rebalanceStarted: (group, generation, reason) =>
         lag.timelines.add(group, clock.wallMs(), { kind: 'rebalance-started', generation, reason }),
       rebalanceEnded: (group, generation, { reason, tookMs: durationMs }) =>
@@ -148,9 +152,9 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
           ...(sessionTimeoutMs && { sessionTimeoutMs })
         })
     },
-    groupHosts: hostProbe,
-    transactionProbe: SILENT_TRANSACTION_PROBE,
-    transactionHosts: hostProbe
+    groupHosts: hostReporter,
+    transactionReporter: SILENT_TRANSACTION_REPORTER,
+    transactionHosts: hostReporter
   })
   const { groups, transactions } = coordinators
   coordinators.onLeadershipChange()
@@ -171,7 +175,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const fetchSessions = new FetchSessions({
     clock,
     prng: new SeededPrng(2),
-    probe: bindFetchSessions(metrics),
+    reporter: bindFetchSessions(metrics),
     slots: settings()['max.incremental.fetch.session.cache.slots'],
     partitionsMax: options.cachedPartitionsMax ?? CACHED_PARTITIONS_MAX
   })
@@ -191,7 +195,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     deadLetters: {
       write: async (_queue, letters) => letters.map(() => new Error('the data plane has no dead letters'))
     },
-    probe: SILENT_SHARE_PROBE,
+    reporter: SILENT_SHARE_REPORTER,
     settingsOf: groupId => shareGroupSettings(controller.image.configsOf('group', groupId), settings()),
     writeBytesMax: () => 128 * 1024
   })
@@ -216,7 +220,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     mover: { move: () => 'REPLICA_NOT_AVAILABLE', sync: async () => {} },
     logDirs: () => [],
     quorumAdmin: new QuorumAdmin({ quorum, clock, lastContactMs: () => null }),
-    probe,
+    reporter,
     schemas,
     clock: turns,
     settings,
@@ -226,7 +230,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   const requestClock = new RequestClock(clock, true)
   const pipeline = new Pipeline({
     registry,
-    probe: bindRequests(metrics, { apis: registry.apis(), limits: () => BROKER_DEFAULTS, waits }),
+    reporter: bindRequests(metrics, { apis: registry.apis(), limits: () => BROKER_DEFAULTS, waits }),
     clock: requestClock,
     accessOf: options.accessOf?.(controller.image) ?? null,
     quotas: new Quotas(controller.image.quotas, { throttled() {} }),

@@ -1,8 +1,8 @@
 // Presents the diagnosis on the home page, with a link to the page that has each finding's details.
 import {
-  type Finding as Diagnosed,
   type Diagnosis,
   finding as diagnosed,
+  type Finding,
   groupFindings,
   queueFindings,
   transactionFindings
@@ -12,7 +12,7 @@ import type { ClusterSource } from './cluster-source.ts'
 import { type EventSummary, summaryOf } from './events.ts'
 import type { QueueSource } from './queues.ts'
 
-export interface Finding extends Pick<Diagnosed, 'cause' | 'subject' | 'title' | 'next' | 'clients' | 'record'> {
+export interface ShownFinding extends Pick<Finding, 'cause' | 'subject' | 'title' | 'next' | 'clients' | 'record'> {
   /** 'error' stands for a critical finding. */
   readonly severity: 'error' | 'warning'
   /** The evidence. */
@@ -21,12 +21,12 @@ export interface Finding extends Pick<Diagnosed, 'cause' | 'subject' | 'title' |
   readonly page: string | null
   /** When the incident began, in epoch milliseconds. Null if unknown, and for a consequence. */
   readonly sinceMs: number | null
-  readonly consequences: readonly Finding[]
+  readonly consequences: readonly ShownFinding[]
   /** The related events that preceded an incident. They are not proven to be its cause. */
   readonly changedBefore?: readonly EventSummary[]
 }
 
-const UNAVAILABLE: Finding = {
+const UNAVAILABLE: ShownFinding = {
   cause: 'diagnosis-unavailable',
   subject: { kind: 'cluster', name: '' },
   severity: 'warning',
@@ -40,7 +40,7 @@ const UNAVAILABLE: Finding = {
   consequences: []
 }
 
-export function findingsOf(diagnosis: Diagnosis | null, events: readonly HistoryEvent[] = []): readonly Finding[] {
+export function findingsOf(diagnosis: Diagnosis | null, events: readonly HistoryEvent[] = []): readonly ShownFinding[] {
   if (diagnosis === null) return [UNAVAILABLE]
   const changes = changedBefore(diagnosis.incidents, events)
   return diagnosis.incidents.map((each, index) => ({
@@ -56,7 +56,7 @@ export async function statelessFindings(
   cluster: ClusterSource,
   queues: QueueSource,
   nowMs: number
-): Promise<Finding[]> {
+): Promise<ShownFinding[]> {
   const [brokers, transactions, groups, allQueues] = await Promise.all([
     cluster.brokers({ withChecks: true }),
     cluster.transactions(),
@@ -85,7 +85,7 @@ export async function statelessFindings(
   ].map(present)
 }
 
-function present(finding: Diagnosed): Finding {
+function present(finding: Finding): ShownFinding {
   const { cause, subject, title, evidence, next, clients, record } = finding
   const severity = finding.severity === 'critical' ? 'error' : 'warning'
   const [text, page] = [evidence.join(' '), pageOf(finding)]
@@ -101,7 +101,7 @@ const PAGES_BY_CAUSE: Readonly<Record<string, string>> = {
   'transaction-hanging': '#/transactions'
 }
 
-function pageOf({ cause, subject: { kind, name } }: Diagnosed): string {
+function pageOf({ cause, subject: { kind, name } }: Finding): string {
   if (kind === 'client') return '#/clients'
   return PAGES_BY_CAUSE[cause] ?? (kind === 'cluster' ? '#/cluster' : `#/${kind}s/${encodeURIComponent(name)}`)
 }

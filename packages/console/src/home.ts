@@ -5,7 +5,7 @@ import { sortGroups } from '@streambus/admin/list-order'
 import type { BrokerFacts, Totals } from './broker-facts.ts'
 import { type BrokerReportFacts, type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import { localEvents } from './events.ts'
-import { type Finding, findingsOf, statelessFindings } from './findings.ts'
+import { findingsOf, type ShownFinding, statelessFindings } from './findings.ts'
 import { DAY_MS, type History } from './history.ts'
 import { NO_QUEUES, type QueueSource } from './queues.ts'
 import type { Points } from './ring.ts'
@@ -66,7 +66,7 @@ export interface Home extends Completeness {
     readonly size: number
   }[]
   readonly fullInMs: number | null
-  readonly findings: readonly Finding[]
+  readonly findings: readonly ShownFinding[]
   readonly omittedFindings: number
   /** False if a broker did not report, so that findings may be missing. */
   readonly isDiagnosisComplete: boolean

@@ -14,7 +14,9 @@ export type {
 } from './node/driver.ts'
 export type {
   /** @deprecated Use `BootstrapState`. */
-  BootstrapState as Founding
+  BootstrapState as Founding,
+  /** @deprecated Use `SnapshotReporter`. */
+  SnapshotReporter as SnapshotProbe
 } from './storage/disk-storage.ts'
 export type {
   /** @deprecated Use `HandshakeResponse`. */

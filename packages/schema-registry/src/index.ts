@@ -1,6 +1,12 @@
 // The package's API for a server that provides a `SchemaLog`.
 export { RegistryApi } from './http/api.ts'
-export type { RegistryProbe, RegistryRequest, RegistryResponse } from './http/exchange.ts'
+export type {
+  RegistryReporter,
+  /** @deprecated Use `RegistryReporter`. */
+  RegistryReporter as RegistryProbe,
+  RegistryRequest,
+  RegistryResponse
+} from './http/exchange.ts'
 export { memoryRegistry } from './memory-registry.ts'
 export type { Catalogue } from './registry/catalogue.ts'
 export { runEncodeTask } from './registry/encode-task.ts'

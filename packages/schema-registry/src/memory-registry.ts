@@ -19,6 +19,6 @@ export function memoryRegistry(initialRecords: readonly Omit<StoredRecord, 'offs
     }
   }
   const ignore = (): void => {}
-  const probe = { schemaRegistered: ignore, compatibilityChecked: ignore, schemaLookedUp: ignore }
-  return new RegistryApi({ registry: new Registry(log, ignore), probe, clusterId: () => '', version: '' }, ignore)
+  const reporter = { schemaRegistered: ignore, compatibilityChecked: ignore, schemaLookedUp: ignore }
+  return new RegistryApi({ registry: new Registry(log, ignore), reporter, clusterId: () => '', version: '' }, ignore)
 }

@@ -1,6 +1,6 @@
 // A test client that calls an in-memory registry without a socket.
 import { RegistryApi } from '../src/http/api.ts'
-import type { RegistryProbe } from '../src/http/exchange.ts'
+import type { RegistryReporter } from '../src/http/exchange.ts'
 import { Registry } from '../src/registry/registry.ts'
 import type { Json } from '../src/schema/json-text.ts'
 import { MemorySchemaLog } from './memory-log.ts'
@@ -20,7 +20,7 @@ export class TestClient {
 
   constructor(log = new MemorySchemaLog()) {
     this.log = log
-    const probe: RegistryProbe = {
+    const reporter: RegistryReporter = {
       schemaRegistered: () => void this.seen.push('registered'),
       compatibilityChecked: (level, isCompatible) => void this.seen.push(`${level} ${isCompatible}`),
       schemaLookedUp: isFound => void this.seen.push(`found ${isFound}`)
@@ -30,7 +30,7 @@ export class TestClient {
       offset => void this.damaged.push(offset),
       ({ message }) => void this.conflicts.push(message)
     )
-    this.#api = new RegistryApi({ registry, probe, clusterId: () => 'cluster', version: '1.2.3' }, error => {
+    this.#api = new RegistryApi({ registry, reporter, clusterId: () => 'cluster', version: '1.2.3' }, error => {
       throw error
     })
   }

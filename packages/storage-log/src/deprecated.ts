@@ -11,9 +11,15 @@ export {
   isResourceExhausted as isShortage
 } from './errors.ts'
 export type {
+  /** @deprecated Use `LogReporter`. */
+  LogReporter as LogProbe,
   /** @deprecated Use `TornTail`. */
   TornTail as KeptTail
-} from './log-probe.ts'
+} from './log-reporter.ts'
+export {
+  /** @deprecated Use `SILENT_LOG_REPORTER`. */
+  SILENT_LOG_REPORTER as SILENT_LOG_PROBE
+} from './log-reporter.ts'
 export type {
   /** @deprecated Use `RetentionSettings`. */
   RetentionSettings as KeepSettings

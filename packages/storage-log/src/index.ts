@@ -18,7 +18,9 @@ export {
   isShortage,
   type KeepSettings,
   type KeptTail,
-  keptAtMost
+  keptAtMost,
+  type LogProbe,
+  SILENT_LOG_PROBE
 } from './deprecated.ts'
 export { BALLAST_BYTES, Ballast } from './directory/ballast.ts'
 export {
@@ -73,10 +75,10 @@ export {
   type Hole,
   type IgnoredFile,
   type IndexFault,
-  type LogProbe,
-  SILENT_LOG_PROBE,
+  type LogReporter,
+  SILENT_LOG_REPORTER,
   type TornTail
-} from './log-probe.ts'
+} from './log-reporter.ts'
 export {
   findUnread,
   type SearchedLog,

@@ -3,7 +3,7 @@ import type { ByteSource, Clock, Disk, DiskError } from '@streambus/base'
 import type { LogConfig } from './config.ts'
 import type { FsyncQueue } from './flush/fsync-queue.ts'
 import type { Journal } from './journal/journal.ts'
-import type { LogProbe } from './log-probe.ts'
+import { type LogReporter, SILENT_LOG_REPORTER } from './log-reporter.ts'
 import type { OpenFiles } from './segment/open-files.ts'
 
 /** The source of a batch. Sequence numbers are checked only for clients, and replicated batches keep their offsets. */
@@ -87,7 +87,10 @@ export interface LogOptions {
   readonly directory: string
   readonly config: LogConfig
   readonly clock: Clock
-  readonly probe: LogProbe
+  /** Receives the log's events, for metrics and logging. Default: they are ignored. */
+  readonly reporter?: LogReporter
+  /** @deprecated Use `reporter`. */
+  readonly probe?: LogReporter
   /** True if the log directory had a clean shutdown marker, or `checkLog` has just recovered this log. */
   readonly cleanStart: boolean
   /** `recoveryPoint`, `logStartOffset` and `firstDirtyOffset` come from the checkpoint files. Default: 0. */
@@ -135,4 +138,10 @@ export interface LogOptions {
   readonly onTruncationFailed?: (error: Error) => void
   /** Called on a disk error after which no write may be acknowledged. The process must exit. */
   readonly onFatal: (error: DiskError) => void
+}
+
+export type ReportingLogOptions = LogOptions & { readonly reporter: LogReporter }
+
+export function withReporter(options: LogOptions): ReportingLogOptions {
+  return { ...options, reporter: options.reporter ?? options.probe ?? SILENT_LOG_REPORTER }
 }

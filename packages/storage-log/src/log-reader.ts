@@ -2,8 +2,8 @@
 import { type Clock, DiskError } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@streambus/protocol/records'
 import { LogCorrupt } from './errors.ts'
-import type { LogOptions, ReadBufferPool, ReadOptions, ReadResult } from './log-options.ts'
-import type { LogProbe } from './log-probe.ts'
+import type { ReadBufferPool, ReadOptions, ReadResult, ReportingLogOptions } from './log-options.ts'
+import type { LogReporter } from './log-reporter.ts'
 import { type CorruptionListener, ReadVerifier } from './read-verifier.ts'
 import { BatchOverlap, checkOrder } from './segment/batch-order.ts'
 import { emptyRead, type ReadHost, readBatches, UNPOOLED_BUFFERS } from './segment/read.ts'
@@ -13,7 +13,7 @@ import type { SegmentList } from './segment/segment-list.ts'
 export class LogReader implements ReadHost {
   readonly #segments: SegmentList
   readonly #clock: Clock
-  readonly #probe: LogProbe
+  readonly #reporter: LogReporter
   readonly pool: ReadBufferPool
   /**
    * The CRC verifier and corruption listener. Null until `onCorruption` is called; until then, reads skip CRC checks.
@@ -23,10 +23,13 @@ export class LogReader implements ReadHost {
   #lastSegment: Segment | null = null
   #lastPosition = 0
 
-  constructor(segments: SegmentList, { clock, probe, buffers }: Pick<LogOptions, 'clock' | 'probe' | 'buffers'>) {
+  constructor(
+    segments: SegmentList,
+    { clock, reporter, buffers }: Pick<ReportingLogOptions, 'clock' | 'reporter' | 'buffers'>
+  ) {
     this.#segments = segments
     this.#clock = clock
-    this.#probe = probe
+    this.#reporter = reporter
     this.pool = buffers ?? UNPOOLED_BUFFERS
   }
 
@@ -65,7 +68,7 @@ export class LogReader implements ReadHost {
   /** Reads the next chunk of a streamed result, and reports the bytes and duration to the metrics. */
   runDeferredRead(read: () => number): void {
     const startedMs = this.#clock.monotonicMs()
-    this.#probe.readBytes(this.attempt(read), this.#clock.monotonicMs() - startedMs)
+    this.#reporter.readBytes(this.attempt(read), this.#clock.monotonicMs() - startedMs)
   }
 
   /**
@@ -77,13 +80,13 @@ export class LogReader implements ReadHost {
       return read()
     } catch (error) {
       if (error instanceof BatchOverlap) {
-        this.#probe.overlapFound?.()
+        this.#reporter.overlapFound?.()
         this.#reportCorruption(error)
         throw error
       }
       const segment = isCorruption(error) ? this.#segments.takeOffline(error.path, error) : null
       if (segment !== null) {
-        this.#probe.rangeOffline(segment.path, segment.baseOffset, segment.endOffset, error as Error)
+        this.#reporter.rangeOffline(segment.path, segment.baseOffset, segment.endOffset, error as Error)
         this.#reportCorruption(error as LogCorrupt | DiskError)
       }
       throw error
@@ -138,7 +141,7 @@ export class LogReader implements ReadHost {
       const result = readBatches(segment, position, this, options)
       this.#lastSegment = segment
       this.#lastPosition = position
-      if (result.buffer !== null) this.#probe.readBytes(result.buffer.length, this.#clock.monotonicMs() - startedMs)
+      if (result.buffer !== null) this.#reporter.readBytes(result.buffer.length, this.#clock.monotonicMs() - startedMs)
       return result
     }
     return emptyRead(fromOffset)

@@ -1,8 +1,8 @@
 // Applies retention to an open log: moves its log start offset, and deletes the segments below it.
 import { assert, type Clock } from '@streambus/base'
 import type { LogLayout } from './log-layout.ts'
-import type { LogOptions } from './log-options.ts'
-import type { LogProbe } from './log-probe.ts'
+import type { ReportingLogOptions } from './log-options.ts'
+import type { LogReporter } from './log-reporter.ts'
 import type { LogTail } from './log-tail.ts'
 import { countExpired, isWorthUploading, type RetentionLimits } from './retention.ts'
 import type { Segment } from './segment/segment.ts'
@@ -12,13 +12,13 @@ export class LogRetention {
   readonly #layout: LogLayout
   readonly #tail: LogTail
   readonly #clock: Clock
-  readonly #probe: LogProbe
+  readonly #reporter: LogReporter
 
-  constructor(layout: LogLayout, tail: LogTail, { clock, probe }: Pick<LogOptions, 'clock' | 'probe'>) {
+  constructor(layout: LogLayout, tail: LogTail, { clock, reporter }: Pick<ReportingLogOptions, 'clock' | 'reporter'>) {
     this.#layout = layout
     this.#tail = tail
     this.#clock = clock
-    this.#probe = probe
+    this.#reporter = reporter
   }
 
   deleteRecordsBefore(offset: number): void {
@@ -49,7 +49,7 @@ export class LogRetention {
       this.deleteRecordsBefore(layout.startWithout(count))
     }
     const bytes = this.#tail.withReserve(() => layout.deleteFirst())
-    this.#probe.segmentsDeleted(1, bytes)
+    this.#reporter.segmentsDeleted(1, bytes)
     return true
   }
 

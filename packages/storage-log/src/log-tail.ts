@@ -13,8 +13,8 @@ import { AppendError, isDiskFull, isResourceExhausted } from './errors.ts'
 import { Flusher, UnsyncedWrites } from './flush/flusher.ts'
 import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
-import type { AppendOptions, AppendOrigin, AppendResult, LogOptions } from './log-options.ts'
-import type { LogProbe } from './log-probe.ts'
+import type { AppendOptions, AppendOrigin, AppendResult, ReportingLogOptions } from './log-options.ts'
+import type { LogReporter } from './log-reporter.ts'
 import { LogRolls } from './log-rolls.ts'
 import { markerIn } from './producer/producer-replay.ts'
 import type { TransactionMarker } from './producer/producer-state.ts'
@@ -31,7 +31,7 @@ export class LogTail {
   readonly swap: BackgroundSwap
   readonly #directory: string
   readonly #clock: Clock
-  readonly #probe: LogProbe
+  readonly #reporter: LogReporter
   readonly #onFatal: (error: DiskError) => void
   readonly #releaseReserve: () => boolean
   readonly #layout: LogLayout
@@ -42,11 +42,11 @@ export class LogTail {
   #endOffset: number
   #state: 'open' | 'failed' | 'closed' = 'open'
 
-  constructor(options: LogOptions, layout: LogLayout, durableEndOffset: number) {
+  constructor(options: ReportingLogOptions, layout: LogLayout, durableEndOffset: number) {
     this.#directory = options.directory
     this.#config = options.config
     this.#clock = options.clock
-    this.#probe = options.probe
+    this.#reporter = options.reporter
     this.#onFatal = options.onFatal
     this.#releaseReserve = options.makeRoom ?? (() => false)
     this.#rollPolicy = new RollPolicy(options.config, options.jitterShare ?? 0, options.clock.skips)
@@ -60,7 +60,7 @@ export class LogTail {
       journal: options.journal ?? null,
       source: { logEndOffset: () => layout.lastOnDisk.endOffset, activeSegment: () => layout.lastOnDisk },
       clock: options.clock,
-      probe: options.probe,
+      reporter: options.reporter,
       durableEndOffset,
       onFatal: error => this.fail(error)
     })
@@ -143,7 +143,7 @@ export class LogTail {
     else if (batch.producerId >= 0 && !isControl) this.#layout.producers.apply(batch, lastOffset, nowMs)
     this.flusher.wrote(writtenMs)
     if (this.#unsyncedWrites.add(batch.recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
-    this.#probe.appended(batch.recordCount, end - start, writtenMs - startedMs)
+    this.#reporter.appended(batch.recordCount, end - start, writtenMs - startedMs)
     return appendResult('appended', lastOffset, batch)
   }
 
@@ -196,7 +196,7 @@ export class LogTail {
     }
     this.flusher.wrote(writtenMs)
     if (this.#unsyncedWrites.add(recordCount, end - start, writtenMs, this.#config)) this.requestCountedSync()
-    this.#probe.appended(recordCount, end - start, writtenMs - startedMs)
+    this.#reporter.appended(recordCount, end - start, writtenMs - startedMs)
   }
 
   /** Implements `Log.reserve`. */
@@ -244,7 +244,7 @@ export class LogTail {
 
   roll(nowMs: number): void {
     this.guarded(() => this.rolls.roll(nowMs))
-    this.#probe.rolled()
+    this.#reporter.rolled()
   }
 
   /** Completes the pending rolls with blocking fsyncs, before a change that needs all segments on disk. */
@@ -337,7 +337,7 @@ export class LogTail {
   }
 
   #storageError(error: DiskError): AppendError {
-    if (isResourceExhausted(error)) this.#probe.diskFull(error.path)
+    if (isResourceExhausted(error)) this.#reporter.diskFull(error.path)
     const hint = isResourceExhausted(error) ? '; free space (or descriptors) and retry' : ''
     return new AppendError('KAFKA_STORAGE_ERROR', `${error.message}${hint}`, error)
   }

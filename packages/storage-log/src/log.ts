@@ -10,16 +10,18 @@ import { isResourceExhausted, LogCorrupt, OffsetOutOfRange } from './errors.ts'
 import type { Flusher } from './flush/flusher.ts'
 import { LogBackground } from './log-background.ts'
 import { LogLayout } from './log-layout.ts'
-import type {
-  AppendOptions,
-  AppendResult,
-  LogOptions,
-  ProducerTransaction,
-  ReadOptions,
-  ReadResult
+import {
+  type AppendOptions,
+  type AppendResult,
+  type LogOptions,
+  type ProducerTransaction,
+  type ReadOptions,
+  type ReadResult,
+  type ReportingLogOptions,
+  withReporter
 } from './log-options.ts'
-import type { IndexFault, LogProbe } from './log-probe.ts'
 import { LogReader } from './log-reader.ts'
+import type { IndexFault, LogReporter } from './log-reporter.ts'
 import { LogRetention } from './log-retention.ts'
 import { LogTail, type MarkerListener } from './log-tail.ts'
 import type { SegmentView } from './lookup/record-after.ts'
@@ -56,7 +58,7 @@ export class Log {
   readonly mayHaveRestoredSegments: boolean
   readonly background: LogBackground
   readonly #clock: Clock
-  readonly #probe: LogProbe
+  readonly #reporter: LogReporter
   readonly #retention: LogRetention
   readonly #layout: LogLayout
   readonly #tail: LogTail
@@ -74,7 +76,7 @@ export class Log {
    * bytes changed (the partition goes offline), DiskError when the disk fails.
    */
   static open(options: LogOptions): Log {
-    return new Log(options)
+    return new Log(withReporter(options))
   }
 
   /**
@@ -83,7 +85,7 @@ export class Log {
    */
   reopen(options: LogOptions): Log {
     const { recoveryPoint, logStartOffset, logEndOffset } = this
-    const log = new Log({ ...options, recoveryPoint, logStartOffset, syncsLater: false }, this)
+    const log = new Log({ ...withReporter(options), recoveryPoint, logStartOffset, syncsLater: false }, this)
     const isSameStart = [logStartOffset, this.#layout.storedStartOffset].includes(log.logStartOffset)
     if (!isSameStart || log.logEndOffset !== logEndOffset) {
       log.closeUnclean()
@@ -95,8 +97,8 @@ export class Log {
     return log
   }
 
-  private constructor(options: LogOptions, previousLog?: Log) {
-    const { config, disk, directory, probe } = options
+  private constructor(options: ReportingLogOptions, previousLog?: Log) {
+    const { config, disk, directory, reporter } = options
     const openedMs = options.clock.monotonicMs()
     const lowerRecoveryPoint = options.lowerRecoveryPoint ?? (() => {})
     const context = {
@@ -104,7 +106,7 @@ export class Log {
       directory,
       indexIntervalBytes: config.indexIntervalBytes,
       openFiles: options.openFiles ?? new OpenFiles(OPEN_FILES_DEFAULT),
-      onIndexRebuilt: (path: string, fault: IndexFault) => probe.indexRebuilt(path, fault),
+      onIndexRebuilt: (path: string, fault: IndexFault) => reporter.indexRebuilt(path, fault),
       onSyncNeeded: () => this.#tail.syncForEviction()
     }
     const recoveredLog = recoverLog({
@@ -125,7 +127,7 @@ export class Log {
       previousLog?.isEndVerified ?? (wasCleanShutdown && endsAtCheckpoint && recoveredLog.isTailUntouched)
     this.mayHaveRestoredSegments = recoveredLog.mayHaveRestoredSegments ?? false
     this.#clock = options.clock
-    this.#probe = probe
+    this.#reporter = reporter
     this.#onTruncationFailed = options.onTruncationFailed
     const expirationMs = () => this.config.producerIdExpirationMs
     this.#layout = new LogLayout(context, recoveredLog, { clock: options.clock, lowerRecoveryPoint, expirationMs })
@@ -135,7 +137,7 @@ export class Log {
     this.#retention = new LogRetention(this.#layout, this.#tail, options)
     this.background = new LogBackground(this.#layout, this.#tail)
     this.#purgedOffset = new PurgedOffset(disk, directory)
-    probe.opened(options.clock.monotonicMs() - openedMs + (options.checkedMs ?? 0), directory)
+    reporter.opened(options.clock.monotonicMs() - openedMs + (options.checkedMs ?? 0), directory)
   }
 
   get logStartOffset(): number {
@@ -505,7 +507,7 @@ export class Log {
   /** Expires idle producers (`producer.id.expiration.ms`), and returns their number. */
   expireProducers(nowMs: number): number {
     const count = this.#layout.producers.expire(nowMs, this.config.producerIdExpirationMs, this.#clock.skips)
-    if (count > 0) this.#probe.producersExpired(count)
+    if (count > 0) this.#reporter.producersExpired(count)
     return count
   }
 

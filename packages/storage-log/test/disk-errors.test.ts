@@ -1,6 +1,6 @@
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
-import { AppendError, SegmentOffline, SILENT_LOG_PROBE } from '../src/index.ts'
+import { AppendError, SegmentOffline, SILENT_LOG_REPORTER } from '../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, SMALL, settle, TestClock } from './helpers.ts'
 
 function errorNameOf(run: () => unknown): string {
@@ -119,7 +119,7 @@ test('a segment that cannot be read is offline for a minute; the others are serv
   const clock = new TestClock()
   const offline: [number, number][] = []
   const rangeOffline = (_path: string, from: number, until: number) => offline.push([from, until])
-  const { log } = openLog(disk, { clock, probe: { ...SILENT_LOG_PROBE, rangeOffline } })
+  const { log } = openLog(disk, { clock, reporter: { ...SILENT_LOG_REPORTER, rangeOffline } })
   for (let i = 0; i < 30; i++) append(log, { valueBytes: 300 })
   // Corruption is reported with the first segment's range, which ends at the second segment's base offset.
   const second = Number(

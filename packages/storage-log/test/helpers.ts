@@ -9,7 +9,7 @@ import {
   type LogConfig,
   type LogOptions
 } from '../src/index.ts'
-import { SILENT_LOG_PROBE } from '../src/log-probe.ts'
+import { SILENT_LOG_REPORTER } from '../src/log-reporter.ts'
 import { type BatchSpec, makeBatch } from './batches.ts'
 
 export const DIRECTORY = '/data/orders-0'
@@ -55,7 +55,7 @@ export function openLog(disk: MemoryDisk, options: Partial<LogOptions> = {}): Op
     directory: DIRECTORY,
     config: SMALL,
     clock: new TestClock(),
-    probe: { ...SILENT_LOG_PROBE, indexRebuilt: path => rebuilt.push(path) },
+    reporter: { ...SILENT_LOG_REPORTER, indexRebuilt: path => rebuilt.push(path) },
     cleanStart: false,
     onFatal: error => fatal.push(error),
     ...options

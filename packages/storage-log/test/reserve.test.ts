@@ -2,7 +2,7 @@ import { RecordBatchBuilder, summaryOfBuilt } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../testkit/src/manual-clock.ts'
 import { MemoryDisk } from '../../testkit/src/memory-disk.ts'
-import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '../src/index.ts'
+import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_REPORTER } from '../src/index.ts'
 
 const SEGMENT = '/log/00000000000000000000.log'
 
@@ -11,7 +11,7 @@ function open(disk: MemoryDisk, makeRoom = () => false): Log {
     throw error
   }
   const config = { ...LOG_CONFIG_DEFAULTS, segmentBytes: 300_000 }
-  const options = { config, probe: SILENT_LOG_PROBE, cleanStart: false, onFatal, makeRoom }
+  const options = { config, reporter: SILENT_LOG_REPORTER, cleanStart: false, onFatal, makeRoom }
   return Log.open({ ...options, disk, clock: new ManualClock(), directory: '/log' })
 }
 

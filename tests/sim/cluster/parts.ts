@@ -34,7 +34,7 @@ export type {
   Reassignment
 } from '../../../packages/broker/src/controller/cluster-commands.ts'
 export { ControllerApis } from '../../../packages/broker/src/controller/controller-apis.ts'
-export type { ControllerEvent } from '../../../packages/broker/src/controller/controller-probe.ts'
+export type { ControllerEvent } from '../../../packages/broker/src/controller/controller-reporter.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/controller/node-ids.ts'
 export {
   abortTransaction,

@@ -15,8 +15,8 @@ function eventsOfSources(): string[] {
   const names = texts.flatMap(text =>
     [...text.matchAll(/event: ['`]([a-z_]+|member_\$\{kind\})['`]/g)].map(m => m[1] ?? '')
   )
-  const probe = fs.readFileSync(path.join(SOURCES, 'coordinator/group/group-probe.ts'), 'utf8')
-  const kinds = [...(/type MemberEvent = (.*)/.exec(probe)?.[1] ?? '').matchAll(/'(\w+)'/g)].map(m => m[1])
+  const reporter = fs.readFileSync(path.join(SOURCES, 'coordinator/group/group-reporter.ts'), 'utf8')
+  const kinds = [...(/type MemberEvent = (.*)/.exec(reporter)?.[1] ?? '').matchAll(/'(\w+)'/g)].map(m => m[1])
   expect(kinds.length).toBeGreaterThan(0)
   return names.flatMap(name => (name.startsWith('member_$') ? kinds.map(kind => `member_${kind}`) : [name]))
 }

@@ -1,5 +1,5 @@
 // Findings about the cluster as a whole: lost brokers, the metadata quorum, replication and clock skew.
-import { listed } from '../doctor/finding.ts'
+import { listed } from '../doctor/check-result.ts'
 import { counted, formatBytes, formatCount, formatDuration } from '../format.ts'
 import { holdMsOf } from './causes.ts'
 import { aboutBroker, CLUSTER, finding, type Observation } from './finding.ts'

@@ -2,8 +2,8 @@
 import { formatCount } from '../format.ts'
 import type { AdminClients } from '../monitoring/clients.ts'
 import { gauge, type TimedScrape } from '../monitoring/metrics.ts'
+import { type CheckResult, listed, ok, warning, withoutMetrics } from './check-result.ts'
 import type { DoctorFacts } from './facts.ts'
-import { type Finding, listed, ok, warning, withoutMetrics } from './finding.ts'
 import { type ClientBehavior, problemsOf, softwareOf } from './known-clients.ts'
 
 const CHECK = 'clients'
@@ -15,7 +15,7 @@ const OTHER_LIBRARY = /kafka-go|sarama|rdkafka|kafka-python|aiokafka|ruby-kafka|
 const NEEDS_CODEC: ReadonlySet<string> = new Set(['snappy', 'lz4', 'zstd'])
 
 /** Checks connected client versions against known problems, and reports unsupported requests. */
-export function checkClients({ admin }: DoctorFacts): Finding[] {
+export function checkClients({ admin }: DoctorFacts): CheckResult[] {
   const metrics = admin?.metrics.value?.after
   if (!metrics) return [withoutMetrics(CHECK)]
   const clients = (metrics.scrape.get('streambus_client_software_connections') ?? [])
@@ -43,7 +43,7 @@ interface ConnectedClient {
 function checkSoftware(
   { name, version, connections }: ConnectedClient,
   behaviors: ReadonlySet<ClientBehavior>
-): Finding[] {
+): CheckResult[] {
   const software = softwareOf(name, version)
   if (software === null) return []
   const client = `${name} ${version} (${formatCount(connections)} connections)`
@@ -61,9 +61,9 @@ function behaviorsOf(metrics: TimedScrape): ReadonlySet<ClientBehavior> {
 }
 
 /** KafkaJS reports no software name, so its problems are inferred from the metrics and the list of clients. */
-function checkKafkaJs(metrics: TimedScrape, listing: AdminClients | null): Finding[] {
+function checkKafkaJs(metrics: TimedScrape, listing: AdminClients | null): CheckResult[] {
   if (requestCount(metrics, 'ApiVersions', version => version === KAFKAJS_API_VERSIONS) === 0) return []
-  const findings: Finding[] = []
+  const findings: CheckResult[] = []
   const codecs = (metrics.scrape.get('streambus_produce_batches_total') ?? [])
     .filter(({ labels, value }) => value > 0 && NEEDS_CODEC.has(labels['codec'] ?? ''))
     .map(({ labels }) => labels['codec'] ?? '')
@@ -104,7 +104,7 @@ const PARSE_ERRORS: Readonly<Record<string, readonly [found: string, wayOut: str
 }
 
 /** Reports the malformed and unsupported requests since the broker started. */
-function checkUnsupportedRequests(metrics: TimedScrape): Finding[] {
+function checkUnsupportedRequests(metrics: TimedScrape): CheckResult[] {
   const findings = Object.entries(PARSE_ERRORS).flatMap(([reason, [message, remedy]]) => {
     const count = parseErrorCount(metrics, reason)
     return count === 0 ? [] : [warning(CHECK, `${formatCount(count)} requests since startup ${message}`, remedy)]

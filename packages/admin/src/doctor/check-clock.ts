@@ -1,8 +1,8 @@
 // `doctor` check: clock skew between the broker and this machine.
 import { formatDuration, formatSeconds } from '../format.ts'
 import { gauge } from '../monitoring/metrics.ts'
+import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts'
 import type { DoctorFacts, HealthFacts } from './facts.ts'
-import { type Finding, failed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'clock'
 const WARN_MS = 1_000
@@ -13,7 +13,7 @@ const CLOCK_STEPS_METRIC = 'streambus_retention_clock_steps_total'
 const SYNCHRONIZE_REMEDY = 'synchronize both clocks (chrony, systemd-timesyncd)'
 
 /** Checks clock skew, and reports wall-clock jumps that the broker has detected. */
-export function checkClock({ admin }: DoctorFacts): Finding[] {
+export function checkClock({ admin }: DoctorFacts): CheckResult[] {
   const health = admin?.health.value
   if (!health) return [skipped(CHECK, 'requires the admin port, which is unavailable')]
   return [checkSkew(health), ...checkSteps(admin)]
@@ -32,7 +32,7 @@ export function clockSkewMs({ timestamp, sentMs, receivedMs }: HealthFacts): num
   return maxSkewMs < 0 ? maxSkewMs : 0
 }
 
-function checkSkew(health: HealthFacts): Finding {
+function checkSkew(health: HealthFacts): CheckResult {
   const skewMs = clockSkewMs(health)
   if (skewMs === null) return skipped(CHECK, `the broker's timestamp is invalid: '${health.timestamp}'`)
   const absoluteSkewMs = Math.abs(skewMs)
@@ -46,10 +46,10 @@ function checkSkew(health: HealthFacts): Finding {
   )
 }
 
-function checkSteps(admin: DoctorFacts['admin']): Finding[] {
+function checkSteps(admin: DoctorFacts['admin']): CheckResult[] {
   const metrics = admin?.metrics.value?.after
   if (!metrics) return []
-  const findings: Finding[] = []
+  const findings: CheckResult[] = []
   const behindSeconds = gauge(metrics, 'streambus_retention_clock_behind_seconds') ?? 0
   const steps = gauge(metrics, CLOCK_STEPS_METRIC, ({ direction }) => direction !== 'off') ?? 0
   const hadDowntime = (gauge(metrics, CLOCK_STEPS_METRIC, ({ direction }) => direction === 'off') ?? 0) > 0

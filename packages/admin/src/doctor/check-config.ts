@@ -1,8 +1,8 @@
 // `doctor` checks: unknown, unsafe or differing settings in the configuration file, the running brokers and topics.
 import { CLEANUP_PAUSE, UNTIL_REMOVED } from '@streambus/protocol'
+import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts'
 import { findUnsafeSettings, type UnsafeSetting } from './config-rules.ts'
 import type { BrokerFacts, Config, DoctorFacts, FileFacts, Settings, TopicFacts } from './facts.ts'
-import { type Finding, failed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'config'
 /** Java's Long.MAX_VALUE, which means "unlimited" in Kafka. StreamBus uses MAX_SAFE_INTEGER instead. */
@@ -10,14 +10,14 @@ const LONG_MAX_TEXT = '9223372036854775807'
 const AUTHORIZER_SETTING = 'authorizer.class.name'
 
 /** Checks the configuration file, if given, and every broker's effective settings. */
-export function checkConfig({ file, brokers }: DoctorFacts): Finding[] {
+export function checkConfig({ file, brokers }: DoctorFacts): CheckResult[] {
   const fileFindings = file === null ? [] : checkFile(file, brokers)
   const brokerFindings = brokers.flatMap(checkBroker)
   const findings = [...fileFindings, ...brokerFindings, ...checkAuthorizers(brokers)]
   return findings.length > 0 ? findings : [skipped(CHECK, 'no broker responds, and --config is not given')]
 }
 
-function checkBroker({ id, settings }: BrokerFacts): Finding[] {
+function checkBroker({ id, settings }: BrokerFacts): CheckResult[] {
   if (settings === null) return []
   const source = `broker ${id}`
   // If the error means that a different broker responded, the advertised-listener check reports that.
@@ -26,7 +26,11 @@ function checkBroker({ id, settings }: BrokerFacts): Finding[] {
 }
 
 /** Reports unsafe settings, except `reportedSettings`, which were already reported for the running broker. */
-function checkSettings(source: string, settings: Settings, reportedSettings: readonly UnsafeSetting[] = []): Finding[] {
+function checkSettings(
+  source: string,
+  settings: Settings,
+  reportedSettings: readonly UnsafeSetting[] = []
+): CheckResult[] {
   const unsafeSettings = findUnsafeSettings(settings).filter(
     ({ found }) => !reportedSettings.some(setting => setting.found === found)
   )
@@ -38,7 +42,7 @@ function checkSettings(source: string, settings: Settings, reportedSettings: rea
 }
 
 /** ACLs are cluster-wide, but each broker's own setting decides whether it enforces them. */
-function checkAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
+function checkAuthorizers(brokers: readonly BrokerFacts[]): CheckResult[] {
   const describedBrokers = brokers.filter(({ settings }) => settings?.value)
   const hasAuthorizer = ({ settings }: BrokerFacts): boolean => (settings?.value?.get(AUTHORIZER_SETTING) ?? '') !== ''
   const enforcingBroker = describedBrokers.find(hasAuthorizer)
@@ -55,7 +59,7 @@ function checkAuthorizers(brokers: readonly BrokerFacts[]): Finding[] {
     })
 }
 
-function checkFile({ path, config }: FileFacts, brokers: readonly BrokerFacts[]): Finding[] {
+function checkFile({ path, config }: FileFacts, brokers: readonly BrokerFacts[]): CheckResult[] {
   if (config.error !== null) return problemsOf(config.error).map(problem => fileProblem(path, problem))
   const brokerSettings = brokers.find(({ id }) => id === config.value.values['node.id'])?.settings?.value
   return [
@@ -70,13 +74,13 @@ function problemsOf(error: Error & { readonly problems?: readonly string[] }): r
 }
 
 /** A finding for an error in the configuration file. `problem` already includes any specific remedy. */
-function fileProblem(path: string, problem: string): Finding {
+function fileProblem(path: string, problem: string): CheckResult {
   const message = problem.includes(path) ? problem : `${path}: ${problem}`
   return failed(CHECK, message, 'correct it: a broker cannot start with this file')
 }
 
 /** Compares the file with the running broker that has its node.id. */
-function compareWithBroker(path: string, config: Config, brokers: readonly BrokerFacts[]): Finding[] {
+function compareWithBroker(path: string, config: Config, brokers: readonly BrokerFacts[]): CheckResult[] {
   const id = config.values['node.id']
   const brokerSettings = brokers.find(broker => broker.id === id)?.settings?.value
   if (!brokerSettings) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]
@@ -113,7 +117,7 @@ function textOf(value: unknown): string {
 
 const TOPICS_CHECK = 'topics'
 
-export function checkTopics({ metadata }: DoctorFacts): Finding[] {
+export function checkTopics({ metadata }: DoctorFacts): CheckResult[] {
   const topics = metadata?.value?.topics
   if (topics === undefined) return [skipped(TOPICS_CHECK, 'metadata is unavailable')]
   if (topics.error !== null) return [skipped(TOPICS_CHECK, `DescribeConfigs failed: ${topics.error.message}`)]
@@ -124,13 +128,13 @@ export function checkTopics({ metadata }: DoctorFacts): Finding[] {
     : [ok(TOPICS_CHECK, `${topics.value.length} with setting overrides, none unsafe`)]
 }
 
-function unfinishedRestore(name: string): Finding {
+function unfinishedRestore(name: string): CheckResult {
   const remedy = `if the restore has stopped, repeat it, or run \`streambus topic restores --cancel ${name}\``
   return warning(TOPICS_CHECK, `${name}: its restore is unfinished, so it is hidden from clients`, remedy)
 }
 
-function checkTopic({ name, replicas, settings }: TopicFacts): Finding[] {
-  const findings: Finding[] = []
+function checkTopic({ name, replicas, settings }: TopicFacts): CheckResult[] {
+  const findings: CheckResult[] = []
   const minIsr = Number(settings.get('min.insync.replicas') ?? 1)
   if (minIsr > replicas) {
     const message = `${name}: min.insync.replicas=${minIsr} with ${replicas} replicas: it is capped at ${replicas}`

@@ -2,13 +2,13 @@
 import { counted, formatDuration } from '../format.ts'
 import { eventLine } from '../history/index.ts'
 import { type AdminDiagnosis, type AdminIncident, incidentAgeMs } from '../monitoring/diagnosis.ts'
+import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts'
 import type { DoctorFacts } from './facts.ts'
-import { type Finding, failed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'diagnosis'
 
 /** The other checks may report the same problem: they have no hold times, and most need no admin port. */
-export function checkDiagnosis({ admin }: DoctorFacts): Finding[] {
+export function checkDiagnosis({ admin }: DoctorFacts): CheckResult[] {
   // `checkHealth` reports an unreachable admin port.
   if (admin?.diagnosis === undefined || admin.health.error !== null) {
     return [skipped(CHECK, 'requires the admin port, which is unavailable')]
@@ -32,7 +32,7 @@ export function checkDiagnosis({ admin }: DoctorFacts): Finding[] {
   return [...rows, skipped(CHECK, `failing or slow requests are not seen: ${reason}`)]
 }
 
-function rowOf(incident: AdminIncident, diagnosis: AdminDiagnosis): Finding {
+function rowOf(incident: AdminIncident, diagnosis: AdminDiagnosis): CheckResult {
   const { cause, severity, subject, title, evidence, next, since, consequences } = incident
   const found = [`${title}.`, ...evidence].join(' ').replace(/\.$/, '')
   const isGroup = subject.kind === 'group'

@@ -2,8 +2,8 @@
 import { formatCount, formatSeconds, partialNotice, shellArguments } from '../format.ts'
 import type { AdminDiagnosis } from '../monitoring/diagnosis.ts'
 import type { Sample, TimedScrape } from '../monitoring/metrics.ts'
+import { type CheckResult, failed, listed, ok, skipped, warning, withoutMetrics } from './check-result.ts'
 import type { DoctorFacts, GroupFacts } from './facts.ts'
-import { type Finding, failed, listed, ok, skipped, warning, withoutMetrics } from './finding.ts'
 
 const CHECK = 'groups'
 const HEADROOM_SECONDS_MIN = 3_600
@@ -13,14 +13,14 @@ const STATUSES: Readonly<Record<string, string>> = {
   STALL: 'keeps committing the same offset'
 }
 
-export function checkGroups(facts: DoctorFacts): Finding[] {
+export function checkGroups(facts: DoctorFacts): CheckResult[] {
   const diagnosis = facts.admin?.diagnosis
   if (diagnosis?.error) return [skipped(CHECK, 'requires the diagnosis, which is unavailable')]
   return diagnosis?.value ? summarize(diagnosis.value) : checkOlderRelease(facts)
 }
 
 /** `checkDiagnosis` lists the incidents about groups. This adds the consequences of other incidents. */
-function summarize({ findings, missingBrokers }: AdminDiagnosis): Finding[] {
+function summarize({ findings, missingBrokers }: AdminDiagnosis): CheckResult[] {
   const others = findings.filter(({ subject }) => subject.kind !== 'group')
   const affected = others.flatMap(each => each.consequences).filter(({ subject }) => subject.kind === 'group')
   if (affected.length > 0) {
@@ -32,7 +32,7 @@ function summarize({ findings, missingBrokers }: AdminDiagnosis): Finding[] {
 }
 
 /** A release without the diagnosis reports only each group's status and retention headroom. */
-function checkOlderRelease({ admin, brokers }: DoctorFacts): Finding[] {
+function checkOlderRelease({ admin, brokers }: DoctorFacts): CheckResult[] {
   const apiFacts = admin?.groups?.value
   const metrics = admin?.metrics.value?.after
   const facts = apiFacts ?? (metrics && factsOfMetrics(metrics))
@@ -51,7 +51,7 @@ function checkOlderRelease({ admin, brokers }: DoctorFacts): Finding[] {
   return [ok(CHECK, count === 0 ? 'none' : `${formatCount(count)}, none has stopped or is about to lose records`)]
 }
 
-function checkUnknownLag({ groups, missingBrokers }: GroupFacts): Finding[] {
+function checkUnknownLag({ groups, missingBrokers }: GroupFacts): CheckResult[] {
   const groupsWithUnknownLag = groups.filter(({ lag }) => lag === null).map(({ group }) => group)
   const parts = [
     ...partialNotice(missingBrokers),
@@ -60,7 +60,7 @@ function checkUnknownLag({ groups, missingBrokers }: GroupFacts): Finding[] {
   return parts.length === 0 ? [] : [warning(CHECK, parts.join('; '), 'run `streambus cluster status`')]
 }
 
-function checkHeadrooms({ headrooms }: GroupFacts): Finding[] {
+function checkHeadrooms({ headrooms }: GroupFacts): CheckResult[] {
   return headrooms
     .filter(({ seconds }) => seconds < HEADROOM_SECONDS_MIN)
     .map(({ group, topic = 'its topics', seconds }) => {
@@ -75,7 +75,7 @@ function checkHeadrooms({ headrooms }: GroupFacts): Finding[] {
     })
 }
 
-function checkStatuses({ groups }: GroupFacts): Finding[] {
+function checkStatuses({ groups }: GroupFacts): CheckResult[] {
   return groups.flatMap(({ group, lag, status }) => {
     const problem = STATUSES[status ?? '']
     if (problem === undefined) return []

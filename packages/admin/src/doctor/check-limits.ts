@@ -1,17 +1,17 @@
 // `doctor` check: how close the broker is to its limits on descriptors, connections, memory and heap.
 import { formatBytes, formatCount } from '../format.ts'
 import { gauge, type TimedScrape } from '../monitoring/metrics.ts'
-import type { DoctorFacts } from './facts.ts'
 import {
-  type Finding,
-  findingWithState,
+  type CheckResult,
   ok,
+  resultWithState,
   skipped,
   stateAbove,
   type Thresholds,
   warning,
   withoutMetrics
-} from './finding.ts'
+} from './check-result.ts'
+import type { DoctorFacts } from './facts.ts'
 
 const USAGE_THRESHOLDS: Thresholds = { warning: 0.8, failed: 0.95 }
 /** The share of file descriptors that the broker reserves for files, and the minimum number. */
@@ -21,19 +21,19 @@ const RESERVED_FILES_MIN = 64
 const DESCRIPTORS_MIN = 4_096
 
 /** Descriptors, connections, memory and heap of the broker behind the admin port, each against its limit. */
-export function checkLimits({ admin }: DoctorFacts): Finding[] {
+export function checkLimits({ admin }: DoctorFacts): CheckResult[] {
   const metrics = admin?.metrics.value?.after
   if (!metrics) return [withoutMetrics('limits')]
   return [...checkDescriptors(metrics), ...checkConnections(metrics), ...checkMemory(metrics), checkHeap(metrics)]
 }
 
-function checkDescriptors(metrics: TimedScrape): Finding[] {
+function checkDescriptors(metrics: TimedScrape): CheckResult[] {
   const check = 'descriptors'
   const openCount = gauge(metrics, 'process_open_fds')
   const max = positiveOrNull(gauge(metrics, 'process_max_fds'))
   if (openCount === null || max === null) return [skipped(check, 'the broker does not report its file descriptors')]
   const wayOut = 'raise the open file limit (ulimit -n, LimitNOFILE=) and restart the broker'
-  const usageFinding = findingWithState(check, stateAbove(openCount / max, USAGE_THRESHOLDS), {
+  const usageFinding = resultWithState(check, stateAbove(openCount / max, USAGE_THRESHOLDS), {
     found: `${formatCount(openCount)} of at most ${formatCount(max)} open (${formatPercent(openCount / max)}; expected below ${formatPercent(USAGE_THRESHOLDS.warning)})`,
     wayOut
   })
@@ -47,15 +47,15 @@ function checkDescriptors(metrics: TimedScrape): Finding[] {
   return [usageFinding, warning(check, message, wayOut)]
 }
 
-function checkConnections(metrics: TimedScrape): Finding[] {
+function checkConnections(metrics: TimedScrape): CheckResult[] {
   const check = 'connections'
   const limits = metrics.scrape.get('streambus_connections_limit') ?? []
   if (limits.length === 0) return [skipped(check, 'the broker does not report its connection limit')]
   const configuredMax = gauge(metrics, 'streambus_config_value', ({ key }) => key === 'max.connections')
-  const findings = limits.flatMap(({ labels, value: max }): Finding[] => {
+  const findings = limits.flatMap(({ labels, value: max }): CheckResult[] => {
     const listener = labels['listener'] ?? ''
     const activeCount = gauge(metrics, 'streambus_connections_active', each => each['listener'] === listener) ?? 0
-    const usageFinding = findingWithState(
+    const usageFinding = resultWithState(
       check,
       stateAbove(activeCount / max, { warning: USAGE_THRESHOLDS.warning, failed: 1 }),
       {
@@ -80,12 +80,12 @@ function checkConnections(metrics: TimedScrape): Finding[] {
   return [...findings, ...rejections]
 }
 
-function checkMemory(metrics: TimedScrape): Finding[] {
+function checkMemory(metrics: TimedScrape): CheckResult[] {
   const check = 'memory'
   const rssBytes = positiveOrNull(gauge(metrics, 'process_resident_memory_bytes'))
   const limit = positiveOrNull(gauge(metrics, 'streambus_memory_limit_bytes'))
   if (rssBytes === null || limit === null) return [skipped(check, 'the broker does not report a memory limit')]
-  const usageFinding = findingWithState(check, stateAbove(rssBytes / limit, USAGE_THRESHOLDS), {
+  const usageFinding = resultWithState(check, stateAbove(rssBytes / limit, USAGE_THRESHOLDS), {
     found: `${formatBytes(rssBytes)} of at most ${formatBytes(limit)} (${formatPercent(rssBytes / limit)}; expected below ${formatPercent(USAGE_THRESHOLDS.warning)})`,
     wayOut: 'add memory to the container or machine, or lower queued.max.request.bytes and output.bytes.max'
   })
@@ -99,13 +99,13 @@ function checkMemory(metrics: TimedScrape): Finding[] {
   return [usageFinding, warning(check, message, remedy)]
 }
 
-function checkHeap(metrics: TimedScrape): Finding {
+function checkHeap(metrics: TimedScrape): CheckResult {
   const usedBytes = gauge(metrics, 'nodejs_heap_size_used_bytes')
   const limit = positiveOrNull(gauge(metrics, 'nodejs_heap_limit_bytes'))
   if (usedBytes === null || limit === null) return skipped('heap', 'the broker does not report its heap')
   const message = `${formatBytes(usedBytes)} of at most ${formatBytes(limit)} (${formatPercent(usedBytes / limit)})`
   if (usedBytes / limit < USAGE_THRESHOLDS.warning) return ok('heap', message)
-  return findingWithState('heap', stateAbove(usedBytes / limit, USAGE_THRESHOLDS), {
+  return resultWithState('heap', stateAbove(usedBytes / limit, USAGE_THRESHOLDS), {
     found: `${message}; expected below ${formatPercent(USAGE_THRESHOLDS.warning)}: the process crashes at the limit`,
     wayOut:
       'raise the limit (NODE_OPTIONS=--max-old-space-size=MIB), or take a heap snapshot to find what retains memory'

@@ -2,15 +2,15 @@
 import { type Address, formatAddress } from '@streambus/wire-client'
 import { isLoopback } from '../monitoring/admin-http.ts'
 import { diagnoseConnection } from './check-ports.ts'
+import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts'
 import { listenersOf } from './config-rules.ts'
 import type { BrokerFacts, DoctorFacts, Settings } from './facts.ts'
-import { type Finding, failed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'advertised'
 const ADVERTISE_REMEDY = 'set advertised.listeners to a host that clients can reach'
 
 /** Checks from this machine whether the advertised listeners are usable. */
-export function checkAdvertised({ brokers, bootstrap, metadata }: DoctorFacts): Finding[] {
+export function checkAdvertised({ brokers, bootstrap, metadata }: DoctorFacts): CheckResult[] {
   if (metadata === null) return [skipped(CHECK, 'no broker responds')]
   if (metadata.error !== null) {
     return [failed(CHECK, `the Metadata request failed: ${metadata.error.message}`, 'check the broker log')]
@@ -27,7 +27,7 @@ interface Cluster {
   readonly isRemote: boolean
 }
 
-function checkBroker(broker: BrokerFacts, cluster: Cluster): Finding {
+function checkBroker(broker: BrokerFacts, cluster: Cluster): CheckResult {
   const { id, address, latency } = broker
   const messagePrefix = `broker ${id} advertises ${formatAddress(address)}`
   if (isWildcard(address.host)) return failed(CHECK, `${messagePrefix}, which is a wildcard address`, ADVERTISE_REMEDY)
@@ -65,7 +65,7 @@ function checkIdentity(
   { id, identity, settings }: BrokerFacts,
   { clusterId }: Cluster,
   messagePrefix: string
-): Finding | null {
+): CheckResult | null {
   const reportedIdentity = identity?.value
   if (
     reportedIdentity &&
@@ -88,7 +88,7 @@ function checkIdentity(
 }
 
 /** Warns about a broker that accepts remote connections but advertises loopback. */
-function checkLoopback({ address, settings }: BrokerFacts, messagePrefix: string): Finding | null {
+function checkLoopback({ address, settings }: BrokerFacts, messagePrefix: string): CheckResult | null {
   if (!isLoopback(address.host)) return null
   const hosts = hostsAdvertisingLoopback(settings?.value ?? new Map())
   if (hosts.every(host => isLoopback(host))) return null

@@ -2,14 +2,14 @@
 import { counted } from '../format.ts'
 import { orphanedTopicFindings } from '../requests/mirror-findings.ts'
 import type { MirrorStatus } from '../requests/mirror-status.ts'
+import { type CheckResult, failed, listed, ok, skipped, warning } from './check-result.ts'
 import type { DoctorFacts } from './facts.ts'
-import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'mirrors'
 /** The problems whose alerts are critical. */
 const CRITICAL_KINDS: ReadonlySet<string> = new Set(['topic-failed', 'late-write', 'records-missed'])
 
-export function checkMirrors({ metadata }: DoctorFacts): Finding[] {
+export function checkMirrors({ metadata }: DoctorFacts): CheckResult[] {
   const facts = metadata?.value?.mirrors
   if (facts === undefined) return []
   if (facts.error !== null) return [warning(CHECK, `unknown: ${facts.error.message}`, 'run `streambus mirror status`')]
@@ -20,7 +20,7 @@ export function checkMirrors({ metadata }: DoctorFacts): Finding[] {
   ]
 }
 
-function findingOf({ name, state, topics, problems, missingBrokers }: MirrorStatus): Finding {
+function findingOf({ name, state, topics, problems, missingBrokers }: MirrorStatus): CheckResult {
   const found = `mirror ${name} has ${counted(topics.length, 'topic')} and is ${state}`
   const causes = [
     ...problems.map(({ kind, subject }) => (subject === '' ? kind : `${kind} (${subject})`)),

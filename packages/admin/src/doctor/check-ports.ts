@@ -2,8 +2,8 @@
 import { formatAddress, WireError, type WireFailure } from '@streambus/wire-client'
 import { isLoopback } from '../monitoring/admin-http.ts'
 import { MetricsOffError } from '../monitoring/scrape.ts'
+import { type CheckResult, failed, ok, resultWithState, skipped, warning } from './check-result.ts'
 import type { AdminFacts, DoctorFacts, HealthFacts, KafkaPort } from './facts.ts'
-import { type Finding, failed, findingWithState, ok, skipped, warning } from './finding.ts'
 
 const SLOW_MS = 1_000
 
@@ -39,7 +39,7 @@ export function diagnoseConnection(
 }
 
 /** Checks that every bootstrap address speaks Kafka. One failure among several is only a warning. */
-export function checkBootstrap(ports: readonly KafkaPort[]): Finding[] {
+export function checkBootstrap(ports: readonly KafkaPort[]): CheckResult[] {
   const isAnyReached = ports.some(({ latency }) => latency.error === null)
   return ports.map(port => {
     const { address, latency } = port
@@ -59,7 +59,7 @@ export function checkBootstrap(ports: readonly KafkaPort[]): Finding[] {
 }
 
 /** Checks that the admin port responds, and reports the broker's health checks. */
-export function checkHealth(admin: AdminFacts | null, missingReason: string | null = null): Finding[] {
+export function checkHealth(admin: AdminFacts | null, missingReason: string | null = null): CheckResult[] {
   if (admin === null)
     return [skipped('admin port', `it ${missingReason ?? 'is skipped'}; checks that require metrics are skipped`)]
   const endpoint = formatAddress(admin.address)
@@ -80,7 +80,7 @@ export function checkHealth(admin: AdminFacts | null, missingReason: string | nu
   ]
 }
 
-function checkScrape(endpoint: string, error: Error | null): Finding[] {
+function checkScrape(endpoint: string, error: Error | null): CheckResult[] {
   if (error === null) return []
   const message = errorSummary(`${endpoint}/metrics`, error)
   if (error instanceof MetricsOffError)
@@ -88,11 +88,11 @@ function checkScrape(endpoint: string, error: Error | null): Finding[] {
   return [failed('admin port', message, 'check the broker log')]
 }
 
-function healthFindings({ status, checks }: HealthFacts): Finding[] {
+function healthFindings({ status, checks }: HealthFacts): CheckResult[] {
   const failingChecks = checks.filter(check => check.status !== 'ok')
   if (failingChecks.length === 0) return [ok('health', `${status}: all ${checks.length} health checks pass`)]
   return failingChecks.map(({ name, status: state, message }) =>
-    findingWithState('health', state === 'error' || message.startsWith('no metadata quorum') ? 'failed' : 'warning', {
+    resultWithState('health', state === 'error' || message.startsWith('no metadata quorum') ? 'failed' : 'warning', {
       found: `${name} is in state ${state}: ${message === '' ? 'no reason given' : message}`,
       wayOut: 'check the broker log'
     })
@@ -100,7 +100,7 @@ function healthFindings({ status, checks }: HealthFacts): Finding[] {
 }
 
 /** Checks that the admin port belongs to the cluster of --bootstrap. */
-export function checkAdminIdentity({ admin, metadata }: DoctorFacts): Finding[] {
+export function checkAdminIdentity({ admin, metadata }: DoctorFacts): CheckResult[] {
   const cluster = metadata?.value
   const brokerLabels = admin?.metrics.value?.after.scrape.get('streambus_broker_info')?.[0]?.labels
   if (!admin || !cluster || brokerLabels === undefined) return []
@@ -127,7 +127,7 @@ function errorSummary(endpoint: string, { message }: Error): string {
 }
 
 /** Each port of the broker with its encryption and authentication. */
-export function checkOpenPorts({ admin }: DoctorFacts): Finding[] {
+export function checkOpenPorts({ admin }: DoctorFacts): CheckResult[] {
   if (admin?.ports === undefined || admin.health.error !== null) return []
   const ports = admin.ports.value ?? []
   if (ports.length === 0) {
@@ -148,7 +148,7 @@ export function checkOpenPorts({ admin }: DoctorFacts): Finding[] {
 }
 
 /** Reports that the admin port checks cover only one of the cluster's brokers. */
-export function checkScope({ admin, brokers }: DoctorFacts): Finding[] {
+export function checkScope({ admin, brokers }: DoctorFacts): CheckResult[] {
   if (admin === null || brokers.length < 2) return []
   const message =
     'health, limits, event loop, requests, clock and clients are checked only for the broker of the admin port'

@@ -1,8 +1,8 @@
 // `doctor` checks: event loop load and delay, garbage collection, CPU throttling, and broker-side request errors.
 import { formatCount } from '../format.ts'
 import { quantile, rate } from '../monitoring/metrics.ts'
+import { type CheckResult, ok, resultWithState, skipped, warning, withoutMetrics } from './check-result.ts'
 import type { DoctorFacts } from './facts.ts'
-import { type Finding, findingWithState, ok, skipped, warning, withoutMetrics } from './finding.ts'
 
 // Exceeding these thresholds is only a warning, because a one-second sample may be transient.
 const UTILIZATION_MAX = 0.8
@@ -11,7 +11,7 @@ const GC_SHARE_MAX = 0.1
 const THROTTLED_MAX = 0.05
 
 /** Event loop utilization and delay, and GC time, between the two scrapes. */
-export function checkRuntime({ admin }: DoctorFacts): Finding[] {
+export function checkRuntime({ admin }: DoctorFacts): CheckResult[] {
   const interval = admin?.metrics.value
   if (!interval) return [withoutMetrics('event loop')]
   const seconds = ((interval.after.atMs - interval.before.atMs) / 1000).toFixed(1)
@@ -25,22 +25,22 @@ export function checkRuntime({ admin }: DoctorFacts): Finding[] {
   const delay = quantile(interval, 'nodejs_eventloop_delay_seconds', 0.99) ?? 0
   const throttledShare = rate(interval, 'streambus_cpu_throttled_seconds_total') ?? 0
   const gcShare = rate(interval, 'nodejs_gc_duration_seconds_sum') ?? 0
-  const throttleFindings: Finding[] = []
+  const throttleFindings: CheckResult[] = []
   if (throttledShare > THROTTLED_MAX) {
     const message = `throttled for ${formatPercent(throttledShare)} of the time ${intervalText}: the cgroup CPU quota is exhausted`
     throttleFindings.push(warning('cpu', message, "raise the container's CPU limit"))
   }
   return [
     ...throttleFindings,
-    findingWithState('event loop', utilization < UTILIZATION_MAX ? 'ok' : 'warning', {
+    resultWithState('event loop', utilization < UTILIZATION_MAX ? 'ok' : 'warning', {
       found: `${formatPercent(utilization)} utilization ${intervalText} (expected below ${formatPercent(UTILIZATION_MAX)})`,
       wayOut: '`streambus top` shows the load; each broker has one event loop, so spread partitions over more brokers'
     }),
-    findingWithState('event loop', delay < DELAY_SECONDS_MAX ? 'ok' : 'warning', {
+    resultWithState('event loop', delay < DELAY_SECONDS_MAX ? 'ok' : 'warning', {
       found: `p99 delay ${(delay * 1000).toFixed(1)} ms ${intervalText} (expected below ${DELAY_SECONDS_MAX * 1000} ms)`,
       wayOut: 'the event loop is blocked: take a CPU profile on the admin port'
     }),
-    findingWithState('gc', gcShare < GC_SHARE_MAX ? 'ok' : 'warning', {
+    resultWithState('gc', gcShare < GC_SHARE_MAX ? 'ok' : 'warning', {
       found: `garbage collection took ${formatPercent(gcShare)} of the time ${intervalText} (expected below ${formatPercent(GC_SHARE_MAX)})`,
       wayOut: 'the heap is too small for the load, or memory is leaking: take a heap snapshot on the admin port'
     })
@@ -55,7 +55,7 @@ const REQUESTS_CHECK = 'requests'
 const READ_LOG_REMEDY = 'the broker log has the cause'
 
 /** Reports handler failures since startup, and the current rate of broker-side errors. */
-export function checkRequests({ admin }: DoctorFacts): Finding[] {
+export function checkRequests({ admin }: DoctorFacts): CheckResult[] {
   const interval = admin?.metrics.value
   if (!interval) return [withoutMetrics(REQUESTS_CHECK)]
   const failures = (interval.after.scrape.get('streambus_request_failures_total') ?? []).filter(

@@ -1,8 +1,8 @@
 // `doctor` checks: disk space and errors, slow fsyncs, offline or under-replicated partitions, and the object store.
 import { formatBytes } from '../format.ts'
 import { gauge, type TimedScrape } from '../monitoring/metrics.ts'
+import { type CheckResult, failed, listed, ok, skipped, warning } from './check-result.ts'
 import type { BrokerFacts, DoctorFacts, LogDirectoryFacts, RemoteFacts, Settings } from './facts.ts'
-import { type Finding, failed, listed, ok, skipped, warning } from './finding.ts'
 
 const CHECK = 'disk'
 /** The broker caps its free-space thresholds at these fractions of the disk size, so small disks stay writable. */
@@ -15,7 +15,7 @@ const SYNC_SECONDS = { warning: 5, failed: 30 } as const
 const FREE_SPACE_REMEDY = 'free disk space: shorten retention, delete topics, or enlarge the disk'
 
 /** Checks every broker's log directories, then the disk metrics of the admin port's broker. */
-export function checkDisks({ brokers, admin }: DoctorFacts): Finding[] {
+export function checkDisks({ brokers, admin }: DoctorFacts): CheckResult[] {
   const directoryFindings = brokers.flatMap(broker => checkBroker(broker))
   const metrics = admin?.metrics.value?.after
   const emptyAtStartup = (admin?.health.value?.newLogDirs ?? []).map(path =>
@@ -44,7 +44,7 @@ function withAbsolutePaths(metrics: TimedScrape, paths: readonly string[]): Time
   return { ...metrics, scrape }
 }
 
-function checkBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
+function checkBroker({ id, logDirectories, settings }: BrokerFacts): CheckResult[] {
   if (logDirectories === null) return []
   if (logDirectories.error !== null) {
     return [skipped(CHECK, `DescribeLogDirs failed for broker ${id}: ${logDirectories.error.message}`)]
@@ -54,7 +54,11 @@ function checkBroker({ id, logDirectories, settings }: BrokerFacts): Finding[] {
   )
 }
 
-function checkSpace(location: string, directory: LogDirectoryFacts, settings: Settings | null | undefined): Finding {
+function checkSpace(
+  location: string,
+  directory: LogDirectoryFacts,
+  settings: Settings | null | undefined
+): CheckResult {
   const { error, totalBytes, usableBytes } = directory
   if (error !== null) {
     const remedy = 'mount or repair it and restart the broker, or accept the loss with log.dirs.lost'
@@ -88,7 +92,7 @@ function freeSpaceThresholds(totalBytes: number, settings: Settings | null | und
   }
 }
 
-function checkMetrics(metrics: TimedScrape): Finding[] {
+function checkMetrics(metrics: TimedScrape): CheckResult[] {
   return [
     ...checkRejectedWrites(metrics),
     ...checkFsyncs(metrics),
@@ -98,7 +102,7 @@ function checkMetrics(metrics: TimedScrape): Finding[] {
   ]
 }
 
-function checkRejectedWrites({ scrape }: TimedScrape): Finding[] {
+function checkRejectedWrites({ scrape }: TimedScrape): CheckResult[] {
   const rejectingDirs = (scrape.get('streambus_log_dir_writes_refused') ?? []).filter(({ value }) => value === 1)
   return rejectingDirs.map(({ labels }) =>
     failed(
@@ -109,7 +113,7 @@ function checkRejectedWrites({ scrape }: TimedScrape): Finding[] {
   )
 }
 
-function checkFsyncs({ scrape }: TimedScrape): Finding[] {
+function checkFsyncs({ scrape }: TimedScrape): CheckResult[] {
   const runningFsyncs = scrape.get('streambus_log_dir_sync_running_seconds') ?? []
   const slowFsyncs = runningFsyncs.filter(({ value }) => value >= SYNC_SECONDS.warning)
   const remedy = 'check the device and its other users (iostat, dmesg)'
@@ -124,7 +128,7 @@ function checkFsyncs({ scrape }: TimedScrape): Finding[] {
   return [...slowFindings, ...stallFindings]
 }
 
-function checkInodes({ scrape }: TimedScrape): Finding[] {
+function checkInodes({ scrape }: TimedScrape): CheckResult[] {
   const freeInodesByDir = new Map(
     (scrape.get('streambus_log_dir_free_inodes') ?? []).map(({ labels, value }) => [labels['log_dir'], value])
   )
@@ -145,7 +149,7 @@ function checkInodes({ scrape }: TimedScrape): Finding[] {
   })
 }
 
-function checkErrors({ scrape }: TimedScrape): Finding[] {
+function checkErrors({ scrape }: TimedScrape): CheckResult[] {
   const errors = (scrape.get('streambus_storage_errors_total') ?? []).filter(({ value }) => value > 0)
   return errors.map(({ labels, value }) =>
     warning(
@@ -156,7 +160,7 @@ function checkErrors({ scrape }: TimedScrape): Finding[] {
   )
 }
 
-function checkCorruption(metrics: TimedScrape): Finding[] {
+function checkCorruption(metrics: TimedScrape): CheckResult[] {
   const corruptions = gauge(metrics, 'streambus_log_corruptions_total') ?? 0
   if (corruptions === 0) return []
   const remedy =
@@ -165,7 +169,7 @@ function checkCorruption(metrics: TimedScrape): Finding[] {
 }
 
 /** Reports offline and under-replicated partitions. */
-export function checkPartitions({ metadata, admin }: DoctorFacts): Finding[] {
+export function checkPartitions({ metadata, admin }: DoctorFacts): CheckResult[] {
   const partitions = metadata?.value?.partitions
   if (partitions === undefined) return [skipped('partitions', 'metadata is unavailable')]
   const leaderlessNames = partitions.filter(({ leaderId }) => leaderId < 0).map(({ name }) => name)
@@ -177,7 +181,7 @@ export function checkPartitions({ metadata, admin }: DoctorFacts): Finding[] {
   // The active controller, or every broker if there is none, also counts the partitions without a leader.
   const countsLeaderless = read('active_controller') === 1 || read('raft_leader_id') < 0
   const offlineCount = read('offline_partitions') - (countsLeaderless ? leaderlessNames.length : 0)
-  const findings: Finding[] = []
+  const findings: CheckResult[] = []
   if (leaderlessNames.length > 0) {
     findings.push(
       failed(
@@ -214,7 +218,7 @@ const STORE_REMEDY =
   'correct it; a broker checks again within a minute, but reads its URL and environment only at startup'
 
 /** Reports whether each broker can use the object store. The brokers test it, as only they have the credentials. */
-export function checkRemote({ admin }: DoctorFacts): Finding[] {
+export function checkRemote({ admin }: DoctorFacts): CheckResult[] {
   const remote = admin?.remote
   // `checkHealth` reports an unreachable admin port.
   if (remote === undefined || admin?.health.error !== null) return []
@@ -222,7 +226,7 @@ export function checkRemote({ admin }: DoctorFacts): Finding[] {
   return remote.value === null ? [] : checkStoreProbes(remote.value)
 }
 
-function checkStoreProbes({ url, segments = 0, brokers, missingBrokers }: RemoteFacts): Finding[] {
+function checkStoreProbes({ url, segments = 0, brokers, missingBrokers }: RemoteFacts): CheckResult[] {
   const findings = [...Map.groupBy(brokers, ({ state, problem }) => `${state} ${problem}`).values()].map(group => {
     const { state, problem } = group[0] as RemoteFacts['brokers'][number]
     const brokerNames = brokerListText(group.map(({ id }) => id))

@@ -1,13 +1,13 @@
 // `doctor` check: whether a versioned bucket ever removes the objects that the brokers have deleted.
 import { counted } from '../format.ts'
+import { type CheckResult, ok, warning } from './check-result.ts'
 import type { DoctorFacts } from './facts.ts'
-import { type Finding, ok, warning } from './finding.ts'
 
 const CHECK = 'object store'
 const VERSIONED = 'the bucket is versioned, so deleted records stay as noncurrent versions'
 const REMEDY = 'add a NoncurrentVersionExpiration rule for the prefix; it does not shorten an Object Lock'
 
-export function checkVersioning({ admin }: DoctorFacts): Finding[] {
+export function checkVersioning({ admin }: DoctorFacts): CheckResult[] {
   const reports = admin?.remote?.value?.brokers.flatMap(({ versioning }) => versioning ?? []) ?? []
   if (reports.length === 0) return []
   if (reports.some(({ lifecycle }) => lifecycle === 'keeps'))

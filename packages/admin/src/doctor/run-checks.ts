@@ -9,13 +9,13 @@ import { checkLimits } from './check-limits.ts'
 import { checkAdvertised } from './check-listeners.ts'
 import { checkMirrors } from './check-mirrors.ts'
 import { checkAdminIdentity, checkBootstrap, checkHealth, checkOpenPorts, checkScope } from './check-ports.ts'
+import type { CheckResult, State } from './check-result.ts'
 import { checkRequests, checkRuntime } from './check-runtime.ts'
 import { checkDisks, checkPartitions, checkRemote } from './check-storage.ts'
 import { checkVersioning } from './check-versioning.ts'
 import type { DoctorFacts } from './facts.ts'
-import type { Finding, State } from './finding.ts'
 
-const CHECKS: readonly ((facts: DoctorFacts) => Finding[])[] = [
+const CHECKS: readonly ((facts: DoctorFacts) => CheckResult[])[] = [
   checkDiagnosis,
   ({ bootstrap }) => checkBootstrap(bootstrap),
   ({ admin, adminMissing }) => checkHealth(admin, adminMissing),
@@ -38,13 +38,13 @@ const CHECKS: readonly ((facts: DoctorFacts) => Finding[])[] = [
   checkScope
 ]
 
-export function runChecks(facts: DoctorFacts): Finding[] {
+export function runChecks(facts: DoctorFacts): CheckResult[] {
   return CHECKS.flatMap(check => check(facts))
 }
 
 export type Tally = Readonly<Record<State, number>>
 
-export function tally(findings: readonly Finding[]): Tally {
+export function tally(findings: readonly CheckResult[]): Tally {
   const count = (state: State): number => findings.filter(finding => finding.state === state).length
   return { failed: count('failed'), warning: count('warning'), ok: count('ok'), skipped: count('skipped') }
 }

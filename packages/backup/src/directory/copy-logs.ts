@@ -4,8 +4,9 @@ import { setTimeout as pause, setImmediate } from 'node:timers/promises'
 import { nodeDisk } from '@streambus/base/node'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
+import type { LogIssue } from '@streambus/storage-log'
 import { METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '@streambus/storage-log'
-import { classifyFileName, type Finding, verifyLogDirectory } from '@streambus/storage-log/verify'
+import { classifyFileName, verifyLogDirectory } from '@streambus/storage-log/verify'
 import { copyFile, makeDirectory, modeOf, syncPath, writeFile } from '../files.ts'
 import type { OnBytes } from '../host.ts'
 import { copySecure } from '../log-directories.ts'
@@ -186,7 +187,7 @@ async function copySnapshots(source: string, target: string): Promise<number> {
 /** Reads log directories completely, as `verify-log` does. Returns one message for each corruption. */
 export async function verifyLogDirs(directories: readonly string[], onBytes: OnBytes): Promise<string[]> {
   const problems: string[] = []
-  const finding = ({ severity, path, message }: Finding): void => {
+  const finding = ({ severity, path, message }: LogIssue): void => {
     if (severity === 'damage') problems.push(`${path}: ${message}`)
   }
   const progress = async (bytes: number): Promise<void> => {

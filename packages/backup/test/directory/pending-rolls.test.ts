@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { RecordBatchBuilder, summaryOfBuilt } from '@streambus/protocol/records'
-import { FsyncQueue, LOG_CONFIG_DEFAULTS, Log, logFileName, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { FsyncQueue, LOG_CONFIG_DEFAULTS, Log, logFileName, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { backupBroker } from '../../src/directory/backup-broker.ts'
@@ -18,7 +18,7 @@ function logWithPendingRolls(): { root: string; directory: string } {
     clock: nodeClock,
     directory,
     config: { ...LOG_CONFIG_DEFAULTS, segmentBytes: 1_024 },
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     fsyncQueue: new FsyncQueue(),
     cleanStart: false,
     onFatal() {}

@@ -13,7 +13,7 @@ import {
   MEMBER_COMMANDS,
   type MemberCommands
 } from '../controller/controller-apis.ts'
-import type { ControllerEvent } from '../controller/controller-probe.ts'
+import type { ControllerEvent } from '../controller/controller-reporter.ts'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import type { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import type { MetadataRecord } from '../metadata/records.ts'

@@ -23,7 +23,7 @@ import type { RegisteredBroker } from '../metadata/image.ts'
 import type { IsrProposal, IsrResponse } from '../replica/isr-tracker.ts'
 import { TcpLeaderLink } from '../replica/replication/leader-links.ts'
 import { Replication, type ReplicationOptions } from '../replica/replication/replication.ts'
-import type { MemberState, ReplicationProbe, ReplicationState } from '../replica/replication-probe.ts'
+import type { MemberState, ReplicationReporter, ReplicationState } from '../replica/replication-reporter.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { Services } from '../rpc/other-brokers.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
@@ -57,7 +57,7 @@ export interface NetworkPeersOptions
    * broker; a starting broker fails without its help.
    */
   readonly onSecondCluster: (problem: string) => void
-  readonly probe: ReplicationProbe
+  readonly reporter: ReplicationReporter
   /** Called when this broker has been decommissioned. */
   readonly onLeft: () => void
   /** Called when this broker cannot apply committed metadata. It rejects clients until it can. */

@@ -21,7 +21,7 @@ import {
   registerBroker
 } from './broker-changes.ts'
 import { type ApiError, apiError, type CommandQueue, type ControllerOperation, NO_ERROR } from './command-queue.ts'
-import type { ControllerEvent } from './controller-probe.ts'
+import type { ControllerEvent } from './controller-reporter.ts'
 import { type ElectionContext, elect, preferLeader } from './election.ts'
 import type { ElectionReporter } from './election-watch.ts'
 import { electByLogs } from './log-election.ts'

@@ -5,7 +5,7 @@ import type { TopicImage } from '../metadata/image.ts'
 import type { MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import { type MetadataRecord, versionNeededBy } from '../metadata/records.ts'
 import { metadataLevelOf } from '../rpc/table.ts'
-import { type ControllerEvent, type ControllerProbe, SILENT_CONTROLLER_PROBE } from './controller-probe.ts'
+import { type ControllerEvent, type ControllerReporter, SILENT_CONTROLLER_REPORTER } from './controller-reporter.ts'
 import { findViolation, type Violation } from './partition-invariants.ts'
 import type { MetadataStore } from './quorum/metadata-store.ts'
 import { type LeaderChangeListener, type MetadataStream, ProposalRefused } from './quorum/metadata-stream.ts'
@@ -32,7 +32,7 @@ export interface CommandQueueOptions {
   readonly stream: MetadataStream
   readonly store: MetadataStore
   readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly probe?: ControllerProbe
+  readonly reporter?: ControllerReporter
   /** A topic's min.insync.replicas, for the partition invariants. Default: not set for any topic. */
   readonly minInSync?: (topic: TopicImage) => MinInSyncSetting
   readonly onViolation?: (event: ControllerEvent, violation: Violation) => void
@@ -56,13 +56,13 @@ class UnsafeChange extends ProposalRefused {
  */
 export class CommandQueue implements LeaderChangeListener {
   readonly #options: CommandQueueOptions
-  readonly #probe: ControllerProbe
+  readonly #reporter: ControllerReporter
   #isActive = false
   #lastCommand: Promise<unknown> = Promise.resolve()
 
   constructor(options: CommandQueueOptions) {
     this.#options = options
-    this.#probe = options.probe ?? SILENT_CONTROLLER_PROBE
+    this.#reporter = options.reporter ?? SILENT_CONTROLLER_REPORTER
   }
 
   get isActive(): boolean {
@@ -90,20 +90,20 @@ export class CommandQueue implements LeaderChangeListener {
   run<T>(event: ControllerEvent, decide: ControllerOperation<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
     const { clock, store } = this.#options
     const queuedMs = clock.monotonicMs()
-    this.#probe.queued()
+    this.#reporter.queued()
     const result = this.#lastCommand.then(async () => {
       const startMs = clock.monotonicMs()
-      this.#probe.began(event, startMs - queuedMs)
+      this.#reporter.began(event, startMs - queuedMs)
       try {
         return await this.#execute(event, decide, onRejected)
       } finally {
-        this.#probe.ended(event, clock.monotonicMs() - startMs)
+        this.#reporter.ended(event, clock.monotonicMs() - startMs)
       }
     })
     this.#lastCommand = result.catch(() => {})
     return result.then(async ({ response, committedMs }) => {
       await store.reached(store.knownIndex)
-      if (committedMs !== undefined) this.#probe.applied(clock.monotonicMs() - committedMs)
+      if (committedMs !== undefined) this.#reporter.applied(clock.monotonicMs() - committedMs)
       return response
     })
   }
@@ -143,10 +143,10 @@ export class CommandQueue implements LeaderChangeListener {
     try {
       await stream.propose(records)
     } catch (error) {
-      this.#probe.failed(error instanceof ProposalRefused && error.errorName === 'NOT_CONTROLLER')
+      this.#reporter.failed(error instanceof ProposalRefused && error.errorName === 'NOT_CONTROLLER')
       throw error
     }
-    this.#probe.committed(clock.monotonicMs() - decidedMs)
+    this.#reporter.committed(clock.monotonicMs() - decidedMs)
   }
 }
 

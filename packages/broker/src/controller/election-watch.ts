@@ -2,12 +2,12 @@
 import type { Clock } from '@streambus/base'
 import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
-import type { ControllerProbe, ElectionType } from './controller-probe.ts'
+import type { ControllerReporter, ElectionType } from './controller-reporter.ts'
 
 export interface ElectionReporterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly image: MetadataImage
-  readonly probe: Pick<ControllerProbe, 'elected'>
+  readonly reporter: Pick<ControllerReporter, 'elected'>
   /** The monotonic time of the last contact with a broker. Null if it is unknown, as for this broker itself. */
   readonly lastContactMs: (nodeId: number) => number | null
   /** Called after an unclean election, whose `leader` may lack acknowledged records. */
@@ -48,7 +48,7 @@ export class ElectionReporter {
     { topicId, index, leader }: PartitionRecord,
     type: ElectionType | null
   ): void {
-    const { clock, lastContactMs, probe, image, onUnclean } = this.#options
+    const { clock, lastContactMs, reporter, image, onUnclean } = this.#options
     const key = `${topicId}/${index}`
     const nowMs = clock.monotonicMs()
     const sinceMs = this.#leaderlessSinceMs.get(key) ?? (oldState.leader === -1 ? null : lastContactMs(oldState.leader))
@@ -59,7 +59,7 @@ export class ElectionReporter {
     this.#leaderlessSinceMs.delete(key)
     // A leadership transfer has no gap: the old leader serves until the new one takes over.
     const wasLeaderless = (type === 'clean' || type === 'unclean') && sinceMs !== null
-    probe.elected(type, wasLeaderless ? nowMs - sinceMs : null)
+    reporter.elected(type, wasLeaderless ? nowMs - sinceMs : null)
     if (type === 'unclean') onUnclean(image.topicById(topicId)?.name ?? topicId, index, leader)
   }
 

@@ -3,7 +3,7 @@
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
-import type { ControllerEvent } from './controller-probe.ts'
+import type { ControllerEvent } from './controller-reporter.ts'
 import { completeReplicas } from './election.ts'
 import { originalReplicas } from './reassignment.ts'
 

@@ -1,17 +1,17 @@
 // Opens a broker's group and transaction coordinators, and notifies both of leadership changes.
 import type { ErrorName } from '@streambus/protocol'
 import { Groups, type GroupsOptions } from './group/groups.ts'
-import type { ShardProbe } from './runtime/shard-host.ts'
-import type { TransactionProbe } from './transaction/transaction-probe.ts'
+import type { ShardReporter } from './runtime/shard-host.ts'
+import type { TransactionReporter } from './transaction/transaction-reporter.ts'
 import { Transactions, type TransactionsOptions } from './transaction/transactions.ts'
 
 export interface CoordinatorsOptions
-  extends Omit<GroupsOptions, 'probe' | 'hostProbe' | 'partitions'>,
-    Omit<TransactionsOptions, 'probe' | 'hostProbe' | 'groups'> {
-  readonly groupProbe: GroupsOptions['probe']
-  readonly groupHosts: ShardProbe
-  readonly transactionProbe: TransactionProbe
-  readonly transactionHosts: ShardProbe
+  extends Omit<GroupsOptions, 'reporter' | 'hostReporter' | 'partitions'>,
+    Omit<TransactionsOptions, 'reporter' | 'hostReporter' | 'groups'> {
+  readonly groupReporter: GroupsOptions['reporter']
+  readonly groupHosts: ShardReporter
+  readonly transactionReporter: TransactionReporter
+  readonly transactionHosts: ShardReporter
 }
 
 export interface Coordinators {
@@ -32,13 +32,13 @@ export interface Coordinators {
 }
 
 export function openCoordinators(options: CoordinatorsOptions): Coordinators {
-  const { groupProbe, groupHosts, transactionProbe, transactionHosts } = options
-  const groups = new Groups({ ...options, probe: groupProbe, hostProbe: groupHosts })
+  const { groupReporter, groupHosts, transactionReporter, transactionHosts } = options
+  const groups = new Groups({ ...options, reporter: groupReporter, hostReporter: groupHosts })
   const transactions = new Transactions({
     ...options,
     groups,
-    probe: transactionProbe,
-    hostProbe: transactionHosts
+    reporter: transactionReporter,
+    hostReporter: transactionHosts
   })
   return {
     groups,

@@ -60,7 +60,7 @@ const ACKS_ALL = -1
 const NO_RECORDS = Buffer.alloc(0)
 
 export interface ProduceServices
-  extends Services<'schemas' | 'partitions' | 'probe' | 'clock' | 'addCurrentLeaders' | 'validateLarge'> {
+  extends Services<'schemas' | 'partitions' | 'reporter' | 'clock' | 'addCurrentLeaders' | 'validateLarge'> {
   readonly transactions: TransactionVerifier
 }
 
@@ -357,14 +357,14 @@ class ProduceCall {
     if (this.#acks === ACKS_ALL) return this.#waitForCommit(leader, appendResult, write)
     response.errorCode = successCodeOf(appendResult)
     leader.commitLater(appendResult)
-    leader.replica.probe.produceResponded(response.errorCode)
+    leader.replica.reporter.produceResponded(response.errorCode)
   }
 
   #waitForCommit(leader: Leadership, appendResult: AppendedBatch, write: PartitionWrite): void {
     const { response, sequenced } = write
     const complete = (errorCode: number): void => {
       response.errorCode = errorCode
-      leader.replica.probe.produceResponded(errorCode)
+      leader.replica.reporter.produceResponded(errorCode)
       this.#endWait()
     }
     this.#beginWait()
@@ -390,9 +390,9 @@ class ProduceCall {
   }
 
   #respond(responses: readonly TopicResponse[]): Response | Promise<Response> {
-    const { probe, clock, addCurrentLeaders } = this.#services
+    const { reporter, clock, addCurrentLeaders } = this.#services
     const { session, apiVersion } = this.#context
-    probe.produceHandled(this.#acks)
+    reporter.produceHandled(this.#acks)
     if (this.#acks === 0) return new NoResponse({ responses }, this.#hasRejection)
     if (addCurrentLeaders === undefined || session === undefined || apiVersion < LEADER_HINT_SINCE) return { responses }
     if (!responses.some(topic => topic.partitionResponses.some(isNotLeaderError))) return { responses }
@@ -407,13 +407,13 @@ class ProduceCall {
     this.#hasRejection = true
     if (sequenced !== null) this.#rejected?.add(sequenced, error.errorCode)
     Object.assign(response, { baseOffset: -1, logStartOffset: -1, recordErrors: [] }, error)
-    replica?.probe.produceResponded(error.errorCode)
+    replica?.reporter.produceResponded(error.errorCode)
   }
 
   /** Rejects a batch whose append has thrown, and counts its bytes as rejected. */
   #rejectBatch(write: PartitionWrite, thrownError: unknown, replica: Replica, batch: Buffer): void {
     const error = appendErrorOf(thrownError, this.#context.apiVersion)
-    replica.probe.rejected(errorByCode(error.errorCode).name, batch.length)
+    replica.reporter.rejected(errorByCode(error.errorCode).name, batch.length)
     this.#reject(write, error, replica)
   }
 

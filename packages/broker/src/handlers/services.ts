@@ -24,7 +24,7 @@ import type { PartitionReader } from '../partition-access/partition-access.ts'
 import type { DelayedFetches } from '../replica/fetch-watchers.ts'
 import type { LargeBatchValidator } from '../replica/large-batches/validate.ts'
 import type { Leadership } from '../replica/leadership.ts'
-import type { PartitionProbe } from '../replica/partition-probe.ts'
+import type { PartitionReporter } from '../replica/partition-reporter.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { ReplicaMover } from '../replica/replica-mover.ts'
 import type { SharePartitions } from '../share/share-partitions.ts'
@@ -66,7 +66,7 @@ export interface HandlerServices {
 
   readonly partitions: ReplicaManager
   readonly reader: Pick<PartitionReader, 'offsets'>
-  readonly probe: PartitionProbe
+  readonly reporter: PartitionReporter
   readonly schemas: SchemaChecks
   /** Validates a batch that is too large for one event loop turn. Default: in time slices on the event loop. */
   readonly validateLarge?: LargeBatchValidator

@@ -12,7 +12,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import { CertificateReloader, type CertificateReloaderOptions, hasTlsSettings } from '../net/certificate-reloader.ts'
 import type { AuditEvents } from '../observability/audit/audit-events.ts'
 import type { Log } from '../observability/logs/log.ts'
-import { accessProbe, bindTls } from '../observability/metrics/security.ts'
+import { accessReporter, bindTls } from '../observability/metrics/security.ts'
 import type { Telemetry } from '../observability/telemetry.ts'
 import { CallerAccess, type HttpPolicy } from '../security/acl/http-access.ts'
 import { checkPassword } from '../security/sasl/plain.ts'
@@ -55,7 +55,7 @@ function callerAccess(listener: string, options: HttpAccessOptions): HttpSecurit
       cachedPolicy = {
         authorizer,
         rules: image.acls,
-        probe: accessProbe({ ...options, image, log: log.named('security') })
+        reporter: accessReporter({ ...options, image, log: log.named('security') })
       }
     }
     return cachedPolicy
@@ -114,7 +114,7 @@ function cachedCallerAccess(policy: HttpPolicy, listener: string): (caller: Call
   }
 }
 
-export interface HttpsOptions extends Omit<CertificateReloaderOptions, 'image' | 'probe'>, Pick<AdminTls, 'isOpen'> {
+export interface HttpsOptions extends Omit<CertificateReloaderOptions, 'image' | 'reporter'>, Pick<AdminTls, 'isOpen'> {
   readonly metrics: BrokerMetrics
   readonly log: Log
   readonly running: () => { readonly controller: { readonly image: MetadataImage } } | null
@@ -123,8 +123,8 @@ export interface HttpsOptions extends Omit<CertificateReloaderOptions, 'image' |
 /** `listener` is the listener name in settings and metric labels. */
 export async function httpsOf(listener: string, options: HttpsOptions): Promise<AdminTls> {
   const image = (): MetadataImage | null => options.running()?.controller.image ?? null
-  const probe = bindTls(options.metrics, options.log.named('net'), listener)
-  const certificate = await CertificateReloader.open(listener, { ...options, image, probe })
+  const reporter = bindTls(options.metrics, options.log.named('net'), listener)
+  const certificate = await CertificateReloader.open(listener, { ...options, image, reporter })
   let appliedSettings: string | null = null
   let isOverridden = false
   /** Whether dynamic TLS settings override the static ones. During shutdown, returns the last known result. */

@@ -5,7 +5,7 @@ import { type DynamicLayers, type ListenerValues, protocolOf, resolveListener } 
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { TlsProblem } from '../security/tls/material.ts'
-import type { TlsProbe } from './connection-probe.ts'
+import type { TlsReporter } from './connection-reporter.ts'
 import type { ListenerTls, TlsState } from './listener-tls.ts'
 import type { TlsAcceptor } from './tls-acceptor.ts'
 
@@ -21,7 +21,7 @@ export interface CertificateReloaderOptions {
   readonly image: () => MetadataImage | null
   readonly disk: Disk
   readonly clock: Clock
-  readonly probe: TlsProbe
+  readonly reporter: TlsReporter
 }
 
 export class CertificateReloader {
@@ -29,7 +29,7 @@ export class CertificateReloader {
   readonly #listener: string
   readonly #options: CertificateReloaderOptions
   readonly #tls: ListenerTls
-  readonly #probe: TlsProbe
+  readonly #reporter: TlsReporter
   #state: TlsState
   /** The error of the last reload, kept so that a repeated error is logged only once. */
   #problem: string | null = null
@@ -41,11 +41,11 @@ export class CertificateReloader {
     this.#listener = listener
     this.#options = options
     this.#tls = tls
-    this.#probe = options.probe
+    this.#reporter = options.reporter
     this.#state = this.#initialState()
     this.#isProvisional = options.image() === null
-    this.acceptor = tls.createAcceptor(this.#state, this.#probe)
-    this.#probe.certificates(this.#state.expiries)
+    this.acceptor = tls.createAcceptor(this.#state, this.#reporter)
+    this.#reporter.certificates(this.#state.expiries)
     this.#scheduleReload()
   }
 
@@ -75,8 +75,8 @@ export class CertificateReloader {
       if (!isChanged) return
       this.#state = state
       this.#problem = null
-      this.#probe.certificates(state.expiries)
-      this.#probe.reloaded()
+      this.#reporter.certificates(state.expiries)
+      this.#reporter.reloaded()
     } catch (error) {
       this.#report(error)
     }
@@ -115,7 +115,7 @@ export class CertificateReloader {
     if (!(error instanceof TlsProblem)) throw error
     if (error.message === this.#problem) return
     this.#problem = error.message
-    this.#probe.reloadFailed(error.message)
+    this.#reporter.reloadFailed(error.message)
   }
 
   #scheduleReload(): void {

@@ -3,7 +3,7 @@ import type net from 'node:net'
 import { type BufferPool, type Clock, microtask, type Timer } from '@streambus/base'
 import type { Session } from '../security/session.ts'
 import { type Acceptor, adopt } from './acceptor.ts'
-import type { ConnectionProbe } from './connection-probe.ts'
+import type { ConnectionReporter } from './connection-reporter.ts'
 import type { ConnectionScheduler } from './connection-scheduler.ts'
 import { FrameReader } from './frame-reader.ts'
 import type { MemoryBudget } from './memory-budget.ts'
@@ -27,7 +27,7 @@ export interface SharedConnectionOptions {
   readonly execute: ExecuteRequest
   /** Null for a plaintext listener, whose clients may send requests immediately. */
   readonly acceptor: Acceptor | null
-  readonly probe: ConnectionProbe
+  readonly reporter: ConnectionReporter
   readonly pool: BufferPool
   /** The memory budget for requests. */
   readonly budget: MemoryBudget
@@ -91,7 +91,7 @@ export class Connection implements OutboxOwner {
       budget: options.responseMemory,
       scheduler: options.scheduler,
       clock: options.clock,
-      bytesOut: count => options.probe.bytesOut(count)
+      bytesOut: count => options.reporter.bytesOut(count)
     })
     this.#socket.setNoDelay(true)
     this.#socket.on('end', () => this.#onPeerEnd())
@@ -191,7 +191,7 @@ export class Connection implements OutboxOwner {
   close(reason: NetworkErrorReason | NormalCloseReason, detail: string, request: RequestIdentity | null = null): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    if (!isNormalClose(reason)) this.#options.probe.networkError(reason)
+    if (!isNormalClose(reason)) this.#options.reporter.networkError(reason)
     this.#throttleTimer?.cancel()
     this.#socket.destroy()
     this.#reader.release()
@@ -216,7 +216,7 @@ export class Connection implements OutboxOwner {
 
   #onRead(count: number): boolean {
     this.#lastActivityMs = this.#sliceBeganMs = this.#options.clock.refresh()
-    this.#options.probe.bytesIn(count)
+    this.#options.reporter.bytesIn(count)
     if (this.#isReadStopped) {
       // A TLS socket delivers what it has already read, even while it is paused.
       this.#reader.addToBacklog(count)
@@ -253,7 +253,7 @@ export class Connection implements OutboxOwner {
   }
 
   #onFrame(frame: Buffer): boolean {
-    this.#options.probe.requestFramed()
+    this.#options.reporter.requestFramed()
     // Use the time of the last read as the frame's arrival time. For a buffered frame it is a close upper bound,
     // because the socket is not read while frames wait.
     const exchange = this.#outbox.enqueue(this.#lastActivityMs)

@@ -3,7 +3,7 @@ import { dynamicLayers } from '../config/dynamic.ts'
 import { resolveListener } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import { Authentication, type AuthenticationProbe, type SaslConfig } from '../security/sasl/authentication.ts'
+import { Authentication, type AuthenticationReporter, type SaslConfig } from '../security/sasl/authentication.ts'
 import { parseJaas, usersOfJaas } from '../security/sasl/jaas.ts'
 import type { MechanismName, SaslServer } from '../security/sasl/mechanism.ts'
 import { oauthBearer, type VerifyToken } from '../security/sasl/oauth-bearer.ts'
@@ -16,7 +16,7 @@ export interface SaslOptions extends OauthOptions {
   readonly config: Config
   readonly image: MetadataImage
   /** Creates the callbacks that report one connection's authentication. `isUser` tests whether a username exists. */
-  readonly probeOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationProbe
+  readonly reporterOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationReporter
 }
 
 /** Creates the SASL state machine of a new connection. */
@@ -24,7 +24,7 @@ export type Authenticate = (session: Session) => Authentication
 
 /** Rejects with a message for the operator. */
 export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
-  const { config, clock, image, probeOf } = options
+  const { config, clock, image, reporterOf } = options
   const layers = dynamicLayers(config, image)
   const listenerSettings = resolveListener(config, layers, listener)
   const settingsOf = (mechanism: MechanismName) => resolveListener(config, layers, listener, mechanism)
@@ -53,7 +53,7 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
     new Authentication({
       rules,
       clock,
-      probe: probeOf(session, isUser),
+      reporter: reporterOf(session, isUser),
       onAuthenticated: principal => {
         session.principal = principal
       }

@@ -8,12 +8,12 @@ import { ANONYMOUS } from '../security/session.ts'
 import { subjectOf } from '../security/tls/distinguished-name.ts'
 import { certificatesIn, readMaterial, TlsProblem } from '../security/tls/material.ts'
 import { principalMapper } from '../security/tls/principal-mapping.ts'
-import type { CertificateExpiries, HandshakeProbe } from './connection-probe.ts'
+import type { CertificateExpiries, HandshakeReporter } from './connection-reporter.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from './tls-acceptor.ts'
 
 /** Enough for a keystore and a truststore, before and after a change. */
 const CACHED_STORES_MAX = 4
-const NO_PROBE: HandshakeProbe = { ended() {}, connections() {} }
+const NO_REPORTER: HandshakeReporter = { ended() {}, connections() {} }
 
 export interface TlsState {
   readonly options: TlsAcceptorOptions
@@ -41,8 +41,8 @@ export class ListenerTls {
     return this.#withErrorContext(() => this.#read(settings))
   }
 
-  createAcceptor({ options }: TlsState, probe: HandshakeProbe = NO_PROBE): TlsAcceptor {
-    return this.#withErrorContext(() => new TlsAcceptor(options, probe, this.#host.clock))
+  createAcceptor({ options }: TlsState, reporter: HandshakeReporter = NO_REPORTER): TlsAcceptor {
+    return this.#withErrorContext(() => new TlsAcceptor(options, reporter, this.#host.clock))
   }
 
   update(acceptor: TlsAcceptor, { options }: TlsState): void {

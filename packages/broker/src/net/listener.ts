@@ -5,7 +5,7 @@ import type { Clock, Timer } from '@streambus/base'
 import type { Authentication } from '../security/sasl/authentication.ts'
 import { ANONYMOUS, type ClientSoftware, type Session } from '../security/session.ts'
 import { Connection, type ConnectionEnd, type SharedConnectionOptions } from './connection.ts'
-import type { RejectReason } from './connection-probe.ts'
+import type { RejectReason } from './connection-reporter.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
 
 const SWEEP_MS = 1_000
@@ -143,7 +143,7 @@ export class Listener {
       this.#server.listen({ host, port, backlog: LISTEN_BACKLOG }, () => {
         this.#server.off('error', reject)
         // libuv retries accept errors such as EMFILE. Without an 'error' listener, they would crash the process.
-        this.#server.on('error', () => this.#options.probe.rejected('descriptors'))
+        this.#server.on('error', () => this.#options.reporter.rejected('descriptors'))
         const boundAddress = this.#server.address() as net.AddressInfo
         const configuredAddress = this.#options.advertised ?? { host, port: 0 }
         this.#advertisedAddress = {
@@ -209,7 +209,7 @@ export class Listener {
   #onConnection(socket: net.Socket, brokerId: number | null = null): void {
     if (this.#isExcluded(brokerId)) return void socket.destroy()
     const host = socket.remoteAddress
-    const { limits, probe, log } = this.#options
+    const { limits, reporter, log } = this.#options
     const countFromHost = this.#countByIp.get(host ?? '') ?? 0
     const isAtLimit = this.#connections.size >= limits.connectionsMax
     if (host === undefined || isAtLimit || countFromHost >= limits.connectionsPerIpMax) {
@@ -218,7 +218,7 @@ export class Listener {
       return
     }
     this.#countByIp.set(host, countFromHost + 1)
-    probe.opened()
+    reporter.opened()
     const session: Session = {
       connectionId: this.#options.nextConnectionId(),
       listener: this.#options.name,
@@ -234,7 +234,7 @@ export class Listener {
         ? localAddressOf(socket, this.#advertisedAddress)
         : this.#advertisedAddress
     }
-    session.client = probe.track?.(session) ?? null
+    session.client = reporter.track?.(session) ?? null
     const { authenticate } = this.#options
     if (authenticate !== null) session.authentication = authenticate(session)
     log.opened(session)
@@ -243,7 +243,7 @@ export class Listener {
         execute: this.#options.execute,
         session,
         acceptor: this.#options.acceptor,
-        probe,
+        reporter,
         scratch: this.#scratch,
         pool: this.#options.pool,
         budget: this.#options.budget,
@@ -259,7 +259,7 @@ export class Listener {
   }
 
   #reject(host: string, reason: RejectReason): void {
-    this.#options.probe.rejected(reason)
+    this.#options.reporter.rejected(reason)
     this.#options.log.rejected(host, reason)
   }
 
@@ -269,7 +269,7 @@ export class Listener {
     const remainingCount = (this.#countByIp.get(host) ?? 1) - 1
     if (remainingCount === 0) this.#countByIp.delete(host)
     else this.#countByIp.set(host, remainingCount)
-    this.#options.probe.closed(end.reason)
+    this.#options.reporter.closed(end.reason)
     connection.session.client?.closed(end.reason, end.detail, end.request?.clientId)
     this.#options.log.closed(connection.session, end)
     if (this.#connections.size === 0) this.#onEmpty?.()

@@ -5,7 +5,7 @@ import tls from 'node:tls'
 import type { Clock, ReadInto } from '@streambus/base'
 import { TlsProblem } from '../security/tls/material.ts'
 import type { Acceptor, HandshakeListener } from './acceptor.ts'
-import type { HandshakeProbe } from './connection-probe.ts'
+import type { HandshakeReporter } from './connection-reporter.ts'
 import { explainSilentClose, type HandshakeDetails, handshakeProblem } from './tls-problems.ts'
 import { certificateVerifyError, TlsSocket, type TlsSocketOptions, tlsStream } from './tls-socket.ts'
 
@@ -32,14 +32,14 @@ interface Handshake {
 }
 
 export class TlsAcceptor implements Acceptor {
-  readonly #probe: HandshakeProbe
+  readonly #reporter: HandshakeReporter
   readonly #clock: AcceptorClock
   #options: TlsAcceptorOptions
   #context: tls.SecureContext
 
   /** Throws OpenSSL's error if the key or a certificate is unusable. */
-  constructor(options: TlsAcceptorOptions, probe: HandshakeProbe, clock: AcceptorClock) {
-    this.#probe = probe
+  constructor(options: TlsAcceptorOptions, reporter: HandshakeReporter, clock: AcceptorClock) {
+    this.#reporter = reporter
     this.#clock = clock
     this.#options = options
     this.#context = contextOf(options)
@@ -79,7 +79,7 @@ export class TlsAcceptor implements Acceptor {
     const end = (reason: string | null): void => {
       if (isComplete) return
       isComplete = true
-      this.#probe.ended(reason === null ? 'success' : 'failure', this.#clock.monotonicMs() - beganMs)
+      this.#reporter.ended(reason === null ? 'success' : 'failure', this.#clock.monotonicMs() - beganMs)
       if (reason !== null) listener.rejected(reason)
     }
     socket.once('secure', () => {
@@ -122,8 +122,8 @@ export class TlsAcceptor implements Acceptor {
   #trackConnection(socket: tls.TLSSocket): void {
     const protocol = socket.getProtocol() ?? ''
     const { name } = socket.getCipher()
-    this.#probe.connections(protocol, name, 1)
-    socket.once('close', () => this.#probe.connections(protocol, name, -1))
+    this.#reporter.connections(protocol, name, 1)
+    socket.once('close', () => this.#reporter.connections(protocol, name, -1))
   }
 }
 

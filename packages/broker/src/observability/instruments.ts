@@ -1,15 +1,15 @@
-// Creates the subsystems' probes: the callbacks through which they report events to the metrics.
+// Creates the subsystems' reporters: the callbacks through which they report events to the metrics.
 import type { BufferPool, Clock } from '@streambus/base'
 import { type BrokerMetrics, SeriesBudget } from '@streambus/metrics'
-import { type LogProbe, type OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { type LogReporter, type OpenFiles, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import type { LocalView } from '../cluster-view/local-view.ts'
 import { patternOfSetting } from '../config/name-pattern.ts'
 import type { ConfigValues } from '../config/schema.ts'
-import { type ControllerProbe, SILENT_CONTROLLER_PROBE } from '../controller/controller-probe.ts'
+import { type ControllerReporter, SILENT_CONTROLLER_REPORTER } from '../controller/controller-reporter.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
-import { type ConnectionProbe, SILENT_CONNECTION_PROBE } from '../net/connection-probe.ts'
+import { type ConnectionReporter, SILENT_CONNECTION_REPORTER } from '../net/connection-reporter.ts'
 import { RequestClock } from '../net/pipeline/request-clock.ts'
-import { type PartitionProbe, SILENT_PARTITION_PROBE } from '../replica/partition-probe.ts'
+import { type PartitionReporter, SILENT_PARTITION_REPORTER } from '../replica/partition-reporter.ts'
 import { ClientAccounting, type ClientAccountingOptions } from './clients/client-accounting.ts'
 import type { Log } from './logs/log.ts'
 import { bindLimits, bindState } from './metrics/broker.ts'
@@ -19,7 +19,7 @@ import { bindLag } from './metrics/lag.ts'
 import { bindTopics } from './metrics/partitions.ts'
 import { bindQueues } from './metrics/queues.ts'
 import { bindRemoteState } from './metrics/remote-gauges.ts'
-import { bindWaits, SILENT_WAIT_PROBE, type WaitProbe } from './metrics/requests.ts'
+import { bindWaits, SILENT_WAIT_REPORTER, type WaitReporter } from './metrics/requests.ts'
 import { bindLogState } from './metrics/storage.ts'
 import { TopicFilter, TopicSlots } from './metrics/topic-slots.ts'
 import { bindPartitions } from './metrics/traffic.ts'
@@ -40,19 +40,19 @@ export interface InstrumentOptions {
   readonly waitingLeaders: ClientAccountingOptions['waitingLeaders']
 }
 
-/** The probes of the broker's subsystems. */
+/** The reporters of the broker's subsystems. */
 export interface Instruments {
   /** Null if metrics are disabled. */
   readonly clients: ClientAccounting | null
-  readonly waits: WaitProbe
-  readonly partitions: PartitionProbe
-  readonly controller: ControllerProbe
-  readonly connections: (listener: string, isInterBroker: boolean) => ConnectionProbe
+  readonly waits: WaitReporter
+  readonly partitions: PartitionReporter
+  readonly controller: ControllerReporter
+  readonly connections: (listener: string, isInterBroker: boolean) => ConnectionReporter
   /**
    * Adapts the partition logs' event callbacks. If metrics are disabled, drops the append, flush and read events, and
    * keeps the others because they also write to the broker log.
    */
-  readonly logs: (probe: LogProbe) => LogProbe
+  readonly logs: (reporter: LogReporter) => LogReporter
   readonly requestClock: RequestClock
 }
 
@@ -62,17 +62,17 @@ export interface Instruments {
  */
 const SILENT_INSTRUMENTS: Omit<Instruments, 'requestClock'> = {
   clients: null,
-  waits: SILENT_WAIT_PROBE,
-  partitions: SILENT_PARTITION_PROBE,
-  controller: SILENT_CONTROLLER_PROBE,
-  connections: () => SILENT_CONNECTION_PROBE,
-  logs(probe) {
-    const { appended, flushed, readBytes } = SILENT_LOG_PROBE
-    return { ...probe, appended, flushed, readBytes }
+  waits: SILENT_WAIT_REPORTER,
+  partitions: SILENT_PARTITION_REPORTER,
+  controller: SILENT_CONTROLLER_REPORTER,
+  connections: () => SILENT_CONNECTION_REPORTER,
+  logs(reporter) {
+    const { appended, flushed, readBytes } = SILENT_LOG_REPORTER
+    return { ...reporter, appended, flushed, readBytes }
   }
 }
 
-/** Registers the collectors that run before each scrape, and creates the subsystems' event callbacks (probes). */
+/** Registers the collectors that run before each scrape, and creates the subsystems' reporters. */
 export function connectInstruments(options: InstrumentOptions): Instruments {
   const { metrics, view, clock, settings, listeners, pool, fetchPool, openFiles } = options
   const requestClock = new RequestClock(clock, metrics.isEnabled)
@@ -109,7 +109,7 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
       track: session =>
         !isInterBroker || options.isClientPeer?.(session.brokerId ?? -1) ? clients.track(session) : null
     }),
-    logs: probe => probe,
+    logs: reporter => reporter,
     requestClock
   }
 }

@@ -1,6 +1,6 @@
 // Splits a request's time into phases (queue, handler, commit, waiting, sending) for metrics and traces.
-import type { TrackedRequest } from '../net/pipeline/request-probe.ts'
-import type { RequestTimes } from '../security/client-probe.ts'
+import type { TrackedRequest } from '../net/pipeline/request-reporter.ts'
+import type { RequestTimes } from '../security/client-reporter.ts'
 
 /**
  * The phases of a request's latency:

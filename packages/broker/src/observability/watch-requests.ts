@@ -4,11 +4,11 @@ import { errorByCode } from '@streambus/protocol'
 import type { Config } from '../config/load.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import {
-  type RequestProbe,
-  SILENT_REQUEST_PROBE,
+  type RequestReporter,
+  SILENT_REQUEST_REPORTER,
   type TrackedRequest,
   type TrailingBytes
-} from '../net/pipeline/request-probe.ts'
+} from '../net/pipeline/request-reporter.ts'
 import { RequestLines } from './logs/clients.ts'
 import {
   apiLabel,
@@ -16,7 +16,7 @@ import {
   isFromBroker,
   type MeasuredApi,
   type RequestLimits,
-  type WaitProbe
+  type WaitReporter
 } from './metrics/requests.ts'
 import { activeMsOf, completionPhaseOf, type Phase, type PhaseSpan, phasesOf } from './request-phases.ts'
 import type { Telemetry } from './telemetry.ts'
@@ -37,7 +37,7 @@ export interface WatchOptions extends Telemetry {
   readonly apis: readonly MeasuredApi[]
   /** The effective settings, dynamic ones included. */
   readonly settings: () => RequestLimits & Pick<ConfigValues, 'node.id' | 'environment' | 'tracing.sample.ratio'>
-  readonly waits: WaitProbe
+  readonly waits: WaitReporter
   readonly version: string
   readonly clusterId: string
   readonly topicNames: TopicNames
@@ -48,7 +48,7 @@ export interface WatchOptions extends Telemetry {
 const SPANS_GRACE_MS = 2_000
 
 export interface RequestWatch {
-  readonly probe: RequestProbe
+  readonly reporter: RequestReporter
   /** Flushes the queued spans for up to two seconds. An unclean shutdown does not wait. */
   close(end: { readonly isClean: boolean }): Promise<void>
 }
@@ -56,7 +56,7 @@ export interface RequestWatch {
 /** While metrics are disabled, requests are neither measured, logged nor traced. */
 export async function watchRequests(options: WatchOptions): Promise<RequestWatch> {
   const { metrics, apis, settings: limits, waits, prng, log, repeated, topicNames } = options
-  if (!metrics.isEnabled) return { probe: SILENT_REQUEST_PROBE, close: async () => {} }
+  if (!metrics.isEnabled) return { reporter: SILENT_REQUEST_REPORTER, close: async () => {} }
   const { 'node.id': brokerId, environment } = limits()
   const { traceExport } = options.config
   const spans = await openTracing({ ...options, traceExport, environment, brokerId, log: log.named('tracing') })
@@ -73,10 +73,10 @@ export async function watchRequests(options: WatchOptions): Promise<RequestWatch
     cells.consumeLatency.setExemplar({ ...root, value: seconds - track.parkedMs / 1000, timeMs })
   }
   const lines = new RequestLines(log.named('requests'), repeated)
-  const reporter = new RequestReporter({ apis, limits, lines, topicNames, spans, prng, traced })
+  const reporter = new NotableRequests({ apis, limits, lines, topicNames, spans, prng, traced })
   const onError = reporter.responseErrors.bind(reporter)
   return {
-    probe: combineProbes(bindRequests(metrics, { apis, limits, waits, onError }), reporter),
+    reporter: combineReporters(bindRequests(metrics, { apis, limits, waits, onError }), reporter),
     async close({ isClean }) {
       await spans?.close(isClean ? SPANS_GRACE_MS : 0)
     }
@@ -85,7 +85,7 @@ export async function watchRequests(options: WatchOptions): Promise<RequestWatch
 
 export type ReportThresholds = Pick<ConfigValues, 'slow.request.ms' | 'tracing.sample.ratio'>
 
-export interface RequestReporterOptions {
+export interface NotableRequestsOptions {
   readonly apis: Iterable<{ readonly key: number; readonly name: string }>
   readonly limits: () => ReportThresholds
   readonly lines: RequestLines
@@ -132,14 +132,14 @@ class RequestState {
  * Logs slow and failed requests. With tracing, they and a sample of all other requests become spans, which are built
  * afterwards from the recorded timestamps. Any other request costs only a few comparisons.
  */
-export class RequestReporter implements RequestProbe {
-  readonly #options: RequestReporterOptions
+export class NotableRequests implements RequestReporter {
+  readonly #options: NotableRequestsOptions
   readonly #apis: Api[] = []
   readonly #sampler = new RatioSampler()
   readonly #slowTraceLimit = new TraceRateLimit()
   readonly #failedTraceLimit = new TraceRateLimit()
 
-  constructor(options: RequestReporterOptions) {
+  constructor(options: NotableRequestsOptions) {
     this.#options = options
     for (const { key, name } of options.apis) {
       this.#apis[key] = { name, completionPhase: completionPhaseOf(name) }
@@ -239,8 +239,8 @@ export class RequestReporter implements RequestProbe {
   }
 }
 
-/** Returns a probe that forwards every call to both probes. */
-export function combineProbes(first: RequestProbe, second: RequestProbe): RequestProbe {
+/** Returns a reporter that forwards every call to both reporters. */
+export function combineReporters(first: RequestReporter, second: RequestReporter): RequestReporter {
   return {
     trailingBytes(trailing) {
       first.trailingBytes(trailing)

@@ -11,7 +11,7 @@ import { appendMissedMarkers, missedMarkers } from './interrupted-transactions.t
 import type { IsrHost } from './isr-tracker.ts'
 import { Leadership } from './leadership.ts'
 import { pendingRewind, type RewindableReplica, type RewindHost, rewindSteps } from './mirrored/rewinds.ts'
-import type { TopicProbe } from './partition-probe.ts'
+import type { TopicReporter } from './partition-reporter.ts'
 import type { Replica } from './replica.ts'
 
 /** The replication interface that partitions use. */
@@ -213,7 +213,7 @@ export interface TopicEntry {
   readonly name: string
   /** The image that was applied last. */
   image: TopicImage
-  readonly probe: TopicProbe
+  readonly reporter: TopicReporter
   /**
    * The replicas by partition index. An entry is null if the log is corrupt or missing, and undefined if this broker
    * has no replica of that partition.

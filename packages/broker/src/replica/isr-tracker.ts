@@ -3,7 +3,7 @@
 import { assert, type Clock, mark } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
-import type { ReplicationProbe } from './replication-probe.ts'
+import type { ReplicationReporter } from './replication-reporter.ts'
 
 /** A partition's replica assignment and ISR. Nothing is committed until the controller has cleared the ELR. */
 export type ReplicaRoles = Omit<PartitionImage, 'index'>
@@ -50,7 +50,7 @@ export type IsrResponse =
 export interface IsrHost {
   readonly nodeId: number
   readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly probe: Pick<ReplicationProbe, 'isrShrunk' | 'isrExpanded' | 'isrUpdateFailed'>
+  readonly reporter: Pick<ReplicationReporter, 'isrShrunk' | 'isrExpanded' | 'isrUpdateFailed'>
   /** A follower that lags for longer is removed from the ISR [replica.lag.time.max.ms]. */
   readonly lagMsMax: (brokerId: number) => number
   /** A follower that has not fetched for this long is removed from the ISR, even if it is caught up. */
@@ -378,8 +378,8 @@ export class IsrTracker {
       const wasInSync = this.#roles.isr.includes(follower.brokerId)
       const isInSync = roles.isr.includes(follower.brokerId)
       if (isInSync) follower.isJoining = false
-      if (wasInSync && !isInSync) this.#host.probe.isrShrunk()
-      else if (isInSync && !wasInSync) this.#host.probe.isrExpanded()
+      if (wasInSync && !isInSync) this.#host.reporter.isrShrunk()
+      else if (isInSync && !wasInSync) this.#host.reporter.isrExpanded()
     }
     this.#roles = roles
     this.#proposed = null
@@ -451,7 +451,7 @@ export class IsrTracker {
     this.#host.alterIsr(isRetry ? { ...proposal, isRetry } : proposal).then(
       response => this.#onResponse(proposal, response),
       () => {
-        this.#host.probe.isrUpdateFailed()
+        this.#host.reporter.isrUpdateFailed()
         mark('the outcome of an ISR proposal is unknown')
         // The proposal may have been applied, so both ISRs count until the outcome is known.
         if (this.#proposed === proposal) this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS
@@ -460,7 +460,7 @@ export class IsrTracker {
   }
 
   #onResponse(proposal: IsrProposal, response: IsrResponse): void {
-    if (response.kind !== 'accepted') this.#host.probe.isrUpdateFailed()
+    if (response.kind !== 'accepted') this.#host.reporter.isrUpdateFailed()
     // The metadata has already settled this proposal, or is about to.
     if (this.#proposed !== proposal || response.kind === 'superseded') return
     // An unchanged partition epoch is a rejection too: a controller of an earlier release responds that way if, by its

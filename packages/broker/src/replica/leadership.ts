@@ -97,7 +97,7 @@ export class Leadership {
     this.startedMs = replica.clock.monotonicMs()
     this.#startOffset = replica.log.logEndOffset
     this.#takeoverOffset = this.#startOffset
-    this.#onLatency = latencyMs => replica.probe.committed(latencyMs)
+    this.#onLatency = latencyMs => replica.reporter.committed(latencyMs)
     // No CRC covers a batch's leader epoch, so the epoch cache may have a corrupt, too high epoch. That entry outlives
     // its records, and new records would be attributed to it.
     if (replica.log.latestEpoch > epoch) replica.log.removeEmptyEpochs()
@@ -284,7 +284,7 @@ export class Leadership {
   }
 
   #validateAndAppend(batch: Buffer, rules: BatchRules, admission: number, recompressed?: Buffer): AppendedBatch {
-    const { settings, probe } = this.replica
+    const { settings, reporter } = this.replica
     const { flushPolicy, compressionType } = settings
     let bytes = batch
     let summary = validateBatch(bytes, 0, bytes.length, rules)
@@ -297,11 +297,11 @@ export class Leadership {
     const isDuplicate = result.kind === 'duplicate'
     if (isDuplicate) {
       checkDuplicate(this.replica, result.baseOffset, bytes, summary.isTransactional)
-      probe.duplicated()
+      reporter.duplicated()
     } else {
       this.#notifyFollowers(bytes)
-      probe.produced(summary.recordCount, batch.length, codec)
-      if (bytes !== batch) probe.recompressed()
+      reporter.produced(summary.recordCount, batch.length, codec)
+      if (bytes !== batch) reporter.recompressed()
       this.replica.recordProduce(result.lastOffset + 1, rules.nowMs)
     }
     if (flushPolicy === 'os') this.#onWritten(isDuplicate)
@@ -512,7 +512,7 @@ export class Leadership {
   /** With `flush.policy=os`, a write can advance the high watermark without an fsync. */
   #onWritten(isDuplicate: boolean): void {
     this.#advanceHighWatermark()
-    if (!isDuplicate) this.replica.probe.committed(0)
+    if (!isDuplicate) this.replica.reporter.committed(0)
   }
 
   #jobRules(batch: Buffer): BatchRules {

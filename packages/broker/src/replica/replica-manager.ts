@@ -30,7 +30,7 @@ import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts
 import { pendingRewind, type RewindHost } from './mirrored/rewinds.ts'
 import { partitionCut } from './partition-cut.ts'
 import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
-import type { PartitionProbe } from './partition-probe.ts'
+import type { PartitionReporter } from './partition-reporter.ts'
 import type { Replica } from './replica.ts'
 import { type RecoverySyncs, ReplicaOpener } from './replica-opener.ts'
 import { ReplicaRemover } from './replica-remover.ts'
@@ -44,7 +44,7 @@ export interface ReplicaManagerOptions
   extends RetainedReplicasOptions,
     Pick<RewindHost, 'onRewound'>,
     Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
-  readonly probe: PartitionProbe
+  readonly reporter: PartitionReporter
   /** A topic's effective settings. */
   readonly settingsOf: (topic: TopicImage) => TopicSettings
   readonly onOffline: (topic: string, partition: number, error: Error) => void
@@ -388,7 +388,14 @@ export class ReplicaManager {
     let entry = this.#topicsByName.get(topic.name)
     if (entry === undefined) {
       const { id, name } = topic
-      entry = { id, name, image: topic, probe: this.#options.probe.forTopic(name), partitions: [], partitionCount: 0 }
+      entry = {
+        id,
+        name,
+        image: topic,
+        reporter: this.#options.reporter.forTopic(name),
+        partitions: [],
+        partitionCount: 0
+      }
       this.#topicsByName.set(topic.name, entry)
       this.#topicsById.set(topic.id, entry)
     }
@@ -526,7 +533,7 @@ export class ReplicaManager {
     this.#topicsByName.delete(entry.name)
     this.#topicsById.delete(entry.id)
     this.#topicsWithFlushMs.delete(entry)
-    entry.probe.gone()
+    entry.reporter.gone()
     for (const partition of entry.image.partitions) this.#corruptLogs.delete(partitionKey(entry, partition))
     const open = entry.partitions.filter(hosted => hosted != null)
     for (const hosted of open) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION', isRetained)

@@ -7,7 +7,7 @@ import {
   Log,
   type LogDirectory,
   type LogOptions,
-  type LogProbe,
+  type LogReporter,
   type OpenFiles,
   type ReadBufferPool
 } from '@streambus/storage-log'
@@ -40,7 +40,7 @@ export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly buffers: ReadBufferPool
   /** The segment files of all partitions. */
   readonly openFiles: OpenFiles
-  readonly logProbe: LogProbe
+  readonly logReporter: LogReporter
   /** A disk error after which the process must exit without another acknowledgement. */
   readonly onFatal: (error: DiskError) => void
   /** A partition directory without an open log could not be identified or renamed, so it stays in place. */
@@ -92,7 +92,7 @@ export class ReplicaOpener {
 
   /** Throws LogCorrupt, PartitionMissing or DiskError. */
   open(
-    { image: topic, probe }: TopicEntry,
+    { image: topic, reporter }: TopicEntry,
     image: PartitionImage,
     settings: TopicSettings,
     options: Pick<ReplicaOptions, 'remote' | 'onCorruption'>
@@ -134,7 +134,7 @@ export class ReplicaOpener {
       settings,
       disk,
       clock,
-      probe,
+      reporter,
       directory: this.#options.stateOf(logDir),
       ...(image.replicas.length > 1 && {
         committedOffset: undeleted?.highWatermark ?? logDir.highWatermarkOf(topic.name, index)
@@ -246,13 +246,13 @@ export class ReplicaOpener {
     index: number,
     settings: TopicSettings
   ): Omit<LogOptions, 'cleanStart'> {
-    const { disk, clock, buffers, logProbe, openFiles, onFatal } = this.#options
+    const { disk, clock, buffers, logReporter, openFiles, onFatal } = this.#options
     return {
       disk,
       directory: logDir.partitionPath(topic, index),
       config: settings.log,
       clock,
-      probe: logProbe,
+      reporter: logReporter,
       buffers,
       jitterShare: this.#options.jitterShare(),
       syncsLater: this.#options.syncsLater === true && !this.#isSyncingNow,

@@ -29,7 +29,7 @@ import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { tryRead } from './log-dirs/disk-failure.ts'
 import { gapEnd } from './log-gaps.ts'
 import type { PartitionCut } from './partition-cut.ts'
-import type { TopicProbe } from './partition-probe.ts'
+import type { TopicReporter } from './partition-reporter.ts'
 import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
 import { ReplicaState } from './replica-state.ts'
 import { UnreadRecords } from './unread-records.ts'
@@ -42,7 +42,7 @@ export interface ReplicaOptions {
   readonly log: Log
   readonly settings: TopicSettings
   readonly clock: Clock
-  readonly probe: TopicProbe
+  readonly reporter: TopicReporter
   /** The state of the replica's log directory. */
   readonly directory: DirectoryState
   /** The initial high watermark. Default: the log end, which is correct for a sole replica. */
@@ -73,7 +73,7 @@ export class Replica extends ReplicaState {
   readonly topicId: string
   readonly index: number
   readonly clock: Clock
-  readonly probe: TopicProbe
+  readonly reporter: TopicReporter
   readonly watermark: Watermark
   /** Reads the remote segments; see across-tiers.ts. */
   readonly tier: RemoteTier
@@ -106,7 +106,7 @@ export class Replica extends ReplicaState {
     this.index = options.index
     this.#log = options.log
     this.clock = options.clock
-    this.probe = options.probe
+    this.reporter = options.reporter
     this.tier = options.tier ?? NO_REMOTE_TIER
     this.#directory = options.directory
     this.#remote = options.remote ?? null

@@ -15,7 +15,7 @@ export interface RetentionClockLimits {
 /** The kind of wall-clock jump. `off`: a forward jump across a broker restart, caused by downtime or a wrong clock. */
 export type ClockStep = 'forward' | 'backward' | 'off'
 
-export interface RetentionClockProbe {
+export interface RetentionClockReporter {
   /** Called once per jump of more than `jumpMs`, with the actual and the expected wall time. */
   stepped(direction: ClockStep, wallMs: number, expectedMs: number): void
   /** A forward jump has lasted for `confirmMs` or was reverted, so the wall clock is trusted again. */
@@ -31,7 +31,7 @@ export interface RetentionClockOptions {
   readonly limits: () => RetentionClockLimits
   /** This clock's last value in the broker's previous run; null if unknown. */
   readonly lastTrustedMs: number | null
-  readonly probe: RetentionClockProbe
+  readonly reporter: RetentionClockReporter
 }
 
 /** From `sinceMs` (monotonic) until now, wall − monotonic was never below `offsetMs`. */
@@ -75,7 +75,7 @@ export class RetentionClock {
    * from its first reading.
    */
   nowMs(): number {
-    const { clock, limits, probe, agreedMs = ms => ms } = this.#options
+    const { clock, limits, reporter, agreedMs = ms => ms } = this.#options
     const { jumpMs, confirmMs } = limits()
     const monotonicMs = clock.monotonicMs()
     const localWallMs = clock.wallMs()
@@ -93,14 +93,14 @@ export class RetentionClock {
     const hasJumped = lastOffsetMs !== null && offsetMs - lastOffsetMs > jumpMs
     if (this.#isAhead && !wasAhead) {
       this.#isAheadAfterDowntime = lastOffsetMs === null && this.#options.lastTrustedMs !== null
-      probe.stepped(this.#isAheadAfterDowntime ? 'off' : 'forward', wallMs, expectedMs)
+      reporter.stepped(this.#isAheadAfterDowntime ? 'off' : 'forward', wallMs, expectedMs)
     } else if (this.#isAheadAfterDowntime && hasJumped) {
       this.#isAheadAfterDowntime = false
-      probe.stepped('forward', wallMs, Math.floor(lastOffsetMs + monotonicMs))
+      reporter.stepped('forward', wallMs, Math.floor(lastOffsetMs + monotonicMs))
     }
-    if (expectedMs - wallMs > jumpMs) probe.stepped('backward', wallMs, expectedMs)
-    else if (wasAhead && !this.#isAhead) probe.trusted(wallMs)
-    probe.behind(localWallMs - nowMs)
+    if (expectedMs - wallMs > jumpMs) reporter.stepped('backward', wallMs, expectedMs)
+    else if (wasAhead && !this.#isAhead) reporter.trusted(wallMs)
+    reporter.behind(localWallMs - nowMs)
     return nowMs
   }
 

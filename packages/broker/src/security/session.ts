@@ -1,5 +1,5 @@
 // The per-connection state that requests share.
-import type { ClientProbe } from './client-probe.ts'
+import type { ClientReporter } from './client-reporter.ts'
 import type { Authentication } from './sasl/authentication.ts'
 
 /** The software name and version that a client reports in ApiVersions (KIP-511). */
@@ -31,7 +31,7 @@ export interface Session {
   /** The client's software, or null until the client reports it in ApiVersions. */
   software: ClientSoftware | null
   /** Null or absent for the brokers' own connections, and if client accounting is disabled. */
-  client?: ClientProbe | null
+  client?: ClientReporter | null
   /** Called, possibly twice, when no further request can come. Responses may still be pending. */
   onEnded?: (() => void) | null
   /** The address under which clients of this session's listener reach the broker. */

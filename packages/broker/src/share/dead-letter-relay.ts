@@ -8,7 +8,7 @@ import { isLoading, whenLoaded } from '../replica/across-tiers.ts'
 import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
 import type { DispatcherOptions } from './dispatcher.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
-import type { SharePartitionName } from './share-probe.ts'
+import type { SharePartitionName } from './share-reporter.ts'
 
 const DEAD_LETTERS_MAX = 500
 const DEAD_LETTER_BYTES_MAX = 1024 * 1024
@@ -51,7 +51,7 @@ export class DeadLetterRelay {
   }
 
   async #run(): Promise<void> {
-    const { name, delivery, sink, clock, probe, commit, onRelayed } = this.#options
+    const { name, delivery, sink, clock, reporter, commit, onRelayed } = this.#options
     const offsets: number[] = []
     for (const offset of delivery.archiving) if (offsets.push(offset) === DEAD_LETTERS_MAX) break
     // Commit the share state first, which fails on a former leader: it must not dead-letter a record that a member has
@@ -67,7 +67,7 @@ export class DeadLetterRelay {
         delivery.finish(delivery.table.get(record.offset) as InFlightRecord, 'dead_lettered')
     }
     const error = errors.find(each => each !== null) ?? readError
-    if (error !== null) probe.deadLetterFailed(error)
+    if (error !== null) reporter.deadLetterFailed(error)
     if (error === null || errors.includes(null)) this.#state = 'idle'
     else {
       this.#retryTimer = clock.after(RETRY_MS, () => {

@@ -17,7 +17,7 @@ import { asOutcome, DataAccessError } from '../partition-access/partition-access
 import { PEER_BATCH_BYTES_MAX } from '../partition-access/peer-access.ts'
 import { type ArchiveCause, type DeadLetter, type DeadLetterSink, DeadLetterTopicError } from './dead-letter.ts'
 import { type DeadLetterTopicOptions, deadLetterTopic, isDeadLetterTopic } from './dead-letter-topic.ts'
-import type { SharePartitionName } from './share-probe.ts'
+import type { SharePartitionName } from './share-reporter.ts'
 
 /** The maximum size of a batch of several dead letters, unless max.message.bytes is lower. */
 const BATCH_BYTES_MAX = 1024 * 1024

@@ -1,7 +1,7 @@
 // The interface through which a share partition writes dead letters.
 import type { BatchRecord } from '@streambus/protocol/records'
 import type { ErrorText } from './error-text.ts'
-import type { SharePartitionName } from './share-probe.ts'
+import type { SharePartitionName } from './share-reporter.ts'
 
 export type ArchiveCause = 'rejected' | 'exhausted' | 'invalid_delay'
 

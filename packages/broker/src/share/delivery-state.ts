@@ -9,7 +9,7 @@ import { type ErrorText, truncateError } from './error-text.ts'
 import { type InFlightRecord, isSuspect } from './in-flight-record.ts'
 import { InFlightTable } from './in-flight-table.ts'
 import { OffsetHeap } from './offset-heap.ts'
-import type { RecordOutcome, RetryCause, SharePartitionProbe, SharePartitionStats } from './share-probe.ts'
+import type { RecordOutcome, RetryCause, SharePartitionReporter, SharePartitionStats } from './share-reporter.ts'
 
 /** Limits the records that one `advance` makes available, or one `deleteBelow` removes. */
 const STEP_RECORDS_MAX = 10_000
@@ -46,7 +46,7 @@ export interface DeliveryStateOptions {
   /** A state write ends with the page that reaches this size. */
   readonly writeBytesMax: () => number
   readonly prng: Prng
-  readonly probe: SharePartitionProbe
+  readonly reporter: SharePartitionReporter
 }
 
 /**
@@ -212,7 +212,7 @@ export class DeliveryState {
     this.#locks.delete(record.offset)
     this.#archiving.delete(record.offset)
     this.table.delete(record)
-    this.#options.probe.finished(outcome, 1)
+    this.#options.reporter.finished(outcome, 1)
     this.#releaseKey(record)
   }
 
@@ -227,7 +227,7 @@ export class DeliveryState {
   retryAfter(record: InFlightRecord, delayMs: number): void {
     const dueMs = this.#now.wallMs + delayMs
     this.undoDelivery(Object.assign(record, { dueMs, sinceMs: dueMs, lostCount: 0 }))
-    this.#options.probe.retried('released')
+    this.#options.reporter.retried('released')
   }
 
   /** Releases an acquired record that the member never began to process, without counting the delivery. */
@@ -288,7 +288,7 @@ export class DeliveryState {
     if (table.size < size)
       for (const heap of [this.#availableOffsets, this.#delayedOffsets, this.#backoffOffsets]) heap.removeBelow(offset)
     if (this.nextOffset >= logStartOffset) return
-    this.#options.probe.finished('deleted', logStartOffset - this.nextOffset)
+    this.#options.reporter.finished('deleted', logStartOffset - this.nextOffset)
     this.nextOffset = logStartOffset
   }
 
@@ -356,7 +356,7 @@ export class DeliveryState {
     const waitMs = backoffMs === 0 ? 0 : Math.ceil(waitMsMax * (1 - this.#options.prng.u32() / 2 ** 33))
     record.dueMs = waitMs === 0 ? 0 : this.#now.wallMs + waitMs
     this.#unlock(record)
-    this.#options.probe.retried(cause)
+    this.#options.reporter.retried(cause)
   }
 
   #unlock(record: InFlightRecord): void {

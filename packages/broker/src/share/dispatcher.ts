@@ -118,13 +118,13 @@ export class Dispatcher {
   }
 
   #toInFlight(record: RecordView): InFlightRecord {
-    const { delivery, clock, settings, probe } = this.#options
+    const { delivery, clock, settings, reporter } = this.#options
     const { offset, key } = record
     const { isDelayEnabled, deadLetterTopic } = settings()
     const nowMs = delivery.now.wallMs
     const times = recordTimes(record, nowMs, clock.skips)
     const isInvalid = isDelayEnabled && times.problem !== null
-    if (isInvalid) probe.invalidDelay(offset, times.problem)
+    if (isInvalid) reporter.invalidDelay(offset, times.problem)
     const dueMs = isDelayEnabled ? times.dueMs : 0
     return {
       offset,

@@ -18,7 +18,7 @@ import { DeliveryState, type DeliveryTime } from './delivery-state.ts'
 import { type AcquireRequest, type Acquisition, Dispatcher } from './dispatcher.ts'
 import { READING_AHEAD, RecordControl, type RecordStatus } from './record-control.ts'
 import { ShareLogReader, type WindowCache } from './share-log-reader.ts'
-import type { SharePartitionProbe, SharePartitionStats, ShareProbe } from './share-probe.ts'
+import type { SharePartitionReporter, SharePartitionStats, ShareReporter } from './share-reporter.ts'
 import type { StateStore } from './state-client.ts'
 import { StateWriter } from './state-writer.ts'
 
@@ -46,7 +46,7 @@ export interface SharePartitionOptions {
   readonly store: StateStore
   readonly cache: WindowCache
   readonly deadLetters: DeadLetterSink
-  readonly probe: ShareProbe
+  readonly reporter: ShareReporter
   readonly settingsOf: (groupId: string) => ShareGroupSettings
   /** Whether the cluster has reached JOB_CONTROL_VERSION. */
   readonly hasJobControl: () => boolean
@@ -71,7 +71,7 @@ export class SharePartition {
   readonly sessions = new Set<object>()
   readonly #options: SharePartitionOptions
   readonly #ownerId: string
-  readonly #probe: SharePartitionProbe
+  readonly #reporter: SharePartitionReporter
   readonly #delivery: DeliveryState
   readonly #log: ShareLogReader
   readonly #dispatcher: Dispatcher
@@ -95,14 +95,14 @@ export class SharePartition {
     const { id, leadership, clock, prng, hasJobControl, writeBytesMax } = options
     const { replica } = leadership
     const name = { groupId: id.groupId, topic: replica.topic, partition: id.partition }
-    const probe = options.probe.opened(name)
+    const reporter = options.reporter.opened(name)
     const settings = (): ShareGroupSettings => this.#settings
-    const stateOptions = { settings, hasJobControl, writeBytesMax, prng, probe }
+    const stateOptions = { settings, hasJobControl, writeBytesMax, prng, reporter }
     const delivery = new DeliveryState(stateOptions)
     const log = new ShareLogReader(replica, options.cache)
     this.#options = options
     this.#ownerId = randomUuid(prng)
-    this.#probe = probe
+    this.#reporter = reporter
     this.#delivery = delivery
     this.#log = log
     this.#settings = options.settingsOf(id.groupId)
@@ -160,8 +160,8 @@ export class SharePartition {
     const memberCount = Math.max(1, this.sessions.size)
     const acquisition = dispatcher.mayAcquire ? this.#tryRead(() => dispatcher.acquire(request, memberCount)) : null
     if (acquisition !== null && 'count' in acquisition) {
-      this.#probe.delivered(acquisition.count)
-      this.leadership.replica.probe.consumed(acquisition.count, acquisition.records.length, -1)
+      this.#reporter.delivered(acquisition.count)
+      this.leadership.replica.reporter.consumed(acquisition.count, acquisition.records.length, -1)
     } else if (this.#delivery.now.monotonicMs - this.#lastCommitMs >= OWNERSHIP_CHECK_MS) void this.commit()
     this.#onStateChanged()
     return acquisition
@@ -257,7 +257,7 @@ export class SharePartition {
     this.#timer?.cancel()
     this.#relay.stop()
     this.#log.clear()
-    this.#probe.closed()
+    this.#reporter.closed()
     this.#options.onClosed()
     this.#scheduleWaiters()
   }
@@ -316,7 +316,7 @@ export class SharePartition {
 
   #fail(error: Error): void {
     const isExpected = error instanceof DataAccessError && EXPECTED_ERRORS.has(error.errorName)
-    if (this.#closedBy === null && !isExpected) this.#probe.failed(error)
+    if (this.#closedBy === null && !isExpected) this.#reporter.failed(error)
     this.close(shareErrorOf(error))
   }
 
@@ -328,7 +328,7 @@ export class SharePartition {
       if (error instanceof RemoteMiss) error.notify(this)
       if (isLoading(error)) return null
       if (!isUnreadable(error)) throw error
-      this.#probe.failed(error)
+      this.#reporter.failed(error)
       return shareErrorOf(error)
     }
   }

@@ -7,7 +7,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { SharePartitionId } from '../rpc/share-state.ts'
 import { WindowCache } from './share-log-reader.ts'
 import { accessErrorOf, SharePartition, type SharePartitionOptions } from './share-partition.ts'
-import type { SharePartitionStats } from './share-probe.ts'
+import type { SharePartitionStats } from './share-reporter.ts'
 
 export interface SharePartitionsOptions
   extends Omit<SharePartitionOptions, 'id' | 'leadership' | 'cache' | 'onClosed'> {

@@ -11,7 +11,7 @@ import {
 import { type RemoteSegment, segmentIndexAt } from '../metadata/remote-table.ts'
 import { RemoteMiss, type RemoteRange } from '../replica/remote-tier.ts'
 import { type Download, DownloadCache, READ_AHEAD_FRACTION } from './download-cache.ts'
-import type { RemoteProbe } from './remote-probe.ts'
+import type { RemoteReporter } from './remote-reporter.ts'
 import type { Stores } from './stores.ts'
 
 /** The fraction of the cache reserved for indexes, because a cached chunk cannot be found without its index. */
@@ -22,7 +22,7 @@ const ENTRY_BYTES = 1024
 
 export interface SegmentCacheOptions {
   readonly stores: Pick<Stores, 'readFrom'>
-  readonly probe: Pick<RemoteProbe, 'cacheRead' | 'downloadFailed'>
+  readonly reporter: Pick<RemoteReporter, 'cacheRead' | 'downloadFailed'>
   readonly clock: Clock
   readonly bytesMax: number
   readonly bytesPerSecond: () => number
@@ -86,12 +86,12 @@ export class SegmentCache {
 
   /** The bytes of `chunk` and of the chunks that were downloaded with it. Throws RemoteMiss. */
   bytesFrom(segment: OpenSegment, chunk: SegmentChunk): Buffer {
-    const { probe } = this.#options
+    const { reporter } = this.#options
     const run = this.#runs.get(idOf(segment, chunk), () => {
-      probe.cacheRead(false)
+      reporter.cacheRead(false)
       return this.#runDownload(segment, [chunk], chunk.position)
     })
-    if (run.countedPosition !== chunk.position) probe.cacheRead(true)
+    if (run.countedPosition !== chunk.position) reporter.cacheRead(true)
     run.countedPosition = chunk.position
     const { position, bytes } = run
     return bytes.subarray(chunk.position - position)
@@ -142,11 +142,11 @@ export class SegmentCache {
   }
 
   async #get<T>({ topic, index, key, origin, start, length }: Source, check: (bytes: Buffer) => T): Promise<T> {
-    const { stores, probe } = this.#options
+    const { stores, reporter } = this.#options
     try {
       return await stores.readFrom(origin, store => store.get(key, { start, length }).then(check))
     } catch (error) {
-      if (error instanceof StoreError) probe.downloadFailed({ topic, index }, key, error)
+      if (error instanceof StoreError) reporter.downloadFailed({ topic, index }, key, error)
       throw error
     }
   }

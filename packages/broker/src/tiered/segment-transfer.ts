@@ -16,7 +16,7 @@ import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { BulkUploads } from './bulk/bulk-uploads.ts'
 import { locateRange } from './bulk/locate-range.ts'
-import type { RemoteProbe } from './remote-probe.ts'
+import type { RemoteReporter } from './remote-reporter.ts'
 import type { Stores, VerifiedStore } from './stores.ts'
 import { bytesToUpload, type DueSegment, uploadOffsetOf } from './upload-lag.ts'
 
@@ -35,7 +35,7 @@ export interface TransferHost {
 interface UploadHost extends Omit<TransferHost, 'stores'> {
   readonly bulk: BulkUploads
   readonly buffers: BufferPool
-  readonly probe: Pick<RemoteProbe, 'corruptUploaded'>
+  readonly reporter: Pick<RemoteReporter, 'corruptUploaded'>
 }
 
 /** One attempt to upload the next range of a local segment. */
@@ -106,7 +106,7 @@ async function putFromFile({ bulk }: UploadHost, upload: Upload): Promise<Segmen
 }
 
 /** Uploads on the event loop, which can report and repair corruption. Resolves with null if the log changes. */
-async function putFromLog({ clock, buffers, probe }: UploadHost, upload: Upload): Promise<SegmentSummary | null> {
+async function putFromLog({ clock, buffers, reporter }: UploadHost, upload: Upload): Promise<SegmentSummary | null> {
   const { replica } = upload.leadership
   const buffer = buffers.take(objectBytesOf(replica, upload.dueSegment))
   const object = await slicedResult(clock, readObject(upload, buffer), TURN_MS)
@@ -114,7 +114,7 @@ async function putFromLog({ clock, buffers, probe }: UploadHost, upload: Upload)
   await upload.store.put(upload.key, object.parts)
   // The buffer is reused only after success: after a failure, a socket may still be sending it.
   buffers.give(buffer)
-  for (const offset of object.corruptOffsets) probe.corruptUploaded(replica, offset)
+  for (const offset of object.corruptOffsets) reporter.corruptUploaded(replica, offset)
   return object.summary
 }
 

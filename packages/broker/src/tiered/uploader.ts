@@ -12,7 +12,7 @@ import type { Replica } from '../replica/replica.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { BulkUploads } from './bulk/bulk-uploads.ts'
 import { type LeaderChange, RemoteCommits } from './remote-commits.ts'
-import type { RemoteProbe } from './remote-probe.ts'
+import type { RemoteReporter } from './remote-reporter.ts'
 import type { SuspectSegment } from './segment-check.ts'
 import { copySegment, objectBytesOf, type TransferHost, uploadGap, uploadSegment } from './segment-transfer.ts'
 import type { VerifiedStore } from './stores.ts'
@@ -30,7 +30,7 @@ export interface UploaderOptions extends TransferHost {
   readonly bulk: BulkUploads
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
   readonly partitions: Pick<ReplicaManager, 'leaderships'>
-  readonly probe: Pick<RemoteProbe, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>
+  readonly reporter: Pick<RemoteReporter, 'uploaded' | 'uploadFailed' | 'gapCommitted' | 'corruptUploaded'>
   readonly suspectSegment: SuspectSegment
   readonly settings: () => ConfigValues
   readonly retentionNowMs: () => number
@@ -55,14 +55,14 @@ export class Uploader {
   #rate = 0
 
   constructor(options: UploaderOptions) {
-    const { clock, probe } = options
+    const { clock, reporter } = options
     this.#options = options
     this.#sleeper = new Sleeper(clock)
     this.#commits = new RemoteCommits(options.controller, this.#sleeper)
     const queueOptions = {
       clock,
       isAdmitted: () => this.#isWithinRateLimit(),
-      onFailed: ({ replica }: Leadership, error: Error) => probe.uploadFailed(replica, error)
+      onFailed: ({ replica }: Leadership, error: Error) => reporter.uploadFailed(replica, error)
     }
     this.#uploadQueue = new TransferQueue({
       ...queueOptions,
@@ -142,7 +142,7 @@ export class Uploader {
   }
 
   async #upload(leadership: Leadership, onStored: () => void): Promise<boolean> {
-    const { stores, probe } = this.#options
+    const { stores, reporter } = this.#options
     const { replica } = leadership
     const store = await stores.own()
     if (leadership.endedBy !== null || deletionOnDisable(replica) !== null) return false
@@ -161,8 +161,8 @@ export class Uploader {
     // Check the remote log, because a commit may have succeeded even though it reported an error.
     const lastSegment = replica.remote?.segments.at(-1)
     if (lastSegment?.sequence !== segment.sequence || lastSegment.nonce !== segment.nonce) return false
-    probe.uploaded(replica, segment.sizeBytes)
-    if (gap !== null) probe.gapCommitted(replica, segment.baseOffset, segment.endOffset)
+    reporter.uploaded(replica, segment.sizeBytes)
+    if (gap !== null) reporter.gapCommitted(replica, segment.baseOffset, segment.endOffset)
     return true
   }
 
@@ -174,7 +174,7 @@ export class Uploader {
   }
 
   async #copy(leadership: Leadership, onStored: () => void): Promise<boolean> {
-    const { stores, probe } = this.#options
+    const { stores, reporter } = this.#options
     const { replica } = leadership
     const store = await stores.own()
     const segment = this.#firstWithOrigin(leadership, replica.remote)
@@ -187,7 +187,7 @@ export class Uploader {
     onStored()
     const change = { kind: 'copied', storeId: store.storeId, offset: segment.baseOffset + 1 } as const
     if ((await this.#commits.commit(leadership, () => change)) !== 'NONE') return false
-    probe.uploaded(replica, segment.sizeBytes)
+    reporter.uploaded(replica, segment.sizeBytes)
     return true
   }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ClusterCommands } from '../../src/controller/cluster-commands.ts'
-import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
+import { SILENT_CONTROLLER_REPORTER } from '../../src/controller/controller-reporter.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
 import { LOG_COMPARISON_VERSION } from '../../src/rpc/table.ts'
 import { newTopic, openController } from './harness.ts'
@@ -184,8 +184,8 @@ describe('after the only ISR member has yielded', () => {
   async function openLeaderless(replicas: readonly number[], version: number, endOffsets: readonly number[] = []) {
     const minInSync = replicas.length > 2 ? 2 : 1
     const events: string[] = []
-    const probe = { ...SILENT_CONTROLLER_PROBE, began: (event: string) => void events.push(event) }
-    const { queue, store, topic, partition, proposeIsr } = await openTopic(replicas, { minInSync, probe })
+    const reporter = { ...SILENT_CONTROLLER_REPORTER, began: (event: string) => void events.push(event) }
+    const { queue, store, topic, partition, proposeIsr } = await openTopic(replicas, { minInSync, reporter })
     if (version > 0) {
       await queue.run('raise_version', () => ({ records: [{ type: 'protocol-version', version }], respond() {} }))
     }

@@ -2,7 +2,7 @@ import { Errors } from '@streambus/protocol'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
 import { type CreatedTopic, PARTITIONS_PER_REQUEST_MAX } from '../../src/controller/controller.ts'
-import { SILENT_CONTROLLER_PROBE } from '../../src/controller/controller-probe.ts'
+import { SILENT_CONTROLLER_REPORTER } from '../../src/controller/controller-reporter.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { withSyncsCompleted, yieldToEventLoop } from '../completed.ts'
 import { change, dump, newTopic, openController } from './harness.ts'
@@ -11,14 +11,14 @@ function codes(responses: readonly CreatedTopic[]): readonly number[] {
   return responses.map(({ errorCode }) => errorCode)
 }
 
-describe('the probe', () => {
+describe('the reporter', () => {
   test('reports the stages of a command; records are unapplied until the listeners finish', async () => {
     const notified: string[] = []
     const clock = new ManualClock()
     const { controller, store } = await openController({
       clock,
-      probe: {
-        ...SILENT_CONTROLLER_PROBE,
+      reporter: {
+        ...SILENT_CONTROLLER_REPORTER,
         queued: () => void notified.push('queued'),
         began: (event, queuedMs) => void notified.push(`began ${event} ${queuedMs}`),
         ended: (event, durationMs) => void notified.push(`ended ${event} ${durationMs}`)

@@ -12,13 +12,13 @@ async function open(minInSync = 1) {
   }
   const { clock, store, controller, cluster } = await openController({ brokerIds: [1, 2, 3], minInSync, elections })
   const { image } = store
-  const probe = { elected: (type: string, leaderlessMs: number | null) => void elected.push([type, leaderlessMs]) }
+  const reporter = { elected: (type: string, leaderlessMs: number | null) => void elected.push([type, leaderlessMs]) }
   const unclean: unknown[] = []
   const onUnclean = (...of: [topic: string, index: number, leader: number]) => void unclean.push(of)
   watch = new ElectionReporter({
     clock,
     image,
-    probe,
+    reporter,
     lastContactMs: nodeId => lastContact.get(nodeId) ?? null,
     onUnclean
   })

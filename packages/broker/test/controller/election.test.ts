@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { alterPartition } from '../../src/controller/alter-partition.ts'
-import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
+import type { ControllerEvent } from '../../src/controller/controller-reporter.ts'
 import { elect, preferLeader, withMinInSync } from '../../src/controller/election.ts'
 import { changeViolation } from '../../src/controller/partition-invariants.ts'
 import { cancelReassignment, isReassigning, reassign } from '../../src/controller/reassignment.ts'

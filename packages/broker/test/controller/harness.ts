@@ -1,11 +1,11 @@
 // Opens a controller on a disk in memory and reopens it to simulate a restart, for tests.
 
-import { SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { ClusterCommands } from '../../src/controller/cluster-commands.ts'
 import { CommandQueue } from '../../src/controller/command-queue.ts'
 import { type ConfigAlteration, Controller, type ControllerOptions } from '../../src/controller/controller.ts'
-import type { ControllerProbe } from '../../src/controller/controller-probe.ts'
+import type { ControllerReporter } from '../../src/controller/controller-reporter.ts'
 import type { ElectionReporter } from '../../src/controller/election-watch.ts'
 import { MinInSyncPolicy } from '../../src/controller/min-in-sync-policy.ts'
 import type { Violation } from '../../src/controller/partition-invariants.ts'
@@ -40,7 +40,7 @@ export function openQuorum(
     nodeId: 1,
     clusterId: 'cluster',
     directoryId: 'AAAAAAAAAAAAAAAAAAAAAQ',
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     onFatal: error => {
       throw error
     },
@@ -55,7 +55,7 @@ export interface HarnessOptions {
   /** Default: a single broker. */
   readonly brokerIds?: readonly number[]
   readonly isClean?: boolean
-  readonly probe?: ControllerProbe
+  readonly reporter?: ControllerReporter
   /** The broker's static `min.insync.replicas`, or null if it is not set. Default: 1. */
   readonly minInSync?: number | null
   /** Default: always false. */
@@ -95,7 +95,7 @@ export async function openController(options: HarnessOptions = {}) {
     stream: log,
     store,
     clock,
-    ...(options.probe === undefined ? {} : { probe: options.probe })
+    ...(options.reporter === undefined ? {} : { reporter: options.reporter })
   })
   const controller = new Controller({
     queue,

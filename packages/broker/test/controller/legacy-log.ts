@@ -1,7 +1,7 @@
 // Writes a metadata log of data format 1, for migration tests.
 import type { Clock, Disk } from '@streambus/base'
 import { RecordBatchBuilder, summaryOfBuilt } from '@streambus/protocol/records'
-import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, Log, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { Packr } from 'msgpackr/pack'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 
@@ -16,7 +16,7 @@ export function writeLegacyLog(
   const onFatal = (error: Error): never => {
     throw error
   }
-  const options = { config: LOG_CONFIG_DEFAULTS, probe: SILENT_LOG_PROBE, cleanStart: false, onFatal }
+  const options = { config: LOG_CONFIG_DEFAULTS, reporter: SILENT_LOG_REPORTER, cleanStart: false, onFatal }
   const log = Log.open({ ...options, disk, clock, directory })
   const positions: number[] = []
   for (const records of batches) {

@@ -1,6 +1,6 @@
 import { Errors } from '@streambus/protocol'
 import { expect, test } from 'vitest'
-import type { ControllerEvent } from '../../src/controller/controller-probe.ts'
+import type { ControllerEvent } from '../../src/controller/controller-reporter.ts'
 import { changeViolation } from '../../src/controller/partition-invariants.ts'
 import { ProposalRefused } from '../../src/controller/quorum/metadata-stream.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'

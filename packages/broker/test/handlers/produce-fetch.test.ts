@@ -278,7 +278,7 @@ test('a duplicate of a committed batch counts once in the topic metrics', async 
     produce(plane, batchOf(['v'], { producerId: 7, producerEpoch: 0, baseSequence }))
   for (let sequence = 0; sequence < 8; sequence++) send(sequence)
   await plane.settle()
-  const responded = vi.spyOn(plane.leader('t', 0).replica.probe, 'produceResponded')
+  const responded = vi.spyOn(plane.leader('t', 0).replica.reporter, 'produceResponded')
   send(1)
   await plane.settle()
   expect(responded.mock.calls).toEqual([[Errors.DUPLICATE_SEQUENCE_NUMBER.code]])

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { Transaction } from '../../src/coordinator/transaction/transaction.ts'
-import type { TransactionState } from '../../src/coordinator/transaction/transaction-probe.ts'
+import type { TransactionState } from '../../src/coordinator/transaction/transaction-reporter.ts'
 import { directory, groupLag, topic } from '../observability/fake-broker-view.ts'
 import { type RunningServer, startServer } from './running-server.ts'
 

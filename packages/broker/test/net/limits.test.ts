@@ -84,7 +84,7 @@ async function listenWithSasl() {
     const authentication = new Authentication({
       rules: { mechanisms: ['PLAIN'], frameBytesMax: 524_288, reauthMs: () => 0, failureDelayMs: 0, begin },
       clock,
-      probe: { succeeded() {}, failed() {}, expired() {} },
+      reporter: { succeeded() {}, failed() {}, expired() {} },
       onAuthenticated() {}
     })
     authentications.push(authentication)

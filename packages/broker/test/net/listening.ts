@@ -5,7 +5,7 @@ import { BufferPool } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
 import { Framer } from '@streambus/protocol'
 import { afterEach } from 'vitest'
-import type { ConnectionProbe } from '../../src/net/connection-probe.ts'
+import type { ConnectionReporter } from '../../src/net/connection-reporter.ts'
 import { ConnectionScheduler } from '../../src/net/connection-scheduler.ts'
 import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/net/listener.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
@@ -32,7 +32,7 @@ afterEach(async () => {
 function tally() {
   const counts = new Map<string, number>()
   const count = (name: string, by = 1) => counts.set(name, (counts.get(name) ?? 0) + by)
-  const probe: ConnectionProbe = {
+  const reporter: ConnectionReporter = {
     opened: () => count('opened'),
     closed: () => count('closed'),
     rejected: reason => count(`rejected ${reason}`),
@@ -41,7 +41,7 @@ function tally() {
     requestFramed: () => count('requests'),
     networkError: reason => count(`error ${reason}`)
   }
-  return { counts, probe }
+  return { counts, reporter }
 }
 
 export const RESPONSE_BYTES_MAX = 1 << 25
@@ -60,7 +60,7 @@ export async function listen(
   overrides: Partial<ListenerOptions> = {}
 ) {
   const responseMemory = new ResponseMemoryLimit(RESPONSE_BYTES_MAX)
-  const { counts, probe } = tally()
+  const { counts, reporter } = tally()
   const reasons: string[] = []
   const listener = new Listener({
     name: 'PLAINTEXT',
@@ -70,7 +70,7 @@ export async function listen(
     nextConnectionId: () => 1,
     limits: { ...LIMITS, ...limits },
     execute,
-    probe,
+    reporter,
     clock: nodeClock,
     requestClock: clock,
     pool: new BufferPool(1 << 22),

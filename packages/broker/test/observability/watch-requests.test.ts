@@ -3,7 +3,7 @@ import { apiByKey, Errors } from '@streambus/protocol'
 import { ManualClock, SeededPrng } from '@streambus/testkit'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { TrackedRequest } from '../../src/net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../src/net/pipeline/request-reporter.ts'
 import { RequestLines } from '../../src/observability/logs/clients.ts'
 import { type LogFields, SILENT_LOG } from '../../src/observability/logs/log.ts'
 import { RepeatedLines } from '../../src/observability/logs/repeated-lines.ts'
@@ -11,7 +11,7 @@ import { bindRequests, bindWaits } from '../../src/observability/metrics/request
 import { phasesOf } from '../../src/observability/request-phases.ts'
 import type { SpanSpec } from '../../src/observability/traces/request-spans.ts'
 import type { SpanIds, SpanSink } from '../../src/observability/traces/span-exporter.ts'
-import { combineProbes, RequestReporter } from '../../src/observability/watch-requests.ts'
+import { combineReporters, NotableRequests } from '../../src/observability/watch-requests.ts'
 
 const PRODUCE = 0
 const FETCH = 1
@@ -80,7 +80,7 @@ function open({
     'slo.produce.latency.ms': 100,
     'slo.fetch.latency.ms': 100
   })
-  const notable = new RequestReporter({
+  const notable = new NotableRequests({
     apis,
     limits,
     lines: new RequestLines(log, new RepeatedLines(new ManualClock())),
@@ -92,13 +92,13 @@ function open({
   const metrics = createBrokerMetrics()
   const waits = bindWaits(metrics)
   const onError = notable.responseErrors.bind(notable)
-  const probe = combineProbes(bindRequests(metrics, { apis, limits, waits, onError }), notable)
+  const reporter = combineReporters(bindRequests(metrics, { apis, limits, waits, onError }), notable)
   const run = (request: TrackedRequest, response: object = {}, body: object = REQUEST): void => {
-    probe.started(request, body)
-    probe.finished(request, response)
-    if (request.responseBytes > 0) probe.sent(request, request.readyMs + 1, request.readyMs + 3)
+    reporter.started(request, body)
+    reporter.finished(request, response)
+    if (request.responseBytes > 0) reporter.sent(request, request.readyMs + 1, request.readyMs + 3)
   }
-  return { probe, run, lines, traces, exemplars, leftOut: () => leftOut }
+  return { reporter, run, lines, traces, exemplars, leftOut: () => leftOut }
 }
 
 describe('a slow request', () => {
@@ -151,7 +151,7 @@ describe('a slow request', () => {
 })
 
 test('a request with a server error is traced; one with a client error is not', () => {
-  const { probe, run, traces } = open()
+  const { reporter, run, traces } = open()
   const response = (errorCode: number) => ({ responses: [{ partitionResponses: [{ errorCode }] }] })
   run(track({}), response(Errors.MESSAGE_TOO_LARGE.code))
   expect(traces).toEqual([])
@@ -160,8 +160,8 @@ test('a request with a server error is traced; one with a client error is not', 
   run(track({ responseBytes: 0 }), response(Errors.KAFKA_STORAGE_ERROR.code))
   expect(traces[1]?.specs[0]).toMatchObject({ error: 'KAFKA_STORAGE_ERROR' })
   const failed = track({})
-  probe.started(failed, REQUEST)
-  probe.failed(failed)
+  reporter.started(failed, REQUEST)
+  reporter.failed(failed)
   expect(traces[2]?.specs[0]).toMatchObject({ error: 'UNKNOWN_SERVER_ERROR' })
 })
 

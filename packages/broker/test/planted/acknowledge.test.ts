@@ -1,10 +1,10 @@
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { Ballast, Log, OffsetOutOfRange, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { Ballast, Log, OffsetOutOfRange, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Leadership } from '../../src/replica/leadership.ts'
 import { DirectoryState } from '../../src/replica/log-dirs/directory-state.ts'
-import { SILENT_PARTITION_PROBE } from '../../src/replica/partition-probe.ts'
+import { SILENT_PARTITION_REPORTER } from '../../src/replica/partition-reporter.ts'
 import { Replica } from '../../src/replica/replica.ts'
 import { TOPIC_DEFAULTS } from '../bare-broker.ts'
 
@@ -20,7 +20,7 @@ function setup() {
     directory: '/data/orders-0',
     config: TOPIC_DEFAULTS.log,
     clock,
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     cleanStart: false,
     onFatal: error => {
       throw error
@@ -33,7 +33,7 @@ function setup() {
     log,
     settings: TOPIC_DEFAULTS,
     clock,
-    probe: SILENT_PARTITION_PROBE.forTopic('t'),
+    reporter: SILENT_PARTITION_REPORTER.forTopic('t'),
     directory: new DirectoryState('/data', new Ballast(disk, '/data'))
   })
   const leader = new Leadership(replica, 0)

@@ -34,7 +34,7 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
       clock: time,
       limits: () => ({ jumpMs: 10 * MINUTE_MS, confirmMs: HOUR_MS }),
       lastTrustedMs: null,
-      probe: { stepped() {}, trusted() {}, behind() {} }
+      reporter: { stepped() {}, trusted() {}, behind() {} }
     }),
     retentionCheckMs: () => 5 * MINUTE_MS,
     checkpointMs: () => MINUTE_MS,

@@ -14,7 +14,7 @@ test.each([
   async (flushPolicy, count) => {
     const { replica } = newReplica(undefined, { flushPolicy })
     let latencyCount = 0
-    Object.assign(replica, { probe: { ...replica.probe, committed: () => latencyCount++ } })
+    Object.assign(replica, { reporter: { ...replica.reporter, committed: () => latencyCount++ } })
     const leadership = new Leadership(replica, 1)
     leadership.commitLater(leadership.appendInternal(batchOf('a')))
     expect([replica.highWatermark, latencyCount]).toEqual([count, count])

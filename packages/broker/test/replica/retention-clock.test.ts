@@ -27,7 +27,7 @@ function setup(options: Given = {}) {
     agreedMs: options.agreedMs,
     limits: () => ({ ...LIMITS, ...options.limits }),
     lastTrustedMs: options.lastTrustedMs ?? null,
-    probe: {
+    reporter: {
       stepped(direction, wallMs, expectedMs) {
         events.push(direction)
         steps.push([wallMs, expectedMs])

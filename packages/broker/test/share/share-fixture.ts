@@ -31,7 +31,7 @@ import type { AcknowledgementBatch } from '../../src/share/acknowledge.ts'
 import type { DeadLetter } from '../../src/share/dead-letter.ts'
 import type { SharePartition } from '../../src/share/share-partition.ts'
 import { SharePartitions } from '../../src/share/share-partitions.ts'
-import type { SharePartitionProbe } from '../../src/share/share-probe.ts'
+import type { SharePartitionReporter } from '../../src/share/share-reporter.ts'
 import { StateClient } from '../../src/share/state-client.ts'
 import { BROKER_DEFAULTS } from '../bare-broker.ts'
 import { type DataPlane, openDataPlane } from '../data-plane.ts'
@@ -108,7 +108,7 @@ export class ShareFixture {
   readonly options: typeof DEFAULTS
   readonly topicId: string
   readonly coordinator = new Coordinator()
-  /** Counts the probe's events by name. */
+  /** Counts the reporter's events by name. */
   readonly events: Record<string, number> = {}
   readonly letters: string[] = []
   letterError: (letter: DeadLetter) => Error | null = () => null
@@ -176,7 +176,7 @@ export class ShareFixture {
   }
 }
 
-function probeOf({ events }: ShareFixture): SharePartitionProbe {
+function reporterOf({ events }: ShareFixture): SharePartitionReporter {
   const count = (name: string, by = 1): void => {
     events[name] = (events[name] ?? 0) + by
   }
@@ -211,7 +211,7 @@ function openBroker(fixture: ShareFixture, prng: SeededPrng) {
     store,
     prng,
     deadLetters: { write: async (_queue, letters) => letters.map(bury) },
-    probe: { opened: () => probeOf(fixture) },
+    reporter: { opened: () => reporterOf(fixture) },
     settingsOf: () => fixture.settings,
     hasJobControl: () => fixture.hasJobControl,
     writeBytesMax: () => fixture.options.writeBytesMax

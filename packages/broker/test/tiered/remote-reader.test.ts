@@ -38,7 +38,7 @@ class Bench {
     }
     this.reader = new RemoteReader({
       stores: { readFrom: (_origin, read) => read({ get } as never) },
-      probe: { cacheRead() {}, downloadFailed: (_partition, _key, error) => void this.failures.push(error) },
+      reporter: { cacheRead() {}, downloadFailed: (_partition, _key, error) => void this.failures.push(error) },
       clock: this.clock,
       bytesMax,
       bytesPerSecond: () => bytesPerSecond

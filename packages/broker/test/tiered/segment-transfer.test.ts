@@ -34,7 +34,7 @@ function leaderWith(count: number, valueBytes = 1_000_000, source: keyof typeof 
     clock: slow as never,
     prng: new SeededPrng(1),
     buffers: new BufferPool(0),
-    probe: { corruptUploaded() {} }
+    reporter: { corruptUploaded() {} }
   }
   /** `between` runs before each later turn of the event loop. */
   const upload = async (between = (): void => {}) => {

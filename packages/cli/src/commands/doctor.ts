@@ -4,9 +4,9 @@ import { styleText } from 'node:util'
 import {
   type AdminOptions,
   attempt,
+  type CheckResult,
   type DoctorFacts,
   type FileFacts,
-  type Finding,
   gatherAdmin,
   gatherKafka,
   type KafkaOptions,
@@ -78,7 +78,7 @@ const CONSEQUENCES_MAX = 10
 const STATE_ORDER: readonly State[] = ['failed', 'warning', 'skipped']
 
 /** Prints the findings, and then the totals. A terminal omits the passed checks, unless `showsAll` is set. */
-export function printReport(sink: Sink, findings: readonly Finding[], showsAll = false): void {
+export function printReport(sink: Sink, findings: readonly CheckResult[], showsAll = false): void {
   const isBrief = sink.isTty && !showsAll
   const rows = isBrief ? problemsOf(findings) : findings
   const width = Math.max(0, ...rows.map(({ check }) => check.length))
@@ -91,18 +91,18 @@ export function printReport(sink: Sink, findings: readonly Finding[], showsAll =
 }
 
 /** Incidents come first, because they explain failed checks. A skipped check stays, because it has not passed. */
-function problemsOf(findings: readonly Finding[]): Finding[] {
-  const rankOf = ({ cause, state }: Finding): number => (cause === undefined ? STATE_ORDER.indexOf(state) : -1)
+function problemsOf(findings: readonly CheckResult[]): CheckResult[] {
+  const rankOf = ({ cause, state }: CheckResult): number => (cause === undefined ? STATE_ORDER.indexOf(state) : -1)
   return findings.filter(({ state }) => state !== 'ok').sort((a, b) => rankOf(a) - rankOf(b))
 }
 
-function withoutBeginning(finding: Finding): Finding {
+function withoutBeginning(finding: CheckResult): CheckResult {
   const { began: _, ...rest } = finding
   return rest
 }
 
 /** Prints the state, the check, the observation and the remedy. `width` is that of the check's column. */
-function printFinding(sink: Sink, finding: Finding, width: number): void {
+function printFinding(sink: Sink, finding: CheckResult, width: number): void {
   const { check, state, found, wayOut, began, changedBefore = [], consequences = [] } = finding
   const text = state === 'ok' || state === 'skipped' ? state : state.toUpperCase()
   const label = text.padEnd('SKIPPED'.length)
@@ -120,7 +120,7 @@ function printFinding(sink: Sink, finding: Finding, width: number): void {
   for (const each of continuationLines) sink.line(`${' '.repeat(indent)}${each}`)
 }
 
-function printJsonReport(sink: Sink, findings: readonly Finding[]): void {
+function printJsonReport(sink: Sink, findings: readonly CheckResult[]): void {
   const { failed, warning } = tally(findings)
   const status = failed > 0 ? 'failed' : warning > 0 ? 'warning' : 'ok'
   printJson(sink, { status, counts: tally(findings), checks: findings.map(withoutBeginning) })

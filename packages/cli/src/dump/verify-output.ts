@@ -1,13 +1,13 @@
 // Prints the findings, verdicts and summary of `verify-log`, as text or JSON.
 import { formatBytes, formatCount, printable } from '@streambus/admin/format'
-import type { CheckedFile, Finding, PartitionFacts } from '@streambus/storage-log/verify'
+import type { CheckedFile, LogIssue, PartitionFacts } from '@streambus/storage-log/verify'
 import type { Sink } from '../sink.ts'
 
 /** The maximum number of findings printed per file. Further findings are only counted. */
 const FINDINGS_MAX = 100
 
 interface FileFindings {
-  readonly printableFindings: Finding[]
+  readonly printableFindings: LogIssue[]
   corruptionCount: number
   warnings: number
   total: number
@@ -48,7 +48,7 @@ export class VerifyOutput {
     this.#options.onlyPath = path
   }
 
-  finding(finding: Finding): void {
+  finding(finding: LogIssue): void {
     const { onlyPath } = this.#options
     if (onlyPath !== null && finding.path !== onlyPath) return
     const fileFindings = this.#findings.get(finding.path) ?? {
@@ -141,7 +141,7 @@ export class VerifyOutput {
     this.#printText(file, { findings, omitted, isSound })
   }
 
-  #printText(file: CheckedFile, result: { findings: readonly Finding[]; omitted: number; isSound: boolean }): void {
+  #printText(file: CheckedFile, result: { findings: readonly LogIssue[]; omitted: number; isSound: boolean }): void {
     const visibleFindings = result.findings.filter(each => !this.#options.quiet || each.severity !== 'info')
     for (const { severity, path, position, message, nextOffset } of visibleFindings) {
       const positionText = position < 0 ? '' : ` at byte ${position}`

@@ -1,7 +1,7 @@
 // Tests the text report of `streambus doctor`.
 import { PassThrough } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
-import type { Finding } from '@streambus/admin/doctor'
+import type { CheckResult } from '@streambus/admin/doctor'
 import { expect, test } from 'vitest'
 import { printReport } from '../../src/commands/doctor.ts'
 import { Sink } from '../../src/sink.ts'
@@ -13,7 +13,7 @@ test('prints a quoted command in a remedy unchanged', () => {
   expect(String(stream.read())).toContain(`. Check its consumers: streambus group describe 'a"b\\c d'\n`)
 })
 
-const FINDINGS: readonly Finding[] = [
+const FINDINGS: readonly CheckResult[] = [
   { check: 'groups', state: 'warning', found: 'stopped', wayOut: '', cause: 'consumer-stopped', began: 'Began then.' },
   { check: 'admin port', state: 'ok', found: 'responds', wayOut: '' },
   { check: 'heap', state: 'skipped', found: 'unknown', wayOut: '' },
@@ -21,7 +21,7 @@ const FINDINGS: readonly Finding[] = [
   { check: 'disk', state: 'failed', found: 'full', wayOut: '' }
 ]
 
-function linesOf(findings: readonly Finding[], { isTTY = false, showsAll = false }): string[] {
+function linesOf(findings: readonly CheckResult[], { isTTY = false, showsAll = false }): string[] {
   const stream = Object.assign(new PassThrough(), { isTTY })
   printReport(new Sink(stream), findings, showsAll)
   return stripVTControlCharacters(String(stream.read())).trimEnd().split('\n')

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Totals } from '../../src/broker-facts.ts'
 import type { EventSummary, Mark } from '../../src/events.ts'
-import type { Finding } from '../../src/findings.ts'
+import type { ShownFinding } from '../../src/findings.ts'
 import type { Graphs, Marked } from '../../src/graphs.ts'
 import type { SeriesName } from '../../src/history.ts'
 import type { Home } from '../../src/home.ts'
@@ -120,16 +120,16 @@ function NoFindings({ home }: { readonly home: Home }): VNode {
   </section>`
 }
 
-function keyOf({ cause, subject }: Finding): string {
+function keyOf({ cause, subject }: ShownFinding): string {
   return `${cause} ${subject.kind} ${subject.name}`
 }
 
-function titleOf({ title, page }: Finding): Children {
+function titleOf({ title, page }: ShownFinding): Children {
   return page === null ? title : html`<a href=${page}>${title}</a>`
 }
 
 interface FindingProps {
-  readonly finding: Finding
+  readonly finding: ShownFinding
   readonly nowMs: number
   /** Only the first problem's changes are expanded, so that they do not push the other problems off the screen. */
   readonly isFirst: boolean
@@ -170,7 +170,7 @@ function ChangedBefore({
   </details>`
 }
 
-function Consequences({ findings }: { readonly findings: readonly Finding[] }): VNode {
+function Consequences({ findings }: { readonly findings: readonly ShownFinding[] }): VNode {
   return html`<details class="consequences" open=${findings.length <= OPEN_CONSEQUENCES_MAX}>
     <summary>${counted(findings.length, 'consequence')}</summary>
     ${findings.map(each => html`<p key=${keyOf(each)}>${titleOf(each)}. <span class="soft">${each.text}</span></p>`)}

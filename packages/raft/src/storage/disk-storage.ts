@@ -1,6 +1,6 @@
 // A node's disk storage: vote, log and snapshots, and their recovery at startup.
 import { type Clock, type Disk, DiskError, makeDurableDirectory } from '@streambus/base'
-import { AppendError, isResourceExhausted, type LogProbe } from '@streambus/storage-log'
+import { AppendError, isResourceExhausted, type LogReporter } from '@streambus/storage-log'
 import type { Write } from '../core/durability.ts'
 import type { Entry, Membership, NodeId, Position, SnapshotInfo, VoteState } from '../core/entry.ts'
 import { EMPTY_MEMBERSHIP, isVoter, membershipIn } from '../core/membership.ts'
@@ -38,8 +38,12 @@ export interface DiskStorageOptions {
    */
   readonly isBackup?: boolean
   /** Receives the entry log's events, for metrics and logging. */
-  readonly probe?: LogProbe
-  readonly snapshotProbe?: SnapshotProbe
+  readonly reporter?: LogReporter
+  readonly snapshotReporter?: SnapshotReporter
+  /** @deprecated Use `reporter`. */
+  readonly probe?: LogReporter
+  /** @deprecated Use `snapshotReporter`. */
+  readonly snapshotProbe?: SnapshotReporter
 }
 
 export interface BootstrapState {
@@ -49,7 +53,7 @@ export interface BootstrapState {
   readonly at: Position
 }
 
-export interface SnapshotProbe {
+export interface SnapshotReporter {
   saved(bytes: number, durationMs: number): void
   /** Called when a snapshot fails for lack of space. The log is not compacted, and the snapshot is retried later. */
   failed(error: Error): void
@@ -262,16 +266,16 @@ export class DiskStorage implements RaftStorage {
   }
 
   async #trySaveSnapshot(info: SnapshotInfo, pieces: Iterable<Uint8Array>): Promise<boolean> {
-    const { clock, snapshotProbe } = this.#options
+    const { clock, snapshotProbe, snapshotReporter = snapshotProbe } = this.#options
     const startMs = clock.monotonicMs()
     try {
       const bytes = await this.#snapshots.save(info, pieces)
       this.#oldestSnapshotIndex = await this.#snapshots.oldestIndex()
-      if (bytes !== null) snapshotProbe?.saved(bytes, clock.monotonicMs() - startMs)
+      if (bytes !== null) snapshotReporter?.saved(bytes, clock.monotonicMs() - startMs)
       return bytes !== null
     } catch (error) {
       if (!isOutOfResources(error)) throw error
-      snapshotProbe?.failed(error)
+      snapshotReporter?.failed(error)
       return false
     }
   }

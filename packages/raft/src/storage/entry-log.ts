@@ -9,8 +9,8 @@ import {
   type LogConfig,
   LogCorrupt,
   type LogOptions,
-  type LogProbe,
-  SILENT_LOG_PROBE,
+  type LogReporter,
+  SILENT_LOG_REPORTER,
   type TornTail
 } from '@streambus/storage-log'
 import type { Entry, Position } from '../core/entry.ts'
@@ -32,8 +32,8 @@ const ENTRY_LOG_CONFIG: LogConfig = {
   retentionBytes: -1
 }
 
-export interface EntryLogOptions extends Pick<LogOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'makeRoom'> {
-  readonly probe?: LogProbe
+export interface EntryLogOptions
+  extends Pick<LogOptions, 'disk' | 'clock' | 'directory' | 'onFatal' | 'makeRoom' | 'reporter' | 'probe'> {
   /** The first index, if the log has to be created. */
   readonly beginsAt: number
   /**
@@ -71,7 +71,9 @@ export class EntryLog {
       this.#log = Log.open({
         ...options,
         config: ENTRY_LOG_CONFIG,
-        probe: withoutFalseAlarms(options.probe ?? SILENT_LOG_PROBE, tail => this.#markIfCorrupt(tail)),
+        reporter: withoutFalseAlarms(options.reporter ?? options.probe ?? SILENT_LOG_REPORTER, tail =>
+          this.#markIfCorrupt(tail)
+        ),
         fsyncQueue: new FsyncQueue(),
         cleanStart: false,
         storesLostRanges: false,
@@ -278,23 +280,23 @@ export class EntryLog {
 }
 
 /**
- * Hides two harmless events from the log's event listener `probe`. One is the truncation of preallocated zeros, which
+ * Hides two harmless events from the log's reporter. One is the truncation of preallocated zeros, which
  * are not a torn tail. The other is an offset gap from 0, which is normal for a log that starts after a snapshot;
  * `LogRecovery` checks that no entry is missing between snapshot and log.
  */
-function withoutFalseAlarms(probe: LogProbe, onTail: (tail: TornTail) => void): LogProbe {
+function withoutFalseAlarms(reporter: LogReporter, onTail: (tail: TornTail) => void): LogReporter {
   let savedTailBytes = 0
   return {
-    ...probe,
+    ...reporter,
     tailSetAside(tail) {
       savedTailBytes = tail.bytes
       onTail(tail)
-      probe.tailSetAside(tail)
+      reporter.tailSetAside(tail)
     },
     recovered: (scannedBytes, truncatedBytes) =>
-      probe.recovered(scannedBytes, Math.min(truncatedBytes, savedTailBytes)),
+      reporter.recovered(scannedBytes, Math.min(truncatedBytes, savedTailBytes)),
     holeFound(gap) {
-      if (gap.fromOffset > 0) probe.holeFound(gap)
+      if (gap.fromOffset > 0) reporter.holeFound(gap)
     }
   }
 }

@@ -1,5 +1,5 @@
 // Detects a node that no longer knows its term and vote, and lets it continue as a new member.
-import { LogCorrupt, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LogCorrupt, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import type { Membership } from '../core/entry.ts'
 import { isVoter, membershipIn } from '../core/membership.ts'
 import { EntryLog } from './entry-log.ts'
@@ -88,7 +88,7 @@ async function storedMembership(options: LostVoteOptions): Promise<Membership> {
     hasRunBefore: isCorrupt,
     copy: new LogCopy(disk, clock, `${directory}/log.copy`)
   }
-  const { log, entries, snapshot } = new LogRecovery({ ...options, probe: SILENT_LOG_PROBE }, input).open()
+  const { log, entries, snapshot } = new LogRecovery({ ...options, reporter: SILENT_LOG_REPORTER }, input).open()
   log.closeUnclean()
   return membershipIn(entries) ?? snapshot.membership
 }

@@ -1,4 +1,4 @@
-import { SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
@@ -36,7 +36,7 @@ function open(place: Fixture, onFatal = rethrow): Promise<OpenedStorage> {
     identity: { cluster: 'test', id: 'n1' },
     onFatal,
     onDamage: what => void damage.push(what),
-    probe: SILENT_LOG_PROBE
+    reporter: SILENT_LOG_REPORTER
   })
 }
 

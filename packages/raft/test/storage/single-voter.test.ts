@@ -1,4 +1,4 @@
-import { type Hole, LogCorrupt, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { type Hole, LogCorrupt, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
@@ -30,7 +30,7 @@ function open(disk: MemoryDisk, found: (() => BootstrapState) | null = founding)
       throw error
     },
     onDamage: what => void corruption.push(what),
-    probe: { ...SILENT_LOG_PROBE, holeFound: hole => void holes.push(hole) }
+    reporter: { ...SILENT_LOG_REPORTER, holeFound: hole => void holes.push(hole) }
   })
 }
 

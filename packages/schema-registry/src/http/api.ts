@@ -17,13 +17,17 @@ import { schemaRoutes } from './schemas.ts'
 import { settingsRoutes } from './settings.ts'
 import { subjectRoutes } from './subjects.ts'
 
+/** `probe` is the deprecated name of `reporter`. */
+type ReleasedContext = Omit<RouteContext, 'reporter'> & { readonly probe: RouteContext['reporter'] }
+
 export class RegistryApi {
   readonly #routes: readonly { readonly route: RegistryRoute; readonly segments: readonly string[] }[]
   readonly #registry: RouteContext['registry']
   readonly #onUnexpectedError: (error: Error) => void
 
   /** `onBug` is called for unexpected errors. */
-  constructor(context: RouteContext, onBug: (error: Error) => void) {
+  constructor(options: RouteContext | ReleasedContext, onBug: (error: Error) => void) {
+    const context = 'probe' in options ? { ...options, reporter: options.probe } : options
     this.#routes = [schemaRoutes, subjectRoutes, settingsRoutes, serverRoutes]
       .flatMap(routes => routes(context))
       .map(route => ({ route, segments: segmentsOf(route.path) }))

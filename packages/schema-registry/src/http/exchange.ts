@@ -142,7 +142,7 @@ export function subjectOf(call: RouteRequest, state: RegistryState): string {
 }
 
 /** Request events, for metrics. */
-export interface RegistryProbe {
+export interface RegistryReporter {
   schemaRegistered(): void
   compatibilityChecked(level: string, isCompatible: boolean): void
   schemaLookedUp(isFound: boolean): void
@@ -150,7 +150,7 @@ export interface RegistryProbe {
 
 export interface RouteContext {
   readonly registry: Registry
-  readonly probe: RegistryProbe
+  readonly reporter: RegistryReporter
   readonly clusterId: () => string
   readonly version: string
 }

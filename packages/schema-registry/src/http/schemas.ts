@@ -10,12 +10,12 @@ import type { RegistryRoute, RouteContext, RouteRequest } from './exchange.ts'
 
 const SCHEMAS_MAX = 1000
 
-export function schemaRoutes({ registry, probe }: RouteContext): readonly RegistryRoute[] {
+export function schemaRoutes({ registry, reporter }: RouteContext): readonly RegistryRoute[] {
   /** The versions that share an id; throws when there is none. */
   const byId = async (call: RouteRequest): Promise<{ state: RegistryState; versions: readonly SchemaVersion[] }> => {
     const state = await registry.state()
     const versions = readableVersions(versionsWithId(state, call.id(0), call.query.get('subject')), call)
-    probe.schemaLookedUp(versions.length > 0)
+    reporter.schemaLookedUp(versions.length > 0)
     if (versions.length === 0) throw errors.schemaNotFound(call.id(0))
     return { state, versions }
   }

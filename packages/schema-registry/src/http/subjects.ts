@@ -97,7 +97,7 @@ class SubjectRoutes {
   }
 
   async register(call: RouteRequest): Promise<Json> {
-    const { registry, probe } = this.#context
+    const { registry, reporter } = this.#context
     const request = schemaRequest(call.body())
     if (!isValidSubject(call.param(0), false)) throw errors.invalidSubject(call.param(0))
     const options = {
@@ -113,8 +113,8 @@ class SubjectRoutes {
         level = rulesFor(state, subject).level
         return new Registration(registry.schemas, state).register(subject, request, options)
       })
-      if (registeredSchema.isNew) probe.schemaRegistered()
-      if (registeredSchema.isChecked) probe.compatibilityChecked(level, true)
+      if (registeredSchema.isNew) reporter.schemaRegistered()
+      if (registeredSchema.isChecked) reporter.compatibilityChecked(level, true)
       // Return a Protobuf schema in the format of the request, text or serialized descriptor. The Python client caches
       // the response, and can parse only the format that it sent.
       const isSerializedRequest = request.schemaType === 'PROTOBUF' && isSerialized(request.schema)
@@ -126,7 +126,7 @@ class SubjectRoutes {
       const schema = registry.schemas.parse(registeredSchema, subject, state)
       return registeredEntity({ ...registeredSchema, schema: schema.formatted(format) })
     } catch (error) {
-      if (error instanceof RegistryError && error.status === 409) probe.compatibilityChecked(level, false)
+      if (error instanceof RegistryError && error.status === 409) reporter.compatibilityChecked(level, false)
       throw error
     }
   }
@@ -176,7 +176,7 @@ class SubjectRoutes {
   /** Checks compatibility with `version` or, if it is null, with the versions that the compatibility level selects. */
   async check(call: RouteRequest, version: number | null): Promise<Json> {
     const { state, subject } = await this.#resolveSubject(call)
-    const { registry, probe } = this.#context
+    const { registry, reporter } = this.#context
     const request = schemaRequest(call.body())
     const latest = version === -1 ? state.latest(subject) : undefined
     const targetVersion = version === null ? undefined : (latest ?? state.version(subject, version))
@@ -191,7 +191,7 @@ class SubjectRoutes {
       const effectiveRequest = inheritContract(state, subject, request)
       return registration.problems(candidate.parsed, subject, versionsToCheck, effectiveRequest)
     })
-    probe.compatibilityChecked(rulesFor(state, subject).level, problems.length === 0)
+    reporter.compatibilityChecked(rulesFor(state, subject).level, problems.length === 0)
     return { is_compatible: problems.length === 0, ...(call.flag('verbose') ? { messages: problems } : {}) }
   }
 

@@ -70,7 +70,9 @@ export function comparisonProblems(
   try {
     const [reader, writer] = parse()
     if (reader.type !== writer.type) return [`the schema types differ: ${reader.type} and ${writer.type}`]
-    return reader.findings(writer, policy).map(({ path, describe }) => `${path}: ${describe(readerLabel, writerLabel)}`)
+    return reader
+      .incompatibilities(writer, policy)
+      .map(({ path, describe }) => `${path}: ${describe(readerLabel, writerLabel)}`)
   } catch (error) {
     // Report the error as a problem, because an imported schema may be unparsable.
     return [(error as Error).message]

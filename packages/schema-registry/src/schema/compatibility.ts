@@ -1,5 +1,5 @@
 // Checks a new schema against the earlier versions of its subject, at a compatibility level.
-import { type CompatibilityPolicy, findingText, type ParsedSchema } from './parsed-schema.ts'
+import { type CompatibilityPolicy, incompatibilityText, type ParsedSchema } from './parsed-schema.ts'
 
 export const COMPATIBILITY_LEVELS = [
   'NONE',
@@ -53,10 +53,18 @@ function problemsBetween(
 ): string[] {
   const problems: string[] = []
   if (!level.startsWith('BACKWARD')) {
-    problems.push(...oldSchema.findings(schema, policy).map(finding => findingText(finding, 'old', 'new')))
+    problems.push(
+      ...oldSchema
+        .incompatibilities(schema, policy)
+        .map(incompatibility => incompatibilityText(incompatibility, 'old', 'new'))
+    )
   }
   if (!level.startsWith('FORWARD')) {
-    problems.push(...schema.findings(oldSchema, policy).map(finding => findingText(finding, 'new', 'old')))
+    problems.push(
+      ...schema
+        .incompatibilities(oldSchema, policy)
+        .map(incompatibility => incompatibilityText(incompatibility, 'new', 'old'))
+    )
   }
   return problems
 }

@@ -1,4 +1,4 @@
-// The interface that every schema format implements, and the incompatibilities (findings) that it reports.
+// The interface that every schema format implements, and the incompatibilities that it reports.
 import { type Json, parseJson } from './json-text.ts'
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF'
@@ -22,7 +22,7 @@ export interface ParsedSchema {
   /** The text in the `format` that a request names; the canonical text for an unknown format. */
   formatted(format: string): string
   /** Why this schema cannot read data written with `writer`, a schema of the same type; empty if it can. */
-  findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[]
+  incompatibilities(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Incompatibility[]
   /**
    * Throws PayloadProblem if the payload, without the schema id, is not valid for this schema.
    * With `isOnEventLoop` it may throw TooCostly instead of blocking the event loop.
@@ -50,7 +50,7 @@ export class SchemaInvalid extends Error {
 }
 
 /** One incompatibility between a reader schema and a writer schema. */
-export interface Finding {
+export interface Incompatibility {
   /** The error code of the broken rule. The codes are those of Confluent's registry, because programs match on them. */
   readonly rule: string
   /** A JSON pointer into the schema. */
@@ -59,8 +59,8 @@ export interface Finding {
   readonly describe: (reader: string, writer: string) => string
 }
 
-/** The maximum number of findings for one pair of schemas. */
-export const FINDINGS_MAX = 100
+/** The maximum number of incompatibilities for one pair of schemas. */
+export const INCOMPATIBILITIES_MAX = 100
 
 /** The maximum number of names that a description lists. */
 const LISTED_NAMES_MAX = 20
@@ -70,7 +70,7 @@ export function listText<T>(items: readonly T[], nameOf: (item: T) => string = S
   return items.length > LISTED_NAMES_MAX ? `${names} and ${items.length - LISTED_NAMES_MAX} more` : names
 }
 
-export function findingText({ rule, path, describe }: Finding, reader: string, writer: string): string {
+export function incompatibilityText({ rule, path, describe }: Incompatibility, reader: string, writer: string): string {
   return `{errorType:"${rule}", path:"${path}", description:"${describe(reader, writer)}"}`
 }
 

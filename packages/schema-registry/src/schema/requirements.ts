@@ -1,5 +1,5 @@
 // Evaluates compatibility rules over a graph of (reader, writer) pairs, each pair once even in recursive schemas.
-import { FINDINGS_MAX, type Finding, SchemaInvalid } from './parsed-schema.ts'
+import { INCOMPATIBILITIES_MAX, type Incompatibility, SchemaInvalid } from './parsed-schema.ts'
 
 /** The work limit. It suffices for two schemas of the maximum size if each type is compared with one other type. */
 const STEPS_MAX = 500_000
@@ -14,7 +14,7 @@ export interface Requirement<T> {
   /** The alternatives, in order of preference. A pair is evaluated only when all earlier ones are incompatible. */
   readonly anyOf: Iterable<Pair<T>>
   /** Reported if the requirement is not met. Its path is relative to the pair. */
-  readonly finding?: Finding
+  readonly incompatibility?: Incompatibility
   /** If set, the incompatibilities of the pairs in `anyOf` are reported too, with this path prefix. */
   readonly step?: string
 }
@@ -41,12 +41,12 @@ interface Edge<T> {
 }
 
 /** Expresses an incompatibility as a requirement that has no alternatives, and so is never met. */
-export function violation(rule: string, path: string, describe: Finding['describe']): Requirement<never> {
-  return { anyOf: [], finding: { rule, path, describe } }
+export function violation(rule: string, path: string, describe: Incompatibility['describe']): Requirement<never> {
+  return { anyOf: [], incompatibility: { rule, path, describe } }
 }
 
 /** Returns the incompatibilities of `root`. Recursive types are compatible unless they lead to a violation. */
-export function unmetRequirements<T>(root: Pair<T>, requirementsOf: RequirementsOf<T>): Finding[] {
+export function unmetRequirements<T>(root: Pair<T>, requirementsOf: RequirementsOf<T>): Incompatibility[] {
   const byReader = new Map<T, Map<T, Vertex<T>>>()
   /** The requirements whose next alternative must be evaluated. */
   const pendingEdges: Edge<T>[] = []
@@ -86,8 +86,8 @@ export function unmetRequirements<T>(root: Pair<T>, requirementsOf: Requirements
   return findingsOf(start)
 }
 
-function findingsOf<T>(root: Vertex<T>): Finding[] {
-  const findings: Finding[] = []
+function findingsOf<T>(root: Vertex<T>): Incompatibility[] {
+  const incompatibilities: Incompatibility[] = []
   const [reportedVertices, ancestors] = [new Set<Vertex<T>>(), new Set<Vertex<T>>()]
   const report = (vertex: Vertex<T>, path: string): void => {
     if (reportedVertices.has(vertex)) return
@@ -96,13 +96,14 @@ function findingsOf<T>(root: Vertex<T>): Finding[] {
     for (const { requirement, targets, isMet } of vertex.edges) {
       // Skip a recursive reference, because its incompatibility is reported at the enclosing type.
       if (isMet || targets.some(target => ancestors.has(target))) continue
-      const { finding, step } = requirement
+      const { incompatibility, step } = requirement
       if (step !== undefined) for (const target of targets) report(target, path + step)
-      if (findings.length === FINDINGS_MAX) break
-      if (finding !== undefined) findings.push({ ...finding, path: path + finding.path })
+      if (incompatibilities.length === INCOMPATIBILITIES_MAX) break
+      if (incompatibility !== undefined)
+        incompatibilities.push({ ...incompatibility, path: path + incompatibility.path })
     }
     ancestors.delete(vertex)
   }
   report(root, '')
-  return findings
+  return incompatibilities
 }

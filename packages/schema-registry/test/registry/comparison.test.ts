@@ -18,11 +18,11 @@ describe('cost', () => {
   test('an alternative is evaluated only if the earlier ones are incompatible', () => {
     const evaluated: string[] = []
     const anyOf = ['bad', 'good', 'unused'].map(name => ({ reader: name, writer: name }))
-    const findings = unmetRequirements({ reader: 'root', writer: 'root' }, ({ reader }) => {
+    const incompatibilities = unmetRequirements({ reader: 'root', writer: 'root' }, ({ reader }) => {
       evaluated.push(reader)
       return reader === 'root' ? [{ anyOf }] : reader === 'bad' ? [{ anyOf: [] }] : []
     })
-    expect(findings).toEqual([])
+    expect(incompatibilities).toEqual([])
     expect(evaluated).toEqual(['root', 'bad', 'good'])
   })
 
@@ -40,7 +40,7 @@ describe('cost', () => {
     })
   })
 
-  test('a finding quotes only the start of a wide union', async () => {
+  test('an incompatibility quotes only the start of a wide union', async () => {
     const [old, fresh] = [times(100, index => record(`W${index}`)), times(2000, index => record(`R${index}`))]
     const { status, body } = await evolve(old, fresh)
     expect(status).toBe(409)

@@ -23,8 +23,8 @@ test("the same rules are broken at the same paths as in Confluent's registry", (
   const formats = { JSON: jsonFormat(), PROTOBUF: protobufFormat }
   for (const { type, old, fresh, found } of RECORDED) {
     const [writer, reader] = [old, fresh].map(text => formats[type].parse(text, new Map(), true))
-    const findings = reader?.findings(writer as NonNullable<typeof writer>, 'STRICT') ?? []
-    const ours = new Set(findings.map(({ rule, path: place }) => `${rule} ${place}`))
+    const incompatibilities = reader?.incompatibilities(writer as NonNullable<typeof writer>, 'STRICT') ?? []
+    const ours = new Set(incompatibilities.map(({ rule, path: place }) => `${rule} ${place}`))
     expect([...ours].toSorted(), `${old}\n${fresh}`).toEqual(found)
   }
 })

@@ -6,7 +6,7 @@ import { FsyncQueue } from '../flush/fsync-queue.ts'
 import { Journal } from '../journal/journal.ts'
 import { hasJournal, removeJournal, replayJournal } from '../journal/replay-journal.ts'
 import type { LogOptions } from '../log-options.ts'
-import type { IgnoredFile } from '../log-probe.ts'
+import type { IgnoredFile } from '../log-reporter.ts'
 import { Ballast } from './ballast.ts'
 import {
   CLEANER_CHECKPOINT,

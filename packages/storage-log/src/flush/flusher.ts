@@ -3,7 +3,7 @@ import type { Clock, DiskError } from '@streambus/base'
 import type { LogConfig } from '../config.ts'
 import type { Journal } from '../journal/journal.ts'
 import type { JournaledLog } from '../journal/journal-file.ts'
-import type { FlushTrigger, LogProbe } from '../log-probe.ts'
+import type { FlushTrigger, LogReporter } from '../log-reporter.ts'
 import type { Segment } from '../segment/segment.ts'
 
 /** Accessors for the log's end offset and active segment. Both exclude the segments of pending rolls. */
@@ -18,7 +18,7 @@ export interface FlusherOptions {
   readonly journal: Journal | null
   readonly name: string
   readonly clock: Clock
-  readonly probe: LogProbe
+  readonly reporter: LogReporter
   readonly durableEndOffset: number
   readonly onFatal: (error: DiskError) => void
 }
@@ -37,7 +37,7 @@ export class Flusher implements JournaledLog {
   readonly #journal: Journal | null
   readonly #source: FlushSource
   readonly #clock: Clock
-  readonly #probe: LogProbe
+  readonly #reporter: LogReporter
   readonly #onFatal: (error: DiskError) => void
   readonly #listeners: ((durableEndOffset: number) => void)[] = []
   readonly #fileSynced = (error: DiskError | null): void => {
@@ -63,7 +63,7 @@ export class Flusher implements JournaledLog {
   constructor(options: FlusherOptions) {
     this.#source = options.source
     this.#clock = options.clock
-    this.#probe = options.probe
+    this.#reporter = options.reporter
     this.#onFatal = options.onFatal
     this.#durable = options.durableEndOffset
     this.#notified = options.durableEndOffset
@@ -192,7 +192,7 @@ export class Flusher implements JournaledLog {
       this.#onFatal(error)
       return
     }
-    this.#probe.flushed(this.#clock.monotonicMs() - this.#startedMs, this.#trigger)
+    this.#reporter.flushed(this.#clock.monotonicMs() - this.#startedMs, this.#trigger)
     this.#durable = Math.max(this.#durable, this.#target)
     if (this.segment === this.#source.activeSegment()) {
       this.#durableBytes = Math.max(this.#durableBytes, this.untilBytes)

@@ -1,7 +1,7 @@
 // Finds holes: offset ranges that were lost with missing or shortened segment files, not removed by compaction.
 import type { CompactionGaps, SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
-import type { Hole } from '../log-probe.ts'
+import type { Hole } from '../log-reporter.ts'
 import type { Segment } from '../segment/segment.ts'
 
 export interface HoleSearch {

@@ -15,7 +15,7 @@ import {
   parsePendingSegmentName,
   tornFileName
 } from '../file-names.ts'
-import type { LogOptions } from '../log-options.ts'
+import type { ReportingLogOptions } from '../log-options.ts'
 import { readLogStart, writeLogStart } from '../log-start.ts'
 import { LostRanges } from '../lost-ranges.ts'
 import { findAborted, loadProducerState } from '../producer/producer-replay.ts'
@@ -32,7 +32,7 @@ import { rewrite, type ScanResult, scanSegment } from './recovery-scan.ts'
 const COPY_CHUNK_BYTES = 1024 * 1024
 
 export interface RecoverOptions
-  extends Pick<LogOptions, 'probe' | 'cleanStart' | 'onChecked' | 'syncsLater' | 'storesLostRanges'> {
+  extends Pick<ReportingLogOptions, 'reporter' | 'cleanStart' | 'onChecked' | 'syncsLater' | 'storesLostRanges'> {
   readonly context: SegmentContext
   readonly recoveryPoint: number
   /** False if the caller has passed no recovery point, so that only `cleanStart` vouches for the log. */
@@ -108,7 +108,7 @@ function recoverSegments(options: RecoverOptions, names: readonly string[]): Rec
   if (active === undefined) {
     if (recoveryPoint > start.offset) {
       const path = `${directory}/${logFileName(start.offset, 'log')}`
-      options.probe.holeFound({ path, fromOffset: start.offset, untilOffset: recoveryPoint })
+      options.reporter.holeFound({ path, fromOffset: start.offset, untilOffset: recoveryPoint })
       recordLostTail({ ...options, lost }, start.offset, recoveryPoint)
     }
     segments.push(createSegment(context, start.offset, nowMs))
@@ -196,20 +196,20 @@ function decideLogStart(options: RecoverOptions, start: StoredLogStart, endOffse
   const outcome =
     offset > 0 ? `the log starts at offset ${offset}, according to the last checkpoint` : 'nothing is deleted'
   const path = `${options.context.directory}/${LOG_START_FILE}`
-  options.probe.fileIgnored({ path, problem, consequence: `${outcome}; records deleted since then may reappear` })
+  options.reporter.fileIgnored({ path, problem, consequence: `${outcome}; records deleted since then may reappear` })
   return offset
 }
 
 function recordHoles(options: RecoverOptions & LogFiles, segments: readonly Segment[], startOffset: number): void {
-  const { probe, gaps, lost, firstDirtyOffset } = options
+  const { reporter, gaps, lost, firstDirtyOffset } = options
   const { holes, unrecorded } = findHoles({ segments, logStartOffset: startOffset, gaps, firstDirtyOffset })
   for (const hole of holes) {
-    probe.holeFound(hole)
+    reporter.holeFound(hole)
     lost.add({ fromOffset: Math.max(hole.fromOffset, startOffset), untilOffset: hole.untilOffset })
   }
   if (gaps.problem !== null) {
     const consequence = 'compaction gaps are read from the index files again'
-    probe.fileIgnored({ path: gaps.path, problem: gaps.problem, consequence })
+    reporter.fileIgnored({ path: gaps.path, problem: gaps.problem, consequence })
   }
   const mustWriteGapsFile = gaps.problem !== null || (!gaps.hadFile && firstDirtyOffset > 0)
   try {
@@ -230,18 +230,18 @@ function recordLostTail(options: RecoverOptions & { lost: LostRanges }, fromOffs
 
 /** Marks all offsets as lost, for a corrupt `lost-ranges` file: the file proves a loss, but not of which offsets. */
 function assumeAllLost(
-  { lost, probe }: RecoverOptions & { lost: LostRanges },
+  { lost, reporter }: RecoverOptions & { lost: LostRanges },
   startOffset: number,
   endOffset: number
 ): void {
   lost.add({ fromOffset: startOffset, untilOffset: Math.max(endOffset, startOffset + 1) })
   const consequence = 'any record of the log may be missing'
-  probe.fileIgnored({ path: lost.path, problem: lost.problem ?? '', consequence })
+  reporter.fileIgnored({ path: lost.path, problem: lost.problem ?? '', consequence })
 }
 
-function reportEpochs({ context, probe }: RecoverOptions, problem: string): void {
+function reportEpochs({ context, reporter }: RecoverOptions, problem: string): void {
   const path = `${context.directory}/${EPOCH_CHECKPOINT}`
-  probe.fileIgnored({ path, problem, consequence: 'leader epochs are read from the batches again' })
+  reporter.fileIgnored({ path, problem, consequence: 'leader epochs are read from the batches again' })
 }
 
 /** Scans and repairs the active segment. Returns false if the records above the recovery point still need an fsync. */
@@ -271,7 +271,7 @@ function recoverActive(active: Segment, plan: RecoveryPlan, options: RecoverOpti
   active.endReplay()
   // An empty segment had nothing to recover, and is not reported.
   const truncatedBytes = hasTail ? fileBytes - result.validBytes : 0
-  if (fileBytes > 0) options.probe.recovered(fileBytes - result.unsyncedPosition, truncatedBytes)
+  if (fileBytes > 0) options.reporter.recovered(fileBytes - result.unsyncedPosition, truncatedBytes)
   return isSynced
 }
 
@@ -303,7 +303,7 @@ function handleInvalidTail(
   fileBytes: number
 ): boolean {
   const { endOffset, validBytes: position } = result
-  const { recoveryPoint, probe } = options
+  const { recoveryPoint, reporter } = options
   const tail = { position, fileBytes, endOffset, recoveryPoint }
   const kind = classifyBadTail(active.handle, tail)
   if (kind === 'torn' || kind === 'lost-sectors') {
@@ -312,7 +312,8 @@ function handleInvalidTail(
     if (isZeroUntil(active.handle, position, fileBytes)) return false
     const path = saveTornTail(active, position, fileBytes)
     const bytes = fileBytes - position
-    if (path !== null) probe.tailSetAside({ path, bytes, fromOffset: endOffset, hasBatches: kind === 'lost-sectors' })
+    if (path !== null)
+      reporter.tailSetAside({ path, bytes, fromOffset: endOffset, hasBatches: kind === 'lost-sectors' })
     return true
   }
   const problem = result.reason ?? `the file ends at offset ${endOffset}`

@@ -3,7 +3,7 @@ import { type Disk, type DiskFile, readWhole, withFile } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset } from '@streambus/protocol/records'
 import type { SegmentExtent } from '../compaction-gaps.ts'
 import { INDEX_KINDS, type LogFileKind } from '../file-names.ts'
-import type { IndexFault } from '../log-probe.ts'
+import type { IndexFault } from '../log-reporter.ts'
 import { OffsetIndex } from '../lookup/offset-index.ts'
 import { TimeIndex } from '../lookup/time-index.ts'
 import {

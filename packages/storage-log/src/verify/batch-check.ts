@@ -15,8 +15,8 @@ import {
 } from '@streambus/protocol/records'
 import { readMarker } from '../producer/producer-replay.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import type { AddFinding } from './finding.ts'
 import { RecordCheck } from './record-check.ts'
+import type { AddIssue } from './report.ts'
 
 /** The defined attribute bits: codec, timestamp type, transactional, control, delete horizon (KIP-534). */
 const KNOWN_ATTRIBUTES = 0x7f
@@ -48,32 +48,32 @@ export class BatchCheck {
   }
 
   /** Checks `bytes`, the whole batch at file position `position`, and returns its record count. */
-  run(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): number {
+  run(bytes: Buffer, batch: StoredBatch, position: number, addIssue: AddIssue): number {
     const count = readRecordCount(bytes, 0)
     const problem = headerProblem(batch, count)
     if (problem !== null) {
-      addFinding('damage', 'bad-header', position, `batch at offset ${batch.baseOffset}: ${problem}`)
+      addIssue('damage', 'bad-header', position, `batch at offset ${batch.baseOffset}: ${problem}`)
       return Math.max(0, count)
     }
     const unknownBits = batch.attributes & ~KNOWN_ATTRIBUTES
     if (unknownBits !== 0) {
       const bits = `0x${(unknownBits & 0xffff).toString(16)}`
       const message = `batch at offset ${batch.baseOffset}: attribute bits ${bits} are undefined`
-      addFinding('info', 'bad-header', position + ATTRIBUTES_AT, message)
+      addIssue('info', 'bad-header', position + ATTRIBUTES_AT, message)
     }
-    const records = this.#decompressRecords(bytes, batch, position, addFinding)
+    const records = this.#decompressRecords(bytes, batch, position, addIssue)
     if (records === null) return count
     const maxTimestamp = batch.isLogAppendTime ? Number.POSITIVE_INFINITY : batch.maxTimestamp
     const { lastOffsetDelta } = batch
     this.#recordCheck.run(records, { count, lastOffsetDelta, baseTimestamp: readBaseTimestamp(bytes, 0), maxTimestamp })
     const recordProblem = this.#recordCheck.problem ?? markerProblem(bytes, batch)
     if (recordProblem !== null) {
-      addFinding('damage', 'bad-records', position, `batch at offset ${batch.baseOffset}: ${recordProblem}`)
+      addIssue('damage', 'bad-records', position, `batch at offset ${batch.baseOffset}: ${recordProblem}`)
     }
     return count
   }
 
-  #decompressRecords(bytes: Buffer, batch: StoredBatch, position: number, addFinding: AddFinding): Buffer | null {
+  #decompressRecords(bytes: Buffer, batch: StoredBatch, position: number, addIssue: AddIssue): Buffer | null {
     const codec = codecName(batch.attributes & CODEC_BITS)
     const compressedBytes = bytes.subarray(HEADER_BYTES)
     // Compaction may keep the header of a batch without records (KIP-98), with its codec bits still set.
@@ -82,10 +82,9 @@ export class BatchCheck {
       return decompress(codec, compressedBytes, this.#decompressedBytesMax)
     } catch (error) {
       const prefix = `batch at offset ${batch.baseOffset}: `
-      if (error instanceof DecompressedTooLarge)
-        addFinding('info', 'unchecked-records', position, prefix + error.message)
+      if (error instanceof DecompressedTooLarge) addIssue('info', 'unchecked-records', position, prefix + error.message)
       else if (error instanceof CorruptCompressedData)
-        addFinding('damage', 'bad-records', position, prefix + error.message)
+        addIssue('damage', 'bad-records', position, prefix + error.message)
       else throw error
       return null
     }

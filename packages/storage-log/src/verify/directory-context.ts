@@ -4,7 +4,7 @@ import { CLEANER_CHECKPOINT, LOG_START_CHECKPOINT, RECOVERY_POINT_CHECKPOINT } f
 import { parseCleanMarker } from '../directory/clean-shutdown.ts'
 import { METADATA_DIRECTORY } from '../file-names.ts'
 import { readJournal } from '../journal/replay-journal.ts'
-import { type AddFinding, reporterFor, type VerifyReport } from './finding.ts'
+import { type AddIssue, reporterFor, type VerifyReport } from './report.ts'
 import { type CheckpointText, readCheckpointText, readIfExists } from './small-file.ts'
 
 const CLEAN_MARKER = '.kafka_cleanshutdown'
@@ -52,31 +52,31 @@ export function readDirectoryContext(disk: Disk, logDirectory: string, report: V
 }
 
 function readOffsets(disk: Disk, path: string, report: VerifyReport, isKafka: boolean): Map<string, number> | null {
-  const addFinding = reporterFor(report, path)
-  const bytes = readIfExists(disk, path, addFinding)
+  const addIssue = reporterFor(report, path)
+  const bytes = readIfExists(disk, path, addIssue)
   if (bytes === null) return null
   const text = readCheckpointText(bytes, { numbers: 2, isNamed: true, needsChecksum: !isKafka })
-  if (text.problem !== null) addFinding('damage', 'bad-checkpoint', text.problem.at, text.problem.message)
-  checkRows(text, addFinding)
+  if (text.problem !== null) addIssue('damage', 'bad-checkpoint', text.problem.at, text.problem.message)
+  checkRows(text, addIssue)
   report.file({ path, kind: 'offset-checkpoint', bytes: bytes.length, counts: { partitions: text.rows.length } })
   const entries = text.rows.map((row, i): [string, number] => [`${text.names[i]}-${row[0]}`, row[1] as number])
   // Treat a corrupt checkpoint as missing, as the broker does.
   return text.problem === null ? new Map(entries) : null
 }
 
-function checkRows(text: CheckpointText, addFinding: AddFinding): void {
+function checkRows(text: CheckpointText, addIssue: AddIssue): void {
   const seenPartitions = new Set<string>()
   for (const [i, [partition = 0, offset = 0]] of text.rows.entries()) {
     const key = `${text.names[i]}-${partition}`
-    if (seenPartitions.has(key)) addFinding('damage', 'bad-checkpoint', -1, `${key} appears twice`)
-    if (partition < 0 || offset < 0) addFinding('damage', 'bad-checkpoint', -1, `${key} with offset ${offset}`)
+    if (seenPartitions.has(key)) addIssue('damage', 'bad-checkpoint', -1, `${key} appears twice`)
+    if (partition < 0 || offset < 0) addIssue('damage', 'bad-checkpoint', -1, `${key} with offset ${offset}`)
     seenPartitions.add(key)
   }
 }
 
 function readMarker(disk: Disk, path: string, report: VerifyReport, isKafka: boolean): boolean {
-  const addFinding = reporterFor(report, path)
-  const bytes = readIfExists(disk, path, addFinding)
+  const addIssue = reporterFor(report, path)
+  const bytes = readIfExists(disk, path, addIssue)
   if (bytes === null) return false
   const isStreamBusMarker = parseCleanMarker(bytes.toString('utf8')) !== null
   // Before 3.7, Kafka's marker is an empty file.
@@ -84,7 +84,7 @@ function readMarker(disk: Disk, path: string, report: VerifyReport, isKafka: boo
   const problem = isEmptyKafkaMarker
     ? null
     : (markerProblem(bytes) ?? (isStreamBusMarker || isKafka ? null : 'it has no CRC-32C'))
-  if (problem !== null) addFinding('damage', 'bad-checkpoint', 0, problem)
+  if (problem !== null) addIssue('damage', 'bad-checkpoint', 0, problem)
   report.file({ path, kind: 'clean-marker', bytes: bytes.length, counts: {} })
   return problem === null
 }

@@ -1,7 +1,7 @@
 // Reads an index file entry by entry, and stops at the zeros that preallocation leaves at its end.
 import type { Disk, DiskFile } from '@streambus/base'
 import { FileWindow } from './file-window.ts'
-import type { AddFinding } from './finding.ts'
+import type { AddIssue } from './report.ts'
 
 export interface EntryFile {
   readonly path: string
@@ -25,13 +25,13 @@ export class EntryReader {
   readonly #window: FileWindow
   readonly #entryBytes: number
   readonly #endPosition: number
-  readonly #addFinding: AddFinding
+  readonly #addIssue: AddIssue
   #nextPosition = 0
 
   /** Throws DiskError. */
-  constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, addFinding: AddFinding) {
+  constructor(disk: Disk, { path, entryBytes, footerBytes = 0 }: EntryFile, addIssue: AddIssue) {
     this.#entryBytes = entryBytes
-    this.#addFinding = addFinding
+    this.#addIssue = addIssue
     this.#file = disk.open(path, { readOnly: true })
     this.fileBytes = this.#file.sizeBytes()
     this.#endPosition = this.fileBytes - footerBytes
@@ -59,7 +59,7 @@ export class EntryReader {
 
   /** Reports a wrong entry, by default the current one. */
   reportMismatch(message: string, position = this.position): void {
-    this.#addFinding('damage', 'bad-index', position, message)
+    this.#addIssue('damage', 'bad-index', position, message)
   }
 
   close(): void {

@@ -2,14 +2,14 @@
 import { isBlank } from '../epoch-cache.ts'
 import { EPOCH_CHECKPOINT } from '../file-names.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { type AddFinding, reporterFor, type VerifyReport, type VerifyTarget } from './finding.ts'
+import { type AddIssue, reporterFor, type VerifyReport, type VerifyTarget } from './report.ts'
 import { type CheckpointText, readCheckpointText, readIfExists } from './small-file.ts'
 
 /** Compares a partition's leader epoch checkpoint (KIP-101) with its batches, in offset order. */
 export class EpochsCheck {
   readonly #report: VerifyReport
   readonly #path: string
-  readonly #addFinding: AddFinding
+  readonly #addIssue: AddIssue
   readonly #logStartOffset: number
   readonly #fileBytes: number
   readonly #epochs: readonly number[]
@@ -25,13 +25,13 @@ export class EpochsCheck {
   constructor({ disk, directory, report }: VerifyTarget, logStartOffset: number, isKafka: boolean) {
     this.#report = report
     this.#path = `${directory}/${EPOCH_CHECKPOINT}`
-    this.#addFinding = reporterFor(report, this.#path)
-    const contents = readIfExists(disk, this.#path, this.#addFinding)
+    this.#addIssue = reporterFor(report, this.#path)
+    const contents = readIfExists(disk, this.#path, this.#addIssue)
     const bytes = contents === null || isBlank(contents) ? null : contents
     this.#fileBytes = bytes?.length ?? -1
     const shape = { numbers: 2, isNamed: false, needsChecksum: !isKafka }
     const { rows, problem } = bytes === null ? EMPTY_CHECKPOINT : readCheckpointText(bytes, shape)
-    if (problem !== null) this.#addFinding('damage', 'bad-epochs', problem.at, problem.message)
+    if (problem !== null) this.#addIssue('damage', 'bad-epochs', problem.at, problem.message)
     this.#epochs = rows.map(row => row[0] as number)
     this.#startOffsets = rows.map(row => row[1] as number)
     // Kafka's checkpointed log start offset can lag a minute behind the leader epoch checkpoint, so raise it to the
@@ -71,7 +71,7 @@ export class EpochsCheck {
     const startBeyondEnd = this.#startOffsets.find(start => start > endOffset)
     if (startBeyondEnd !== undefined) {
       const severity = isClean ? 'damage' : 'warning'
-      this.#addFinding(
+      this.#addIssue(
         severity,
         'bad-epochs',
         -1,
@@ -87,7 +87,7 @@ export class EpochsCheck {
   }
 
   #reportMismatch(message: string): void {
-    this.#addFinding('damage', 'bad-epochs', -1, message)
+    this.#addIssue('damage', 'bad-epochs', -1, message)
   }
 
   #checkIncreasing(i: number): void {

@@ -1,7 +1,17 @@
 export { findValidBatch } from '../recovery/bad-tail.ts'
 export { type DirectoryContext, markerProblem, NO_CONTEXT, readDirectoryContext } from './directory-context.ts'
 export { classifyFileName, type FileSuffix, type StoredFileKind, type StoredFileName } from './file-kind.ts'
-export type { CheckedFile, Finding, FindingCode, Severity, VerifyOptions, VerifyReport } from './finding.ts'
+export type {
+  CheckedFile,
+  /** @deprecated Use `LogIssue['code']`. */
+  IssueCode as FindingCode,
+  LogIssue,
+  /** @deprecated Use `LogIssue`. */
+  LogIssue as Finding,
+  Severity,
+  VerifyOptions,
+  VerifyReport
+} from './report.ts'
 export { type CheckpointText, readCheckpointText } from './small-file.ts'
 export { snapshotProblem } from './snapshot-check.ts'
 export {

@@ -8,7 +8,7 @@ import { StoredBatch } from '../segment/stored-batch.ts'
 import { BatchCheck, frameProblem } from './batch-check.ts'
 import type { EpochsCheck } from './epoch-check.ts'
 import { FileWindow } from './file-window.ts'
-import { type AddFinding, type FindingCode, reporterFor, type Severity } from './finding.ts'
+import { type AddIssue, type IssueCode, reporterFor, type Severity } from './report.ts'
 import { type IndexesJob, SegmentIndexesCheck } from './segment-indexes-check.ts'
 import type { SnapshotsCheck } from './snapshot-check.ts'
 import { readTransactionSeal } from './transaction-check.ts'
@@ -64,7 +64,7 @@ class SegmentCheck {
   readonly #indexes: SegmentIndexesCheck
   readonly #window: FileWindow
   readonly #batchCheck: BatchCheck
-  readonly #addFinding: AddFinding
+  readonly #addIssue: AddIssue
   readonly #batch = new StoredBatch()
   readonly #fileBytes: number
   /** Whether this is the last segment after an unclean shutdown, to which the rules of log recovery apply. */
@@ -84,7 +84,7 @@ class SegmentCheck {
     this.#scan = scan
     this.#file = file
     this.#indexes = indexes
-    this.#addFinding = reporterFor(job.report, file.path)
+    this.#addIssue = reporterFor(job.report, file.path)
     this.#fileBytes = file.sizeBytes()
     this.#window = new FileWindow(file, this.#fileBytes, job.options.batchBytesMax ?? BATCH_BYTES_MAX)
     this.#batchCheck = new BatchCheck(job.options.decompressedBytesMax ?? DECOMPRESSED_BYTES_MAX)
@@ -113,7 +113,7 @@ class SegmentCheck {
     const { endOffset } = this.#scan
     if (endOffset > baseOffset) {
       const message = `it begins at offset ${baseOffset}, but the segment before ends at ${endOffset}`
-      this.#addFinding('damage', 'offset-order', -1, message)
+      this.#addIssue('damage', 'offset-order', -1, message)
     } else if (endOffset >= 0 && endOffset < baseOffset) {
       this.#reportGap({ from: endOffset, to: baseOffset, position: -1 }, this.#boundarySeverity(endOffset))
     }
@@ -160,11 +160,11 @@ class SegmentCheck {
     const isFirst = this.#batchCount === 0
     if (baseOffset < endOffset) {
       const lowerBoundText = isFirst ? `${endOffset}, the file's name` : `${endOffset}, where the batch before ends`
-      this.#addFinding('damage', 'offset-order', position, `base offset ${baseOffset} is below ${lowerBoundText}`)
+      this.#addIssue('damage', 'offset-order', position, `base offset ${baseOffset} is below ${lowerBoundText}`)
       this.#job.replay.markInexact()
     } else if (baseOffset > endOffset && this.#overlapsNext(position)) {
       const message = `base offset ${baseOffset}, expected ${endOffset}: the batch overlaps the next one`
-      this.#addFinding('damage', 'offset-order', position, message)
+      this.#addIssue('damage', 'offset-order', position, message)
       this.#job.replay.markInexact()
     } else if (baseOffset > endOffset) {
       const gap = { from: endOffset, to: baseOffset, position }
@@ -172,11 +172,11 @@ class SegmentCheck {
     }
     if (lastOffset - this.#job.baseOffset > RELATIVE_OFFSET_MAX) {
       const message = `offset ${lastOffset} is too far from the file's name for an index`
-      this.#addFinding('damage', 'offset-order', position, message)
+      this.#addIssue('damage', 'offset-order', position, message)
     }
     if (leaderEpoch < this.#scan.leaderEpoch) {
       const message = `leader epoch ${leaderEpoch} after ${this.#scan.leaderEpoch}`
-      this.#addFinding('damage', 'epoch-order', position + 12, message)
+      this.#addIssue('damage', 'epoch-order', position + 12, message)
     }
     this.#scan.isAfterCorruption = false
   }
@@ -197,7 +197,7 @@ class SegmentCheck {
   #reportGap(gap: { from: number; to: number; position: number }, severity: Severity): void {
     const { from, to, position } = gap
     if (!this.#scan.isAfterCorruption) {
-      this.#addFinding(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
+      this.#addIssue(severity, 'offset-gap', position, `offsets ${from} … ${to - 1} are missing`)
     }
     this.#job.replay.markInexact()
   }
@@ -232,7 +232,7 @@ class SegmentCheck {
     if (bytes === null) {
       replay.markInexact()
       const message = `batch at offset ${batch.baseOffset}: ${batch.sizeBytes} bytes are above the limit; its records were not checked`
-      this.#addFinding('info', 'unchecked-records', position, message)
+      this.#addIssue('info', 'unchecked-records', position, message)
     } else this.#checkRecords(position, bytes)
     this.#batchCount++
     this.#maxTimestamp = Math.max(this.#maxTimestamp, batch.maxTimestamp)
@@ -245,13 +245,13 @@ class SegmentCheck {
     const batch = this.#batch
     const records = this.#batchCheck.run(bytes, batch, position, (severity, code, errorPosition, text) => {
       if (severity === 'damage') this.#reportUnreadable(code, errorPosition, text, position + batch.sizeBytes)
-      else this.#addFinding(severity, code, errorPosition, text)
+      else this.#addIssue(severity, code, errorPosition, text)
     })
     this.#recordCount += records
     const isCompacted = readRecordCount(bytes, 0) <= batch.lastOffsetDelta
     if (isCompacted && options.noGaps === true) {
       const message = `batch at offset ${batch.baseOffset}: ${records} records in ${batch.lastOffsetDelta + 1} offsets`
-      this.#addFinding('damage', 'offset-gap', position, message)
+      this.#addIssue('damage', 'offset-gap', position, message)
     }
     if (isCompacted || (batch.attributes & DELETE_HORIZON_BIT) !== 0) replay.markInexact()
     const aborted: AbortedTransaction | null = replay.apply(batch, bytes)
@@ -288,7 +288,7 @@ class SegmentCheck {
 
   /** Reports corruption up to byte `end` that blocks consumers, with the next readable offset. */
   // oxlint-disable-next-line max-params -- each parameter is a field of the finding
-  #reportUnreadable(code: FindingCode, position: number, message: string, end: number): void {
+  #reportUnreadable(code: IssueCode, position: number, message: string, end: number): void {
     const nextOffset = this.#nextReadableOffset(end)
     this.#job.report.finding({ severity: 'damage', code, path: this.#file.path, position, message, nextOffset })
   }
@@ -334,7 +334,7 @@ class SegmentCheck {
       // A frequently fsynced log preallocates zeros and truncates them at a clean shutdown, so they are expected only
       // in the last segment after a crash.
       const severity = this.#mayHaveTornTail ? 'info' : 'warning'
-      this.#addFinding(severity, 'zero-tail', position, `${zerosText}; no records are missing`)
+      this.#addIssue(severity, 'zero-tail', position, `${zerosText}; no records are missing`)
     } else {
       this.#reportUnreadable('zero-tail', position, `${zerosText}, where records should be`, this.#fileBytes)
       this.#scan.isAfterCorruption = true
@@ -354,15 +354,15 @@ class SegmentCheck {
     const isLive = this.#job.options.isLive === true
     if (kind === 'lost-sectors') {
       const reason = 'whole batches follow bytes that never reached the disk'
-      this.#addFinding(
+      this.#addIssue(
         'warning',
         'lost-sectors',
         position,
         `${bytes}: ${reason}; the next start truncates them and keeps a copy`
       )
-    } else if (isLive) this.#addFinding('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
+    } else if (isLive) this.#addIssue('info', 'torn-tail', position, `${bytes}: a running broker may be writing them`)
     else
-      this.#addFinding(
+      this.#addIssue(
         'warning',
         'torn-tail',
         position,

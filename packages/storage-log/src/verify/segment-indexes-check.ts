@@ -3,7 +3,6 @@ import { type LogFileKind, logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { EntryReader } from './entry-reader.ts'
-import { type AddFinding, type CheckedFile, reporterFor, type VerifyOptions, type VerifyTarget } from './finding.ts'
 import {
   type IndexCheck,
   OFFSET_ENTRY_BYTES,
@@ -11,6 +10,7 @@ import {
   TIME_ENTRY_BYTES,
   TimeIndexCheck
 } from './index-check.ts'
+import { type AddIssue, type CheckedFile, reporterFor, type VerifyOptions, type VerifyTarget } from './report.ts'
 import type { ProducerReplay } from './snapshot-check.ts'
 import { TransactionIndexCheck } from './transaction-check.ts'
 
@@ -42,19 +42,19 @@ export class SegmentIndexesCheck {
     const { baseOffset, nextBaseOffset, recoveryPoint, isClean } = job
     this.#job = job
     this.#isFlushed = isClean || (nextBaseOffset >= 0 && (recoveryPoint < 0 || nextBaseOffset <= recoveryPoint))
-    this.#offsetIndexCheck = this.#open('index', (path, addFinding) => {
-      const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, addFinding)
+    this.#offsetIndexCheck = this.#open('index', (path, addIssue) => {
+      const reader = new EntryReader(job.disk, { path, entryBytes: OFFSET_ENTRY_BYTES }, addIssue)
       return new OffsetIndexCheck(reader, baseOffset)
     })
-    this.#timeIndexCheck = this.#open('timeindex', (path, addFinding) => {
-      const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, addFinding)
+    this.#timeIndexCheck = this.#open('timeindex', (path, addIssue) => {
+      const reader = new EntryReader(job.disk, { path, entryBytes: TIME_ENTRY_BYTES }, addIssue)
       return new TimeIndexCheck(reader, baseOffset)
     })
     const { knownFrom } = job.replay
     this.#txnIndexCheck = this.#open(
       'txnindex',
-      (path, addFinding) =>
-        new TransactionIndexCheck({ disk: job.disk, path, addFinding, knownFrom, isFlushed: this.#isFlushed })
+      (path, addIssue) =>
+        new TransactionIndexCheck({ disk: job.disk, path, addIssue, knownFrom, isFlushed: this.#isFlushed })
     )
   }
 
@@ -113,14 +113,14 @@ export class SegmentIndexesCheck {
     return `${this.#job.directory}/${logFileName(this.#job.baseOffset, kind)}`
   }
 
-  #open<T>(kind: LogFileKind, open: (path: string, addFinding: AddFinding) => T): T | null {
+  #open<T>(kind: LogFileKind, open: (path: string, addIssue: AddIssue) => T): T | null {
     const path = this.#path(kind)
     if (!this.#job.disk.exists(path)) return null
-    const addFinding: AddFinding = (severity, code, position, message) => {
+    const addIssue: AddIssue = (severity, code, position, message) => {
       const isDowngraded = severity === 'damage' && !this.#isFlushed
       const text = isDowngraded ? `${message}; it is rebuilt at the next start` : message
       this.#job.report.finding({ severity: isDowngraded ? 'warning' : severity, code, path, position, message: text })
     }
-    return open(path, addFinding)
+    return open(path, addIssue)
   }
 }

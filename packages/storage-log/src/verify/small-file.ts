@@ -1,17 +1,17 @@
 // Reads whole checkpoint and snapshot files for `verify-log`, and finds the first problem in a checkpoint.
 import { type Disk, DiskError, readWhole, withFile } from '@streambus/base'
 import { splitChecksumLine } from '../directory/checkpoints.ts'
-import type { AddFinding } from './finding.ts'
+import type { AddIssue } from './report.ts'
 
 /** The read limit. Valid snapshots and checkpoints are far smaller. */
 const BYTES_MAX = 256 * 1024 * 1024
 
 /** Reads a whole file. If it exceeds the limit, reports a finding and returns null. Throws DiskError. */
-export function readLimited(disk: Disk, path: string, addFinding: AddFinding): Buffer | null {
+export function readLimited(disk: Disk, path: string, addIssue: AddIssue): Buffer | null {
   const fileBytes = withFile(disk, path, { readOnly: true }, file => file.sizeBytes())
   if (fileBytes <= BYTES_MAX) return readWhole(disk, path)
   const message = `the file has ${fileBytes} bytes; the limit for this file type is ${BYTES_MAX}`
-  addFinding('damage', 'unreadable', -1, message)
+  addIssue('damage', 'unreadable', -1, message)
   return null
 }
 
@@ -66,9 +66,9 @@ export function readCheckpointText(bytes: Buffer, shape: CheckpointShape): Check
 }
 
 /** Like `readLimited`, but also returns null if the file is missing. */
-export function readIfExists(disk: Disk, path: string, addFinding: AddFinding): Buffer | null {
+export function readIfExists(disk: Disk, path: string, addIssue: AddIssue): Buffer | null {
   try {
-    return readLimited(disk, path, addFinding)
+    return readLimited(disk, path, addIssue)
   } catch (error) {
     if (error instanceof DiskError && error.code === 'ENOENT') return null
     throw error

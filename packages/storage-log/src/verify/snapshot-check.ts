@@ -6,7 +6,7 @@ import { markerIn } from '../producer/producer-replay.ts'
 import { decodeSnapshot } from '../producer/producer-snapshot.ts'
 import { type ProducerEntry, ProducerState } from '../producer/producer-state.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
-import { type AddFinding, reporterFor, type VerifyTarget } from './finding.ts'
+import { type AddIssue, reporterFor, type VerifyTarget } from './report.ts'
 import { readLimited } from './small-file.ts'
 
 const VERSION = 1
@@ -59,39 +59,39 @@ export class SnapshotsCheck {
     for (; this.#nextIndex < this.#offsets.length; this.#nextIndex++) {
       const snapshotOffset = this.#offsets[this.#nextIndex] as number
       const severity = isClean ? 'damage' : 'warning'
-      const addFinding = this.#check(snapshotOffset, null)
-      addFinding(severity, 'bad-snapshot', -1, `it was taken at offset ${snapshotOffset}, the log ends at ${endOffset}`)
+      const addIssue = this.#check(snapshotOffset, null)
+      addIssue(severity, 'bad-snapshot', -1, `it was taken at offset ${snapshotOffset}, the log ends at ${endOffset}`)
     }
   }
 
-  #check(snapshotOffset: number, replay: ProducerReplay | null): AddFinding {
+  #check(snapshotOffset: number, replay: ProducerReplay | null): AddIssue {
     const path = `${this.#target.directory}/${logFileName(snapshotOffset, 'snapshot')}`
-    const addFinding = reporterFor(this.#target.report, path)
-    const bytes = this.#read(path, addFinding)
-    if (bytes === null) return addFinding
+    const addIssue = reporterFor(this.#target.report, path)
+    const bytes = this.#read(path, addIssue)
+    if (bytes === null) return addIssue
     const problem = snapshotProblem(bytes)
-    if (problem !== null) addFinding('damage', 'bad-snapshot', problem.at, problem.message)
-    else if (replay !== null) this.#compare(bytes, snapshotOffset, replay, addFinding)
+    if (problem !== null) addIssue('damage', 'bad-snapshot', problem.at, problem.message)
+    else if (replay !== null) this.#compare(bytes, snapshotOffset, replay, addIssue)
     const producers = Math.max(0, Math.floor((bytes.length - SNAPSHOT_HEADER_BYTES) / ENTRY_BYTES))
     this.#target.report.file({ path, kind: 'snapshot', bytes: bytes.length, counts: { producers } })
-    return addFinding
+    return addIssue
   }
 
   // oxlint-disable-next-line max-params -- one call, in the method above
-  #compare(bytes: Buffer, snapshotOffset: number, replay: ProducerReplay, addFinding: AddFinding): void {
+  #compare(bytes: Buffer, snapshotOffset: number, replay: ProducerReplay, addIssue: AddIssue): void {
     const state = new ProducerState()
     decodeSnapshot(bytes, state, { nowMs: 0, expirationMs: 0 })
-    if (replay.isExact) return replay.compare(state, addFinding)
-    addFinding('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
+    if (replay.isExact) return replay.compare(state, addIssue)
+    addIssue('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
     replay.resumeFromSnapshot(state, snapshotOffset)
   }
 
-  #read(path: string, addFinding: AddFinding): Buffer | null {
+  #read(path: string, addIssue: AddIssue): Buffer | null {
     try {
-      return readLimited(this.#target.disk, path, addFinding)
+      return readLimited(this.#target.disk, path, addIssue)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-      addFinding('info', 'unreadable', -1, 'it was deleted during verification')
+      addIssue('info', 'unreadable', -1, 'it was deleted during verification')
       return null
     }
   }
@@ -144,20 +144,20 @@ export class ProducerReplay {
   }
 
   /** Compares the replayed state with the snapshot taken at the same offset. */
-  compare(snapshot: ProducerState, addFinding: AddFinding): void {
+  compare(snapshot: ProducerState, addIssue: AddIssue): void {
     let problems = 0
     for (const entry of snapshot.values()) {
       const replayedEntry = this.#state.get(entry.producerId)
       const problem = replayedEntry === undefined ? 'the log has no batch from it' : mismatchOf(entry, replayedEntry)
       if (problem !== null && problems++ < PROBLEMS_MAX) {
-        addFinding('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
+        addIssue('damage', 'bad-snapshot', -1, `producer ${entry.producerId}: ${problem}`)
       }
     }
     const missingCount = this.#state.size - snapshot.size + problems
     // A producer missing from the snapshot is not corruption: it may have expired (producer.id.expiration.ms), which
     // the log does not record.
     if (problems === 0 && missingCount > 0)
-      addFinding('info', 'bad-snapshot', -1, `${missingCount} idle producers are no longer in it`)
+      addIssue('info', 'bad-snapshot', -1, `${missingCount} idle producers are no longer in it`)
   }
 
   #discardState(): void {

@@ -3,7 +3,7 @@ import { crc32c, type Disk, withFile } from '@streambus/base'
 import { readInt64Rounded } from '@streambus/protocol/records'
 import type { AbortedTransaction, IndexFooter } from '../lookup/transaction-index.ts'
 import { EntryReader } from './entry-reader.ts'
-import type { AddFinding } from './finding.ts'
+import type { AddIssue } from './report.ts'
 
 export const TRANSACTION_ENTRY_BYTES = 34
 export const TRANSACTION_SEAL_BYTES = 32
@@ -44,7 +44,7 @@ export function readTransactionSeal(disk: Disk, path: string): TransactionSeal |
 export interface TransactionCheckOptions {
   readonly disk: Disk
   readonly path: string
-  readonly addFinding: AddFinding
+  readonly addIssue: AddIssue
   /** The offset at which the replay began. Transactions opened before it are unknown. */
   readonly knownFrom: number
   /** Whether the segment was complete and flushed before the last shutdown. */
@@ -60,11 +60,11 @@ export class TransactionIndexCheck {
 
   /** Throws DiskError. */
   constructor(options: TransactionCheckOptions) {
-    const { disk, path, addFinding } = options
+    const { disk, path, addIssue } = options
     this.#options = options
     this.#footer = readTransactionSeal(disk, path)
     const footerBytes = this.#footer === null ? 0 : TRANSACTION_SEAL_BYTES
-    this.reader = new EntryReader(disk, { path, entryBytes: TRANSACTION_ENTRY_BYTES, footerBytes }, addFinding)
+    this.reader = new EntryReader(disk, { path, entryBytes: TRANSACTION_ENTRY_BYTES, footerBytes }, addIssue)
     if (this.#footer !== null && this.#footer.crc !== this.#footer.computedCrc) {
       const { crc, computedCrc } = this.#footer
       this.reader.reportMismatch(`CRC is ${crc}, but the computed CRC is ${computedCrc}`, this.reader.fileBytes - 4)
@@ -100,16 +100,16 @@ export class TransactionIndexCheck {
     footer: TransactionSeal,
     segment: { endOffset: number; maxTimestampMs: number; nextBaseOffset: number }
   ): void {
-    const { isFlushed, addFinding } = this.#options
+    const { isFlushed, addIssue } = this.#options
     const position = this.reader.fileBytes - TRANSACTION_SEAL_BYTES
     const endMax = Math.max(segment.endOffset, segment.nextBaseOffset)
     if (footer.endOffset > endMax) {
       const code = isFlushed ? 'lost-records' : 'bad-index'
       const message = `it was written when the log ended at offset ${footer.endOffset}; the batches end at ${endMax}`
-      addFinding('damage', code, position, message)
+      addIssue('damage', code, position, message)
     } else if (footer.endOffset >= segment.endOffset && footer.maxTimestampMs !== segment.maxTimestampMs) {
       const message = `maximum timestamp ${footer.maxTimestampMs}, but the batches have ${segment.maxTimestampMs}`
-      addFinding('damage', 'bad-index', position + 8, message)
+      addIssue('damage', 'bad-index', position + 8, message)
     }
   }
 

@@ -3,7 +3,7 @@ import type { Disk } from '@streambus/base'
 import { HISTORY_DIRECTORY, METADATA_DIRECTORY, METADATA_LOG, parsePartitionDirectoryName } from '../file-names.ts'
 import { type DirectoryContext, readDirectoryContext } from './directory-context.ts'
 import { classifyFileName } from './file-kind.ts'
-import { reporterFor, type VerifyOptions, type VerifyReport } from './finding.ts'
+import { reporterFor, type VerifyOptions, type VerifyReport } from './report.ts'
 import { type PartitionFacts, verifyPartition } from './verify-partition.ts'
 
 export interface VerifyDirectoryOptions extends VerifyOptions {
@@ -21,16 +21,16 @@ export async function verifyLogDirectory(options: VerifyDirectoryOptions): Promi
   const context = readDirectoryContext(disk, directory, report)
   const partitions: string[] = []
   for (const { name, isDirectory } of disk.list(directory)) {
-    const addFinding = reporterFor(report, `${directory}/${name}`)
+    const addIssue = reporterFor(report, `${directory}/${name}`)
     const isPartition = isDirectory && parsePartitionDirectoryName(name) !== null
     if (isPartition) partitions.push(name)
     else if (isDirectory && /-(future|moved)$/.test(name))
-      addFinding('info', 'leftover', -1, 'part of an unfinished move between log directories')
+      addIssue('info', 'leftover', -1, 'part of an unfinished move between log directories')
     else if (isDirectory && /-(delete|stray|retained)$/.test(name))
-      addFinding('info', 'leftover', -1, 'a stray or deleted partition directory')
+      addIssue('info', 'leftover', -1, 'a stray or deleted partition directory')
     else if (isDirectory && (name === METADATA_DIRECTORY || name === HISTORY_DIRECTORY)) continue
-    else if (isDirectory) addFinding('info', 'unknown-file', -1, 'not a partition directory')
-    else reportFile(name, addFinding)
+    else if (isDirectory) addIssue('info', 'unknown-file', -1, 'not a partition directory')
+    else reportFile(name, addIssue)
   }
   for (const name of partitions) {
     const summary = await verifyPartition({ ...options, directory: `${directory}/${name}`, context })
@@ -57,11 +57,11 @@ function metadataLogReport(report: VerifyReport): VerifyReport {
   }
 }
 
-function reportFile(name: string, addFinding: ReturnType<typeof reporterFor>): void {
+function reportFile(name: string, addIssue: ReturnType<typeof reporterFor>): void {
   const file = classifyFileName(name)
-  if (file === null) addFinding('info', 'unknown-file', -1, 'unknown file in a log directory')
+  if (file === null) addIssue('info', 'unknown-file', -1, 'unknown file in a log directory')
   else if (file.suffixes.length > 0)
-    addFinding('info', 'leftover', -1, 'temporary file from an interrupted write; the next start replaces it')
+    addIssue('info', 'leftover', -1, 'temporary file from an interrupted write; the next start replaces it')
 }
 
 /** Reports checkpointed partitions without a directory, which were deleted or lost. */
@@ -72,7 +72,7 @@ function reportMissing(
 ): void {
   const missingPartitions = [...context.recoveryPoints.keys()].filter(name => !partitions.includes(name))
   for (const name of missingPartitions) {
-    const addFinding = reporterFor(options.report, `${options.directory}/${name}`)
-    addFinding('info', 'lost-records', -1, 'a checkpoint lists this partition, but its directory is missing (deleted?)')
+    const addIssue = reporterFor(options.report, `${options.directory}/${name}`)
+    addIssue('info', 'lost-records', -1, 'a checkpoint lists this partition, but its directory is missing (deleted?)')
   }
 }

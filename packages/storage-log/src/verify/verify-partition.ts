@@ -5,7 +5,7 @@ import { LOG_START_FILE, logFileName, PENDING_SUFFIX } from '../file-names.ts'
 import { type DirectoryContext, NO_CONTEXT } from './directory-context.ts'
 import { EpochsCheck } from './epoch-check.ts'
 import { classifyFileName, type StoredFileKind } from './file-kind.ts'
-import { type FindingCode, reporterFor, type Severity, type VerifyOptions, type VerifyReport } from './finding.ts'
+import { type IssueCode, reporterFor, type Severity, type VerifyOptions, type VerifyReport } from './report.ts'
 import { checkSegment, isFileMissing, type LogScanState, type SegmentJob } from './segment-check.ts'
 import { readCheckpointText, readLimited } from './small-file.ts'
 import { ProducerReplay, SnapshotsCheck } from './snapshot-check.ts'
@@ -109,23 +109,23 @@ class PartitionCheck {
     for (const [name, file] of filesByName) {
       const isIndex = file !== null && file.suffixes.length === 0 && file.kind.endsWith('index')
       if (isIndex && !this.#segments.includes(file.baseOffset))
-        this.#addFinding(name, 'info', 'leftover', 'its segment is missing')
+        this.#addIssue(name, 'info', 'leftover', 'its segment is missing')
     }
   }
 
   #reportLeftover(name: string, kind: StoredFileKind | null): void {
     if (name.endsWith(PENDING_SUFFIX)) {
       const message = 'part of an unfinished segment roll, which the broker completes; do not delete it'
-      return this.#addFinding(name, 'info', 'leftover', message)
+      return this.#addIssue(name, 'info', 'leftover', message)
     }
     const file = classifyFileName(name)
     if (kind === null || file === null)
-      return this.#addFinding(name, 'info', 'unknown-file', 'unknown file in a partition directory')
+      return this.#addIssue(name, 'info', 'unknown-file', 'unknown file in a partition directory')
     const suffix = file.suffixes[0]
     if (suffix === 'corrupt') {
       const message =
         'a quarantined corrupt segment; the partition stays offline until an operator restores or removes it'
-      return this.#addFinding(name, 'damage', 'quarantined', message)
+      return this.#addIssue(name, 'damage', 'quarantined', message)
     }
     const description =
       kind === 'manifest' || suffix === 'swap' || suffix === 'cleaned'
@@ -133,7 +133,7 @@ class PartitionCheck {
         : suffix === 'torn'
           ? `bytes that log recovery truncated from the segment at byte ${file.tornPosition}; they are not served`
           : 'left by an interrupted deletion or replacement; the next start removes it'
-    this.#addFinding(name, 'info', 'leftover', description)
+    this.#addIssue(name, 'info', 'leftover', description)
   }
 
   /** Returns null if the log start file is missing or corrupt. The log directory's checkpoint then applies. */
@@ -146,8 +146,8 @@ class PartitionCheck {
     if (bytes === null) return null
     const { rows, problem } = readCheckpointText(bytes, { numbers: 1, isNamed: false, needsChecksum: true })
     const offset = rows[0]?.[0] ?? -1
-    if (problem !== null) this.#addFinding(LOG_START_FILE, 'damage', 'bad-checkpoint', problem.message, problem.at)
-    else if (offset < 0) this.#addFinding(LOG_START_FILE, 'damage', 'bad-checkpoint', 'it holds no offset')
+    if (problem !== null) this.#addIssue(LOG_START_FILE, 'damage', 'bad-checkpoint', problem.message, problem.at)
+    else if (offset < 0) this.#addIssue(LOG_START_FILE, 'damage', 'bad-checkpoint', 'it holds no offset')
     report.file({ path, kind: 'log-start', bytes: bytes.length, counts: { offset } })
     return problem === null && offset >= 0 ? offset : null
   }
@@ -201,24 +201,24 @@ class PartitionCheck {
     const recoveryPoint = this.#recoveryPoint
     if (!this.#scan.isAfterCorruption && !isLive && endOffset < recoveryPoint) {
       const message = `the log ends at offset ${endOffset}, below the checkpointed recovery point ${recoveryPoint}`
-      this.#addFinding(lastSegmentName, 'damage', 'lost-records', message)
+      this.#addIssue(lastSegmentName, 'damage', 'lost-records', message)
     } else if (this.#isClean && recoveryPoint >= 0 && endOffset > recoveryPoint && !this.#scan.isAfterCorruption) {
       const message = `the log ends at offset ${endOffset}; at the clean shutdown it ended at ${recoveryPoint}`
-      this.#addFinding(lastSegmentName, 'damage', 'offset-order', message)
+      this.#addIssue(lastSegmentName, 'damage', 'offset-order', message)
     }
     if (endOffset < this.#logStartOffset && !isLive) {
       const message = `the log starts at offset ${this.#logStartOffset} and ends at ${endOffset}`
-      this.#addFinding(lastSegmentName, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
+      this.#addIssue(lastSegmentName, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
     }
     const firstDirtyOffset = this.#context.cleaned?.get(this.#name) ?? 0
     if (firstDirtyOffset > endOffset && !isLive) {
       const message = `compaction was at offset ${firstDirtyOffset}, the log ends at ${endOffset}`
-      this.#addFinding(lastSegmentName, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
+      this.#addIssue(lastSegmentName, this.#isClean ? 'damage' : 'warning', 'lost-records', message)
     }
   }
 
   // oxlint-disable-next-line max-params -- each parameter is a field of the finding
-  #addFinding(name: string, severity: Severity, code: FindingCode, message: string, position = -1): void {
+  #addIssue(name: string, severity: Severity, code: IssueCode, message: string, position = -1): void {
     reporterFor(this.#options.report, `${this.#options.directory}/${name}`)(severity, code, position, message)
   }
 

@@ -4,12 +4,12 @@ import type { Log } from '../../src/index.ts'
 import { must } from './contents.ts'
 import { announcedEpoch, type Expectation, replay, type WrittenBatch, writtenEpoch } from './ledger.ts'
 
-const PROBES = 3
+const REPORTERS = 3
 
 /** Compares a few random lookups with a linear search through all batches. */
 export function checkLookups(log: Log, batches: readonly WrittenBatch[], prng: SeededPrng): void {
   if (batches.length > 0) {
-    for (let i = 0; i < PROBES; i++) checkOffset(log, prng.pick(batches), prng)
+    for (let i = 0; i < REPORTERS; i++) checkOffset(log, prng.pick(batches), prng)
     checkTimestamps(log, batches, prng)
   }
   let bytes = 0

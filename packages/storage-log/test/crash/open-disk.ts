@@ -1,7 +1,7 @@
 // Opens a simulated disk with one partition as a broker does at startup.
 import type { DiskError } from '@streambus/base'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { type Hole, Log, type LogConfig, LogDirectory, type OpenFiles, SILENT_LOG_PROBE } from '../../src/index.ts'
+import { type Hole, Log, type LogConfig, LogDirectory, type OpenFiles, SILENT_LOG_REPORTER } from '../../src/index.ts'
 import { TestClock } from '../helpers.ts'
 
 const LOG_DIRECTORY = '/data'
@@ -46,7 +46,7 @@ export function openDisk(disk: MemoryDisk, options: OpenDiskOptions): OpenedDisk
     directory: directory.partitionPath(TOPIC, 0),
     config: options.config,
     clock,
-    probe: { ...SILENT_LOG_PROBE, holeFound },
+    reporter: { ...SILENT_LOG_REPORTER, holeFound },
     cleanStart: directory.cleanStart,
     ...directory.checkpointOf(TOPIC, 0),
     ...shared,

@@ -1,7 +1,7 @@
 import { readWhole } from '@streambus/base'
 import { describe, expect, it, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { type IgnoredFile, type Log, LogDirectory, SILENT_LOG_PROBE, withChecksumLine } from '../../src/index.ts'
+import { type IgnoredFile, type Log, LogDirectory, SILENT_LOG_REPORTER, withChecksumLine } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll } from '../helpers.ts'
 
 /** Ten records from which three are deleted, as a clean shutdown leaves them. */
@@ -26,7 +26,7 @@ function start(disk: MemoryDisk): { log: Log; directory: LogDirectory; ignored: 
   const { log } = openLog(disk, {
     cleanStart: directory.cleanStart,
     ...directory.checkpointOf('orders', 0),
-    probe: { ...SILENT_LOG_PROBE, fileIgnored: file => ignored.push(file) }
+    reporter: { ...SILENT_LOG_REPORTER, fileIgnored: file => ignored.push(file) }
   })
   return { log, directory, ignored }
 }

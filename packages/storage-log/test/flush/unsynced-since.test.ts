@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { FlushTrigger } from '../../src/log-probe.ts'
-import { SILENT_LOG_PROBE } from '../../src/log-probe.ts'
+import type { FlushTrigger } from '../../src/log-reporter.ts'
+import { SILENT_LOG_REPORTER } from '../../src/log-reporter.ts'
 import { append, newDisk, openLog, SMALL, TestClock } from '../helpers.ts'
 
 type Step = 'append' | 'large' | 'request' | 'complete' | 'truncate'
@@ -40,14 +40,14 @@ test('a group commit reports its trigger, and appends and reads report their dur
   const triggers: FlushTrigger[] = []
   const times: string[] = []
   const clock = new TestClock()
-  const probe = {
-    ...SILENT_LOG_PROBE,
+  const reporter = {
+    ...SILENT_LOG_REPORTER,
     opened: (durationMs: number) => times.push(`opened ${durationMs}`),
     flushed: (_durationMs: number, trigger: FlushTrigger) => triggers.push(trigger),
     appended: (records: number, _bytes: number, durationMs: number) => times.push(`append ${records} ${durationMs}`),
     readBytes: (_bytes: number, durationMs: number) => times.push(`read ${durationMs}`)
   }
-  const { log } = openLog(disk, { clock, probe, config: { ...SMALL, flushMs: 1_000 } })
+  const { log } = openLog(disk, { clock, reporter, config: { ...SMALL, flushMs: 1_000 } })
   append(log)
   log.requestSync()
   append(log)

@@ -1,8 +1,8 @@
 import type { DiskFile } from '@streambus/base'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { logFileName, SILENT_LOG_PROBE } from '../../src/index.ts'
-import type { Hole } from '../../src/log-probe.ts'
+import { logFileName, SILENT_LOG_REPORTER } from '../../src/index.ts'
+import type { Hole } from '../../src/log-reporter.ts'
 import { append, DIRECTORY, newDisk, openLog } from '../helpers.ts'
 import { storedLog, verify } from '../verify/fixtures.ts'
 
@@ -23,8 +23,8 @@ function stored(): { disk: MemoryDisk; bases: number[]; batchBytes: number } {
 
 function holes(disk: MemoryDisk, cleanStart: boolean): Hole[] {
   const found: Hole[] = []
-  const probe = { ...SILENT_LOG_PROBE, holeFound: (hole: Hole) => void found.push(hole) }
-  const { log } = openLog(disk, { cleanStart, recoveryPoint: BATCHES, probe })
+  const reporter = { ...SILENT_LOG_REPORTER, holeFound: (hole: Hole) => void found.push(hole) }
+  const { log } = openLog(disk, { cleanStart, recoveryPoint: BATCHES, reporter })
   expect(log.logEndOffset).toBe(BATCHES)
   return found
 }

@@ -2,7 +2,7 @@ import { readWhole, replaceWhole } from '@streambus/base'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { checkLog, findLastBatch, type Log, LogCorrupt, type LogOptions, SILENT_LOG_PROBE } from '../../src/index.ts'
+import { checkLog, findLastBatch, type Log, LogCorrupt, type LogOptions, SILENT_LOG_REPORTER } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, SMALL, TestClock } from '../helpers.ts'
 import { basesOf, compact, flipBit, RECORDS, removeFiles, segmentPath, shorten, storedLog } from './damaged-logs.ts'
 
@@ -16,7 +16,7 @@ function reopened(disk: MemoryDisk, options: Partial<LogOptions> = CLEAN): Log {
 }
 
 function checked(disk: MemoryDisk): Partial<LogOptions> {
-  const context = { disk, directory: DIRECTORY, config: SMALL, clock: new TestClock(), probe: SILENT_LOG_PROBE }
+  const context = { disk, directory: DIRECTORY, config: SMALL, clock: new TestClock(), reporter: SILENT_LOG_REPORTER }
   return { ...checkLog({ ...context, cleanStart: false, recoveryPoint: RECORDS, onFatal() {} }), cleanStart: true }
 }
 
@@ -63,7 +63,7 @@ describe('lostRanges', () => {
     const disk = storedLog()
     removeFiles(disk, /\.log$/)
     const holes: unknown[] = []
-    reopened(disk, { ...CLEAN, probe: { ...SILENT_LOG_PROBE, holeFound: hole => holes.push(hole) } })
+    reopened(disk, { ...CLEAN, reporter: { ...SILENT_LOG_REPORTER, holeFound: hole => holes.push(hole) } })
     expect(holes).toEqual([{ path: segmentPath(0), fromOffset: 0, untilOffset: RECORDS }])
   })
 

@@ -2,7 +2,7 @@ import { readWhole } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { AppendError, LogCorrupt, SILENT_LOG_PROBE, type TornTail } from '../../src/index.ts'
+import { AppendError, LogCorrupt, SILENT_LOG_REPORTER, type TornTail } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, repeat, SMALL, settle } from '../helpers.ts'
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
@@ -77,8 +77,8 @@ test('valid batches after a lost sector are truncated, saved and reported', () =
   // The second sector lies in the second batch.
   overwrite(disk, FIRST_LOG, all => all.fill(0, 512, 1024))
   const kept: [string, number][] = []
-  const probe = { ...SILENT_LOG_PROBE, tailSetAside: ({ path, bytes }: TornTail) => kept.push([path, bytes]) }
-  const { log: again } = openLog(disk, { probe })
+  const reporter = { ...SILENT_LOG_REPORTER, tailSetAside: ({ path, bytes }: TornTail) => kept.push([path, bytes]) }
+  const { log: again } = openLog(disk, { reporter })
   expect(again.logEndOffset).toBe(1)
   const path = `${FIRST_LOG}.${batchBytes}.torn`
   expect(kept).toEqual([[path, batchBytes * 4]])
@@ -142,7 +142,7 @@ test('crash recovery reads the unsynced batches, and skips the indexed ones', as
     const end = log.logEndOffset
     disk.kill()
     const before = disk.counts.read
-    const again = openLog(disk, { config, recoveryPoint, probe: SILENT_LOG_PROBE })
+    const again = openLog(disk, { config, recoveryPoint, reporter: SILENT_LOG_REPORTER })
     expect(again.log.logEndOffset).toBe(end)
     return disk.counts.read - before
   }
@@ -332,7 +332,7 @@ test('an unsynced last batch with a flipped bit is truncated, reported and saved
   disk.flipBit(FIRST_LOG, sizeBytes - 5, 3)
   const lastThird = readWhole(disk, FIRST_LOG).subarray((sizeBytes / 3) * 2)
   const kept: TornTail[] = []
-  const { log: again } = openLog(disk, { probe: { ...SILENT_LOG_PROBE, tailSetAside: tail => kept.push(tail) } })
+  const { log: again } = openLog(disk, { reporter: { ...SILENT_LOG_REPORTER, tailSetAside: tail => kept.push(tail) } })
   expect(again.logEndOffset).toBe(2)
   const path = `${FIRST_LOG}.${(sizeBytes / 3) * 2}.torn`
   expect(kept).toEqual([{ path, bytes: sizeBytes / 3, fromOffset: 2, hasBatches: false }])

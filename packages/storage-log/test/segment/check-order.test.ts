@@ -1,7 +1,7 @@
 import { type Disk, withFile } from '@streambus/base'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { LogCorrupt, SILENT_LOG_PROBE } from '../../src/index.ts'
+import { LogCorrupt, SILENT_LOG_REPORTER } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog } from '../helpers.ts'
 
 const FIRST_SEGMENT = `${DIRECTORY}/00000000000000000000`
@@ -71,8 +71,8 @@ test('a timestamp lookup fails at a corrupt base offset, and leaves the segment 
     const corruptIndex = 3 + (index % (positions.length - 4))
     const offset = 3 * corruptIndex
     let overlapCount = 0
-    const probe = { ...SILENT_LOG_PROBE, overlapFound: () => void overlapCount++ }
-    const { log } = openLog(disk, { cleanStart: true, probe })
+    const reporter = { ...SILENT_LOG_REPORTER, overlapFound: () => void overlapCount++ }
+    const { log } = openLog(disk, { cleanStart: true, reporter })
     const fromOffset = 3 * (start % (corruptIndex + 1))
     log.deleteRecordsBefore(fromOffset)
     expect(log.offsetForTimestamp(10 * corruptIndex + 1)?.offset).toBe(offset)

@@ -1,6 +1,6 @@
 import { readWhole } from '@streambus/base'
 import { expect, test } from 'vitest'
-import { type IndexFault, type Log, SILENT_LOG_PROBE } from '../../src/index.ts'
+import { type IndexFault, type Log, SILENT_LOG_REPORTER } from '../../src/index.ts'
 import { append, newDisk, openLog, readAll } from '../helpers.ts'
 
 /** A closed log with several segments, and the index file of its first segment. */
@@ -13,8 +13,11 @@ function closedLog() {
   const bytes = readAll(log, 3)
   log.closeClean()
   const faults: IndexFault[] = []
-  const probe = { ...SILENT_LOG_PROBE, indexRebuilt: (_path: string, fault: IndexFault) => void faults.push(fault) }
-  const open = (): Log => openLog(disk, { probe, cleanStart: true, recoveryPoint: end }).log
+  const reporter = {
+    ...SILENT_LOG_REPORTER,
+    indexRebuilt: (_path: string, fault: IndexFault) => void faults.push(fault)
+  }
+  const open = (): Log => openLog(disk, { reporter, cleanStart: true, recoveryPoint: end }).log
   return { disk, bytes, faults, open, index: '/data/orders-0/00000000000000000000.index' }
 }
 

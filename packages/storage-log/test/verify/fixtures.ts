@@ -2,25 +2,25 @@
 import { type Disk, readWhole } from '@streambus/base'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { Log, type LogConfig, LogDirectory } from '../../src/index.ts'
-import { SILENT_LOG_PROBE } from '../../src/log-probe.ts'
-import type { CheckedFile, Finding } from '../../src/verify/finding.ts'
+import { SILENT_LOG_REPORTER } from '../../src/log-reporter.ts'
+import type { CheckedFile, LogIssue } from '../../src/verify/report.ts'
 import { verifyLogDirectory } from '../../src/verify/verify-directory.ts'
 import type { PartitionFacts } from '../../src/verify/verify-partition.ts'
 import { makeBatch, makeMarker, recompressed, type TestBatch } from '../batches.ts'
 import { CLIENT, DIRECTORY, newDisk, SMALL, TestClock } from '../helpers.ts'
 
 export interface Verified {
-  readonly findings: Finding[]
+  readonly findings: LogIssue[]
   readonly files: CheckedFile[]
   readonly partitions: PartitionFacts[]
 }
 
 export async function verify(disk: Disk, options: { noGaps?: boolean; isLive?: boolean } = {}): Promise<Verified> {
-  const findings: Finding[] = []
+  const findings: LogIssue[] = []
   const files: CheckedFile[] = []
   const partitions: PartitionFacts[] = []
   const report = {
-    finding: (each: Finding) => void findings.push(each),
+    finding: (each: LogIssue) => void findings.push(each),
     file: (each: CheckedFile) => void files.push(each)
   }
   const onPartition = (facts: PartitionFacts) => void partitions.push(facts)
@@ -28,7 +28,7 @@ export async function verify(disk: Disk, options: { noGaps?: boolean; isLive?: b
   return { findings, files, partitions }
 }
 
-export function corruptionFindings(verified: Verified): Finding[] {
+export function corruptionFindings(verified: Verified): LogIssue[] {
   return verified.findings.filter(each => each.severity === 'damage')
 }
 
@@ -72,7 +72,7 @@ export function storedLog(
     directory: DIRECTORY,
     config: options.config ?? SMALL,
     clock: new TestClock(),
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     cleanStart: true,
     onFatal: error => {
       throw error

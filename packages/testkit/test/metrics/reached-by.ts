@@ -73,7 +73,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
   ],
   'metrics/test/broker-metrics.test.ts': ['metricsSeriesDropped'],
   'broker/test/observability/metrics/requests.test.ts': ['requestFailures', 'requestSurplus'],
-  'broker/test/observability/metrics/probes.test.ts': [
+  'broker/test/observability/metrics/reporters.test.ts': [
     'connectionsRejected',
     'recoveryCutBytes',
     'recoveryTailsKept',

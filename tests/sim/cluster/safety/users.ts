@@ -76,7 +76,7 @@ export class Users {
         begin: () => scram(LOGIN.mechanism, running.metadata.image.scramUsers)
       },
       clock: life,
-      probe: { succeeded() {}, failed, expired() {} },
+      reporter: { succeeded() {}, failed, expired() {} },
       onAuthenticated: principal => void (session.principal = principal)
     })
   }

@@ -7,7 +7,7 @@ import type { Backlog, BacklogQuery, PartitionId } from '../../partition-access/
 import type { LocalBacklogs } from '../../partition-access/backlog/local-backlogs.ts'
 import { DataAccessError } from '../../partition-access/partition-access.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
-import type { SharePartitionName, SharePartitionStats } from '../../share/share-probe.ts'
+import type { SharePartitionName, SharePartitionStats } from '../../share/share-reporter.ts'
 import type { JobCounts, JobTotals, QueueMeasurement } from './queue-view.ts'
 
 /** A share partition that takes longer to load is reported as unknown. The load continues. */

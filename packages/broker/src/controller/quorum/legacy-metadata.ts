@@ -39,7 +39,7 @@ export interface LegacyMetadata {
 /** Changes nothing except truncating a torn tail. Throws LogCorrupt with a remedy, or DiskError. */
 export function readLegacyMetadata(
   location: LegacyMetadataLocation,
-  options: Pick<LogOptions, 'disk' | 'clock' | 'probe' | 'onFatal'>
+  options: Pick<LogOptions, 'disk' | 'clock' | 'reporter' | 'onFatal'>
 ): LegacyMetadata {
   let log: Log | null = null
   try {

@@ -15,10 +15,10 @@ import {
   type OpenedStorage,
   type Outcome,
   type Role,
-  type SnapshotProbe,
+  type SnapshotReporter,
   type StateMachine
 } from '@streambus/raft/embedded'
-import { LogCorrupt, type LogProbe } from '@streambus/storage-log'
+import { LogCorrupt, type LogReporter } from '@streambus/storage-log'
 import { chunksOf, type MetadataRecord, NewerMetadata, RecordCodec } from '../../metadata/records.ts'
 import type { PeerId } from '../../rpc/peer-calls.ts'
 import { readLegacyMetadata, withRemedy } from './legacy-metadata.ts'
@@ -31,7 +31,7 @@ import {
   type MetadataStream,
   ProposalRefused
 } from './metadata-stream.ts'
-import { QuorumObserver, type QuorumObserverProbe, SnapshotTransferTracker } from './quorum-watch.ts'
+import { QuorumObserver, type QuorumObserverReporter, SnapshotTransferTracker } from './quorum-watch.ts'
 
 /** Kept small, because the log after the last snapshot is read at each startup and stays in memory. */
 const SNAPSHOT_AFTER_BYTES = 1024 * 1024
@@ -65,8 +65,8 @@ export interface MetadataQuorumOptions {
   readonly clusterId: string
   /** The id of the log directory that holds the metadata. With a new disk, a broker is a new member (KIP-853). */
   readonly directoryId: string
-  readonly probe: LogProbe
-  readonly quorumProbe?: QuorumProbe
+  readonly reporter: LogReporter
+  readonly quorumReporter?: QuorumReporter
   /** Frees space on a full disk by deleting the ballast file, which exists for that purpose. False if there is none. */
   readonly makeRoom?: () => boolean
   /** Reports corruption that was repaired from a redundant copy. */
@@ -83,7 +83,7 @@ export interface MetadataQuorumOptions {
 }
 
 /** Receives the quorum's events. Durations are in milliseconds. */
-export interface QuorumProbe extends QuorumObserverProbe {
+export interface QuorumReporter extends QuorumObserverReporter {
   /** This broker has become the quorum leader. */
   elected(): void
   /** A snapshot was written, sent to another member, or loaded. */
@@ -155,7 +155,7 @@ export class MetadataQuorum implements MetadataStream {
    * Rejects with LogCorrupt, naming the file and a remedy, if data is missing that no other member has.
    */
   async start({ follower, decider }: { follower: MetadataFollower; decider: LeaderChangeListener }): Promise<void> {
-    const { disk, home, prng, quorumProbe, network = null, lostVoters: lost = new Set() } = this.#options
+    const { disk, home, prng, quorumReporter, network = null, lostVoters: lost = new Set() } = this.#options
     const openedStorage = await this.#open()
     this.#throwIfLost(openedStorage)
     const own = { id: openedStorage.identity.id, address: network?.address ?? '' }
@@ -169,9 +169,9 @@ export class MetadataQuorum implements MetadataStream {
       else startup.reject(error)
     })
     this.#loadSnapshot(openedStorage.stored.snapshot.index, openedStorage.pieces, follower)
-    const observer = quorumProbe === undefined ? null : new QuorumObserver(this.#options.clock, quorumProbe)
+    const observer = quorumReporter === undefined ? null : new QuorumObserver(this.#options.clock, quorumReporter)
     const sentSnapshots = new SnapshotTransferTracker(this.#options.clock, (...args) =>
-      quorumProbe?.snapshot('send', ...args)
+      quorumReporter?.snapshot('send', ...args)
     )
     const driver = new Driver<void>({
       id: openedStorage.identity.id,
@@ -184,7 +184,7 @@ export class MetadataQuorum implements MetadataStream {
       limits: { commandBytesMax: ENTRY_BYTES_MAX },
       send: message => network?.send(message),
       onLeading(term) {
-        quorumProbe?.elected()
+        quorumReporter?.elected()
         decider.onLeading(term)
         startup.resolve()
       },
@@ -325,16 +325,16 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   async #open(): Promise<OpenedStorage> {
-    const { home, quorumProbe, isJoining = false } = this.#options
+    const { home, quorumReporter, isJoining = false } = this.#options
     const identity = raftIdentity(this.#options)
     try {
       const onFatal = (error: Error): void => this.#reportFatal(error)
-      const snapshotProbe: SnapshotProbe = {
-        saved: (bytes, durationMs) => quorumProbe?.snapshot('write', durationMs, bytes),
-        failed: error => quorumProbe?.snapshotFailed(error)
+      const snapshotReporter: SnapshotReporter = {
+        saved: (bytes, durationMs) => quorumReporter?.snapshot('write', durationMs, bytes),
+        failed: error => quorumReporter?.snapshotFailed(error)
       }
       const founding = isJoining ? undefined : (): BootstrapState => this.#initialState()
-      const options = { ...this.#options, directory: home.directory, identity, founding, onFatal, snapshotProbe }
+      const options = { ...this.#options, directory: home.directory, identity, founding, onFatal, snapshotReporter }
       return await DiskStorage.open(options)
     } catch (error) {
       throw withRemedy(home.directory, error)
@@ -417,11 +417,11 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   #loadSnapshot(index: number, chunks: readonly Uint8Array[], follower: MetadataFollower): void {
-    const { clock, quorumProbe } = this.#options
+    const { clock, quorumReporter } = this.#options
     const startMs = clock.monotonicMs()
     follower.onSnapshot({ index, records: chunks.flatMap(chunk => this.#codec.decodeAll(chunk)) })
     const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
-    quorumProbe?.snapshot('load', clock.monotonicMs() - startMs, bytes)
+    quorumReporter?.snapshot('load', clock.monotonicMs() - startMs, bytes)
   }
 }
 

@@ -3,7 +3,7 @@
 import type { Clock, Prng } from '@streambus/base'
 import type { Member, NodeMessage } from '@streambus/raft/embedded'
 import { type Caller, type HandshakeResponse, type Socket, type Sockets, TcpTransport } from '@streambus/raft/network'
-import type { QuorumTrafficProbe } from '../../replica/replication-probe.ts'
+import type { QuorumTrafficReporter } from '../../replica/replication-reporter.ts'
 import { PeerCalls, type PeerCallsOptions, type PeerId } from '../../rpc/peer-calls.ts'
 import { describeCaller, expectedNodeId } from './discovery.ts'
 import { isLost } from './lost-voters.ts'
@@ -25,7 +25,7 @@ export interface QuorumNetworkOptions extends Pick<PeerCallsOptions, 'handle'> {
   readonly clock: Clock
   readonly prng: Prng
   readonly sockets: Sockets
-  readonly probe: { readonly quorum: QuorumTrafficProbe }
+  readonly reporter: { readonly quorum: QuorumTrafficReporter }
   /** The `host:port` to bind. An empty host binds all interfaces. `advertised` overrides it for other brokers. */
   readonly listen: string
   readonly advertised?: string | undefined
@@ -70,7 +70,7 @@ export class QuorumNetwork {
   constructor(options: QuorumNetworkOptions) {
     const { clock } = options
     this.#options = options
-    this.#traffic = new QuorumTraffic(clock, options.probe.quorum)
+    this.#traffic = new QuorumTraffic(clock, options.reporter.quorum)
     this.calls = new PeerCalls({
       clock,
       firstId: options.prng.u32(),
@@ -244,30 +244,30 @@ export class QuorumNetwork {
 /** Counts Raft messages and measures the round-trip time of the leader's heartbeats. */
 export class QuorumTraffic {
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  readonly #probe: QuorumTrafficProbe
+  readonly #reporter: QuorumTrafficReporter
   /** When the oldest heartbeat without a response was sent. */
   readonly #pendingSinceMs = new Map<PeerId, number>()
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumTrafficProbe) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, reporter: QuorumTrafficReporter) {
     this.#clock = clock
-    this.#probe = probe
+    this.#reporter = reporter
   }
 
   onSent({ to, body: { kind } }: NodeMessage): void {
-    this.#probe.message(kind, 'out')
+    this.#reporter.message(kind, 'out')
     if (kind !== 'heartbeat') return
-    if (this.#pendingSinceMs.has(to)) this.#probe.peerSilent(nodeIdOf(to))
+    if (this.#pendingSinceMs.has(to)) this.#reporter.peerSilent(nodeIdOf(to))
     else this.#pendingSinceMs.set(to, this.#clock.monotonicMs())
   }
 
   onReceived({ from, body: { kind } }: NodeMessage): void {
-    this.#probe.message(kind, 'in')
+    this.#reporter.message(kind, 'in')
     // Another member is the leader, so this broker's heartbeats get no more responses.
     if (kind === 'heartbeat') this.#pendingSinceMs.clear()
     const sentMs = this.#pendingSinceMs.get(from)
     if (kind !== 'heartbeat-result' || sentMs === undefined) return
     this.#pendingSinceMs.delete(from)
-    this.#probe.peerResponded(nodeIdOf(from), this.#clock.monotonicMs() - sentMs)
+    this.#reporter.peerResponded(nodeIdOf(from), this.#clock.monotonicMs() - sentMs)
   }
 
   /** Forgets the pending heartbeat, which may have been lost with the earlier connection. */

@@ -6,7 +6,7 @@ import type { NodeId, RoleState, SnapshotPiece } from '@streambus/raft/embedded'
 /** The time without a leader after which the quorum counts as lost. An ordinary controller failover takes less. */
 const QUORUM_LOST_MS = 3_000
 
-export interface QuorumObserverProbe {
+export interface QuorumObserverReporter {
   /** This broker was a candidate and did not win: another candidate did, or too few voters responded. */
   electionLost(reason: 'lost' | 'timeout'): void
   /** A new leader is known, after `leaderlessMs` without one. Not called for the first leader since startup. */
@@ -19,20 +19,20 @@ export interface QuorumObserverProbe {
 
 export class QuorumObserver {
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  readonly #probe: QuorumObserverProbe
+  readonly #reporter: QuorumObserverReporter
   #role: RoleState['role'] = 'follower'
   #lastLeaderTerm = -1
   #leaderlessSinceMs: number | null = null
   #isQuorumLost = false
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, probe: QuorumObserverProbe) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, reporter: QuorumObserverReporter) {
     this.#clock = clock
-    this.#probe = probe
+    this.#reporter = reporter
   }
 
   onStateChange({ role, term, leader }: RoleState): void {
-    if (this.#role === 'candidate' && role === 'pre-candidate') this.#probe.electionLost('timeout')
-    if (this.#role === 'candidate' && role === 'follower') this.#probe.electionLost('lost')
+    if (this.#role === 'candidate' && role === 'pre-candidate') this.#reporter.electionLost('timeout')
+    if (this.#role === 'candidate' && role === 'follower') this.#reporter.electionLost('lost')
     this.#role = role
     const nowMs = this.#clock.monotonicMs()
     if (leader === null) {
@@ -41,9 +41,9 @@ export class QuorumObserver {
     }
     const leaderlessMs = nowMs - (this.#leaderlessSinceMs ?? nowMs)
     if (this.#lastLeaderTerm !== -1 && this.#lastLeaderTerm !== term) {
-      this.#probe.leaderChanged(leaderlessMs, { nodeId: Number.parseInt(leader, 10), term })
+      this.#reporter.leaderChanged(leaderlessMs, { nodeId: Number.parseInt(leader, 10), term })
     }
-    if (this.#isQuorumLost) this.#probe.quorumRestored(leaderlessMs)
+    if (this.#isQuorumLost) this.#reporter.quorumRestored(leaderlessMs)
     this.#isQuorumLost = false
     this.#lastLeaderTerm = term
     this.#leaderlessSinceMs = null
@@ -54,7 +54,7 @@ export class QuorumObserver {
     const leaderlessMs = this.#clock.monotonicMs() - this.#leaderlessSinceMs
     if (leaderlessMs < QUORUM_LOST_MS) return
     this.#isQuorumLost = true
-    this.#probe.quorumLost(leaderlessMs)
+    this.#reporter.quorumLost(leaderlessMs)
   }
 }
 

@@ -45,7 +45,7 @@ export class ExpiryScanner {
   }
 
   #scanBatch(nowMs: number): GroupResult {
-    const { timers, probe, onGroupExpired } = this.#options
+    const { timers, reporter, onGroupExpired } = this.#options
     const tombstones = new TombstoneBatch()
     const groupTombstones: GroupRecord[] = []
     const expiredGroups: Group[] = []
@@ -69,7 +69,7 @@ export class ExpiryScanner {
     else timers.setSweep(EXPIRY_TIMER_KEY, 0, laterMs => this.#scanBatch(laterMs))
     const committed = (): void => {
       for (const group of expiredGroups) onGroupExpired(group)
-      if (expiredCount > 0) probe.offsetsExpired(expiredCount)
+      if (expiredCount > 0) reporter.offsetsExpired(expiredCount)
     }
     return { records: [...tombstones.records, ...groupTombstones], response: undefined, committed }
   }

@@ -4,7 +4,7 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { ShardTimers } from '../runtime/shard.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
-import type { GroupProbe } from './group-probe.ts'
+import type { GroupReporter } from './group-reporter.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 
 export interface GroupContext {
@@ -13,7 +13,7 @@ export interface GroupContext {
   readonly timing: (groupId: string) => GroupTiming
   readonly shareSettings: (groupId: string) => ShareSettings
   readonly prng: Prng
-  readonly probe: GroupProbe
+  readonly reporter: GroupReporter
   /** The topic metadata. It includes the ACL version, because ACLs decide which topics a regex may match. */
   readonly topics: GroupTopics & { readonly acls: { readonly version: number } }
   readonly patterns: LazyPatterns

@@ -306,7 +306,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const [offsets, shareStates] = [this.#offsets.tombstoneBatch(groupId), this.share.states.deletion(groupId)]
     const records = [...offsets.records, ...shareStates.records]
     if (offsets.hasMore || shareStates.hasMore) return { records, response: false }
-    const committed = (): void => this.#options.probe.groupDeleted(groupId)
+    const committed = (): void => this.#options.reporter.groupDeleted(groupId)
     return { records: [...records, ...group.tombstones()], response: true, committed }
   }
 
@@ -408,7 +408,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     const isUsed = !group.isUnused || this.store.of(groupId).size > 0 || this.#pendingOffsets.hasAny(groupId)
     if (existingGroup !== undefined && (existingGroup !== group || isUsed)) return
     this.#groups.delete(groupId)
-    this.#options.probe.groupDeleted(groupId)
+    this.#options.reporter.groupDeleted(groupId)
   }
 }
 

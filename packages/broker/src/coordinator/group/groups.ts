@@ -13,11 +13,11 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { JOB_CONTROL_VERSION } from '../../rpc/table.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { ShardProbe } from '../runtime/shard-host.ts'
+import type { ShardReporter } from '../runtime/shard-host.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import { describeGroup, type GroupDescription } from './describe.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
-import type { GroupProbe } from './group-probe.ts'
+import type { GroupReporter } from './group-reporter.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 import { GroupShard } from './group-shard.ts'
 import type { GroupListener } from './offsets/offset-store.ts'
@@ -34,8 +34,8 @@ export interface GroupsOptions {
   /** Receives every offset commit, to compute consumer lag. */
   readonly listener: GroupListener
   readonly patterns: LazyPatterns
-  readonly probe: GroupProbe
-  readonly hostProbe: ShardProbe
+  readonly reporter: GroupReporter
+  readonly hostReporter: ShardReporter
   readonly pendingLeadership?: PendingLeadership
   readonly isUpToDate?: () => Promise<boolean>
 }
@@ -51,7 +51,7 @@ export class Groups {
   #sweptVersion = -1
 
   constructor(options: GroupsOptions) {
-    const { controller, partitions, clock, prng, patterns, settings, hostProbe, listener, isUpToDate } = options
+    const { controller, partitions, clock, prng, patterns, settings, hostReporter, listener, isUpToDate } = options
     this.#topics = controller.image
     const visibleTopics = withoutHiddenTopics(controller.image)
     this.topic = new InternalTopic(OFFSETS_TOPIC, controller, () => ({
@@ -59,7 +59,7 @@ export class Groups {
       replicationFactor: settings()['offsets.topic.replication.factor'],
       segmentBytes: settings()['offsets.topic.segment.bytes']
     }))
-    const probe = withListener(options.probe, listener)
+    const reporter = withListener(options.reporter, listener)
     this.runtime = new CoordinatorRuntime<GroupShard, GroupRecord>({
       topic: OFFSETS_TOPIC,
       partitionCount: () => this.topic.partitionCount,
@@ -68,7 +68,7 @@ export class Groups {
       clock,
       format: { encode: encodeWithTopicId, decode: decodeGroupRecord },
       createShard: timers => {
-        const dependencies = { prng, probe, offsets: listener, topics: visibleTopics, patterns }
+        const dependencies = { prng, reporter, offsets: listener, topics: visibleTopics, patterns }
         const timing = (groupId: string) => groupTiming(controller.image.configsOf('group', groupId), settings())
         const shareSettings = (groupId: string) =>
           shareMembership(controller.image.configsOf('group', groupId), settings(), controller.image.protocolVersion)
@@ -83,7 +83,7 @@ export class Groups {
         })
       },
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
-      probe: hostProbe
+      reporter: hostReporter
     })
     this.coordinator = new GroupCoordinator(this.runtime, { topics: visibleTopics, patterns, isUpToDate })
     controller.onImage(changedTopics => {
@@ -132,12 +132,12 @@ export class Groups {
   }
 }
 
-function withListener(probe: GroupProbe, listener: GroupListener): GroupProbe {
+function withListener(reporter: GroupReporter, listener: GroupListener): GroupReporter {
   return {
-    ...probe,
+    ...reporter,
     groupDeleted(groupId) {
       listener.groupDeleted(groupId)
-      probe.groupDeleted(groupId)
+      reporter.groupDeleted(groupId)
     }
   }
 }

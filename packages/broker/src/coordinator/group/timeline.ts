@@ -1,5 +1,5 @@
 // Keeps the most recent events of each group, such as rebalances and members that joined or left.
-import type { MemberEvent } from './group-probe.ts'
+import type { MemberEvent } from './group-reporter.ts'
 
 /** Longer names are truncated, because clients control their length. */
 const NAME_LENGTH_MAX = 256

@@ -164,7 +164,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     }
     const host = new ShardHost({ ...this.#options, leadership, reload })
     this.#hosts.set(index, host)
-    runSliced(this.#options.clock, host.load())?.catch((error: unknown) => this.#options.probe.bug(error))
+    runSliced(this.#options.clock, host.load())?.catch((error: unknown) => this.#options.reporter.bug(error))
     return host
   }
 

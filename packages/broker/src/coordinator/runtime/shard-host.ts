@@ -26,7 +26,7 @@ const TIMER_RETRY_MS = 500
 const RELOAD_MS = 3_000
 
 /** Receives a shard's events, for logs and metrics. */
-export interface ShardProbe {
+export interface ShardReporter {
   loaded(partition: number, tookMs: number, records: number): void
   /** A record was skipped because it is corrupt (`error` is set) or has an unknown type. */
   skipped(partition: number, offset: number, error: Error | null): void
@@ -45,7 +45,7 @@ export interface ShardHostOptions<S extends CoordinatorShard<R>, R> {
   readonly createShard: (timers: ShardTimers<R>, epoch: number) => S
   /** How long a response waits for its records to be committed. */
   readonly commitTimeoutMs: () => number
-  readonly probe: ShardProbe
+  readonly reporter: ShardReporter
   /** Replaces this host, because a shard that has replayed part of its log cannot start again. */
   readonly reload?: () => void
 }
@@ -118,7 +118,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
 
   /** Replays the log in steps. Requests get COORDINATOR_LOAD_IN_PROGRESS until it finishes. */
   *load(): Generator<void, void> {
-    const { clock, format, probe, reload } = this.#options
+    const { clock, format, reporter, reload } = this.#options
     const { replica } = this.leadership
     const { index } = replica
     const startedMs = clock.monotonicMs()
@@ -129,7 +129,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     }
     const onTransactionEnd = (producerId: number, isCommit: boolean, writtenMs: number): void =>
       this.#shard.transactionEnded?.(producerId, isCommit, writtenMs)
-    const onSkipped = (offset: number, error: Error | null): void => probe.skipped(index, offset, error)
+    const onSkipped = (offset: number, error: Error | null): void => reporter.skipped(index, offset, error)
     const steps = replayLog({ replica, format, onRecord, onTransactionEnd, onSkipped })
     while (this.#state === 'loading') {
       try {
@@ -138,7 +138,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
         this.#state = 'failed'
         const isTransient = error instanceof DiskError || error instanceof SegmentOffline
         if (isTransient && reload !== undefined) this.#timers.set('reload', RELOAD_MS, reload)
-        return probe.loadFailed(index, error as Error)
+        return reporter.loadFailed(index, error as Error)
       }
       yield
     }
@@ -146,7 +146,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#state = 'active'
     this.#endOffset = replica.log.logEndOffset
     this.#shard.loaded(clock.wallMs())
-    probe.loaded(index, clock.monotonicMs() - startedMs, recordCount)
+    reporter.loaded(index, clock.monotonicMs() - startedMs, recordCount)
     for (const operation of this.#afterLoad.splice(0)) operation()
   }
 
@@ -244,7 +244,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
 
   readonly #onBackgroundError = (error: unknown): void => {
     if (error instanceof AssertionError) throw error
-    if (!(error instanceof CoordinatorError)) this.#options.probe.bug(error)
+    if (!(error instanceof CoordinatorError)) this.#options.reporter.bug(error)
   }
 
   #checkActive(): void {

@@ -9,7 +9,7 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { OtherBrokers } from '../../rpc/other-brokers.ts'
 import type { Transaction } from './transaction.ts'
-import type { TransactionProbe } from './transaction-probe.ts'
+import type { TransactionReporter } from './transaction-reporter.ts'
 
 const RETRY_MS = 100
 const COMMIT_TIMEOUT_MS = 30_000
@@ -19,7 +19,7 @@ export interface MarkerWriterOptions {
   readonly partitions: Pick<ReplicaManager, 'leader'>
   /** The group coordinator, because offset commits also take part in transactions. */
   readonly offsets: { endTransaction(partition: number, marker: EndMarker): Promise<void> }
-  readonly probe: Pick<TransactionProbe, 'markerFailed' | 'phaseEnded'>
+  readonly reporter: Pick<TransactionReporter, 'markerFailed' | 'phaseEnded'>
   /** Whether this broker is still the coordinator of the transactional id, in `coordinatorEpoch`. */
   readonly isCurrent: (transactionalId: string, coordinatorEpoch: number) => boolean
   /** Whether the __transaction_state records that were loaded at the start of `coordinatorEpoch` are all committed. */
@@ -70,7 +70,7 @@ export class MarkerWriter {
    * resolve.
    */
   async write(transaction: Transaction, coordinatorEpoch: number): Promise<void> {
-    const { clock, probe } = this.#options
+    const { clock, reporter } = this.#options
     const { producerId, producerEpoch, state, version } = transaction
     const isCommit = state === 'PrepareCommit'
     const producer = { producerId, producerEpoch, endsEpoch: version >= 2 }
@@ -95,7 +95,7 @@ export class MarkerWriter {
       })
     )
     this.#pendingCount -= targets.length
-    probe.phaseEnded('markers', clock.monotonicMs() - startMs)
+    reporter.phaseEnded('markers', clock.monotonicMs() - startMs)
   }
 
   close(): void {
@@ -114,7 +114,7 @@ export class MarkerWriter {
         currentMarker = { ...marker, coordinatorEpoch: result }
         continue
       }
-      this.#options.probe.markerFailed()
+      this.#options.reporter.markerFailed()
       await this.pause()
     }
   }

@@ -9,7 +9,7 @@ import { type CoordinatorResult, respond } from '../runtime/shard.ts'
 import type { CommitHold } from './commit-hold.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import type { Partitions, ProducerIdAndEpoch, Transaction, TransactionChange, WritingProducer } from './transaction.ts'
-import type { TransactionProbe } from './transaction-probe.ts'
+import type { TransactionReporter } from './transaction-reporter.ts'
 import type { AddRequest, InitRequest, RetryReason, TransactionShard } from './transaction-shard.ts'
 
 /** How long a request waits for the previous transaction to complete before it gets CONCURRENT_TRANSACTIONS. */
@@ -19,7 +19,7 @@ export interface TransactionCoordinatorOptions {
   readonly clock: Clock
   readonly producerIds: ProducerIds
   readonly hold: Pick<CommitHold, 'whenReleased'>
-  readonly probe: Pick<TransactionProbe, 'phaseEnded'>
+  readonly reporter: Pick<TransactionReporter, 'phaseEnded'>
   /** Locates a group's partition of __consumer_offsets. */
   readonly groups: Pick<Groups, 'topic' | 'runtime'>
 }
@@ -78,12 +78,12 @@ export class TransactionCoordinator {
 
   /** Handles EndTxn. Resolves when PrepareCommit or PrepareAbort is committed; the markers follow. */
   async end(transactionalId: string, producer: ProducerIdAndEpoch, isCommit: boolean): Promise<void> {
-    const { clock, probe } = this.#options
+    const { clock, reporter } = this.#options
     const startMs = clock.monotonicMs()
     await this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
       shard.end(transactionalId, producer, isCommit, nowMs)
     )
-    probe.phaseEnded('prepare', clock.monotonicMs() - startMs)
+    reporter.phaseEnded('prepare', clock.monotonicMs() - startMs)
   }
 
   /** Handles EndTxn with an epoch bump (KIP-890). Resolves with the producer's next id and epoch. */
@@ -92,14 +92,14 @@ export class TransactionCoordinator {
     producer: ProducerIdAndEpoch,
     isCommit: boolean
   ): Promise<ProducerIdAndEpoch> {
-    const { clock, probe } = this.#options
+    const { clock, reporter } = this.#options
     const startMs = clock.monotonicMs()
     const nextProducer = await this.#withProducerId(newProducerId =>
       this.#executeAndAwaitHold(transactionalId, (shard, nowMs) =>
         shard.endWithEpoch(transactionalId, producer, { isCommit, newProducerId, nowMs })
       )
     )
-    probe.phaseEnded('prepare', clock.monotonicMs() - startMs)
+    reporter.phaseEnded('prepare', clock.monotonicMs() - startMs)
     return nextProducer
   }
 

@@ -19,7 +19,7 @@ import {
   union,
   type WritingProducer
 } from './transaction.ts'
-import type { AbortReason, TransactionProbe } from './transaction-probe.ts'
+import type { AbortReason, TransactionReporter } from './transaction-reporter.ts'
 
 /** How often to check whether a PrepareCommit or PrepareAbort record was committed after its write timed out. */
 const RETRY_MS = 500
@@ -37,7 +37,7 @@ export interface TransactionSettings {
 export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionChange>
   readonly settings: () => TransactionSettings
-  readonly probe: TransactionProbe
+  readonly reporter: TransactionReporter
   /** The id to store in `Transaction.topicIds`, if any. */
   readonly topicIdToStore?: (topic: string) => string | undefined
   /** Throws CoordinatorError if the request comes from a partition leader that has missed its topic's deletion. */
@@ -187,7 +187,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       { ...baseTxn, state: 'Ongoing', partitions: allPartitions, topicIds, updatedMs: nowMs, version },
       'added'
     )
-    return isOngoing ? result : { ...result, committed: () => this.#options.probe.started() }
+    return isOngoing ? result : { ...result, committed: () => this.#options.reporter.started() }
   }
 
   /** Checks that the partitions are in the ongoing transaction. Other writes would create a hanging transaction. */
@@ -195,7 +195,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     this.#options.checkLeader?.(producer)
     const txn = this.#requireTransaction(transactionalId, producer)
     if (txn.state === 'Ongoing' && hasAll(txn.partitions, partitions)) return nothing()
-    this.#options.probe.verificationFailed()
+    this.#options.reporter.verificationFailed()
     const message = `these partitions were not added to the transaction of ${transactionalId}`
     throw new CoordinatorError('INVALID_TXN_STATE', message)
   }
@@ -278,11 +278,11 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     if (txn === undefined || !isEnding(txn)) return nothing()
     if (txn.producerId !== producerId || txn.producerEpoch !== producerEpoch) return nothing()
     const isCommit = txn.state === 'PrepareCommit'
-    const { probe } = this.#options
+    const { reporter } = this.#options
     const durationMs = Math.max(0, nowMs - txn.startedMs)
     const committed = (): void => {
-      if (isCommit) probe.committed(durationMs)
-      else probe.aborted(durationMs, this.#abortReasons.get(transactionalId) ?? 'coordinator')
+      if (isCommit) reporter.committed(durationMs)
+      else reporter.aborted(durationMs, this.#abortReasons.get(transactionalId) ?? 'coordinator')
       this.#abortReasons.delete(transactionalId)
     }
     const state = isCommit ? 'CompleteCommit' : 'CompleteAbort'

@@ -2,7 +2,7 @@
 
 import { assert } from '@streambus/base'
 import type { TransactionRecord, TransactionValue } from '@streambus/protocol/transaction-records'
-import { TRANSACTION_STATES, type TransactionState } from './transaction-probe.ts'
+import { TRANSACTION_STATES, type TransactionState } from './transaction-reporter.ts'
 
 export function isTransactionState(text: string): text is TransactionState {
   return TRANSACTION_STATES.some(state => state === text)

@@ -36,15 +36,15 @@ import { MarkerWriter } from './marker-writer.ts'
 import { ProducerIds } from './producer-ids.ts'
 import { fromRecord, isEnding, type Transaction, type TransactionChange, toRecord } from './transaction.ts'
 import { TransactionCoordinator } from './transaction-coordinator.ts'
-import type { TransactionCounts, TransactionProbe, TransactionState } from './transaction-probe.ts'
+import type { TransactionCounts, TransactionReporter, TransactionState } from './transaction-reporter.ts'
 import { type TransactionRouter, transactionRouter, transactionServices } from './transaction-router.ts'
 import { TransactionShard } from './transaction-shard.ts'
 
 export interface TransactionsOptions
-  extends Pick<GroupsOptions, 'controller' | 'clock' | 'settings' | 'hostProbe' | 'pendingLeadership'> {
+  extends Pick<GroupsOptions, 'controller' | 'clock' | 'settings' | 'hostReporter' | 'pendingLeadership'> {
   readonly partitions: ReplicaManager
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
-  readonly probe: TransactionProbe
+  readonly reporter: TransactionReporter
   readonly others?: OtherBrokers
   readonly nodeId?: number
 }
@@ -65,7 +65,16 @@ export class Transactions {
   #lastOutcomeWrite = Promise.resolve(true)
 
   constructor(options: TransactionsOptions) {
-    const { controller, partitions, groups, clock, settings, probe, hostProbe, others = NO_OTHER_BROKERS } = options
+    const {
+      controller,
+      partitions,
+      groups,
+      clock,
+      settings,
+      reporter,
+      hostReporter,
+      others = NO_OTHER_BROKERS
+    } = options
     this.#clock = clock
     this.#options = options
     this.#partitions = partitions
@@ -103,7 +112,7 @@ export class Transactions {
       createShard: (timers, epoch) =>
         new TransactionShard({
           timers,
-          probe,
+          reporter,
           settings: () => ({
             timeoutMaxMs: settings()['transaction.max.timeout.ms'],
             idExpirationMs: settings()['transactional.id.expiration.ms'],
@@ -111,14 +120,14 @@ export class Transactions {
           }),
           topicIdToStore: topic => topicIdToStore(controller.image, topic),
           checkLeader: producer => checkLeader(controller.image, producer),
-          onDecided: transaction => void this.#finish(transaction, epoch).catch(hostProbe.bug)
+          onDecided: transaction => void this.#finish(transaction, epoch).catch(hostReporter.bug)
         }),
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
-      probe: hostProbe
+      reporter: hostReporter
     })
     const { producerIds, hold } = this
     this.coordinator = new TransactionCoordinator(this.runtime, { ...options, producerIds, hold })
-    this.#hangingSearch = this.#createHangingSearch(others, hostProbe.bug)
+    this.#hangingSearch = this.#createHangingSearch(others, hostReporter.bug)
     this.starts = transactionRouter(this.coordinator, others, id =>
       others.leaderOf(this.topic.name, this.runtime.partitionOf(id))
     )

@@ -24,7 +24,7 @@ export type SessionError = 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION
 export const EVICTION_REASONS = ['expired', 'cache_full', 'connection_limit'] as const
 export type EvictionReason = (typeof EVICTION_REASONS)[number]
 
-export interface FetchSessionProbe {
+export interface FetchSessionReporter {
   resized(sessionCount: number, partitionCount: number): void
   evicted(reason: EvictionReason): void
   /** A consumer requested a session, but the cache was full. */
@@ -34,7 +34,7 @@ export interface FetchSessionProbe {
 export interface FetchSessionsOptions {
   readonly clock: Clock
   readonly prng: Prng
-  readonly probe: FetchSessionProbe
+  readonly reporter: FetchSessionReporter
   /** The maximum number of sessions (`max.incremental.fetch.session.cache.slots`). */
   readonly slots: number
   /** Default: CACHED_PARTITIONS_MAX. */
@@ -105,12 +105,12 @@ export class FetchSessions {
   }
 
   #open(request: FetchRequest, context: RequestContext): FetchSession | null {
-    const { clock, probe, slots } = this.#options
+    const { clock, reporter, slots } = this.#options
     const partitionCount = request.topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
     if (slots === 0 || this.#isClosed || partitionCount === 0 || !hasShortNames(request)) return null
     this.#limitConnection(context.session.connectionId)
     if (!this.#evictIdle(1, partitionCount) && !this.#evictSmaller(partitionCount)) {
-      probe.rejected()
+      reporter.rejected()
       return null
     }
     const session = new FetchSession(this.#newId(), context, clock)
@@ -125,7 +125,7 @@ export class FetchSessions {
     const previousCount = session.partitionCount
     session.update(request, context)
     this.#partitionCount += session.partitionCount - previousCount
-    this.#options.probe.resized(this.#sessions.size, this.#partitionCount)
+    this.#options.reporter.resized(this.#sessions.size, this.#partitionCount)
   }
 
   #limitConnection(connectionId: number): void {
@@ -175,14 +175,14 @@ export class FetchSessions {
 
   #evict(session: FetchSession, reason: EvictionReason): void {
     this.#remove(session)
-    this.#options.probe.evicted(reason)
+    this.#options.reporter.evicted(reason)
   }
 
   #remove(session: FetchSession): void {
     session.close()
     this.#sessions.delete(session.sessionId)
     this.#partitionCount -= session.partitionCount
-    this.#options.probe.resized(this.#sessions.size, this.#partitionCount)
+    this.#options.reporter.resized(this.#sessions.size, this.#partitionCount)
     if (this.#sessions.size > 0) return
     this.#expiryTimer?.cancel()
     this.#expiryTimer = null

@@ -112,15 +112,15 @@ export class PartitionReads {
   }
 
   /** Returns the records for the response, and counts them in the consumption metrics. */
-  #recordsOf(stream: ByteSource | null, buffer: Buffer, { probe }: Replica): Buffer | ByteSource {
+  #recordsOf(stream: ByteSource | null, buffer: Buffer, { reporter }: Replica): Buffer | ByteSource {
     const timestampMs = readMaxTimestamp(buffer, 0)
     let ageMs = timestampMs < 0 ? -1 : this.#services.clock.wallMs() - timestampMs
     if (stream === null) {
-      probe.consumed(countRecords(buffer), buffer.length, ageMs)
+      reporter.consumed(countRecords(buffer), buffer.length, ageMs)
       return buffer
     }
     return new MeteredRecords(stream, (records, bytes) => {
-      probe.consumed(records, bytes, ageMs)
+      reporter.consumed(records, bytes, ageMs)
       ageMs = -1
     })
   }

@@ -23,7 +23,14 @@ const NO_DIVERGENCE = { divergingEpoch: { epoch: -1, endOffset: -1 } }
 
 export interface FetchServices
   extends Services<
-    'clock' | 'partitions' | 'probe' | 'onStorageError' | 'parked' | 'nearest' | 'addCurrentLeaders' | 'fetchPositions'
+    | 'clock'
+    | 'partitions'
+    | 'reporter'
+    | 'onStorageError'
+    | 'parked'
+    | 'nearest'
+    | 'addCurrentLeaders'
+    | 'fetchPositions'
   > {
   /** The broker's `fetch.max.bytes`. */
   readonly bytesMax: () => number
@@ -93,7 +100,7 @@ export class ResponseBuilder {
       scope.responded()
     }
     if (reads.hasRecords) context.afterWrite(() => reads.release())
-    this.#services.probe.fetchHandled(!reads.hasRecords, scope.sessionId !== 0)
+    this.#services.reporter.fetchHandled(!reads.hasRecords, scope.sessionId !== 0)
     const responses = [...this.#topics.values()]
     const response = { errorCode: Errors.NONE.code, sessionId: scope.sessionId, responses }
     return this.#hasMovedLeaders ? { ...response, ...this.#currentLeaders(responses) } : response
@@ -122,7 +129,7 @@ export class ResponseBuilder {
     const { topic, reader } = partition
     if (reportsMissingRecords(response)) this.#verifyMissingRecords(partition, response)
     this.#hasMovedLeaders ||= isNotLeaderError(response)
-    if (typeof reader !== 'string') reader.replica.probe.fetchResponded(response.errorCode)
+    if (typeof reader !== 'string') reader.replica.reporter.fetchResponded(response.errorCode)
     const topicResponse = this.#topics.get(topic)
     if (topicResponse !== undefined) topicResponse.partitions.push(response)
     else this.#topics.set(topic, { topic: topic.topic, topicId: topic.topicId, partitions: [response] })

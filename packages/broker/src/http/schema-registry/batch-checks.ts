@@ -34,10 +34,10 @@ export interface BatchChecksOptions {
   readonly check: () => Promise<RecordCheck>
   /** Validates large and costly records. If null, they are validated on the event loop. */
   readonly worker: { run(task: SchemaTask): Promise<readonly string[]> } | null
-  readonly probe: BatchChecksProbe
+  readonly reporter: BatchChecksReporter
 }
 
-export interface BatchChecksProbe {
+export interface BatchChecksReporter {
   batchChecked(topic: string, isValid: boolean): void
 }
 
@@ -97,7 +97,7 @@ export class BatchChecks {
 
   #reportResult(topic: string, errors: readonly RecordError[]): void {
     const [firstError] = errors
-    this.#options.probe.batchChecked(topic, firstError === undefined)
+    this.#options.reporter.batchChecked(topic, firstError === undefined)
     if (firstError === undefined) return
     const count = errors.length === ERRORS_MAX ? `${ERRORS_MAX} or more` : String(errors.length)
     const message = `${count} of its records do not match the schema that the topic requires; record ${firstError.index}: ${firstError.message}`

@@ -2,8 +2,8 @@
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Log } from '../../observability/logs/log.ts'
 import type { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
-import type { BatchChecksProbe } from './batch-checks.ts'
-import type { SchemaApi, SchemaProbe } from './schema-api.ts'
+import type { BatchChecksReporter } from './batch-checks.ts'
+import type { SchemaApi, SchemaReporter } from './schema-api.ts'
 
 const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF']
 
@@ -11,7 +11,7 @@ export function bindSchemas(
   { cells }: BrokerMetrics,
   log: Log,
   repeated: RepeatedLines
-): SchemaProbe & BatchChecksProbe {
+): SchemaReporter & BatchChecksReporter {
   // Each conflict is logged once, although the topic is replayed after every leader change.
   const loggedConflicts = new Set<string>()
   const countValidation = (isValid: boolean): void => {

@@ -7,7 +7,7 @@ import type {
   RecordReader,
   Registry,
   RegistryApi,
-  RegistryProbe,
+  RegistryReporter,
   RegistryRequest,
   RegistryResponse,
   SchemaCounts,
@@ -19,7 +19,7 @@ import type { SchemasTopicReader } from './topic-reader.ts'
 /** The first segments of the registry's paths: the admin port serves other paths too. */
 const REGISTRY_PATH_PATTERN = /^\/(schemas|subjects|compatibility|config|mode|contexts|v1)(\/|$)/
 
-export interface SchemaProbe extends RegistryProbe {
+export interface SchemaReporter extends RegistryReporter {
   responded(route: string, status: number, durationMs: number): void
   /** A record of the topic cannot be read, and is skipped. */
   corruptRecord(offset: number, error: Error): void
@@ -31,7 +31,7 @@ export interface SchemaProbe extends RegistryProbe {
 
 export interface SchemaApiOptions {
   readonly topic: SchemasTopicReader
-  readonly probe: SchemaProbe
+  readonly reporter: SchemaReporter
   readonly monotonicMs: () => number
   readonly clusterId: () => string
   readonly version: string
@@ -79,13 +79,13 @@ export class SchemaApi {
   }
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
-    const { probe, monotonicMs, notReady, worker } = this.#options
+    const { reporter, monotonicMs, notReady, worker } = this.#options
     const startedMs = monotonicMs()
     const problem = notReady()
     if (problem !== null) return registryError(503, problem)
     const api = worker && !isPlainRead(request) ? worker : (await this.#load()).api
     const response = await api.handle(request)
-    probe.responded(response.route, response.status, monotonicMs() - startedMs)
+    reporter.responded(response.route, response.status, monotonicMs() - startedMs)
     return response
   }
 
@@ -94,14 +94,14 @@ export class SchemaApi {
    * if that topic is empty.
    */
   async count(): Promise<SchemaCounts | null> {
-    const { topic, notReady, probe } = this.#options
+    const { topic, notReady, reporter } = this.#options
     if (notReady() !== null || !topic.isLocal) return null
     try {
       if (topic.endOffset === 0) return { subjects: 0, schemas: new Map() }
       const { registry } = await this.#load()
       return (await registry.state()).count()
     } catch (error) {
-      probe.countFailed(error as Error)
+      reporter.countFailed(error as Error)
       return null
     }
   }
@@ -142,15 +142,15 @@ export class SchemaApi {
   }
 
   async #create(): Promise<LoadedRegistry> {
-    const { topic, probe, clusterId, version, nextTurn = null } = this.#options
+    const { topic, reporter, clusterId, version, nextTurn = null } = this.#options
     const { Registry, RegistryApi: Api } =
       nextTurn === null ? await import('@streambus/schema-registry') : await loadRegistry(nextTurn)
     const registry = new Registry(
       topic,
-      (offset, error) => probe.corruptRecord(offset, error),
-      conflict => probe.conflict(conflict)
+      (offset, error) => reporter.corruptRecord(offset, error),
+      conflict => reporter.conflict(conflict)
     )
-    const api = new Api({ registry, probe, clusterId, version }, error => probe.bug(error))
+    const api = new Api({ registry, reporter, clusterId, version }, error => reporter.bug(error))
     this.#registry = registry
     return { registry, api }
   }

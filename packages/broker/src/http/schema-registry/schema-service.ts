@@ -55,12 +55,12 @@ export class SchemaService {
     this.#options = options
     this.#log = options.log.named('schemas')
     const { clock, metrics, version, running, repeated } = options
-    const probe = bindSchemas(metrics, this.#log, repeated)
+    const reporter = bindSchemas(metrics, this.#log, repeated)
     const locateLeader = (): SchemasLeader => this.#topic.locateLeader()
     const sendRpc: SchemasRpc = (...rpc) => this.#topic.sendRpc(...rpc)
     this.#topic = new TopicLocator(options)
-    this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#topic.local, probe, clock) : null
-    this.#validationWorker = this.#worker === null ? null : new RegistryWorker(this.#topic.local, probe, clock)
+    this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#topic.local, reporter, clock) : null
+    this.#validationWorker = this.#worker === null ? null : new RegistryWorker(this.#topic.local, reporter, clock)
     const api = new SchemaApi({
       worker: this.#worker,
       nextTurn: this.#worker === null ? null : () => new Promise(resolve => void clock.after(0, resolve)),
@@ -71,7 +71,7 @@ export class SchemaService {
         reader: () => this.#topic.reader(),
         sendRpc
       }),
-      probe,
+      reporter,
       monotonicMs: () => clock.monotonicMs(),
       clusterId: () => running()?.controller.image.clusterId ?? '',
       version,
@@ -84,7 +84,7 @@ export class SchemaService {
       checkNow: () => api.recordCheckNow(),
       isLatest: () => locateLeader() === 'here',
       worker: this.#validationWorker,
-      probe
+      reporter
     })
     this.route = new SchemaRoute({
       clock,

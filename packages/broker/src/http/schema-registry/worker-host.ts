@@ -9,7 +9,7 @@ import {
   type StoredRecord,
   WriterFenced
 } from '@streambus/schema-registry/log'
-import { registryError, type SchemaProbe } from './schema-api.ts'
+import { registryError, type SchemaReporter } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
 
 /** An error as it is sent between threads. `kind` is needed because structured cloning drops the error's class. */
@@ -28,7 +28,7 @@ export interface ReadRecords {
   readonly nextOffset: number
 }
 
-export type ProbeEvent = Exclude<keyof SchemaProbe, 'responded' | 'countFailed'>
+export type ReporterEvent = Exclude<keyof SchemaReporter, 'responded' | 'countFailed'>
 
 /** Each message carries the current end of the log, which the registry reads synchronously. */
 export type ToWorker = { readonly id: number; readonly position: LogPosition | SerializedError } & (
@@ -44,7 +44,7 @@ export type ToWorker = { readonly id: number; readonly position: LogPosition | S
 export type FromWorker =
   | { readonly kind: 'response'; readonly id: number; readonly response: RegistryResponse }
   | { readonly kind: 'call'; readonly id: number; readonly call: LogCall }
-  | { readonly kind: 'probe'; readonly event: ProbeEvent; readonly args: readonly unknown[] }
+  | { readonly kind: 'reporter'; readonly event: ReporterEvent; readonly args: readonly unknown[] }
 
 /** A worker that makes no progress on its requests for this long is replaced, in case a schema has made it hang. */
 const WATCHDOG_MS = 30_000
@@ -54,17 +54,17 @@ type Topic = Pick<SchemaTopic, 'incarnation' | 'endOffset' | 'page' | 'settle' |
 /** The first request starts the thread, and later ones reuse it. An idle thread does not keep the process alive. */
 export class RegistryWorker {
   readonly #topic: Topic
-  readonly #probe: SchemaProbe
+  readonly #reporter: SchemaReporter
   readonly #pendingRequests = new Map<number, (response: RegistryResponse) => void>()
   #worker: Worker | null = null
   #lastId = 0
   readonly #clock: Clock
   #watchdog: ReturnType<Clock['after']> | null = null
 
-  constructor(topic: Topic, probe: SchemaProbe, clock: Clock) {
+  constructor(topic: Topic, reporter: SchemaReporter, clock: Clock) {
     this.#clock = clock
     this.#topic = topic
-    this.#probe = probe
+    this.#reporter = reporter
   }
 
   handle({ query, ...request }: RegistryRequest): Promise<RegistryResponse> {
@@ -97,7 +97,7 @@ export class RegistryWorker {
     if (!isBusy) return
     this.#watchdog = this.#clock.after(WATCHDOG_MS, () => {
       const message = `the registry thread was stopped after ${WATCHDOG_MS} ms without progress`
-      this.#probe.bug(new Error(message))
+      this.#reporter.bug(new Error(message))
       void this.#worker?.terminate()
       this.#failAll(message)
     })
@@ -107,7 +107,7 @@ export class RegistryWorker {
     const worker = new Worker(new URL('./worker-main.ts', import.meta.url), { name: 'schemas' })
     const onWorkerFailure = (error: Error): void => {
       if (this.#worker !== worker) return
-      this.#probe.bug(error)
+      this.#reporter.bug(error)
       this.#failAll('the registry thread has exited; see the broker log for the cause')
     }
     worker.on('message', (message: FromWorker) => this.#onMessage(worker, message))
@@ -125,7 +125,8 @@ export class RegistryWorker {
 
   #onMessage(worker: Worker, message: FromWorker): void {
     if (this.#worker !== worker) return
-    if (message.kind === 'probe') return (this.#probe[message.event] as (...args: unknown[]) => void)(...message.args)
+    if (message.kind === 'reporter')
+      return (this.#reporter[message.event] as (...args: unknown[]) => void)(...message.args)
     const { id } = message
     if (message.kind === 'response') {
       this.#pendingRequests.get(id)?.(message.response)

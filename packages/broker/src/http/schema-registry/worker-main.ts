@@ -3,7 +3,7 @@ import { parentPort } from 'node:worker_threads'
 import { assert } from '@streambus/base'
 import { Registry, RegistryApi, runEncodeTask, SchemaTasks } from '@streambus/schema-registry'
 import { type LogPosition, type SchemaLog, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
-import type { FromWorker, LogCall, ProbeEvent, ReadRecords, SerializedError, ToWorker } from './worker-host.ts'
+import type { FromWorker, LogCall, ReadRecords, ReporterEvent, SerializedError, ToWorker } from './worker-host.ts'
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
@@ -33,8 +33,8 @@ function callHost(call: LogCall): Promise<ReadRecords | null> {
   return pendingCall.promise
 }
 
-function report(event: ProbeEvent): (...args: unknown[]) => void {
-  return (...args) => send({ kind: 'probe', event, args })
+function report(event: ReporterEvent): (...args: unknown[]) => void {
+  return (...args) => send({ kind: 'reporter', event, args })
 }
 
 const log: SchemaLog = {
@@ -57,7 +57,7 @@ const log: SchemaLog = {
 const api = new RegistryApi(
   {
     registry: new Registry(log, report('corruptRecord'), report('conflict')),
-    probe: {
+    reporter: {
       schemaRegistered: report('schemaRegistered'),
       compatibilityChecked: report('compatibilityChecked'),
       schemaLookedUp: report('schemaLookedUp')

@@ -3,7 +3,7 @@ import { fromCoordinators, listSchedules } from '@streambus/client'
 import { Errors, listSchedulesApi, metadataApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import { isDenied, missingAcl } from '../link/finding.ts'
+import { isDenied, missingAcl } from '../link/copy-result.ts'
 import { completedCount } from './share-offsets.ts'
 import type { SourceGroup } from './source-groups.ts'
 

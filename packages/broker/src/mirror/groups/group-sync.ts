@@ -2,7 +2,7 @@
 import type { ImportRequest, MovedGroup } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
-import { errorText } from '../link/finding.ts'
+import { errorText } from '../link/copy-result.ts'
 import { repeating, type Task } from '../workers.ts'
 import { denial, scheduleBlockers } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'

@@ -11,7 +11,7 @@ import {
 import { Errors, findCoordinatorApi, offsetFetchApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { TopicImage } from '../../metadata/image.ts'
-import { isDenied } from '../link/finding.ts'
+import { isDenied } from '../link/copy-result.ts'
 import { startOffsets } from './share-offsets.ts'
 
 /** The first version of OffsetFetch with `requireStable`, and the last one for a single group. */

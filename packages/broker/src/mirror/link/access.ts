@@ -7,7 +7,7 @@ import { entityOf } from '../../controller/quota-commands.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../../security/quota/quota-table.ts'
 import { topicsOf } from '../context.ts'
-import { commit, type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { type CopyResult, commit, copyResult, isDenied, missingAcl, type Pass } from './copy-result.ts'
 import { readSourceTopics, topicSelector } from './topics.ts'
 
 /** An ACL, or one quota of one entity. */
@@ -19,15 +19,15 @@ interface Entry {
   readonly removal: MetadataRecord
 }
 
-export async function copyAcls(pass: Pass): Promise<Finding[]> {
+export async function copyAcls(pass: Pass): Promise<CopyResult[]> {
   const { link, image } = pass
   if (!link.copiesAcls) return []
   const isEnforced = pass.settings()['authorizer.class.name'] !== ''
   const rules = await readAcls(viaAnyBroker(pass.source(link))).catch(asDenied)
-  if (rules === null) return [finding('acl', '', 'skipped', 'the source has no authorizer')]
+  if (rules === null) return [copyResult('acl', '', 'skipped', 'the source has no authorizer')]
   if (!isEnforced)
     return [
-      finding(
+      copyResult(
         'acl',
         '',
         'skipped',
@@ -35,7 +35,7 @@ export async function copyAcls(pass: Pass): Promise<Finding[]> {
       )
     ]
   if (rules === 'denied')
-    return [finding('acl', '', 'denied', `${missingAcl('Describe', 'the cluster')}; or use --no-acls`)]
+    return [copyResult('acl', '', 'denied', `${missingAcl('Describe', 'the cluster')}; or use --no-acls`)]
   const isPromoted = promotedFilter(pass)
   const isRelevant = await relevanceFilter(pass, rules)
   const findExposed = exposureFinder(pass)
@@ -43,8 +43,8 @@ export async function copyAcls(pass: Pass): Promise<Finding[]> {
   const findings = rules
     .filter(rule => isRelevant(rule) && !isPromoted(rule))
     .map(rule => {
-      const notCopied = (outcome: Finding['outcome'], reason: string): Finding =>
-        finding('acl', '', outcome, `${ruleText(rule)}: ${reason}`)
+      const notCopied = (outcome: CopyResult['outcome'], reason: string): CopyResult =>
+        copyResult('acl', '', outcome, `${ruleText(rule)}: ${reason}`)
       const problem = ruleProblem(rule)
       // Without one of its DENY ACLs, the source's other ACLs would allow too much.
       if (problem !== null) return notCopied(rule.permission === 'DENY' ? 'failed' : 'skipped', problem)
@@ -54,7 +54,7 @@ export async function copyAcls(pass: Pass): Promise<Finding[]> {
       if (exposed !== undefined)
         return notCopied('failed', `it would apply to ${exposed}, which is not mirrored; add it here, or use --no-acls`)
       wanted.push(aclEntry(rule))
-      return finding('acl', '', 'copied', ruleText(rule))
+      return copyResult('acl', '', 'copied', ruleText(rule))
     })
   const sourceKeys = new Set(rules.map(ruleKey))
   await reconcile(pass, 'aclDigests', wanted, () => {
@@ -128,12 +128,12 @@ function isPattern({ patternType, resourceName }: AclRule): boolean {
   return patternType === 'PREFIXED' || resourceName === WILDCARD
 }
 
-export async function copyQuotas(pass: Pass): Promise<Finding[]> {
+export async function copyQuotas(pass: Pass): Promise<CopyResult[]> {
   const { link, image } = pass
   if (!link.copiesQuotas) return []
   const quotas = await readQuotas(viaAnyBroker(pass.source(link))).catch(asDenied)
   if (quotas === 'denied')
-    return [finding('quota', '', 'denied', `${missingAcl('DescribeConfigs', 'the cluster')}; or use --no-quotas`)]
+    return [copyResult('quota', '', 'denied', `${missingAcl('DescribeConfigs', 'the cluster')}; or use --no-quotas`)]
   const local = (): Entry[] =>
     [...image.quotas.all()].flatMap(({ entity, values }) =>
       Array.from(values, ([key, limit]) => quotaEntry(entity, key, limit))
@@ -147,12 +147,12 @@ export async function copyQuotas(pass: Pass): Promise<Finding[]> {
       const entity = entityOf(parts)
       const key = QUOTA_KEYS.find(each => each === name)
       if (typeof entity === 'string' || key === undefined || !(limit > 0 && Number.isFinite(limit)))
-        return finding('quota', '', 'skipped', `${text}: StreamBus has no such quota`)
+        return copyResult('quota', '', 'skipped', `${text}: StreamBus has no such quota`)
       const entry = quotaEntry(entity, key, limit)
       if (!link.isStandby && ownDigests.has(entry.digest))
-        return finding('quota', '', 'skipped', `${text}: this cluster sets it already`)
+        return copyResult('quota', '', 'skipped', `${text}: this cluster sets it already`)
       wanted.push(entry)
-      return finding('quota', '', 'copied', text)
+      return copyResult('quota', '', 'copied', text)
     })
   )
   await reconcile(pass, 'quotaDigests', wanted, local)

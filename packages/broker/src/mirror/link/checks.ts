@@ -4,16 +4,16 @@ import { check, listGroups } from '@streambus/client'
 import { Errors, exportMetadataApi } from '@streambus/protocol'
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { deniedGroups } from '../groups/source-groups.ts'
-import { type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { type CopyResult, copyResult, isDenied, missingAcl, type Pass } from './copy-result.ts'
 import { copyTopics, hiddenTopic, topicSelector } from './topics.ts'
 
-export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
+export async function checkGroups({ source, link }: Pass): Promise<CopyResult[]> {
   const pattern = patternOfSetting(link.groups)
   const sender = viaAnyBroker(source(link))
   const groupIds = (await listGroups(source(link))).map(({ groupId }) => groupId).filter(id => pattern.matches(id))
   if (groupIds.length === 0)
     return [
-      finding('group', '', 'skipped', "no group matches yet, or the mirror's user lacks Describe on those that do")
+      copyResult('group', '', 'skipped', "no group matches yet, or the mirror's user lacks Describe on those that do")
     ]
   const denied = await deniedGroups(source(link), groupIds)
   const missing = new Map(groupIds.map(id => [id, denied.has(id) ? ['Describe'] : []]))
@@ -26,17 +26,17 @@ export async function checkGroups({ source, link }: Pass): Promise<Finding[]> {
   )
   return Array.from(missing, ([id, operations]) =>
     operations.length === 0
-      ? finding('group', id, 'copied', 'its offsets in the mirrored topics')
-      : finding('group', id, 'denied', missingAcl(operations.join(' and '), `group ${id}`))
+      ? copyResult('group', id, 'copied', 'its offsets in the mirrored topics')
+      : copyResult('group', id, 'denied', missingAcl(operations.join(' and '), `group ${id}`))
   )
 }
 
 /** Also reports the selected topics that a standby's user may not describe. */
-export async function checkCuts(pass: Pass): Promise<Finding[]> {
+export async function checkCuts(pass: Pass): Promise<CopyResult[]> {
   const missing = await missingTopics(pass)
   if (missing === null)
     return [
-      finding('cut', '', 'denied', `${missingAcl('ClusterAction', 'the cluster')}, or must be in its super.users`)
+      copyResult('cut', '', 'denied', `${missingAcl('ClusterAction', 'the cluster')}, or must be in its super.users`)
     ]
   if (missing.length === 0) return []
   const source = pass.source(pass.link)
@@ -50,7 +50,7 @@ export async function checkCuts(pass: Pass): Promise<Finding[]> {
  * Like `copyTopics`, but a standby also reports each topic that this pass has not seen. A separate check of the ACLs
  * would miss a topic whose ACL is granted in between. A promotion needs no new cut, so ClusterAction is optional.
  */
-export async function copyAllTopics(pass: Pass): Promise<Finding[]> {
+export async function copyAllTopics(pass: Pass): Promise<CopyResult[]> {
   const missing = (await missingTopics(pass)) ?? []
   const findings = await copyTopics(pass)
   const seen = new Set(findings.map(({ name }) => name))

@@ -8,7 +8,7 @@ import { isReadOnly } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import { topicsOf } from '../context.ts'
-import { errorText } from './finding.ts'
+import { errorText } from './copy-result.ts'
 
 /** The name of a mirror or of a credentials file. It cannot be a path. */
 const PLAIN_NAME = /^\w[\w.-]{0,99}$/

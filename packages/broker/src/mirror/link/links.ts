@@ -18,8 +18,8 @@ import { repeating, Workers } from '../workers.ts'
 import { copyAcls, copyQuotas } from './access.ts'
 import { checkCuts, checkGroups, copyAllTopics } from './checks.ts'
 import { controlRecords } from './control.ts'
+import { type CopyResult, copyResult, errorText, type Pass, problemsOf } from './copy-result.ts'
 import { type Definition, definitionRecords, parseDefinition, unknownMirror } from './definition.ts'
-import { errorText, type Finding, finding, type Pass, problemsOf } from './finding.ts'
 import { saveCopies } from './recopy.ts'
 import { SchemaCopier } from './schemas.ts'
 import { copySettings, copyTopics } from './topics.ts'
@@ -35,8 +35,8 @@ const DISCOVERY_TIMEOUT_MS = 10_000
 const TOPIC_ID_SINCE = 10
 
 interface Step {
-  readonly resource: Finding['resource']
-  readonly run: (pass: Pass) => Promise<Finding[]>
+  readonly resource: CopyResult['resource']
+  readonly run: (pass: Pass) => Promise<CopyResult[]>
 }
 
 interface Task extends Step {
@@ -175,24 +175,29 @@ export class Links {
   }
 
   /** A dry run of all steps. With `timeoutMs`, a step that takes longer is reported as not checked. */
-  async #survey(link: MirrorLink, timeoutMs: number | null): Promise<Finding[]> {
+  async #survey(link: MirrorLink, timeoutMs: number | null): Promise<CopyResult[]> {
     const message = 'not checked, because the source is slow or unreachable: see `streambus mirror status`'
     const results = [...this.#tasks, ...CHECKS].map(async step => {
       const run = runSteps({ ...this.#context, link, isDryRun: true }, [step])
       const findings = await (timeoutMs === null ? run : waitAtMost(this.#context.clock, timeoutMs, run))
-      return findings ?? [finding(step.resource, '', 'skipped', message)]
+      return findings ?? [copyResult(step.resource, '', 'skipped', message)]
     })
     return (await Promise.all(results)).flat()
   }
 }
 
-async function runSteps(pass: Pass, steps: readonly Step[]): Promise<Finding[]> {
+async function runSteps(pass: Pass, steps: readonly Step[]): Promise<CopyResult[]> {
   const results = steps.map(({ resource, run }) => run(pass).catch((error: unknown) => [failureOf(resource, error)]))
   return (await Promise.all(results)).flat()
 }
 
-function failureOf(resource: Finding['resource'], error: unknown): Finding {
-  return finding(resource, '', 'failed', `cannot copy ${resource === 'acl' ? 'ACL' : resource}s: ${errorText(error)}`)
+function failureOf(resource: CopyResult['resource'], error: unknown): CopyResult {
+  return copyResult(
+    resource,
+    '',
+    'failed',
+    `cannot copy ${resource === 'acl' ? 'ACL' : resource}s: ${errorText(error)}`
+  )
 }
 
 function sourceError(error: unknown): ApiError {

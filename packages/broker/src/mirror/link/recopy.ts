@@ -6,8 +6,8 @@ import { isActive } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { leaderOf } from '../../partition-access/cluster-access.ts'
 import { changeMetadata } from '../context.ts'
+import type { CopyResult, Pass } from './copy-result.ts'
 import { unknownMirror } from './definition.ts'
-import type { Finding, Pass } from './finding.ts'
 import { savedTopicRecords } from './saved-topic.ts'
 import { readCopyable, readSourceTopics, topicSelector } from './topics.ts'
 
@@ -19,7 +19,7 @@ export async function saveCopies(pass: Pass, { topics, isForced }: ControlMirror
   const names = new Set(topics)
   if (names.size === 0) return rejection('no topic is named')
   const sourceTopics = (await readSourceTopics(pass)).filter(({ name }) => names.has(name))
-  const findings: Finding[] = []
+  const findings: CopyResult[] = []
   const copyable = new Set((await readCopyable(pass, sourceTopics, findings)).map(({ name }) => name))
   const groupIds = isForced ? [] : await movedReaders(pass, names)
   return changeMetadata(pass, () => {

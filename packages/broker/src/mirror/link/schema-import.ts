@@ -11,7 +11,7 @@ import {
   type StoredVersion,
   withReferencesFirst
 } from '@streambus/admin'
-import { errorText, type Finding, finding } from './finding.ts'
+import { type CopyResult, copyResult, errorText } from './copy-result.ts'
 
 const PAGE_SIZE = 200
 const CONCURRENT_SUBJECTS = 8
@@ -29,7 +29,7 @@ type Version = StoredVersion & { readonly subject: string }
 type ListedVersion = Pick<Version, 'subject' | 'version' | 'id' | 'schema'> & Partial<Version>
 
 /** Never replaces or hard-deletes a version of the target, because records may refer to its id. */
-export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
+export async function importSchemas(options: SchemaImport): Promise<CopyResult[]> {
   const { source, target, isDryRun, isFull } = options
   // The target is read first, so that a concurrent import cannot make it newer than the source.
   const existing = await readVersions(target)
@@ -75,7 +75,7 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
   await Promise.all(Array.from({ length: CONCURRENT_SUBJECTS }, copyConfigs))
   const copied = versions.filter(({ subject }) => !failures.has(subject))
   return [
-    finding(
+    copyResult(
       'schema',
       '',
       'copied',
@@ -83,7 +83,7 @@ export async function importSchemas(options: SchemaImport): Promise<Finding[]> {
     ),
     ...Array.from(failures, ([scope, reason]) => ({
       isConflict: conflictKeys.size > 0,
-      ...finding(
+      ...copyResult(
         'schema',
         '',
         'failed',

@@ -7,7 +7,7 @@ import type { ClusterClient } from '@streambus/wire-client'
 import { isActive } from '../../metadata/mirror-table.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import { avoidStaleBroker } from '../stale-brokers.ts'
-import { type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { type CopyResult, copyResult, isDenied, missingAcl, type Pass } from './copy-result.ts'
 import { importSchemas } from './schema-import.ts'
 
 /** A full comparison takes several requests for each subject. */
@@ -17,7 +17,7 @@ interface Comparison {
   readonly atMs: number
   /** The id, leader epoch and end offset of the source's `_schemas`; '' for a REST API. */
   readonly position: string
-  readonly findings: Finding[]
+  readonly findings: CopyResult[]
 }
 
 export class SchemaCopier {
@@ -25,10 +25,10 @@ export class SchemaCopier {
   readonly #comparisons = new WeakMap<MirrorLink, Comparison>()
   /** By mirror name: the last import, and the one that waits for its predecessor. */
   readonly #lastImports = new Map<string, Promise<unknown>>()
-  readonly #waitingImports = new Map<string, Promise<Finding[]>>()
+  readonly #waitingImports = new Map<string, Promise<CopyResult[]>>()
 
   /** Imports run one at a time, because each reads before it writes. A caller gets one that starts after its call. */
-  copy(pass: Pass): Promise<Finding[]> {
+  copy(pass: Pass): Promise<CopyResult[]> {
     if (pass.isDryRun) return this.#copy(pass)
     const { name } = pass.link
     const next =
@@ -42,14 +42,14 @@ export class SchemaCopier {
     return next
   }
 
-  async #copy(pass: Pass): Promise<Finding[]> {
+  async #copy(pass: Pass): Promise<CopyResult[]> {
     const { link, image, clock, isDryRun } = pass
     if (link.schemaRegistry === 'none') return []
     // A result without failures would tell a lookup or a cut that all schemas are here.
     if (!isDryRun && !isActive(image.mirrors.links.get(link.name))) throw new Error('the mirror is not running')
     const last = this.#comparisons.get(link)
     const isFullDue = last === undefined || clock.monotonicMs() - last.atMs >= FULL_COMPARISON_MS
-    const compare = async (source: Registry, position: string, isFull: boolean): Promise<Finding[]> => {
+    const compare = async (source: Registry, position: string, isFull: boolean): Promise<CopyResult[]> => {
       const findings = await importSchemas({ source, target: pass.registry, isDryRun, isFull })
       if (isFull && !isDryRun) this.#comparisons.set(link, { atMs: clock.monotonicMs(), position, findings })
       return findings
@@ -61,7 +61,7 @@ export class SchemaCopier {
       const position = await positionOf(pass.source(link))
       if (position === null)
         return [
-          finding('schema', '', 'skipped', `the source has no topic ${SCHEMAS_TOPIC}; if it has schemas, ${remedy}`)
+          copyResult('schema', '', 'skipped', `the source has no topic ${SCHEMAS_TOPIC}; if it has schemas, ${remedy}`)
         ]
       if (!isFullDue && !hasFailed && position === last.position) return last.findings
       return await compare(await registryOfTopic(pass.source(link)), position, true)
@@ -69,7 +69,7 @@ export class SchemaCopier {
       if (!isDenied(error)) throw error
       // Without Describe, it is unknown whether the topic exists.
       const message = `${missingAcl('Read', `topic ${SCHEMAS_TOPIC}`)}; or ${remedy}, or none if it has no schemas`
-      return [finding('schema', '', 'denied', message)]
+      return [copyResult('schema', '', 'denied', message)]
     }
   }
 }

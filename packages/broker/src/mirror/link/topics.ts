@@ -8,7 +8,7 @@ import { isReadOnly } from '../../metadata/mirror-table.ts'
 import { copyMatcher } from '../../metadata/mirrored-names.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import type { MirrorLink, TopicMirror } from '../../rpc/mirror/link-shapes.ts'
-import { commit, errorText, type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { type CopyResult, commit, copyResult, errorText, isDenied, missingAcl, type Pass } from './copy-result.ts'
 import { copiedSettings, settingRecords } from './topic-settings.ts'
 
 /** A command blocks the controller's event loop while it plans its topics. */
@@ -35,10 +35,10 @@ export async function readSourceTopics({ source, link }: Pass): Promise<SourceTo
 }
 
 /** Returns a finding for each topic of the source that is selected or already mirrored. */
-export async function copyTopics(pass: Pass): Promise<Finding[]> {
+export async function copyTopics(pass: Pass): Promise<CopyResult[]> {
   const { image, link } = pass
   const isSelected = topicSelector(link)
-  const findings: Finding[] = []
+  const findings: CopyResult[] = []
   const missing: SourceTopic[] = []
   for (const topic of await readSourceTopics(pass)) {
     const local = image.topicByName(topic.name)
@@ -49,14 +49,14 @@ export async function copyTopics(pass: Pass): Promise<Finding[]> {
   }
   if (findings.length + missing.length === 0)
     return [
-      finding('topic', '', 'skipped', "no topic matches yet, or the mirror's user lacks Describe on those that do")
+      copyResult('topic', '', 'skipped', "no topic matches yet, or the mirror's user lacks Describe on those that do")
     ]
   return [...findings, ...(await createTopics(pass, missing))]
 }
 
 /** Creates the mirrored topics that can be copied, and returns a finding for each of `topics`. */
-async function createTopics(pass: Pass, topics: readonly SourceTopic[]): Promise<Finding[]> {
-  const findings: Finding[] = []
+async function createTopics(pass: Pass, topics: readonly SourceTopic[]): Promise<CopyResult[]> {
+  const findings: CopyResult[] = []
   const configured = await readCopyable(pass, topics, findings)
   for (let start = 0; start < configured.length; start += TOPICS_PER_COMMAND) {
     const batch = configured.slice(start, start + TOPICS_PER_COMMAND)
@@ -68,7 +68,7 @@ async function createTopics(pass: Pass, topics: readonly SourceTopic[]): Promise
       // A concurrent pass may have created the topic.
       if ('topic' in result || copyOf(pass, topic) !== undefined) findings.push(copied(topic))
       else if (isStillSelected(topic.name))
-        findings.push(finding('topic', topic.name, 'failed', `cannot create ${topic.name}: ${result.errorMessage}`))
+        findings.push(copyResult('topic', topic.name, 'failed', `cannot create ${topic.name}: ${result.errorMessage}`))
     }
   }
   return findings
@@ -87,21 +87,22 @@ function newTopicOf({ link, isDryRun }: Pass, { name, topicId, partitions, confi
 }
 
 /** Adds the source's new partitions to a topic that exists here, if it is a copy. */
-async function followTopic(pass: Pass, topic: SourceTopic, { mirror, partitions }: TopicImage): Promise<Finding> {
+async function followTopic(pass: Pass, topic: SourceTopic, { mirror, partitions }: TopicImage): Promise<CopyResult> {
   const { name } = topic
   if (mirror?.state === 'promoted' && mirror.sourceTopicId === topic.topicId)
-    return finding('topic', name, 'skipped', 'it has been promoted')
+    return copyResult('topic', name, 'skipped', 'it has been promoted')
   if (mirror?.link !== pass.link.name || mirror.state === 'promoted') {
     const owner = mirror === undefined || mirror.state === 'promoted' ? '' : ` and belongs to mirror ${mirror.link}`
-    return finding(
+    return copyResult(
       'topic',
       name,
       'failed',
       `${name} exists in this cluster${owner}: delete it, or use --exclude-topics`
     )
   }
-  if (mirror.state !== 'mirroring') return finding('topic', name, 'skipped', `its state is ${mirror.state}`)
-  if (mirror.sourceTopicId !== topic.topicId) return finding('topic', name, 'skipped', 'the source has re-created it')
+  if (mirror.state !== 'mirroring') return copyResult('topic', name, 'skipped', `its state is ${mirror.state}`)
+  if (mirror.sourceTopicId !== topic.topicId)
+    return copyResult('topic', name, 'skipped', 'the source has re-created it')
   const partitionCount = topic.partitions.length
   if (partitionCount <= partitions.length) return obstacleOf(topic) ?? copied(topic)
   return commit(pass, () => {
@@ -110,13 +111,13 @@ async function followTopic(pass: Pass, topic: SourceTopic, { mirror, partitions 
     return 'records' in plan ? plan.records : plan
   }).then(
     () => copied(topic),
-    (error: unknown) => finding('topic', name, 'failed', `cannot add partitions to ${name}: ${errorText(error)}`)
+    (error: unknown) => copyResult('topic', name, 'failed', `cannot add partitions to ${name}: ${errorText(error)}`)
   )
 }
 
 /** Applies the source's current settings to the topics that are being copied. */
-export async function copySettings(pass: Pass): Promise<Finding[]> {
-  const findings: Finding[] = []
+export async function copySettings(pass: Pass): Promise<CopyResult[]> {
+  const findings: CopyResult[] = []
   const mirrored = (await readSourceTopics(pass)).filter(topic => copyOf(pass, topic) !== undefined)
   const plan = (topic: ConfiguredTopic): MetadataRecord[] | string => {
     const local = copyOf(pass, topic)
@@ -126,7 +127,9 @@ export async function copySettings(pass: Pass): Promise<Finding[]> {
   for (const topic of await readSettings(pass, mirrored, findings)) {
     const records = plan(topic)
     if (typeof records === 'string')
-      findings.push(finding('setting', topic.name, 'failed', `cannot copy the settings of ${topic.name}: ${records}`))
+      findings.push(
+        copyResult('setting', topic.name, 'failed', `cannot copy the settings of ${topic.name}: ${records}`)
+      )
     else if (records.length > 0) changed.push(topic)
   }
   if (changed.length > 0)
@@ -138,7 +141,7 @@ export async function copySettings(pass: Pass): Promise<Finding[]> {
 export async function readCopyable(
   pass: Pass,
   topics: readonly SourceTopic[],
-  findings: Finding[]
+  findings: CopyResult[]
 ): Promise<ConfiguredTopic[]> {
   for (const topic of topics) {
     const obstacle = obstacleOf(topic)
@@ -154,7 +157,7 @@ export async function readCopyable(
 async function readSettings(
   pass: Pass,
   topics: readonly SourceTopic[],
-  findings: Finding[]
+  findings: CopyResult[]
 ): Promise<ConfiguredTopic[]> {
   if (topics.length === 0) return []
   const errors = new Map<string, Error>()
@@ -172,18 +175,18 @@ async function readSettings(
       if (source === undefined) {
         const error = errors.get(name)
         if (isDenied(error))
-          findings.push(finding('setting', name, 'denied', missingAcl('DescribeConfigs', `topic ${name}`)))
-        else findings.push(finding('setting', name, 'failed', errorText(error)))
+          findings.push(copyResult('setting', name, 'denied', missingAcl('DescribeConfigs', `topic ${name}`)))
+        else findings.push(copyResult('setting', name, 'failed', errorText(error)))
         return []
       }
       const { configs, skipped } = copiedSettings(source, pass.settings())
-      for (const reason of skipped) findings.push(finding('setting', name, 'skipped', reason))
+      for (const reason of skipped) findings.push(copyResult('setting', name, 'skipped', reason))
       return [{ ...topic, configs }]
     })
 }
 
 /** Returns a finding for each of the source's named topics that the mirror's user lacks an ACL to copy. */
-export async function deniedTopics(source: ClusterClient, names: readonly string[]): Promise<Finding[]> {
+export async function deniedTopics(source: ClusterClient, names: readonly string[]): Promise<CopyResult[]> {
   const options = { allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }
   const { topics } = await source.sendToAny(metadataApi, { ...options, topics: names.map(name => ({ name })) })
   return topics.flatMap(topic => {
@@ -194,13 +197,13 @@ export async function deniedTopics(source: ClusterClient, names: readonly string
 }
 
 /** The finding for a topic that the mirror's user may not describe. */
-export function hiddenTopic(name: string): Finding {
-  return finding('topic', name, 'denied', missingAcl('Read and DescribeConfigs', `topic ${name}`))
+export function hiddenTopic(name: string): CopyResult {
+  return copyResult('topic', name, 'denied', missingAcl('Read and DescribeConfigs', `topic ${name}`))
 }
 
-function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: SourceTopic): Finding | null {
+function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: SourceTopic): CopyResult | null {
   if (topicId === ZERO_UUID)
-    return finding(
+    return copyResult(
       'topic',
       name,
       'failed',
@@ -212,7 +215,7 @@ function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: So
   ]
   return missing.length === 0
     ? null
-    : finding('topic', name, 'denied', missingAcl(missing.join(' and '), `topic ${name}`))
+    : copyResult('topic', name, 'denied', missingAcl(missing.join(' and '), `topic ${name}`))
 }
 
 /** The topic into which the mirror is copying the source's topic. */
@@ -224,6 +227,6 @@ function copyOf({ image, link }: Pass, { name, topicId }: SourceTopic): TopicIma
     : undefined
 }
 
-function copied({ name, partitions: { length } }: SourceTopic): Finding {
-  return finding('topic', name, 'copied', length === 1 ? '1 partition' : `${length} partitions`)
+function copied({ name, partitions: { length } }: SourceTopic): CopyResult {
+  return copyResult('topic', name, 'copied', length === 1 ? '1 partition' : `${length} partitions`)
 }

@@ -5,7 +5,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import type { MirrorContext } from '../context.ts'
 import { repeating, Workers } from '../workers.ts'
-import { errorText, type Finding, finding, isDenied, missingAcl, type Pass } from './finding.ts'
+import { type CopyResult, copyResult, errorText, isDenied, missingAcl, type Pass } from './copy-result.ts'
 
 const INTERVAL_MS = 15_000
 
@@ -16,9 +16,9 @@ export function isWarning({ isStandby }: MirrorLink, { kind }: MirrorProblem): b
   return kind === 'users-unknown' || (kind === 'user-missing' && !isStandby)
 }
 
-export async function checkUsers(pass: Pass): Promise<Finding[]> {
+export async function checkUsers(pass: Pass): Promise<CopyResult[]> {
   const problems = await readSourceUsers(pass, pass.link).then(users => missingUsers(pass, users), unknownUsers)
-  return problems.map(({ subject, message }) => finding('user', subject, 'skipped', message))
+  return problems.map(({ subject, message }) => copyResult('user', subject, 'skipped', message))
 }
 
 export function userWorkers(context: MirrorContext): Workers {

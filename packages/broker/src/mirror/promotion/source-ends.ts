@@ -3,7 +3,7 @@ import { waitAtMost } from '@streambus/base/scheduling'
 import { check, EARLIEST, LATEST, logOffsets } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
-import { errorText } from '../link/finding.ts'
+import { errorText } from '../link/copy-result.ts'
 import { avoidStaleBroker } from '../stale-brokers.ts'
 
 const TIMEOUT_MS = 5_000

@@ -16,7 +16,7 @@ import { STANDBY_HOLD } from '../../coordinator/transaction/commit-hold.ts'
 import type { TopicCut } from '../../rpc/mirror/cut-shapes.ts'
 import type { GroupOffsets } from '../../rpc/mirror/group-shapes.ts'
 import type { MirroredTopic } from '../context.ts'
-import { isDenied } from '../link/finding.ts'
+import { isDenied } from '../link/copy-result.ts'
 
 export interface SourceTopicCut {
   /** The topic's id in this cluster. */

@@ -5,7 +5,7 @@ import type { Quotas } from '../../security/quota/quotas.ts'
 import type { Session } from '../../security/session.ts'
 import type { Exchange, SentListener } from './exchange.ts'
 import type { RequestClock } from './request-clock.ts'
-import type { RequestProbe, TrackedRequest } from './request-probe.ts'
+import type { RequestReporter, TrackedRequest } from './request-reporter.ts'
 
 export interface ContextOptions
   extends Pick<TrackedRequest, 'apiKey' | 'apiVersion' | 'correlationId' | 'clientId' | 'session'> {
@@ -14,7 +14,7 @@ export interface ContextOptions
   readonly requestBytes: number
   readonly receivedMs: number
   readonly exchange: Exchange
-  readonly probe: RequestProbe
+  readonly reporter: RequestReporter
   readonly clock: RequestClock
 }
 
@@ -30,7 +30,7 @@ export class PipelineContext implements RequestContext, TrackedRequest, SentList
   readonly arrivedMs: number
   readonly receivedMs: number
   readonly exchange: Exchange
-  readonly #probe: RequestProbe
+  readonly #reporter: RequestReporter
   readonly #clock: RequestClock
   readonly #quotas: Quotas | null
   /** The throttle time from the controller mutation quota. */
@@ -54,7 +54,7 @@ export class PipelineContext implements RequestContext, TrackedRequest, SentList
     this.arrivedMs = options.exchange.arrivedMs
     this.receivedMs = options.receivedMs
     this.exchange = options.exchange
-    this.#probe = options.probe
+    this.#reporter = options.reporter
     this.#clock = options.clock
     this.#quotas = options.quotas
   }
@@ -92,6 +92,6 @@ export class PipelineContext implements RequestContext, TrackedRequest, SentList
   }
 
   sent(flushedMs: number, sentMs: number): void {
-    this.#probe.sent(this, flushedMs, sentMs)
+    this.#reporter.sent(this, flushedMs, sentMs)
   }
 }

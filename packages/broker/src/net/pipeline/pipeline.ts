@@ -26,7 +26,7 @@ import type { Session } from '../../security/session.ts'
 import { PipelineContext } from './context.ts'
 import type { Exchange, RequestIdentity } from './exchange.ts'
 import type { RequestClock } from './request-clock.ts'
-import type { RequestProbe, TrackedRequest } from './request-probe.ts'
+import type { RequestReporter, TrackedRequest } from './request-reporter.ts'
 import { throttleMsOf, withThrottle } from './throttle.ts'
 
 /** A handler with erased message types. This is safe because each handler gets requests decoded by its own codec. */
@@ -34,7 +34,7 @@ type ErasedHandler = Handler<unknown, object>
 
 export interface PipelineOptions {
   readonly registry: HandlerRegistry
-  readonly probe: RequestProbe
+  readonly reporter: RequestReporter
   readonly clock: RequestClock
   /** Returns a client's permissions. By default, every operation is allowed. */
   readonly accessOf?: ((session: Session) => Access) | null
@@ -78,7 +78,7 @@ export class Pipeline {
       const rejection = authentication === null ? null : authentication.rejectionOf(header.apiKey)
       if (rejection !== null) return exchange.close('policy', rejection, identityOf(header, handler?.api.name ?? ''))
       if (handler === undefined) {
-        this.#options.probe.rejected('unknown-api')
+        this.#options.reporter.rejected('unknown-api')
         const reason = `API key ${header.apiKey} is not supported`
         return exchange.close('unsupported', reason, identityOf(header, `key ${header.apiKey}`))
       }
@@ -89,7 +89,7 @@ export class Pipeline {
       request = codec.decode(reader, header.apiVersion)
       // librdkafka sends trailing bytes with its Metadata requests. Kafka ignores them too.
       if (reader.remaining > 0) {
-        this.#options.probe.trailingBytes({
+        this.#options.reporter.trailingBytes({
           api: handler.api.name,
           byteCount: reader.remaining,
           software: session.software
@@ -97,7 +97,7 @@ export class Pipeline {
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      this.#options.probe.rejected('malformed')
+      this.#options.reporter.rejected('malformed')
       const identity = header === null ? undefined : identityOf(header, handler?.api.name ?? `key ${header.apiKey}`)
       return exchange.close('malformed', error.message, identity)
     }
@@ -112,7 +112,7 @@ export class Pipeline {
       requestBytes: frame.length,
       receivedMs,
       exchange,
-      probe: this.#options.probe,
+      reporter: this.#options.reporter,
       clock: this.#options.clock
     })
     this.#run(handler as unknown as ErasedHandler, request, context)
@@ -128,7 +128,7 @@ export class Pipeline {
   }
 
   #run(handler: ErasedHandler, request: unknown, context: PipelineContext): void {
-    this.#options.probe.started(context, request as object)
+    this.#options.reporter.started(context, request as object)
     let result: HandlerResponse<object> | Promise<HandlerResponse<object>>
     try {
       result = handler.handle(request, context)
@@ -169,7 +169,7 @@ export class Pipeline {
       context.session.client?.throttled(throttleMs)
     }
     const hasNoResponse = result instanceof NoResponse
-    this.#options.probe.finished(context, hasNoResponse || result instanceof EncodedResponse ? result.body : result)
+    this.#options.reporter.finished(context, hasNoResponse || result instanceof EncodedResponse ? result.body : result)
     if (hasNoResponse && result.closesConnection) {
       const { name } = handler.api
       exchange.close('policy', `${name} failed, and the client expects no response (acks=0)`, identityOf(context, name))
@@ -183,14 +183,14 @@ export class Pipeline {
     const { name } = handler.api
     context.readyMs = this.#options.clock.read()
     if (context.handledMs < 0) context.handledMs = context.readyMs
-    this.#options.probe.failed(context)
+    this.#options.reporter.failed(context)
     context.exchange.close('policy', `${name} failed`, identityOf(context, name))
     if (error instanceof AssertionError) throw error
     this.#options.onBug(name, error, context)
   }
 
   #rejectVersion(header: RequestHeader, { api }: AnyHandler, exchange: Exchange): void {
-    this.#options.probe.rejected('unsupported-version')
+    this.#options.reporter.rejected('unsupported-version')
     if (isApiVersionsAboveMax(header)) return exchange.respond(encodeApiVersionsFallback(header.correlationId))
     const range = `${api.versions.min}…${api.versions.max}`
     const reason = `${api.name} version ${header.apiVersion} is outside ${range}`

@@ -4,9 +4,13 @@ import { errorByCode } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { ConnectionEnd } from '../../net/connection.ts'
 import type { ConnectionLog } from '../../net/listener.ts'
-import { type RequestProbe, SILENT_REQUEST_PROBE, type TrackedRequest } from '../../net/pipeline/request-probe.ts'
+import {
+  type RequestReporter,
+  SILENT_REQUEST_REPORTER,
+  type TrackedRequest
+} from '../../net/pipeline/request-reporter.ts'
 import { isClientAuthFailure } from '../../net/tls-problems.ts'
-import type { AccessProbe, AuthorizationResult } from '../../security/acl/session-access.ts'
+import type { AccessReporter, AuthorizationResult } from '../../security/acl/session-access.ts'
 import type { AuditFields } from '../../security/audit/chain.ts'
 import { EventAggregator, type RepetitionLimits } from '../../security/audit/repetitions.ts'
 import { ANONYMOUS, type Session } from '../../security/session.ts'
@@ -89,7 +93,7 @@ interface PendingChange {
 }
 
 /** Audit events bypass the broker log, so neither its level nor its rate limits can drop them. */
-export class AuditEvents implements AccessProbe {
+export class AuditEvents implements AccessReporter {
   readonly #options: AuditEventsOptions
   readonly #anonymousEvents: EventAggregator
   readonly #authenticatedEvents: EventAggregator
@@ -203,7 +207,7 @@ export class AuditEvents implements AccessProbe {
   }
 
   /** Returns the request pipeline hooks that audit administrative Kafka requests. */
-  requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestProbe {
+  requests(apis: readonly { readonly key: number; readonly name: string }[], image: MetadataImage): RequestReporter {
     const context = { image, isShown: this.#options.isShown }
     const auditedApis = new Map(
       apis.flatMap(({ key, name: api }) => {
@@ -217,7 +221,7 @@ export class AuditEvents implements AccessProbe {
       if (change !== undefined) this.#requestEnded(track, change, response)
     }
     return {
-      ...SILENT_REQUEST_PROBE,
+      ...SILENT_REQUEST_REPORTER,
       started(track, request) {
         const auditedApi = auditedApis.get(track.apiKey)
         if (auditedApi === undefined) return

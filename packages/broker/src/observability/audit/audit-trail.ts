@@ -3,10 +3,10 @@ import type { Disk } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { isLoggableSetting } from '../../config/describe.ts'
 import type { ConfigValues } from '../../config/schema.ts'
-import type { RequestProbe } from '../../net/pipeline/request-probe.ts'
-import { AuditLog, type AuditProbe } from '../../security/audit/audit-log.ts'
+import type { RequestReporter } from '../../net/pipeline/request-reporter.ts'
+import { AuditLog, type AuditReporter } from '../../security/audit/audit-log.ts'
 import type { Telemetry } from '../telemetry.ts'
-import { combineProbes } from '../watch-requests.ts'
+import { combineReporters } from '../watch-requests.ts'
 import { AuditEvents } from './audit-events.ts'
 
 export interface AuditTrailOptions extends Telemetry {
@@ -34,9 +34,9 @@ export class AuditTrail {
         : new AuditEvents({ write, clock, withAllowed, isShown: isLoggableSetting })
   }
 
-  /** Adds the audit log's request hooks to `probe`, if an audit log is configured. */
-  withRequestAudit(probe: RequestProbe, ...auditArgs: Parameters<AuditEvents['requests']>): RequestProbe {
-    return this.events === null ? probe : combineProbes(probe, this.events.requests(...auditArgs))
+  /** Adds the audit log's request hooks to `reporter`, if an audit log is configured. */
+  withRequestAudit(reporter: RequestReporter, ...auditArgs: Parameters<AuditEvents['requests']>): RequestReporter {
+    return this.events === null ? reporter : combineReporters(reporter, this.events.requests(...auditArgs))
   }
 
   /** Throws DiskError: a broker does not start without its configured audit log. */
@@ -49,7 +49,7 @@ export class AuditTrail {
       clock,
       bytesMax: values['audit.log.max.bytes'],
       filesMax: values['audit.log.files.max'],
-      probe: bindAudit(metrics, { clock, log: log.named('audit'), repeated })
+      reporter: bindAudit(metrics, { clock, log: log.named('audit'), repeated })
     })
   }
 
@@ -62,7 +62,10 @@ export class AuditTrail {
 
 const SINK = 'file'
 
-export function bindAudit({ cells }: BrokerMetrics, { clock, log, repeated }: Omit<Telemetry, 'metrics'>): AuditProbe {
+export function bindAudit(
+  { cells }: BrokerMetrics,
+  { clock, log, repeated }: Omit<Telemetry, 'metrics'>
+): AuditReporter {
   const [lastEventTime, droppedEvents] = [cells.auditLastEvent.child(SINK), cells.auditDropped.child(SINK)]
   const [unsyncedEvents, failures] = [cells.auditQueueSize.child(SINK), cells.auditWriteErrors.child(SINK)]
   return {

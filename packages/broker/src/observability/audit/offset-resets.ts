@@ -12,7 +12,11 @@ import {
 } from '@streambus/protocol'
 import type { TopicPartition } from '../../coordinator/group/offsets/offset-metadata-manager.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { type RequestProbe, SILENT_REQUEST_PROBE, type TrackedRequest } from '../../net/pipeline/request-probe.ts'
+import {
+  type RequestReporter,
+  SILENT_REQUEST_REPORTER,
+  type TrackedRequest
+} from '../../net/pipeline/request-reporter.ts'
 import type { Session } from '../../security/session.ts'
 import type { CurrentValues } from './change-describer.ts'
 
@@ -83,7 +87,7 @@ interface PendingCommit {
 
 export class OffsetResets {
   /** The request pipeline's hooks. The commit of a member or of a known consumer costs a few map lookups. */
-  readonly probe: RequestProbe
+  readonly reporter: RequestReporter
   readonly #options: OffsetResetOptions
   /** The clients that commit without membership, by group and client. */
   readonly #committers = new Map<string, Map<string, Committer>>()
@@ -96,8 +100,8 @@ export class OffsetResets {
   constructor(options: OffsetResetOptions) {
     this.#options = options
     const { key } = offsetCommitApi
-    this.probe = {
-      ...SILENT_REQUEST_PROBE,
+    this.reporter = {
+      ...SILENT_REQUEST_REPORTER,
       started: (track, request) => {
         if (track.apiKey === key) this.#started(track, request as OffsetCommitRequest)
         else if (track.apiKey === leaveGroupApi.key) this.#leaving(request as LeaveGroupRequest)

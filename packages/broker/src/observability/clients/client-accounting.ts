@@ -4,7 +4,7 @@ import type { Timer } from '@streambus/base'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { type ClientsReport, withinOneMessage } from '../../cluster-view/clients-view.ts'
 import type { ConfigValues } from '../../config/schema.ts'
-import type { ClientProbe } from '../../security/client-probe.ts'
+import type { ClientReporter } from '../../security/client-reporter.ts'
 import type { Session } from '../../security/session.ts'
 import { ClientSeries } from '../metrics/clients.ts'
 import { type Account, Accounts, RATE_INTERVALS } from './accounts.ts'
@@ -71,7 +71,7 @@ export class ClientAccounting {
   }
 
   /** Starts to track a new connection. The first connection starts the timer. */
-  track(session: Session): ClientProbe | null {
+  track(session: Session): ClientReporter | null {
     if (!this.#options.settings()['metrics.clients.enabled']) return null
     if (this.#timer === null && !this.#isStopped) this.#startInterval()
     return new ClientConnection(session, this.#tables)

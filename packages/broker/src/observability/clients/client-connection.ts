@@ -4,7 +4,7 @@ import type { Clock } from '@streambus/base'
 import { addPartitionsToTxnApi, errorByCode, metadataApi } from '@streambus/protocol'
 import { readRecordCount } from '@streambus/protocol/records'
 import { examples } from '../../cluster-view/clients-view.ts'
-import type { ClientProbe, RequestTimes } from '../../security/client-probe.ts'
+import type { ClientReporter, RequestTimes } from '../../security/client-reporter.ts'
 import type { ClientSoftware, Session } from '../../security/session.ts'
 import { GROUP_PROTOCOL_ERRORS } from '../metrics/response-errors.ts'
 import { activeMsOf } from '../request-phases.ts'
@@ -50,7 +50,7 @@ export interface ClientTables {
   readonly topicNameOf: (topicId: string) => string | undefined
 }
 
-export class ClientConnection implements ClientProbe {
+export class ClientConnection implements ClientReporter {
   readonly #session: Session
   readonly #tables: ClientTables
   /** The values for which the account was chosen. */

@@ -3,7 +3,11 @@ import type { ClientIdentity } from '@streambus/admin/diagnosis'
 import { subjectKey, subjectText } from '@streambus/admin/history'
 import { Errors } from '@streambus/protocol'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
-import { type RequestProbe, SILENT_REQUEST_PROBE, type TrackedRequest } from '../../net/pipeline/request-probe.ts'
+import {
+  type RequestReporter,
+  SILENT_REQUEST_REPORTER,
+  type TrackedRequest
+} from '../../net/pipeline/request-reporter.ts'
 import { AUDITED_APIS } from '../audit/audited-changes.ts'
 import {
   CHANGES_MAX,
@@ -25,7 +29,7 @@ export interface ChangeEventOptions {
   readonly add: (draft: EventDraft) => void
 }
 
-export function changeEventProbe({ apis, context, add }: ChangeEventOptions): RequestProbe {
+export function changeEventReporter({ apis, context, add }: ChangeEventOptions): RequestReporter {
   const describers = new Map(apis.map(({ key, name }) => [key, AUDITED_APIS.get(name)]))
   const pending = new WeakMap<TrackedRequest, readonly RequestedChange[]>()
   const onEnded = (track: TrackedRequest, response: object | null): void => {
@@ -41,7 +45,7 @@ export function changeEventProbe({ apis, context, add }: ChangeEventOptions): Re
     add({ kind: 'change', subject: { kind: 'cluster', name: '' }, summary, clients: [client] })
   }
   return {
-    ...SILENT_REQUEST_PROBE,
+    ...SILENT_REQUEST_REPORTER,
     started(track, request) {
       const describer = describers.get(track.apiKey)
       if (describer === undefined || ('validateOnly' in request && request.validateOnly === true)) return

@@ -1,7 +1,7 @@
 // Logs slow and failed requests, and closed or rejected connections. The debug level logs all of them.
 import { CLOSED_BY_PEER, type ConnectionEnd } from '../../net/connection.ts'
 import type { ConnectionLog } from '../../net/listener.ts'
-import type { TrackedRequest, TrailingBytes } from '../../net/pipeline/request-probe.ts'
+import type { TrackedRequest, TrailingBytes } from '../../net/pipeline/request-reporter.ts'
 import type { Session } from '../../security/session.ts'
 import type { PhaseSpan } from '../request-phases.ts'
 import { roundToThreeDecimals } from '../telemetry.ts'

@@ -1,5 +1,5 @@
 // Logs the replication events that an operator should know about: truncations, unclean elections and corruption.
-import type { ControllerEvent } from '../../controller/controller-probe.ts'
+import type { ControllerEvent } from '../../controller/controller-reporter.ts'
 import type { Violation } from '../../controller/partition-invariants.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { ReplicaManagerOptions } from '../../replica/replica-manager.ts'

@@ -1,11 +1,15 @@
 // Metrics of the controller, the metadata quorum, replication and under-replicated partitions.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { LogProbe } from '@streambus/storage-log'
+import type { LogReporter } from '@streambus/storage-log'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import type { BalanceStatus } from '../../controller/balance/status.ts'
-import type { ControllerEvent, ControllerProbe, ElectionType } from '../../controller/controller-probe.ts'
-import type { QuorumProbe } from '../../controller/quorum/metadata-quorum.ts'
-import type { QuorumTrafficProbe, ReplicationProbe, ReplicationState } from '../../replica/replication-probe.ts'
+import type { ControllerEvent, ControllerReporter, ElectionType } from '../../controller/controller-reporter.ts'
+import type { QuorumReporter } from '../../controller/quorum/metadata-quorum.ts'
+import type {
+  QuorumTrafficReporter,
+  ReplicationReporter,
+  ReplicationState
+} from '../../replica/replication-reporter.ts'
 import type { Log } from '../logs/log.ts'
 import { seriesByLabel } from '../telemetry.ts'
 
@@ -39,7 +43,7 @@ const CONTROLLER_EVENTS: readonly ControllerEvent[] = [
 ]
 
 /** Reports controller events, and updates the gauges of the metadata quorum before each scrape. */
-export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerProbe {
+export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerReporter {
   const { cells } = metrics
   const [commitLatency, applyLatency] = [cells.raftCommit.child(RAFT_GROUP), cells.raftApply.child(RAFT_GROUP)]
   const proposals = seriesByLabel(['committed', 'failed'], result => cells.raftProposals.child(RAFT_GROUP, result))
@@ -73,7 +77,7 @@ export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'clu
 }
 
 /** Reports the elections and snapshots of the metadata quorum. */
-export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
+export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumReporter {
   const elections = cells.raftElections.child(RAFT_GROUP, 'won')
   for (const op of ['write', 'send', 'load']) cells.raftSnapshots.child(RAFT_GROUP, op)
   return {
@@ -107,16 +111,16 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumProbe {
 }
 
 /** Wraps the metadata log's event callbacks, so that its appends and fsyncs also update the Raft metrics. */
-export function bindMetadataLog({ cells }: BrokerMetrics, probe: LogProbe): LogProbe {
+export function bindMetadataLog({ cells }: BrokerMetrics, reporter: LogReporter): LogReporter {
   const [appendLatency, fsyncLatency] = [cells.raftAppend.child(RAFT_GROUP), cells.raftFsync.child(RAFT_GROUP)]
   return {
-    ...probe,
+    ...reporter,
     appended(records, bytes, durationMs) {
-      probe.appended(records, bytes, durationMs)
+      reporter.appended(records, bytes, durationMs)
       appendLatency.observe(durationMs / 1000)
     },
     flushed(durationMs, trigger) {
-      probe.flushed(durationMs, trigger)
+      reporter.flushed(durationMs, trigger)
       fsyncLatency.observe(durationMs / 1000)
     }
   }
@@ -145,7 +149,7 @@ function collectQuorum({ cells }: BrokerMetrics, view: Pick<BrokerView, 'cluster
 }
 
 /** Reports replication and Raft traffic. `state` is read before each scrape. */
-export function bindReplication(metrics: BrokerMetrics, state: () => ReplicationState): ReplicationProbe {
+export function bindReplication(metrics: BrokerMetrics, state: () => ReplicationState): ReplicationReporter {
   const { cells } = metrics
   metrics.beforeRender(() => collectPeers(metrics, state()))
   return {
@@ -174,7 +178,7 @@ export function bindReplication(metrics: BrokerMetrics, state: () => Replication
   }
 }
 
-function bindRaftTraffic({ cells }: BrokerMetrics): QuorumTrafficProbe {
+function bindRaftTraffic({ cells }: BrokerMetrics): QuorumTrafficReporter {
   return {
     peerResponded: (peer, roundTripMs) =>
       cells.raftPeerRoundTrip.child(RAFT_GROUP, String(peer)).observe(roundTripMs / 1000),

@@ -1,6 +1,6 @@
 // Metrics of connections: their number, traffic, errors, buffers and client software.
 import type { BrokerMetrics, Cells, Counter } from '@streambus/metrics'
-import type { ConnectionProbe, RejectReason } from '../../net/connection-probe.ts'
+import type { ConnectionReporter, RejectReason } from '../../net/connection-reporter.ts'
 import type { SocketTotals } from '../../net/listener.ts'
 import type { NetworkErrorReason, NormalCloseReason } from '../../net/pipeline/exchange.ts'
 
@@ -35,7 +35,7 @@ const CLOSE_REASONS: Record<NetworkErrorReason | NormalCloseReason, string> = {
  * Creates a listener's metrics callbacks. The inter-broker listener has its own series, and is excluded from the client
  * totals.
  */
-export function bindConnections({ cells }: BrokerMetrics, listener: string, isInterBroker = false): ConnectionProbe {
+export function bindConnections({ cells }: BrokerMetrics, listener: string, isInterBroker = false): ConnectionReporter {
   const clientCells = isInterBroker ? null : cells
   const activeGauge = cells.connectionsActive.child(listener)
   const createdCounter = cells.connectionsCreated.child(listener)

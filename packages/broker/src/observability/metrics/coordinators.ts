@@ -1,20 +1,20 @@
 // Reports the events of the group and transaction coordinators to the metrics, the group timelines and the log.
 import type { BrokerMetrics } from '@streambus/metrics'
-import type { GroupProbe } from '../../coordinator/group/group-probe.ts'
+import type { GroupReporter } from '../../coordinator/group/group-reporter.ts'
 import type { GroupTimelines } from '../../coordinator/group/timeline.ts'
-import type { ShardProbe } from '../../coordinator/runtime/shard-host.ts'
+import type { ShardReporter } from '../../coordinator/runtime/shard-host.ts'
 import type {
   AbortReason,
   TransactionCounts,
-  TransactionProbe,
+  TransactionReporter,
   TransactionState
-} from '../../coordinator/transaction/transaction-probe.ts'
+} from '../../coordinator/transaction/transaction-reporter.ts'
 import { clientText, type Log } from '../logs/log.ts'
 import { roundToThreeDecimals, type Telemetry } from '../telemetry.ts'
 
 type GroupSinks = Omit<Telemetry, 'repeated'> & { readonly timelines: GroupTimelines }
 
-export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupSinks): GroupProbe {
+export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupSinks): GroupReporter {
   return {
     rebalanceStarted(group, generation, reason) {
       cells.consumerGroupRebalances.child(group, reason).add(1)
@@ -63,7 +63,7 @@ export function bindGroups({ metrics: { cells }, log, timelines, clock }: GroupS
 }
 
 /** Reports the loading of __consumer_offsets partitions. */
-export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): ShardProbe {
+export function bindGroupHosts({ cells }: BrokerMetrics, log: Log): ShardReporter {
   return {
     loaded(partition, tookMs, records) {
       cells.coordinatorLoad.child('group').observe(tookMs / 1000)
@@ -92,7 +92,7 @@ const TRANSACTION_STATES: readonly TransactionState[] = [
 const ABORT_REASONS: readonly AbortReason[] = ['client', 'timeout', 'fenced', 'coordinator']
 
 /** Reports the transaction coordinator's events. `counts` is read before each scrape. */
-export function bindTransactions(metrics: BrokerMetrics, counts: () => TransactionCounts): TransactionProbe {
+export function bindTransactions(metrics: BrokerMetrics, counts: () => TransactionCounts): TransactionReporter {
   const { cells } = metrics
   for (const reason of ABORT_REASONS) cells.transactionAborts.child(reason)
   metrics.beforeRender(() => {
@@ -123,7 +123,7 @@ export function bindTransactions(metrics: BrokerMetrics, counts: () => Transacti
 }
 
 /** Reports the loading of __transaction_state partitions. */
-export function bindTransactionHosts({ cells }: BrokerMetrics, log: Log): ShardProbe {
+export function bindTransactionHosts({ cells }: BrokerMetrics, log: Log): ShardReporter {
   return {
     loaded(partition, tookMs, records) {
       cells.coordinatorLoad.child('transaction').observe(tookMs / 1000)

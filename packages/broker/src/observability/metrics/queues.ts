@@ -20,9 +20,9 @@ import type {
   RecordOutcome,
   RetryCause,
   SharePartitionName,
-  SharePartitionProbe,
-  ShareProbe
-} from '../../share/share-probe.ts'
+  SharePartitionReporter,
+  ShareReporter
+} from '../../share/share-reporter.ts'
 import { clientText, type LogFields, type LogLevel } from '../logs/log.ts'
 import type { Telemetry } from '../telemetry.ts'
 import { type LagGauge, sampleIfKnown } from './lag.ts'
@@ -161,7 +161,7 @@ interface GroupTopicSeries {
   closedMs: number
 }
 
-export class QueueEvents implements ShareProbe {
+export class QueueEvents implements ShareReporter {
   readonly #options: QueueEventsOptions
   readonly #series = new Map<string, GroupTopicSeries>()
   readonly #totals = new Map<string, JobTotals>()
@@ -176,7 +176,7 @@ export class QueueEvents implements ShareProbe {
     return { ...(this.#totals.get(keyOf(name)) ?? NO_TOTALS) }
   }
 
-  opened(name: SharePartitionName): SharePartitionProbe {
+  opened(name: SharePartitionName): SharePartitionReporter {
     const series = this.#seriesOf(name)
     const { counters } = series
     const totals = { ...NO_TOTALS }

@@ -2,7 +2,7 @@
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { StoreError, StoreRequest } from '@streambus/tiered-storage'
 import type { StoreView } from '../../cluster-view/remote-view.ts'
-import type { ProbedPartition, RemoteProbe } from '../../tiered/remote-probe.ts'
+import type { RemoteReporter, ReportedPartition } from '../../tiered/remote-reporter.ts'
 import type { Log, LogFields, LogLevel } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
 import type { Telemetry } from '../telemetry.ts'
@@ -36,7 +36,7 @@ const TASK_LOG_EVENTS = {
 } as const
 type Task = keyof typeof TASK_LOG_EVENTS
 
-export class RemoteMonitor implements RemoteProbe {
+export class RemoteMonitor implements RemoteReporter {
   readonly #url: string
   readonly #backend: string
   readonly #cells: BrokerMetrics['cells']
@@ -92,22 +92,22 @@ export class RemoteMonitor implements RemoteProbe {
     else this.#logFailure('check', problem)
   }
 
-  uploaded(partition: ProbedPartition, bytes: number): void {
+  uploaded(partition: ReportedPartition, bytes: number): void {
     this.#cells.remoteUploadedBytes.child('segment').add(bytes)
     this.#logRecovery('upload', partition)
   }
 
-  uploadFailed(partition: ProbedPartition, error: Error): void {
+  uploadFailed(partition: ReportedPartition, error: Error): void {
     this.#cells.remoteFailures.child('upload').add(1)
     this.#logFailure('upload', error, partition)
   }
 
-  gapCommitted({ topic, index: partition }: ProbedPartition, offset: number, untilOffset: number): void {
+  gapCommitted({ topic, index: partition }: ReportedPartition, offset: number, untilOffset: number): void {
     const message = `offsets ${offset} to ${untilOffset - 1} are in neither tier, so consumers skip them`
     this.#log.error(message, { event: 'remote_gap_committed', topic, partition, offset })
   }
 
-  corruptUploaded({ topic, index: partition }: ProbedPartition, offset: number): void {
+  corruptUploaded({ topic, index: partition }: ReportedPartition, offset: number): void {
     const message = `the only replica's batch at offset ${offset} has a CRC mismatch, and was uploaded unchanged`
     const fields = { event: 'remote_corrupt_batch_uploaded', topic, partition, offset }
     this.#logRateLimited(`${topic}-${partition}`, 'error', `${message}; consumers must seek past it`, fields)
@@ -117,7 +117,7 @@ export class RemoteMonitor implements RemoteProbe {
     this.#cacheReads[isHit ? 'hit' : 'miss'].add(1)
   }
 
-  downloadFailed({ topic, index: partition }: ProbedPartition, key: string, error: StoreError): void {
+  downloadFailed({ topic, index: partition }: ReportedPartition, key: string, error: StoreError): void {
     this.#cells.remoteFailures.child('download').add(1)
     const fields = { topic, partition, key, reason: error.kind }
     if (error.kind === 'corrupt' || error.kind === 'not-found') {
@@ -155,7 +155,7 @@ export class RemoteMonitor implements RemoteProbe {
     this.#logFailure('collect', error)
   }
 
-  #logFailure(task: Task, error: Error, partition?: ProbedPartition): void {
+  #logFailure(task: Task, error: Error, partition?: ReportedPartition): void {
     const { event, message } = TASK_LOG_EVENTS[task].failed
     const fields = { event, reason: errorKindOf(error), topic: partition?.topic, partition: partition?.index }
     // A recovery is logged only after a logged failure, so a flapping object store causes only two log lines a minute.
@@ -164,7 +164,7 @@ export class RemoteMonitor implements RemoteProbe {
   }
 
   /** Logs that a failing task works again. For uploads, the partition that failed must be the one that succeeded. */
-  #logRecovery(task: Task, partition?: ProbedPartition): void {
+  #logRecovery(task: Task, partition?: ReportedPartition): void {
     if (this.#failingTasks.get(task) !== partitionNameOf(partition)) return
     this.#failingTasks.delete(task)
     const { event, message } = TASK_LOG_EVENTS[task].resumed
@@ -185,6 +185,6 @@ function errorKindOf(error: Error): StoreError['kind'] | undefined {
   return (error as Partial<StoreError>).kind
 }
 
-function partitionNameOf(partition: ProbedPartition | undefined): string {
+function partitionNameOf(partition: ReportedPartition | undefined): string {
   return partition === undefined ? '' : `${partition.topic}-${partition.index}`
 }

@@ -3,7 +3,7 @@ import { assert } from '@streambus/base'
 import type { BrokerMetrics, Counter, Gauge, Histogram } from '@streambus/metrics'
 import type { FieldSpec } from '@streambus/protocol'
 import type { ConfigValues } from '../../config/schema.ts'
-import type { ParseErrorReason, RequestProbe, TrackedRequest } from '../../net/pipeline/request-probe.ts'
+import type { ParseErrorReason, RequestReporter, TrackedRequest } from '../../net/pipeline/request-reporter.ts'
 import { activeMsOf, completionPhaseOf, type Phase } from '../request-phases.ts'
 import { seriesByLabel } from '../telemetry.ts'
 import { classifyError, compileErrorWalk, type ErrorClass, type ErrorWalk } from './response-errors.ts'
@@ -25,8 +25,8 @@ export interface RequestBinding {
   /** The effective settings, dynamic ones included. */
   readonly limits: () => RequestLimits
   /** Receives the wait times of delayed requests. */
-  readonly waits: WaitProbe
-  /** Called for a response with errors, before any other RequestProbe's `finished`. `serverError` is 0 without one. */
+  readonly waits: WaitReporter
+  /** Called for a response with errors, before any other reporter's `finished`. `serverError` is 0 without one. */
   readonly onError?: (request: TrackedRequest, firstError: number, serverError: number) => void
 }
 
@@ -212,7 +212,10 @@ class ApiTable {
   }
 }
 
-export function bindRequests(metrics: BrokerMetrics, { apis, limits, waits, onError }: RequestBinding): RequestProbe {
+export function bindRequests(
+  metrics: BrokerMetrics,
+  { apis, limits, waits, onError }: RequestBinding
+): RequestReporter {
   const { cells } = metrics
   const apiTable = new ApiTable(cells, apis)
   const parseErrors = seriesByLabel(Object.values(PARSE_ERRORS), reason => cells.requestParseErrors.child(reason))
@@ -312,7 +315,7 @@ function recordLatency(api: ApiMetrics, request: TrackedRequest, limits: Request
 }
 
 /** Reports how long a request was delayed. For a long poll, this excludes the read that follows the wait. */
-function reportWait(waits: WaitProbe, api: ApiMetrics, request: TrackedRequest): void {
+function reportWait(waits: WaitReporter, api: ApiMetrics, request: TrackedRequest): void {
   if (api.waitOperation === null) return
   const { handledMs, parkedMs, readyMs, waitResult } = request
   const waitedMs = readyMs - handledMs
@@ -374,12 +377,12 @@ export class MeasurementBuffer {
 /** The kinds of delayed requests, which Kafka keeps in its purgatories. */
 export type WaitOperation = 'produce' | 'fetch' | 'share_fetch' | 'join' | 'sync'
 
-export interface WaitProbe {
+export interface WaitReporter {
   /** `expired` means that the request timed out before its condition was met. */
   waited(operation: WaitOperation, waitedMs: number, result: 'satisfied' | 'expired'): void
 }
 
-export const SILENT_WAIT_PROBE: WaitProbe = { waited() {} }
+export const SILENT_WAIT_REPORTER: WaitReporter = { waited() {} }
 
 /** A request of these APIs that is still in flight between two event loop turns counts as delayed. */
 const API_OF_WAIT: Record<WaitOperation, string> = {
@@ -397,7 +400,7 @@ type PartitionWaitCounts = { readonly fetch: number; readonly produce: number }
 export function bindWaits(
   metrics: BrokerMetrics,
   waitCounts: () => Iterable<PartitionWaitCounts> = () => []
-): WaitProbe {
+): WaitReporter {
   const { cells } = metrics
   const byOperation = seriesByLabel(OPERATIONS, operation => ({
     wait: cells.purgatoryWait.child(operation),

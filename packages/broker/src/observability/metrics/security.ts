@@ -1,11 +1,11 @@
 // Reports SASL authentication, ACL decisions, TLS and quota throttling to the metrics and the log.
 import type { BrokerMetrics, Counter } from '@streambus/metrics'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { TlsProbe } from '../../net/connection-probe.ts'
-import type { AccessProbe, AuthorizationResult } from '../../security/acl/session-access.ts'
-import type { ClientProbe } from '../../security/client-probe.ts'
-import type { QuotaProbe } from '../../security/quota/quotas.ts'
-import type { AuthenticationProbe } from '../../security/sasl/authentication.ts'
+import type { TlsReporter } from '../../net/connection-reporter.ts'
+import type { AccessReporter, AuthorizationResult } from '../../security/acl/session-access.ts'
+import type { ClientReporter } from '../../security/client-reporter.ts'
+import type { QuotaReporter } from '../../security/quota/quotas.ts'
+import type { AuthenticationReporter } from '../../security/sasl/authentication.ts'
 import type { AuditEvents } from '../audit/audit-events.ts'
 import { clientText, type Log } from '../logs/log.ts'
 import { type Logging, seriesByLabel, type Telemetry } from '../telemetry.ts'
@@ -15,7 +15,7 @@ export interface AuthenticatingClient {
   readonly listener: string
   readonly host: string
   readonly connectionId: number
-  readonly client?: ClientProbe | null
+  readonly client?: ClientReporter | null
   /** Whether there is a user of this name. */
   readonly isUser: (name: string) => boolean
 }
@@ -30,7 +30,7 @@ export function bindAuthentication(
   { cells }: BrokerMetrics,
   { log, repeated, audit }: Logging & { readonly audit: AuditEvents | null },
   { listener, host, connectionId, client, isUser }: AuthenticatingClient
-): AuthenticationProbe {
+): AuthenticationReporter {
   const clientFields = { listener, client_host: host, connection_id: connectionId }
   const countAttempt = (
     mechanism: string,
@@ -82,7 +82,10 @@ export function bindAuthentication(
 type AuthorizationSinks = Logging & { readonly image: Pick<MetadataImage, 'acls'> }
 
 /** A denial is logged once a minute for each combination of principal, host, operation and resource. */
-export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image }: AuthorizationSinks): AccessProbe {
+export function bindAuthorization(
+  metrics: BrokerMetrics,
+  { log, repeated, image }: AuthorizationSinks
+): AccessReporter {
   const { cells } = metrics
   metrics.beforeRender(() => cells.acls.set(image.acls.size))
   const counters = new WeakMap<AuthorizationResult, Counter>()
@@ -118,7 +121,7 @@ export function bindAuthorization(metrics: BrokerMetrics, { log, repeated, image
 }
 
 /** Creates the callbacks that report the TLS events of one listener. */
-export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): TlsProbe {
+export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): TlsReporter {
   const results = seriesByLabel(['success', 'failure'], result => cells.tlsHandshakes.child(listener, result))
   const duration = cells.tlsHandshakeDuration.child(listener)
   const reloads = seriesByLabel(['success', 'failure'], result => cells.tlsReloads.child(result))
@@ -147,7 +150,7 @@ export function bindTls({ cells }: BrokerMetrics, log: Log, listener: string): T
 
 const QUOTA_TYPES = ['produce', 'fetch', 'request', 'controller'] as const
 
-export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'quotas'>): QuotaProbe {
+export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'quotas'>): QuotaReporter {
   const { cells } = metrics
   const throttleTimes = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottle.child(name))
   const throttleCounts = seriesByLabel(QUOTA_TYPES, name => cells.quotaThrottled.child(name))
@@ -161,16 +164,16 @@ export function bindQuotas(metrics: BrokerMetrics, image: Pick<MetadataImage, 'q
 }
 
 /** Reports authorization decisions to the metrics, the log and the audit log. */
-export function accessProbe({
+export function accessReporter({
   metrics,
   audit,
   ...sinks
-}: AuthorizationSinks & { readonly metrics: BrokerMetrics; readonly audit: AccessProbe | null }): AccessProbe {
-  const probe = bindAuthorization(metrics, sinks)
-  if (audit === null) return probe
+}: AuthorizationSinks & { readonly metrics: BrokerMetrics; readonly audit: AccessReporter | null }): AccessReporter {
+  const reporter = bindAuthorization(metrics, sinks)
+  if (audit === null) return reporter
   return {
     decided(authorization) {
-      probe.decided(authorization)
+      reporter.decided(authorization)
       audit.decided(authorization)
     }
   }

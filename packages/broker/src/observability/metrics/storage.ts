@@ -2,11 +2,11 @@
 // jumps that affect retention.
 import { type Clock, parentOf } from '@streambus/base'
 import type { BrokerMetrics, Cells } from '@streambus/metrics'
-import { type CompactionStats, LogCorrupt, type LogProbe, type Log as PartitionLog } from '@streambus/storage-log'
+import { type CompactionStats, LogCorrupt, type LogReporter, type Log as PartitionLog } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
-import type { CleanerProbe } from '../../replica/log-dirs/cleaner/cleaner.ts'
-import type { DiskWatchProbe } from '../../replica/log-dirs/disk-watch.ts'
-import type { ClockStep, RetentionClockProbe } from '../../replica/retention-clock.ts'
+import type { CleanerReporter } from '../../replica/log-dirs/cleaner/cleaner.ts'
+import type { DiskWatchReporter } from '../../replica/log-dirs/disk-watch.ts'
+import type { ClockStep, RetentionClockReporter } from '../../replica/retention-clock.ts'
 import type { Log } from '../logs/log.ts'
 import type { RepeatedLines } from '../logs/repeated-lines.ts'
 import { type Logging, seriesByLabel } from '../telemetry.ts'
@@ -23,7 +23,7 @@ export function slowStorageLogger(log: Log, repeated: RepeatedLines): (op: strin
 }
 
 /** Reports the I/O, recovery and corruption of partition logs and of the metadata log. */
-export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLines): LogProbe {
+export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLines): LogReporter {
   const logSlow = slowStorageLogger(log, repeated)
   const flushes = seriesByLabel(['append', 'limit'], trigger => cells.logFlushes.child(trigger))
   const rebuilds = seriesByLabel(['missing', 'wrong'], reason => cells.indexRebuilds.child(reason))
@@ -88,7 +88,7 @@ function bindCorruption(
   cells: Cells,
   log: Log,
   repeated: RepeatedLines
-): Pick<LogProbe, 'fileIgnored' | 'holeFound' | 'overlapFound' | 'rangeOffline'> {
+): Pick<LogReporter, 'fileIgnored' | 'holeFound' | 'overlapFound' | 'rangeOffline'> {
   const corruptions = corruptionCounters(cells)
   return {
     fileIgnored({ path, problem, consequence }) {
@@ -167,7 +167,7 @@ export function bindDisks(
   { cells }: BrokerMetrics,
   { log, repeated }: Logging,
   directories: readonly string[]
-): DiskWatchProbe {
+): DiskWatchReporter {
   for (const path of directories) {
     cells.logDirectoryStalls.child(path)
     cells.logDirectorySyncRunning.child(path)
@@ -227,7 +227,7 @@ export function bindDisks(
   }
 }
 
-export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): CleanerProbe {
+export function bindCleaner({ cells }: BrokerMetrics, log: Log, clock: Clock): CleanerReporter {
   const bytes = seriesByLabel(['read', 'written', 'reclaimed'], stage => cells.compactionBytes.child(stage))
   const countRemoved = removedCounter(cells.compactionRecordsRemoved)
   // Starts at the current time, or an alert on the timestamp's age would fire before the first compaction.
@@ -295,7 +295,7 @@ const CLOCK_STEP_MESSAGES: Readonly<Record<ClockStep, string>> = {
   off: 'the wall clock is far ahead of the last shutdown: retention ignores the gap until the new time has persisted'
 }
 
-export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): RetentionClockProbe {
+export function bindRetentionClock({ cells }: BrokerMetrics, log: Log): RetentionClockReporter {
   const steps = seriesByLabel(['forward', 'backward', 'off'], direction => cells.retentionClockSteps.child(direction))
   return {
     stepped(direction, wallMs, expectedMs) {

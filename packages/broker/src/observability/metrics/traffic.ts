@@ -3,8 +3,8 @@ import { type BrokerMetrics, type Cells, type Counter, type Family, OVERFLOW_LAB
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import { CODEC_NAMES } from '@streambus/protocol/records'
 import type { Traffic } from '../../cluster-view/view-services.ts'
-import { EVICTION_REASONS, type FetchSessionProbe } from '../../handlers/fetch/fetch-sessions.ts'
-import type { PartitionProbe, TopicProbe } from '../../replica/partition-probe.ts'
+import { EVICTION_REASONS, type FetchSessionReporter } from '../../handlers/fetch/fetch-sessions.ts'
+import type { PartitionReporter, TopicReporter } from '../../replica/partition-reporter.ts'
 import { seriesByLabel } from '../telemetry.ts'
 import type { TopicSlots } from './topic-slots.ts'
 
@@ -22,7 +22,7 @@ const INVALID_BATCH_REASONS: Partial<Record<ErrorName, string>> = {
 }
 
 /** Counts produced and fetched records. `slots` decides which topics have their own series. */
-export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): PartitionProbe {
+export function bindPartitions({ cells }: BrokerMetrics, slots: TopicSlots): PartitionReporter {
   const series = new TopicSeries(cells, slots)
   const acksCounters = new Map(
     [-1, 0, 1].map(value => [value, cells.produceAcks.child(value === -1 ? 'all' : String(value))])
@@ -56,7 +56,7 @@ interface SharedMetrics {
   readonly slots: TopicSlots
 }
 
-class TopicMetrics implements TopicProbe {
+class TopicMetrics implements TopicReporter {
   readonly #sharedMetrics: SharedMetrics
   readonly #name: string
   /** The topic's counters. Null until it has traffic, so that idle topics do not use up `metrics.topics.max`. */
@@ -224,7 +224,7 @@ function topicCounters(cells: Cells): readonly Family<Counter>[] {
   return [...byTopic, topicProduceRequests, topicFetchRequests, topicErrors, topicBytesRejected]
 }
 
-export function bindFetchSessions({ cells }: BrokerMetrics): FetchSessionProbe {
+export function bindFetchSessions({ cells }: BrokerMetrics): FetchSessionReporter {
   for (const reason of EVICTION_REASONS) cells.fetchSessionEvictions.child(reason)
   return {
     resized(sessionCount, partitionCount) {

@@ -1,7 +1,7 @@
 // Builds the trace spans of a finished request: one for the request and one for each phase.
 import type { ByteSource } from '@streambus/base'
 import { countRecords, RECORDS_START, readRecordCount } from '@streambus/protocol/records'
-import type { TrackedRequest } from '../../net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../net/pipeline/request-reporter.ts'
 import type { PhaseSpan } from '../request-phases.ts'
 import { producerContext, type TraceContext } from './trace-context.ts'
 

@@ -30,7 +30,7 @@ export interface SpanExporterOptions {
   readonly resource: Readonly<Record<string, string>>
   readonly version: string
   readonly clock: Clock
-  readonly probe: SpanProbe
+  readonly reporter: SpanReporter
 }
 
 /** The SDK's default for how long a batch may delay the next one. */
@@ -43,8 +43,8 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
     import('@opentelemetry/sdk-trace'),
     import('@opentelemetry/resources')
   ])
-  const { probe, clock, traceExport } = options
-  const queue = new SpanQueue(probe, traceExport.queuedSpansMax)
+  const { reporter, clock, traceExport } = options
+  const queue = new SpanQueue(reporter, traceExport.queuedSpansMax)
   const exporter = await openCollector(traceExport, count => queue.send(count, clock))
   const toLink = ({ traceId, spanId, isSampled }: TraceContext): Link => ({
     context: { traceId, spanId, traceFlags: isSampled ? TraceFlags.SAMPLED : TraceFlags.NONE, isRemote: true }
@@ -89,7 +89,7 @@ export async function openSpanExporter(options: SpanExporterOptions): Promise<Sp
       }
       return true
     },
-    countSkipped: count => probe.leftOut(count),
+    countSkipped: count => reporter.leftOut(count),
     async close(graceMs) {
       // Ignore the error, because each failed export has already been reported.
       const shutdown = provider.shutdown().catch(() => {})
@@ -119,7 +119,7 @@ class PresetIds {
 }
 
 /** Receives the outcome of spans, for the metrics. */
-export interface SpanProbe {
+export interface SpanReporter {
   exported(count: number): void
   /** Called for spans that were dropped because the export queue was full. */
   dropped(count: number): void
@@ -134,19 +134,19 @@ export interface SpanProbe {
 
 /** Counts the spans that are queued or being exported, and reports each span's outcome exactly once. */
 class SpanQueue {
-  readonly #probe: SpanProbe
+  readonly #reporter: SpanReporter
   readonly #capacity: number
   #pendingCount = 0
   #isClosed = false
 
-  constructor(probe: SpanProbe, capacity: number) {
-    this.#probe = probe
+  constructor(reporter: SpanReporter, capacity: number) {
+    this.#reporter = reporter
     this.#capacity = capacity
   }
 
   tryReserve(count: number): boolean {
     if (this.#isClosed || this.#pendingCount + count > this.#capacity) {
-      this.#probe.dropped(count)
+      this.#reporter.dropped(count)
       return false
     }
     this.#setPendingCount(this.#pendingCount + count)
@@ -157,18 +157,18 @@ class SpanQueue {
   send(count: number, clock: Pick<Clock, 'monotonicMs'>): ExportCallback {
     const startedMs = clock.monotonicMs()
     return (acceptedCount, error) => {
-      this.#probe.exportEnded(clock.monotonicMs() - startedMs, acceptedCount === count)
+      this.#reporter.exportEnded(clock.monotonicMs() - startedMs, acceptedCount === count)
       if (this.#isClosed) return
       this.#setPendingCount(this.#pendingCount - count)
-      if (acceptedCount > 0) this.#probe.exported(acceptedCount)
-      if (acceptedCount < count) this.#probe.failed(count - acceptedCount, error)
+      if (acceptedCount > 0) this.#reporter.exported(acceptedCount)
+      if (acceptedCount < count) this.#reporter.failed(count - acceptedCount, error)
     }
   }
 
   close(graceMs: number): void {
     this.#isClosed = true
     if (this.#pendingCount === 0) return
-    this.#probe.failed(
+    this.#reporter.failed(
       this.#pendingCount,
       new Error(`the collector did not accept them within ${graceMs} ms of the shutdown`)
     )
@@ -177,7 +177,7 @@ class SpanQueue {
 
   #setPendingCount(count: number): void {
     this.#pendingCount = count
-    this.#probe.waiting(count)
+    this.#reporter.waiting(count)
   }
 }
 

@@ -3,7 +3,7 @@ import type { BrokerMetrics } from '@streambus/metrics'
 import type { TraceExport } from '../../config/otel/trace-export.ts'
 import { clientText } from '../logs/log.ts'
 import type { Telemetry } from '../telemetry.ts'
-import { openSpanExporter, type SpanProbe, type SpanSink } from './span-exporter.ts'
+import { openSpanExporter, type SpanReporter, type SpanSink } from './span-exporter.ts'
 
 export interface TracingOptions extends Telemetry {
   /** Undefined if tracing is disabled. */
@@ -29,7 +29,7 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
   const [exportedSpans, droppedSpans, failedSpans, skippedSpans] = RESULTS.map(result =>
     metrics.cells.otelSpans.child(result)
   )
-  const exportProbe = bindExports(metrics)
+  const exportReporter = bindExports(metrics)
   if (traceExport === undefined) return null
   // Only the origin is logged, because the rest of the URL may contain a secret.
   const collector = new URL(traceExport.urls[0]).origin
@@ -45,11 +45,11 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
       'streambus.cluster.id': clusterId
     },
     clock,
-    probe: {
+    reporter: {
       exported: count => exportedSpans?.add(count),
       dropped: count => droppedSpans?.add(count),
       leftOut: count => skippedSpans?.add(count),
-      ...exportProbe,
+      ...exportReporter,
       failed(count, error) {
         failedSpans?.add(count)
         // Only the message is logged: the error object holds the collector's whole response.
@@ -65,7 +65,7 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
   return sink
 }
 
-function bindExports({ cells }: BrokerMetrics): Pick<SpanProbe, 'waiting' | 'exportEnded'> {
+function bindExports({ cells }: BrokerMetrics): Pick<SpanReporter, 'waiting' | 'exportEnded'> {
   const [queue, duration] = [cells.otelQueueSize.child(SIGNAL), cells.otelExport.child(SIGNAL)]
   const errors = cells.otelExportErrors.child(SIGNAL)
   return {

@@ -11,7 +11,7 @@ const RECOVERY_FACTOR = 2
 /** The backoff after a failed allocation, which a disk quota can cause even if the file system has free space. */
 const RETRY_MS = 5_000
 
-export interface BallastProbe {
+export interface BallastReporter {
   /** Called with the reason when a full disk rejects producers, and with null when the reserve file is restored. */
   fullRejection(path: string, rejection: string | null): void
 }
@@ -29,11 +29,11 @@ interface WatchedDirectory {
  * one file system share their free space, so they all reject producers while any reserve file there is released.
  */
 export class BallastWatch {
-  readonly #context: MonitorContext<BallastProbe>
+  readonly #context: MonitorContext<BallastReporter>
   readonly #directories: readonly WatchedDirectory[]
   #isRunning = false
 
-  constructor(context: MonitorContext<BallastProbe>, states: ReadonlyMap<LogDirectory, DirectoryState>) {
+  constructor(context: MonitorContext<BallastReporter>, states: ReadonlyMap<LogDirectory, DirectoryState>) {
     this.#context = context
     this.#directories = [...states].map(([directory, state]) => {
       directory.ballast.onReleased(() => this.#updateRejections())
@@ -78,7 +78,7 @@ export class BallastWatch {
       if (isFull === state.isFull) continue
       const rejection = isFull ? rejectionMessage(directory) : null
       state.setFull(rejection)
-      this.#context.probe.fullRejection(directory.path, rejection)
+      this.#context.reporter.fullRejection(directory.path, rejection)
     }
   }
 

@@ -3,12 +3,12 @@ import { type Clock, type Disk, DiskError } from '@streambus/base'
 import type { Ballast } from '@streambus/storage-log'
 import type { DiskLimits } from '../../config/settings/disk.ts'
 
-/** The shared dependencies of the disk monitors. `Probe` is the interface through which a monitor reports. */
-export interface MonitorContext<Probe> {
+/** The shared dependencies of the disk monitors. `Reporter` is the interface through which a monitor reports. */
+export interface MonitorContext<Reporter> {
   readonly clock: Clock
   readonly disk: Disk
   readonly limits: () => DiskLimits
-  readonly probe: Probe
+  readonly reporter: Reporter
 }
 
 /** The disk monitors write this state, and partitions read it. */

@@ -2,11 +2,11 @@
 
 import { assert, type DiskError, type Timer } from '@streambus/base'
 import type { LogDirectory } from '@streambus/storage-log'
-import { type BallastProbe, BallastWatch } from './ballast-watch.ts'
+import { type BallastReporter, BallastWatch } from './ballast-watch.ts'
 import { DirectoryState, type MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
-import { type SpaceProbe, SpaceWatch, type SpareSpace, spaceShortage, spareSpace } from './space-watch.ts'
-import { type StallProbe, StallWatch } from './stall-watch.ts'
+import { type SpaceReporter, SpaceWatch, type SpareSpace, spaceShortage, spareSpace } from './space-watch.ts'
+import { type StallReporter, StallWatch } from './stall-watch.ts'
 
 const CHECK_INTERVAL_MS = 1_000
 /** A small disk can fill within a second, so the check interval shrinks with the free space. */
@@ -19,9 +19,9 @@ const EVICTIONS_PER_CHECK_MAX = 20
 /** How much one check evicts while writes fail, if the free space does not show how much is missing. */
 const QUOTA_EVICTION_BYTES = 64 * 1024 * 1024
 
-export interface DiskWatchProbe extends StallProbe, SpaceProbe, BallastProbe {}
+export interface DiskWatchReporter extends StallReporter, SpaceReporter, BallastReporter {}
 
-export interface DiskWatchOptions extends MonitorContext<DiskWatchProbe> {
+export interface DiskWatchOptions extends MonitorContext<DiskWatchReporter> {
   readonly directories: readonly LogDirectory[]
   /** The duration in ms of the oldest pending fsync in a directory; 0 if there is none. */
   readonly syncRunningMs: (directory: LogDirectory, nowMs: number) => number

@@ -52,7 +52,7 @@ export function spareSpace(spaces: readonly DiskSpace[], limits: DiskLimits): Sp
   return { untilWarningBytes: Math.max(0, -lowBytes), untilRejectionBytes: Math.max(0, -urgentBytes) }
 }
 
-export interface SpaceProbe {
+export interface SpaceReporter {
   /** Called when space becomes low, and with a null `warning` when it recovers. */
   spaceLow(path: string, warning: string | null): void
   /** Called when producers are rejected, and with null when they are accepted again. */
@@ -61,7 +61,7 @@ export interface SpaceProbe {
   writesFailing(path: string, message: string | null): void
 }
 
-export interface SpaceWatchOptions extends MonitorContext<SpaceProbe> {
+export interface SpaceWatchOptions extends MonitorContext<SpaceReporter> {
   readonly state: DirectoryState
 }
 
@@ -86,7 +86,7 @@ export class SpaceWatch {
    * interval. If the free space cannot be read, the state does not change.
    */
   check(): number {
-    const { state, probe, limits } = this.#options
+    const { state, reporter, limits } = this.#options
     const space = tryDisk(() => this.#options.disk.space(state.path))
     this.#checkWrites(space)
     if (space === null) return Number.POSITIVE_INFINITY
@@ -101,14 +101,14 @@ export class SpaceWatch {
     const warning = this.#isLow ? `${freeSpaceText}, ${warningText(warnThreshold)}` : null
     const rejection = this.#isRejecting ? `${freeSpaceText}, ${rejectionMessage(rejectThreshold)}` : null
     state.setSpace(warning, rejection)
-    if (this.#isLow !== wasLow) probe.spaceLow(state.path, warning)
-    if (this.#isRejecting !== wasRejecting) probe.spaceRejection(state.path, rejection)
+    if (this.#isLow !== wasLow) reporter.spaceLow(state.path, warning)
+    if (this.#isRejecting !== wasRejecting) reporter.spaceRejection(state.path, rejection)
     return rejectThreshold === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - rejectThreshold
   }
 
   /** A disk quota can fail writes although the file system reports free space, so failed writes are tracked too. */
   #checkWrites(space: DiskSpace | null): void {
-    const { state, probe, clock } = this.#options
+    const { state, reporter, clock } = this.#options
     const nowMs = clock.monotonicMs()
     const wasFailing = this.#isFailing
     if (state.failedWriteCount !== this.#failedCount) {
@@ -121,7 +121,7 @@ export class SpaceWatch {
     if (this.#isFailing === wasFailing) return
     const advice = 'writes fail for lack of disk space; free space or shorten retention'
     state.setFailing(this.#isFailing ? `${state.path}: ${advice}` : null)
-    probe.writesFailing(state.path, state.failing)
+    reporter.writesFailing(state.path, state.failing)
   }
 }
 

@@ -3,7 +3,7 @@
 import { DiskError } from '@streambus/base'
 import type { DirectoryState, MonitorContext } from './directory-state.ts'
 
-export interface StallWatchOptions extends MonitorContext<StallProbe> {
+export interface StallWatchOptions extends MonitorContext<StallReporter> {
   readonly state: DirectoryState
   /** The duration in ms of the directory's oldest pending fsync; 0 if there is none. */
   readonly syncRunningMs: (nowMs: number) => number
@@ -11,7 +11,7 @@ export interface StallWatchOptions extends MonitorContext<StallProbe> {
   readonly onStuck: (error: DiskError) => void
 }
 
-export interface StallProbe {
+export interface StallReporter {
   /** Called at every check with the duration of the oldest pending fsync. */
   syncRunning(path: string, runningMs: number): void
   /** Called once per stall, when its duration exceeds the warning limit. */
@@ -45,10 +45,10 @@ export class StallWatch {
    * That time is not counted, because an fsync may have completed during it.
    */
   check(nowMs: number, pausedMs: number): void {
-    const { state, probe, limits, onStuck } = this.#options
+    const { state, reporter, limits, onStuck } = this.#options
     const { warnMs, refuseMs, exitMs } = limits()
     const runningMs = this.#runningMs(nowMs, pausedMs)
-    probe.syncRunning(state.path, runningMs)
+    reporter.syncRunning(state.path, runningMs)
     const exceedsLimit = (limitMs: number): boolean => limitMs > 0 && runningMs > limitMs
     const stallText = `${state.path}: an fsync has been pending for ${Math.floor(runningMs / 1000)} s`
     if (exceedsLimit(exitMs)) {
@@ -66,10 +66,10 @@ export class StallWatch {
   }
 
   #report(runningMs: number, rejection: string | null): void {
-    const { state, probe } = this.#options
-    if (state.isStalled && !this.#isReported) probe.stalled(state.path, runningMs)
-    if ((rejection !== null) !== this.#isRejecting) probe.stallRejection(state.path, rejection)
-    if (!state.isStalled && this.#isReported) probe.stallEnded(state.path)
+    const { state, reporter } = this.#options
+    if (state.isStalled && !this.#isReported) reporter.stalled(state.path, runningMs)
+    if ((rejection !== null) !== this.#isRejecting) reporter.stallRejection(state.path, rejection)
+    if (!state.isStalled && this.#isReported) reporter.stallEnded(state.path)
     this.#isReported = state.isStalled
     this.#isRejecting = rejection !== null
   }

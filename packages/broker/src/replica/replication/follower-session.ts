@@ -9,7 +9,7 @@ import type { Leadership, LogEndWatcher } from '../leadership.ts'
 import { gapEnd } from '../log-gaps.ts'
 import type { Replica } from '../replica.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
-import type { ReplicationProbe } from '../replication-probe.ts'
+import type { ReplicationReporter } from '../replication-reporter.ts'
 import type { FollowedPartition } from './follower-fetch-state.ts'
 import { PartitionMap } from './partition-map.ts'
 import { HIGH_WATERMARK_DELAY_MS, type PushConnection } from './push-connection.ts'
@@ -26,7 +26,7 @@ type PartitionResponse = Response['responses'][number]['partitions'][number]
 export interface SessionHost {
   readonly clock: Clock
   readonly partitions: Pick<ReplicaManager, 'leaderById'>
-  readonly probe: Pick<ReplicationProbe, 'bytesOut' | 'replicated'>
+  readonly reporter: Pick<ReplicationReporter, 'bytesOut' | 'replicated'>
   /** The leader cannot read the replica's log. */
   readonly onStorageError: (replica: Replica, error: Error) => void
 }
@@ -105,7 +105,7 @@ export class FollowerSession implements FollowerContact {
   subscribe(connection: PushConnection, message: SubscribeMessage): boolean {
     const partition = this.#partitions.get(message.topicId, message.index)
     if (message.sessionId !== this.id || partition?.sessionEpoch !== message.sessionEpoch) return false
-    return partition.subscribe(connection, message, this.#host.probe)
+    return partition.subscribe(connection, message, this.#host.reporter)
   }
 
   /** The follower has started a new session, or this broker is shutting down. */
@@ -149,7 +149,7 @@ export class FollowerSession implements FollowerContact {
 
   /** Reports the replication latency of a batch that was appended at `sinceMs`. */
   replicated(sinceMs: number): void {
-    this.#host.probe.replicated(this.nowMs - sinceMs)
+    this.#host.reporter.replicated(this.nowMs - sinceMs)
   }
 
   #markStaleAsReady(): void {
@@ -205,7 +205,7 @@ export class FollowerSession implements FollowerContact {
       if (result.read !== null) {
         reads.push(result.read)
         leftBytes -= result.read.bytes
-        this.#host.probe.bytesOut(result.read.bytes, partition.leadership?.inSync?.isAdding(this.brokerId) === true)
+        this.#host.reporter.bytesOut(result.read.bytes, partition.leadership?.inSync?.isAdding(this.brokerId) === true)
       }
       const responses = byTopic.get(partition.topicId)
       if (responses === undefined) byTopic.set(partition.topicId, [result.response])
@@ -304,7 +304,7 @@ class SessionPartition implements LogEndWatcher {
   }
 
   /** Returns false unless the follower has appended exactly the last response, and this broker still leads. */
-  subscribe(connection: PushConnection, message: SubscribeMessage, probe: SessionHost['probe']): boolean {
+  subscribe(connection: PushConnection, message: SubscribeMessage, reporter: SessionHost['reporter']): boolean {
     const [leadership, session, requested] = [this.leadership, this.#session, this.#requested]
     if (leadership?.endedBy !== null || requested === null) return false
     if (this.#sentOffset < 0 || message.logEndOffset !== this.#sentEndOffset) return false
@@ -314,7 +314,7 @@ class SessionPartition implements LogEndWatcher {
     }
     this.#sentOffset = -1
     this.sentBytes = 0
-    this.#stream = new PushStream(connection, message, { leadership, session, requested, probe, onAcknowledged })
+    this.#stream = new PushStream(connection, message, { leadership, session, requested, reporter, onAcknowledged })
     return true
   }
 

@@ -4,7 +4,7 @@ import type { FollowerContact } from '../isr-tracker.ts'
 import type { Leadership } from '../leadership.ts'
 import { tryRead } from '../log-dirs/disk-failure.ts'
 import type { Replica } from '../replica.ts'
-import type { ReplicationProbe } from '../replication-probe.ts'
+import type { ReplicationReporter } from '../replication-reporter.ts'
 import type { FollowedPartition } from './follower-fetch-state.ts'
 import type { PushConnection } from './push-connection.ts'
 import { NO_RECORDS, PUSH_BYTES_MAX, type RecordsMessage, type SubscribeMessage } from './push-messages.ts'
@@ -14,7 +14,7 @@ export interface PushStreamOptions {
   readonly session: FollowerContact
   /** The follower's last Fetch request for the partition. Its size limit applies to the unacknowledged records. */
   readonly requested: FollowedPartition
-  readonly probe: Pick<ReplicationProbe, 'bytesOut'>
+  readonly reporter: Pick<ReplicationReporter, 'bytesOut'>
   /** Called with each acknowledged offset. */
   readonly onAcknowledged: (offset: number) => void
 }
@@ -63,12 +63,12 @@ export class PushStream {
     }
     const message = this.#message(batches)
     if (message === null) return this.end()
-    const { probe, leadership, session } = this.#options
+    const { reporter, leadership, session } = this.#options
     this.#sentOffset = message.endOffset
     this.#unackedBytes += batches.length
     if (this.#milestone === null) this.#setMilestone()
     this.#connection.send(message)
-    probe.bytesOut(batches.length, leadership.inSync?.isAdding(session.brokerId) === true)
+    reporter.bytesOut(batches.length, leadership.inSync?.isAdding(session.brokerId) === true)
   }
 
   /** The high watermark or the log start has risen. */

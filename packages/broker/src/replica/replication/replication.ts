@@ -9,7 +9,7 @@ import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION, PUSH_VERSION } from '../
 import type { IsrHost, IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
 import type { ReplicaManager, ReplicationHost } from '../replica-manager.ts'
-import type { PeerState, ReplicationProbe } from '../replication-probe.ts'
+import type { PeerState, ReplicationReporter } from '../replication-reporter.ts'
 import { type ClusterDisks, DiskFullReporter } from './disk-full-reporter.ts'
 import { Fetcher, type LeaderLink } from './fetcher.ts'
 import { type FollowerEvents, FollowerFetchState } from './follower-fetch-state.ts'
@@ -58,7 +58,7 @@ export interface ReplicationOptions {
   readonly nodeId: number
   readonly clock: Clock
   readonly cluster: ReplicationCluster
-  readonly probe: ReplicationProbe
+  readonly reporter: ReplicationReporter
   readonly events: ReplicationEvents
   /** The first fetch session id, which must change with each broker restart. */
   readonly firstSessionId: number
@@ -88,7 +88,7 @@ export interface ReplicationLimits {
 export class Replication implements ReplicationHost {
   readonly nodeId: number
   readonly clock: Clock
-  readonly probe: ReplicationProbe
+  readonly reporter: ReplicationReporter
   readonly #options: ReplicationOptions
   readonly #events: ReplicationEvents
   #partitions: ReplicaManager | null = null
@@ -108,7 +108,7 @@ export class Replication implements ReplicationHost {
     this.#options = options
     this.nodeId = options.nodeId
     this.clock = options.clock
-    this.probe = options.probe
+    this.reporter = options.reporter
     this.#pauseDetector = new PauseDetector(options.clock)
     const reassignmentBytesPerSecond = (): number =>
       options.limits().reassignmentBytesPerSecond ?? Number.POSITIVE_INFINITY
@@ -129,17 +129,17 @@ export class Replication implements ReplicationHost {
     this.#events = {
       ...options.events,
       truncated(replica, fromOffset, toOffset) {
-        options.probe.truncated()
+        options.reporter.truncated()
         options.events.truncated(replica, fromOffset, toOffset)
       }
     }
   }
 
   start(partitions: ReplicaManager): void {
-    const { clock, nodeId, cluster, firstSessionId, probe } = this.#options
+    const { clock, nodeId, cluster, firstSessionId, reporter } = this.#options
     const onStorageError = (replica: Replica, error: Error): void => this.#events.unreadable(replica, error)
     this.#partitions = partitions
-    this.#sessions = new FollowerSessions({ clock, partitions, probe, onStorageError }, firstSessionId)
+    this.#sessions = new FollowerSessions({ clock, partitions, reporter, onStorageError }, firstSessionId)
     const isLive = (brokerId: number): boolean => cluster.isLive?.(brokerId) === true
     const repair = new ReplicaRepair({
       clock,
@@ -152,7 +152,7 @@ export class Replication implements ReplicationHost {
       onFound: (...args) => this.#events.corrupt(...args)
     })
     const passMs = (): number | undefined => this.#options.limits().scrubPassMs
-    this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, probe: probe.scrub })
+    this.#scrub = new Scrub({ clock, partitions, tickMs: TICK_MS, passMs, reporter: reporter.scrub })
     const diskFullReporter =
       cluster.disks === undefined ? null : new DiskFullReporter({ clock, nodeId, partitions, cluster: cluster.disks })
     // Computed once per tick, because it looks at each partition of a follower that has stopped fetching.
@@ -336,7 +336,7 @@ export class Replication implements ReplicationHost {
   #fetcherOf(leader: number): Fetcher {
     const existingFetcher = this.#fetchers.get(leader)
     if (existingFetcher !== undefined) return existingFetcher
-    const { nodeId, clock, cluster, probe, limits } = this.#options
+    const { nodeId, clock, cluster, reporter, limits } = this.#options
     const fetcher = new Fetcher({
       clock,
       link: () => cluster.link(leader),
@@ -346,8 +346,8 @@ export class Replication implements ReplicationHost {
       bytesMax: () => limits().responseBytesMax,
       partitionBytesMax: () => limits().partitionBytesMax,
       throttle: this.#throttle,
-      onFailed: error => probe.fetchFailed(leader, error),
-      onRecords: ({ replica }, byteCount) => probe.bytesIn(byteCount, replica.isAdding)
+      onFailed: error => reporter.fetchFailed(leader, error),
+      onRecords: ({ replica }, byteCount) => reporter.bytesIn(byteCount, replica.isAdding)
     })
     this.#fetchers.set(leader, fetcher)
     return fetcher

@@ -1,7 +1,7 @@
 // Continuously verifies all replicas, so that corruption is found while another replica can repair it.
 import type { Clock, Timer } from '@streambus/base'
 import type { Replica } from '../replica.ts'
-import type { ScrubProbe } from '../replication-probe.ts'
+import type { ScrubReporter } from '../replication-reporter.ts'
 
 /** The bytes that one step verifies, unless a single batch is larger. Each step runs in its own event loop turn. */
 const STEP_BYTES = 256 * 1024
@@ -24,7 +24,7 @@ export interface ScrubOptions {
   readonly tickMs: number
   /** The time in which a pass should verify every replica [log.scrub.interval.ms]. Default: one step per tick. */
   readonly passMs: () => number | undefined
-  readonly probe: ScrubProbe
+  readonly reporter: ScrubReporter
 }
 
 /** Verifies replicas in small steps: at least one per tick, and more if needed to cover all within `passMs`. */
@@ -40,7 +40,7 @@ export class Scrub {
   }
 
   tick(): void {
-    const { clock, tickMs, passMs, probe } = this.#options
+    const { clock, tickMs, passMs, reporter } = this.#options
     this.stop()
     const nowMs = clock.monotonicMs()
     const pass = (this.#pass ??= new ScrubPass(this.#replicas(), nowMs))
@@ -48,7 +48,7 @@ export class Scrub {
     const elapsedMs = nowMs - pass.startedMs
     const stepsLeft = pass.stepsLeft(nowMs)
     const ticksLeft = Math.max(1, (intervalMs * PLANNED_FRACTION - elapsedMs) / tickMs)
-    probe.progressed(pass.stepCount / (pass.stepCount + stepsLeft), Math.max(0, elapsedMs - intervalMs))
+    reporter.progressed(pass.stepCount / (pass.stepCount + stepsLeft), Math.max(0, elapsedMs - intervalMs))
     this.#timeBudgetMs = Math.min(this.#timeBudgetMs, 0) + tickMs * BUSY_FRACTION_MAX
     this.#run(pass, Math.ceil(stepsLeft / ticksLeft))
   }
@@ -60,14 +60,14 @@ export class Scrub {
   }
 
   #run(pass: ScrubPass, stepCount: number): void {
-    const { clock, probe } = this.#options
+    const { clock, reporter } = this.#options
     if (this.#timeBudgetMs <= 0) return
     const startedMs = clock.monotonicMs()
     const byteCount = pass.step()
     this.#timeBudgetMs -= clock.monotonicMs() - startedMs
     if (byteCount === null) this.#pass = null
     else {
-      probe.verified(byteCount)
+      reporter.verified(byteCount)
       if (stepCount > 1) this.#timer = clock.after(0, () => this.#run(pass, stepCount - 1))
     }
   }

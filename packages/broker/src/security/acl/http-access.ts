@@ -11,7 +11,7 @@ import {
 } from '@streambus/admin/acl'
 import type { Access } from '../access.ts'
 import type { Session } from '../session.ts'
-import type { AccessProbe } from './session-access.ts'
+import type { AccessReporter } from './session-access.ts'
 
 /** The principal of every bearer token. The principal type `Token` cannot collide with any `User:` principal. */
 export const TOKEN_PRINCIPAL = 'Token:admin'
@@ -48,7 +48,7 @@ export interface HttpPolicy {
   readonly current: () => {
     readonly authorizer: Authorizer
     readonly rules: RuleSet
-    readonly probe: AccessProbe
+    readonly reporter: AccessReporter
   } | null
   readonly superUsers: ReadonlySet<string>
   /** Whether an operation needs an ALLOW ACL. If false, the role or token allows whatever no ACL denies. */
@@ -67,7 +67,7 @@ export class CallerAccess implements HttpAccess {
 
   isAllowed(operation: Operation, type: ResourceType, name: string): boolean {
     const decision = this.#decide(operation, type, name)
-    this.#policy.current()?.probe.decided({ session: this.#session, operation, type, name, decision })
+    this.#policy.current()?.reporter.decided({ session: this.#session, operation, type, name, decision })
     return decision.isAllowed
   }
 

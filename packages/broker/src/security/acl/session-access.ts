@@ -15,7 +15,7 @@ export interface AuthorizationResult {
   readonly decision: Decision
 }
 
-export interface AccessProbe {
+export interface AccessReporter {
   decided(result: AuthorizationResult): void
 }
 
@@ -23,16 +23,16 @@ export interface AccessProbe {
 export class SessionAccess implements Access {
   readonly #authorizer: Authorizer
   readonly #session: Session
-  readonly #probe: AccessProbe
+  readonly #reporter: AccessReporter
   readonly #decisionCache = new Map<ResourceType, Map<Operation, Map<string, AuthorizationResult>>>()
   #decisionCount = 0
   #version: number
   #principal: string
 
-  constructor(authorizer: Authorizer, session: Session, probe: AccessProbe) {
+  constructor(authorizer: Authorizer, session: Session, reporter: AccessReporter) {
     this.#authorizer = authorizer
     this.#session = session
-    this.#probe = probe
+    this.#reporter = reporter
     this.#version = authorizer.version
     this.#principal = session.principal
   }
@@ -43,7 +43,7 @@ export class SessionAccess implements Access {
 
   isAllowed(operation: Operation, type: ResourceType, name: string): boolean {
     const result = this.#authorize(operation, type, name)
-    this.#probe.decided(result)
+    this.#reporter.decided(result)
     return result.decision.isAllowed
   }
 
@@ -88,11 +88,11 @@ export class SessionAccess implements Access {
 }
 
 /** Returns a function that creates each session's decision cache at its first request. */
-export function sessionAccessFactory(authorizer: Authorizer, probe: AccessProbe): (session: Session) => Access {
+export function sessionAccessFactory(authorizer: Authorizer, reporter: AccessReporter): (session: Session) => Access {
   const accessBySession = new WeakMap<Session, SessionAccess>()
   return session => {
     let access = accessBySession.get(session)
-    if (access === undefined) accessBySession.set(session, (access = new SessionAccess(authorizer, session, probe)))
+    if (access === undefined) accessBySession.set(session, (access = new SessionAccess(authorizer, session, reporter)))
     return access
   }
 }

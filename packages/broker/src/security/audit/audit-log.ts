@@ -19,10 +19,10 @@ export interface AuditLogOptions {
   readonly bytesMax: number
   /** The number of rotated files to keep. The oldest is deleted first. */
   readonly filesMax: number
-  readonly probe: AuditProbe
+  readonly reporter: AuditReporter
 }
 
-export interface AuditProbe {
+export interface AuditReporter {
   logged(): void
   /** All logged events have been fsynced. */
   synced(): void
@@ -52,7 +52,7 @@ export class AuditLog {
    * records how many were dropped.
    */
   write(event: string, fields: AuditFields): void {
-    const { clock, probe } = this.#options
+    const { clock, reporter } = this.#options
     try {
       if (this.#file === null) {
         if (clock.monotonicMs() < this.#retryAtMs) return this.#dropEvent()
@@ -61,10 +61,10 @@ export class AuditLog {
       if (this.#lostCount > 0) this.#append('events_lost', { count: this.#lostCount })
       this.#lostCount = 0
       this.#append(event, fields)
-      probe.logged()
+      reporter.logged()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      probe.failed(error)
+      reporter.failed(error)
       this.#close()
       this.#retryAtMs = clock.monotonicMs() + RETRY_MS
       this.#dropEvent()
@@ -76,14 +76,14 @@ export class AuditLog {
       this.#file?.syncNow()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#options.probe.failed(error)
+      this.#options.reporter.failed(error)
     }
     this.#close()
   }
 
   #dropEvent(): void {
     this.#lostCount++
-    this.#options.probe.dropped()
+    this.#options.reporter.dropped()
   }
 
   #close(): void {
@@ -126,8 +126,8 @@ export class AuditLog {
     this.#lastHash = hash
     this.#fsyncTimer ??= clock.after(FSYNC_DELAY_MS, () => {
       this.#fsyncTimer = null
-      const { probe } = this.#options
-      this.#file?.sync(error => (error === null ? probe.synced() : probe.failed(error)))
+      const { reporter } = this.#options
+      this.#file?.sync(error => (error === null ? reporter.synced() : reporter.failed(error)))
     })
   }
 

@@ -25,19 +25,19 @@ const QUOTA_KEY_BY_TYPE: Readonly<Record<QuotaType, QuotaKey>> = {
   request: 'request_percentage'
 }
 
-export interface QuotaProbe {
+export interface QuotaReporter {
   throttled(quota: QuotaType | 'controller', durationMs: number): void
 }
 
 export class Quotas {
   readonly #table: QuotaTable
-  readonly #probe: QuotaProbe
+  readonly #reporter: QuotaReporter
   /** The token buckets, least recently used first. */
   readonly #buckets = new Map<string, TokenBucket>()
 
-  constructor(table: QuotaTable, probe: QuotaProbe) {
+  constructor(table: QuotaTable, reporter: QuotaReporter) {
     this.#table = table
-    this.#probe = probe
+    this.#reporter = reporter
   }
 
   /** Whether any quota is configured. If not, usage is not measured. */
@@ -53,7 +53,7 @@ export class Quotas {
     bucket.take(amount, quota.limit, nowMs)
     const throttleMsMax = quotaType === 'request' ? REQUEST_THROTTLE_MS_MAX : THROTTLE_MS_MAX
     const durationMs = Math.min(bucket.debtMs(quota.limit, nowMs), throttleMsMax)
-    if (durationMs > 0) this.#probe.throttled(quotaType, durationMs)
+    if (durationMs > 0) this.#reporter.throttled(quotaType, durationMs)
     return durationMs
   }
 
@@ -77,7 +77,7 @@ export class Quotas {
     if (quota === null) return 0
     const bucket = this.#bucketOf('controller', quota, nowMs)
     const debtMs = bucket.debtMs(quota.limit, nowMs)
-    if (debtMs > 0) this.#probe.throttled('controller', debtMs)
+    if (debtMs > 0) this.#reporter.throttled('controller', debtMs)
     if (debtMs === 0 || !isStrict) bucket.take(count, quota.limit, nowMs)
     return Math.min(debtMs, THROTTLE_MS_MAX)
   }

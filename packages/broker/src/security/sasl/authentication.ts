@@ -26,7 +26,7 @@ export interface AuthenticationAttempt {
 }
 
 /** Reports the result of every authentication. */
-export interface AuthenticationProbe {
+export interface AuthenticationReporter {
   succeeded(mechanism: MechanismName, user: string, attempt: AuthenticationAttempt): void
   failed(mechanism: MechanismName, error: AuthenticationError, attempt: AuthenticationAttempt): void
   /** A client sent a request after its session had expired. */
@@ -35,7 +35,7 @@ export interface AuthenticationProbe {
 
 export interface AuthenticationOptions {
   readonly rules: SaslConfig
-  readonly probe: AuthenticationProbe
+  readonly reporter: AuthenticationReporter
   readonly clock: { monotonicMs(): number; wallMs(): number; after(ms: number, run: () => void): unknown }
   readonly onAuthenticated: (principal: string) => void
 }
@@ -98,7 +98,7 @@ export class Authentication {
   rejectionOf(apiKey: number): string | null {
     if (this.#state === 'authenticated') {
       if (apiKey === SASL_HANDSHAKE || apiKey === SASL_AUTHENTICATE || !this.#hasExpired()) return null
-      this.#options.probe.expired()
+      this.#options.reporter.expired()
       return 'the session has expired, and the client did not re-authenticate'
     }
     if (this.isPending && ++this.#requestCount > REQUESTS_MAX)
@@ -126,13 +126,13 @@ export class Authentication {
   /** Processes a token, or returns null if no handshake preceded it. Failures are delayed to slow down guessing. */
   async authenticate(token: Buffer): Promise<AuthenticationResult | null> {
     if (this.#state !== 'chosen' || this.#saslServer === null || this.#mechanism === null) return null
-    const { probe, clock, rules } = this.#options
+    const { reporter, clock, rules } = this.#options
     const hadUser = this.#user !== null
     try {
       const { reply, authenticated } = await this.#saslServer.next(token)
       if (authenticated === null) return { reply, lifetimeMs: 0 }
       const lifetimeMs = this.#completeLogin(authenticated)
-      probe.succeeded(this.#mechanism, authenticated.user, {
+      reporter.succeeded(this.#mechanism, authenticated.user, {
         tookMs: clock.monotonicMs() - this.#startedMs,
         isReauthentication: hadUser
       })
@@ -140,7 +140,7 @@ export class Authentication {
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
       this.#state = 'failed'
-      probe.failed(this.#mechanism, error, {
+      reporter.failed(this.#mechanism, error, {
         tookMs: clock.monotonicMs() - this.#startedMs,
         isReauthentication: hadUser
       })

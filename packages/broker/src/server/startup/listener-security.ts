@@ -34,14 +34,15 @@ export class ListenerSecurity {
         ...this.#options,
         image: controller.image,
         onJwksFailure: jwksFailureLines(this.#options, name),
-        probeOf: (session, isUser) => bindAuthentication(metrics, this.#options, { ...session, listener: name, isUser })
+        reporterOf: (session, isUser) =>
+          bindAuthentication(metrics, this.#options, { ...session, listener: name, isUser })
       })
       this.#authenticators.set(name, authenticate)
       bindScramUsers(metrics, () => controller.image.scramUsers.size)
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
-      const probe = bindTls(metrics, log.named('net'), name)
-      this.#certificateReloaders.set(name, await CertificateReloader.open(name, { ...this.#options, probe }))
+      const reporter = bindTls(metrics, log.named('net'), name)
+      this.#certificateReloaders.set(name, await CertificateReloader.open(name, { ...this.#options, reporter }))
     }
   }
 

@@ -1,6 +1,6 @@
 // Creates this broker's connections to its cluster, the metadata log and image, and the controller.
 
-import type { LogProbe } from '@streambus/storage-log'
+import type { LogReporter } from '@streambus/storage-log'
 import type { NetworkPeers } from '../../cluster/network-peers.ts'
 import { peerSockets } from '../../cluster/peer-sockets.ts'
 import type { Peers } from '../../cluster/peers.ts'
@@ -93,7 +93,7 @@ export async function createPeers(
       isRebalanceEnabled: () => settings()['auto.leader.rebalance.enable'],
       rebalanceIntervalMs: () => settings()['leader.imbalance.check.interval.seconds'] * 1_000
     },
-    probe: bindReplication(metrics, () => peers.replicationState()),
+    reporter: bindReplication(metrics, () => peers.replicationState()),
     events: replicationLines(log.named('replication'), repeated)
   })
   return peers
@@ -103,18 +103,18 @@ type MetadataOptions = ContextWith<'peers'> &
   ClaimedDirectories &
   Pick<ReplicaBalancerOptions, 'replicaSizes' | 'spareSpace'> &
   Pick<ControllerOptions, 'placement' | 'spaceProblem' | 'configChanges'> &
-  Pick<MetadataQuorumOptions, 'onDamage' | 'quorumProbe' | 'makeRoom'> & { readonly logProbe: LogProbe }
+  Pick<MetadataQuorumOptions, 'onDamage' | 'quorumReporter' | 'makeRoom'> & { readonly logReporter: LogReporter }
 
 export function createMetadata(options: MetadataOptions): MetadataParts {
   const metadata = new MetadataStore(options.clock)
   // A command must see the settings that the commands before it have committed. The broker applies them later.
   const committed = new EffectiveSettings(options.config)
   const context = { ...options, settings: () => committed.valuesAt(metadata.image) }
-  const { clock, home, logProbe: probe, settings, peers } = context
+  const { clock, home, logReporter: reporter, settings, peers } = context
   const directoryId = context.directoryIds.get(home.logDirectory) ?? ''
   const quorum = new MetadataQuorum({
     ...context,
-    probe,
+    reporter,
     directoryId,
     network: peers.network,
     isJoining: peers.isJoining,
@@ -146,7 +146,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
       elections: new ElectionReporter({
         clock,
         image: metadata.image,
-        probe: context.instruments.controller,
+        reporter: context.instruments.controller,
         lastContactMs: nodeId => peers.lastContactMs(nodeId),
         onUnclean: uncleanElectionLines(context.log, context.repeated)
       })
@@ -188,7 +188,7 @@ function createCommandQueue(
     stream,
     store,
     clock: context.clock,
-    probe: context.instruments.controller,
+    reporter: context.instruments.controller,
     minInSync: topic => minInSync.forController(topic),
     onViolation: violationLines(context.log, context.repeated)
   })

@@ -141,8 +141,8 @@ export function createContext(brokerOptions: BrokerOptions, state: BrokerState):
   const options = { ...brokerOptions, ...eventHistory }
   const { config, clock } = options
   const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
-  const logLineProbe = bindLogLines(metrics)
-  const repeated = new RepeatedLines(clock, () => logLineProbe.suppressed())
+  const logLineReporter = bindLogLines(metrics)
+  const repeated = new RepeatedLines(clock, () => logLineReporter.suppressed())
   const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { ...options, metrics, repeated })
   const auditTrail = new AuditTrail({ ...options, disk, values: config.values, metrics, repeated })
   return {

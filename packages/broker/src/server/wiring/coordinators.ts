@@ -24,12 +24,12 @@ import { brokerCalls, ClusterReader, ClusterWriter, type DataAccess } from '../.
 import { LocalReader, LocalWriter } from '../../partition-access/local-access.ts'
 import { partitionRpcHandlers } from '../../partition-access/peer-access.ts'
 import { Router } from '../../partition-access/router.ts'
-import { SILENT_PARTITION_PROBE } from '../../replica/partition-probe.ts'
+import { SILENT_PARTITION_REPORTER } from '../../replica/partition-reporter.ts'
 import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
 import { JOB_CONTROL_VERSION, type RpcHandlers } from '../../rpc/table.ts'
 import { DeadLetterWriter } from '../../share/dead-letter-writer.ts'
 import { SharePartitions } from '../../share/share-partitions.ts'
-import type { ShareProbe } from '../../share/share-probe.ts'
+import type { ShareReporter } from '../../share/share-reporter.ts'
 import { StateClient } from '../../share/state-client.ts'
 import type { ContextWith } from './context.ts'
 
@@ -46,9 +46,9 @@ export function createCoordinators(
     pendingLeadership: (topic, index) => pendingLeadership(context, topic, index),
     isUpToDate: () => peers.isUpToDate(),
     patterns: new LazyPatterns(),
-    groupProbe: bindGroups({ metrics, log, timelines, clock }),
+    groupReporter: bindGroups({ metrics, log, timelines, clock }),
     groupHosts: bindGroupHosts(metrics, log),
-    transactionProbe: bindTransactions(metrics, () => coordinators.transactions.counts()),
+    transactionReporter: bindTransactions(metrics, () => coordinators.transactions.counts()),
     transactionHosts: bindTransactionHosts(metrics, context.log.named('transactions'))
   })
   return coordinators
@@ -75,7 +75,7 @@ export function createDataAccess(
     partitions,
     clock,
     transactions: transactions.starts,
-    probe: SILENT_PARTITION_PROBE
+    reporter: SILENT_PARTITION_REPORTER
   }
   const localReader = new LocalReader(partitions)
   const localWriter = new LocalWriter({
@@ -137,7 +137,7 @@ export function createQueues(context: QueuesContext): {
 /** The size limit of one share state write, which becomes one batch in the coordinator's log. */
 const WRITE_BYTES_MAX = 128 * 1024
 
-function createShares(context: QueuesContext, probe: ShareProbe): SharePartitions {
+function createShares(context: QueuesContext, reporter: ShareReporter): SharePartitions {
   const { clock, prng, partitions, coordinators, controller, data, settings } = context
   const store = new StateClient({
     clock,
@@ -153,7 +153,7 @@ function createShares(context: QueuesContext, probe: ShareProbe): SharePartition
     partitions,
     store,
     deadLetters: new DeadLetterWriter({ controller, settings, clock, writer: data.writer }),
-    probe,
+    reporter,
     settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
     hasJobControl: () => controller.image.protocolVersion >= JOB_CONTROL_VERSION,
     writeBytesMax() {

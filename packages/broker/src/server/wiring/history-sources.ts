@@ -3,14 +3,14 @@ import { BrokerCalls, fromLeaders } from '../../cluster-view/broker-calls.ts'
 import { isLoggableSetting } from '../../config/describe.ts'
 import { describeSettings } from '../../handlers/config-catalogue.ts'
 import type { RequestContext } from '../../handlers/handler.ts'
-import type { RequestProbe } from '../../net/pipeline/request-probe.ts'
+import type { RequestReporter } from '../../net/pipeline/request-reporter.ts'
 import { AUDITED_APIS } from '../../observability/audit/audited-changes.ts'
 import type { CurrentValues } from '../../observability/audit/change-describer.ts'
 import { offsetDetail } from '../../observability/audit/group-changes.ts'
 import { type OffsetReset, OffsetResets } from '../../observability/audit/offset-resets.ts'
-import { type ChangeEventOptions, changeEventProbe } from '../../observability/history/change-events.ts'
+import { type ChangeEventOptions, changeEventReporter } from '../../observability/history/change-events.ts'
 import { kafkaClient } from '../../observability/history/identities.ts'
-import { combineProbes } from '../../observability/watch-requests.ts'
+import { combineReporters } from '../../observability/watch-requests.ts'
 import type { PartitionId } from '../../partition-access/backlog/backlog.ts'
 import { metadataLevelOf } from '../../rpc/table.ts'
 import type { BaseContext } from './context.ts'
@@ -34,31 +34,35 @@ export function fetchServices({ partitions, lag }: Pick<RunningSubsystems, 'part
   }
 }
 
-/** Adds the hooks for administrative requests and offset resets to `probe`. Other requests cost two array lookups. */
-export function withChangeProbe(
-  probe: RequestProbe,
+/** Adds administrative requests and offset resets to `reporter`. Other requests cost two array lookups. */
+export function withChangeReporter(
+  reporter: RequestReporter,
   context: BaseContext,
   running: RunningSubsystems,
   apis: ChangeEventOptions['apis']
-): RequestProbe {
-  const changes = changeProbe(context, running, apis)
+): RequestReporter {
+  const changes = changeReporter(context, running, apis)
   const isWatched = new Uint8Array(Math.max(...apis.map(({ key }) => key)) + 1)
   for (const { key, name } of apis) isWatched[key] = Number(AUDITED_APIS.has(name) || RESET_APIS.includes(name))
   return {
-    ...combineProbes(probe, changes),
+    ...combineReporters(reporter, changes),
     started(track, request) {
-      probe.started(track, request)
+      reporter.started(track, request)
       if (isWatched[track.apiKey] === 1) changes.started(track, request)
     },
     finished(track, response) {
-      probe.finished(track, response)
+      reporter.finished(track, response)
       if (isWatched[track.apiKey] === 1) changes.finished(track, response)
     },
-    sent: (track, flushedMs, sentMs) => probe.sent(track, flushedMs, sentMs)
+    sent: (track, flushedMs, sentMs) => reporter.sent(track, flushedMs, sentMs)
   }
 }
 
-function changeProbe(context: BaseContext, running: RunningSubsystems, apis: ChangeEventOptions['apis']): RequestProbe {
+function changeReporter(
+  context: BaseContext,
+  running: RunningSubsystems,
+  apis: ChangeEventOptions['apis']
+): RequestReporter {
   const { nodeId, clock, log, repeated, addEvent: add } = context
   const { image } = running.controller
   const current = currentValues(running, nodeId)
@@ -84,8 +88,8 @@ function changeProbe(context: BaseContext, running: RunningSubsystems, apis: Cha
       repeated.remind('offset reset', { log, level: 'error', message: 'failed to record an offset reset', fields })
     }
   })
-  const changes = changeEventProbe({ apis, add, context: { image, isShown: isLoggableSetting, current } })
-  return combineProbes(changes, resets.probe)
+  const changes = changeEventReporter({ apis, add, context: { image, isShown: isLoggableSetting, current } })
+  return combineReporters(changes, resets.reporter)
 }
 
 function recordReset({ audit, addEvent }: BaseContext, reset: OffsetReset): void {

@@ -1,5 +1,5 @@
-// Creates the read-only views of this broker and the cluster, the health checks, the probes (through which subsystems
-// report events), and the console's history archive.
+// Creates the read-only views of this broker and the cluster, the health checks, the reporters of the
+// subsystems, and the console's history archive.
 
 import { nodeDisk, nodeSystem } from '@streambus/base/node'
 import { SharedResult } from '@streambus/base/scheduling'

@@ -20,7 +20,7 @@ import { ResponseMemoryLimit } from '../../net/response-memory-limit.ts'
 import { tlsChangeProblem } from '../../net/tls-change-check.ts'
 import { bindConnectionLines } from '../../observability/logs/clients.ts'
 import { clientText } from '../../observability/logs/log.ts'
-import { accessProbe, bindQuotas } from '../../observability/metrics/security.ts'
+import { accessReporter, bindQuotas } from '../../observability/metrics/security.ts'
 import { type RequestWatch, watchRequests } from '../../observability/watch-requests.ts'
 import { nearestReplica } from '../../replica/follower-reader.ts'
 import { workerValidator } from '../../replica/large-batches/worker-validator.ts'
@@ -31,7 +31,7 @@ import type { Session } from '../../security/session.ts'
 import type { ListenerSecurity } from '../startup/listener-security.ts'
 import { warnOfOpenListener } from '../startup/open-ports.ts'
 import type { BrokerContext, TestHooks } from './context.ts'
-import { recordAutoCreation, withChangeProbe } from './history-sources.ts'
+import { recordAutoCreation, withChangeReporter } from './history-sources.ts'
 import type { RunningSubsystems } from './running.ts'
 
 interface ListenersOptions extends BrokerContext {
@@ -104,7 +104,7 @@ export function createListeners(context: ListenersOptions): readonly BrokerListe
         authenticationTimeoutMs: values['authentication.timeout.ms']
       },
       execute,
-      probe: instruments.connections(name, port === null),
+      reporter: instruments.connections(name, port === null),
       clock,
       requestClock: instruments.requestClock,
       pool,
@@ -142,10 +142,10 @@ export async function createRequestPipeline(
     clusterId: image.clusterId,
     topicNames: id => image.topicById(id)?.name
   })
-  const auditedProbe = context.auditTrail.withRequestAudit(requestWatch.probe, registry.apis(), image)
+  const auditedReporter = context.auditTrail.withRequestAudit(requestWatch.reporter, registry.apis(), image)
   const pipeline = new Pipeline({
     registry: hookedRegistry(registry, context.testHooks),
-    probe: withChangeProbe(auditedProbe, context, running, registry.apis()),
+    reporter: withChangeReporter(auditedReporter, context, running, registry.apis()),
     clock: instruments.requestClock,
     accessOf,
     quotas: new Quotas(image.quotas, bindQuotas(metrics, image)),
@@ -208,7 +208,7 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     directories,
     mover: running.mover,
     logDirs: () => logDirViews(directories, view.logDirectories(), running),
-    probe: context.instruments.partitions,
+    reporter: context.instruments.partitions,
     clock,
     settings,
     ...(context.hasBulkThreads === true && {
@@ -239,6 +239,6 @@ function createAccess(context: BrokerContext, image: MetadataImage): ((session: 
   for (const warning of accessControlWarnings(config, image)) log.warn(warning, { event: 'access_open' })
   const authorizer = authorizerOf(config.values, image.acls)
   if (authorizer === null) return null
-  const accessOf = sessionAccessFactory(authorizer, accessProbe({ ...context, log, image }))
+  const accessOf = sessionAccessFactory(authorizer, accessReporter({ ...context, log, image }))
   return session => (session.isUnrestricted === true ? OPEN_ACCESS : accessOf(session))
 }

@@ -26,9 +26,9 @@ interface RemoteOptions extends Omit<ContextWith<'peers' | 'partitions'>, 'clust
 export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
   const { config, clock, nodeId, settings, openStore: open = openStore } = context
   const url = config.values['remote.storage.url']
-  const probe = new RemoteMonitor({ ...context, url })
+  const reporter = new RemoteMonitor({ ...context, url })
   const onRequest = (request: StoreRequest): void => {
-    probe.requested(request)
+    reporter.requested(request)
     storeCheck.requested(request)
   }
   const stores = new Stores({
@@ -42,10 +42,10 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
   const { suspect: suspectSegment } = segmentCheck
   const reader = new RemoteReader({
     stores,
-    probe: {
-      cacheRead: isHit => probe.cacheRead(isHit),
+    reporter: {
+      cacheRead: isHit => reporter.cacheRead(isHit),
       downloadFailed(partition, key, error) {
-        probe.downloadFailed(partition, key, error)
+        reporter.downloadFailed(partition, key, error)
         suspectSegment(key, error.kind)
       }
     },
@@ -56,9 +56,9 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
   // A thread cannot reach an injected store.
   const hasThread = context.hasBulkThreads === true && open === openStore
   const bulk = hasThread ? workerUploads(onRequest, clock) : inlineUploads(context.disk, clock, stores)
-  const uploader = new Uploader({ ...context, bulk, stores, probe, suspectSegment })
-  const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => probe.storeChecked(problem) })
-  const backup = new ContinuousBackup({ ...context, bulk, stores, probe, suspectSegment })
+  const uploader = new Uploader({ ...context, bulk, stores, reporter, suspectSegment })
+  const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => reporter.storeChecked(problem) })
+  const backup = new ContinuousBackup({ ...context, bulk, stores, reporter, suspectSegment })
   context.peers.serve(backup.services())
   return {
     stores,
@@ -66,7 +66,7 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
     uploader,
     source: {
       store: () => ({
-        ...withUnreadable(probe.view, segmentCheck.problem),
+        ...withUnreadable(reporter.view, segmentCheck.problem),
         ...(storeCheck.versioning && { versioning: storeCheck.versioning }),
         backupIntervalMs: settings()['remote.backup.interval.ms'],
         cacheBytes: reader.cachedBytes

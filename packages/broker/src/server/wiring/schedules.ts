@@ -2,7 +2,7 @@
 
 import { OccurrenceSender } from '../../coordinator/group/schedules/occurrence-sender.ts'
 import type { ScheduleKey } from '../../coordinator/group/schedules/schedule-store.ts'
-import { type ScheduleProbe, Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
+import { type ScheduleReporter, Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
 import { effectiveMinInSync } from '../../metadata/min-in-sync.ts'
 import { clientText } from '../../observability/logs/log.ts'
 import { bindScheduleLag } from '../../observability/metrics/queues.ts'
@@ -17,7 +17,7 @@ export function createScheduler(
   const fieldsOf = ({ groupId, topicId, name }: ScheduleKey): Record<string, string> => {
     return { group: clientText(groupId), topic: image.topicById(topicId)?.name ?? topicId, schedule: clientText(name) }
   }
-  const probe: ScheduleProbe = {
+  const reporter: ScheduleReporter = {
     failed(key, err) {
       log.error('a schedule cannot add its job; retrying', { event: 'schedule_failed', ...fieldsOf(key), err })
     },
@@ -36,7 +36,7 @@ export function createScheduler(
     prng,
     minInSync: (topic, partition) => effectiveMinInSync(settingsOf(topic).minInsyncReplicas, partition)
   })
-  const scheduler = new Scheduler({ runtime: coordinators.groups.runtime, image, clock: peers.clock, sender, probe })
+  const scheduler = new Scheduler({ runtime: coordinators.groups.runtime, image, clock: peers.clock, sender, reporter })
   coordinators.groups.onScheduleTick = store => scheduler.tick(store)
   bindScheduleLag(metrics, () => scheduler.maxLagMs())
   return scheduler

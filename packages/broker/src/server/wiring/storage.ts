@@ -1,5 +1,5 @@
 // Creates this broker's replicas, its disk monitors, log recovery, retention and compaction.
-import type { LogConfig, LogProbe } from '@streambus/storage-log'
+import type { LogConfig, LogReporter } from '@streambus/storage-log'
 import { diskLimits } from '../../config/settings/disk.ts'
 import { topicSettings } from '../../config/topic.ts'
 import { CleanupPauses } from '../../controller/cleanup-pauses.ts'
@@ -39,7 +39,7 @@ export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () =
         partitions().syncRunningMs(directory, nowMs)
       ),
     limits: () => diskLimits(context.settings()),
-    probe: bindDisks(metrics, { log: log.named('disk'), repeated }, paths),
+    reporter: bindDisks(metrics, { log: log.named('disk'), repeated }, paths),
     retained: {
       exist: () => !partitions().retained.isEmpty,
       isErasing: () => partitions().pendingDeletion.replicas > 0,
@@ -49,19 +49,19 @@ export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () =
   })
 }
 
-export function createLogChecks(context: StorageContext, probe: LogProbe): LogChecks {
+export function createLogChecks(context: StorageContext, reporter: LogReporter): LogChecks {
   const { disk, clock, directories, logChecker: checker = null, settings, view } = context
   const configOf = (topic: TopicImage): LogConfig => topicSettings(topic.configs, settings()).log
-  const checks = new LogChecks({ disk, clock, directories, checker, probe, configOf })
+  const checks = new LogChecks({ disk, clock, directories, checker, reporter, configOf })
   view.setRecoverySource(() => checks.progress())
   return checks
 }
 
 export function createPartitions(
   context: ContextWith<'peers' | 'diskWatch' | 'logChecks' | 'settingsOf'> &
-    Required<Pick<ReplicaManagerOptions, 'logProbe' | 'onDeletable' | 'remoteTier'>>
+    Required<Pick<ReplicaManagerOptions, 'logReporter' | 'onDeletable' | 'remoteTier'>>
 ): ReplicaManager {
-  const { config, disk, prng, log, onFatal, openFiles, directories, logProbe, settingsOf, onDeletable } = context
+  const { config, disk, prng, log, onFatal, openFiles, directories, logReporter, settingsOf, onDeletable } = context
   const { claimed, peers, diskWatch, logChecks } = context
   return new ReplicaManager({
     disk,
@@ -75,8 +75,8 @@ export function createPartitions(
     stateOf: directory => diskWatch.stateOf(directory),
     buffers: context.fetchPool,
     openFiles,
-    probe: context.instruments.partitions,
-    logProbe,
+    reporter: context.instruments.partitions,
+    logReporter,
     settingsOf,
     onFatal,
     jitterShare: () => prng.u32() / 2 ** 32,
@@ -128,7 +128,7 @@ function openRetentionClock(context: MaintenanceContext): RetentionClock {
       confirmMs: settings()['log.retention.clock.patience.ms']
     }),
     lastTrustedMs: readTrustedTime(disk, paths),
-    probe: bindRetentionClock(metrics, log.named('retention'))
+    reporter: bindRetentionClock(metrics, log.named('retention'))
   })
 }
 
@@ -163,12 +163,12 @@ function openCleaner(context: MaintenanceContext, retentionClock: RetentionClock
       ioBufferBytes: settings()['log.cleaner.io.buffer.size'],
       bytesPerSecond: settings()['log.cleaner.io.max.bytes.per.second']
     }),
-    probe: bindCleaner(metrics, log.named('cleaner'), clock)
+    reporter: bindCleaner(metrics, log.named('cleaner'), clock)
   })
 }
 
-export function createLogProbe({ instruments, metrics, log, repeated, directories }: StorageContext): LogProbe {
-  const probe = instruments.logs(bindLog(metrics, log.named('log'), repeated))
-  for (const { ignored } of directories) for (const file of ignored) probe.fileIgnored(file)
-  return probe
+export function createLogReporter({ instruments, metrics, log, repeated, directories }: StorageContext): LogReporter {
+  const reporter = instruments.logs(bindLog(metrics, log.named('log'), repeated))
+  for (const { ignored } of directories) for (const file of ignored) reporter.fileIgnored(file)
+  return reporter
 }

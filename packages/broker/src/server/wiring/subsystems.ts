@@ -31,14 +31,14 @@ import {
   createDiskWatch,
   createLogChecks,
   createLogMaintenance,
-  createLogProbe,
+  createLogReporter,
   createPartitions,
   createReplicaMover
 } from './storage.ts'
 
 export async function createSubsystems(context: StorageContext): Promise<RunningSubsystems> {
   const { config, disk, log, metrics, instruments, claimed, directories } = context
-  const logProbe = createLogProbe(context)
+  const logReporter = createLogReporter(context)
   const peers = await createPeers({ ...context, ...claimed }, () => metadata.controller.image)
   const remoteModule = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
   const metadata: MetadataParts = createMetadata({
@@ -46,8 +46,8 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     ...claimed,
     peers,
     onDamage: message => log.error(message, { event: 'metadata_damaged' }),
-    quorumProbe: bindQuorum(metrics, log.named('metadata')),
-    logProbe: instruments.logs(bindMetadataLog(metrics, logProbe)),
+    quorumReporter: bindQuorum(metrics, log.named('metadata')),
+    logReporter: instruments.logs(bindMetadataLog(metrics, logReporter)),
     makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
     replicaSizes: (brokerId, ids) => replicaSizes.of(brokerId, ids),
     spareSpace: brokerId => spareSpace.of(brokerId),
@@ -58,11 +58,11 @@ export async function createSubsystems(context: StorageContext): Promise<Running
   const { quorum, controller, settingsOf } = metadata
   const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
   const diskWatch: DiskWatch = createDiskWatch({ ...context, quorum }, () => partitions)
-  const logChecks = createLogChecks(context, logProbe)
+  const logChecks = createLogChecks(context, logReporter)
   const partitions: ReplicaManager = createPartitions({
     ...context,
     peers,
-    logProbe,
+    logReporter,
     diskWatch,
     logChecks,
     settingsOf,
@@ -131,5 +131,5 @@ function createJobIds({ clock, prng, settings, metrics }: StorageContext): JobId
 
 function createFetchSessions({ config, clock, prng, metrics }: StorageContext): FetchSessions {
   const slots = config.values['max.incremental.fetch.session.cache.slots']
-  return new FetchSessions({ clock, prng, slots, probe: bindFetchSessions(metrics) })
+  return new FetchSessions({ clock, prng, slots, reporter: bindFetchSessions(metrics) })
 }

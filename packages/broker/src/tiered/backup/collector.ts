@@ -119,7 +119,7 @@ export class StoreGarbageCollector {
 
   /** Lists the backup data objects, to find orphans and required objects that are missing or truncated. */
   async #listPacks(): Promise<void> {
-    const { clock, store, probe } = this.#term
+    const { clock, store, reporter } = this.#term
     const missingPacks = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)
     let count = 0
     for await (const { key, sizeBytes } of store.list(PACKS_PREFIX)) {
@@ -133,7 +133,7 @@ export class StoreGarbageCollector {
     if (firstKey === undefined) return
     const effect = 'cuts that need them cannot be restored, and the next cut uploads their records again'
     const problem = `${missingPacks.size} packs, such as ${firstKey}, are missing or truncated in ${store.url}`
-    probe.collectFailed(new StoreError('not-found', `${problem}: ${effect}. Check the bucket's lifecycle rules`))
+    reporter.collectFailed(new StoreError('not-found', `${problem}: ${effect}. Check the bucket's lifecycle rules`))
   }
 
   *#garbageSegments(): Generator<void, Map<string, number>> {
@@ -167,7 +167,7 @@ export class StoreGarbageCollector {
   }
 
   async #delete(sizes: ReadonlyMap<string, number>, onDeleted: (key: string) => void): Promise<void> {
-    const { store, probe, confirm } = this.#term
+    const { store, reporter, confirm } = this.#term
     const allKeys = [...sizes.keys()]
     for (let index = 0; index < allKeys.length; index += KEYS_PER_DELETE) {
       const keys = allKeys.slice(index, index + KEYS_PER_DELETE)
@@ -175,7 +175,7 @@ export class StoreGarbageCollector {
       await store.delete(keys)
       for (const key of keys) onDeleted(key)
       const bytes = keys.reduce((sum, key) => sum + (sizes.get(key) ?? 0), 0)
-      probe.collected(keys.length, bytes)
+      reporter.collected(keys.length, bytes)
     }
   }
 }

@@ -23,7 +23,7 @@ const REPORT_AFTER_MS = 5_000
 
 export interface ContinuousBackupOptions
   extends BackupSourceOptions,
-    Pick<ControllerTerm, 'prng' | 'probe' | 'suspectSegment' | 'config' | 'settings' | 'settingsOf' | 'controller'> {
+    Pick<ControllerTerm, 'prng' | 'reporter' | 'suspectSegment' | 'config' | 'settings' | 'settingsOf' | 'controller'> {
   readonly nodeId: number
   readonly peers: Pick<OtherBrokers, 'call'> & { readonly clock: Clock }
   readonly quorum: Pick<MetadataQuorum, 'confirm' | 'status'>
@@ -54,15 +54,15 @@ export class ContinuousBackup {
   }
 
   async #run(): Promise<void> {
-    const { isActiveController, stores, probe, settings } = this.#options
+    const { isActiveController, stores, reporter, settings } = this.#options
     for (let failures = 0; !this.#sleeper.isStopped; await this.#sleeper.sleep(retryMs(failures))) {
       try {
         if (isActiveController()) await this.#runTerm(this.#termOf(await stores.own()))
         failures = 0
       } catch (error) {
         if (retryMs(++failures) <= REPORT_AFTER_MS || this.#sleeper.isStopped) continue
-        if (settings()['remote.backup.interval.ms'] > 0) probe.cutFailed(error as Error)
-        else probe.collectFailed(error as Error)
+        if (settings()['remote.backup.interval.ms'] > 0) reporter.cutFailed(error as Error)
+        else reporter.collectFailed(error as Error)
       }
     }
   }
@@ -77,7 +77,7 @@ export class ContinuousBackup {
   }
 
   async #takeRestorePoints(term: ControllerTerm, cutter: Cutter): Promise<void> {
-    const { clock, probe, settings, stores } = this.#options
+    const { clock, reporter, settings, stores } = this.#options
     const intervalMs = (): number => settings()['remote.backup.interval.ms']
     let lastCutMs = Number.NEGATIVE_INFINITY
     let failingSinceMs = Number.POSITIVE_INFINITY
@@ -93,14 +93,15 @@ export class ContinuousBackup {
         failingSinceMs = Number.POSITIVE_INFINITY
         failures = 0
       } catch (error) {
-        if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= REPORT_AFTER_MS) probe.cutFailed(error as Error)
+        if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= REPORT_AFTER_MS)
+          reporter.cutFailed(error as Error)
         if (!(error instanceof UploadsBehindError)) await this.#sleeper.sleep(retryMs(isChecked ? failures++ : 1))
       }
     }
   }
 
   async #collectGarbage(term: ControllerTerm, collector: StoreGarbageCollector): Promise<void> {
-    const { clock, probe, stores, settings } = this.#options
+    const { clock, reporter, stores, settings } = this.#options
     const timeAfterIntervals = (count: number): number =>
       clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']
     for (let dueMs = timeAfterIntervals(1); ; dueMs = timeAfterIntervals(2)) {
@@ -111,7 +112,7 @@ export class ContinuousBackup {
         await stores.own()
         await collector.collect()
       } catch (error) {
-        if (term.isCurrent()) probe.collectFailed(error as Error)
+        if (term.isCurrent()) reporter.collectFailed(error as Error)
       }
     }
   }

@@ -6,7 +6,7 @@ import type { ConfigValues } from '../../config/schema.ts'
 import type { TopicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
-import type { RemoteProbe } from '../remote-probe.ts'
+import type { RemoteReporter } from '../remote-reporter.ts'
 import type { SuspectSegment } from '../segment-check.ts'
 import type { VerifiedStore } from '../stores.ts'
 import type { BackupRpcs } from './backup-source.ts'
@@ -24,7 +24,7 @@ export interface ControllerTerm extends VerifiedStore {
   /** A clock with the cluster's wall time. */
   readonly clock: Clock
   readonly prng: Prng
-  readonly probe: RemoteProbe
+  readonly reporter: RemoteReporter
   readonly suspectSegment: SuspectSegment
   readonly config: Config
   readonly settings: () => ConfigValues

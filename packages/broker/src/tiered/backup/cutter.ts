@@ -128,7 +128,7 @@ export class Cutter {
     this.#catalog.markStored(key)
     const rejection = await recordCut(term.controller, term.storeId, atMs)
     if (rejection !== null) throw new Error(`the cut was not recorded: ${rejection.errorMessage}`)
-    term.probe.cutTaken(term.clock.monotonicMs() - beganMs, this.#uploadedBytes)
+    term.reporter.cutTaken(term.clock.monotonicMs() - beganMs, this.#uploadedBytes)
     this.#pendingCut = null
     this.#uploadedBytes = 0
     return beganMs

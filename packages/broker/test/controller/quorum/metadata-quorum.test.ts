@@ -1,5 +1,5 @@
 import { readWhole } from '@streambus/base'
-import { LogCorrupt, LogDirectory, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LogCorrupt, LogDirectory, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { crashChoices, ManualClock, MemoryDisk, SeededPrng, TraceReplay } from '@streambus/testkit'
 import { Packr } from 'msgpackr/pack'
 import { describe, expect, test, vi } from 'vitest'
@@ -38,7 +38,7 @@ async function open(disk: MemoryDisk, options: Partial<MetadataQuorumOptions> = 
     nodeId: 3,
     clusterId: 'cluster',
     directoryId: 'd-i_r',
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     onFatal: error => {
       throw error
     },
@@ -94,7 +94,7 @@ test('a proposal is committed by an fsync that began after it, not by one in fli
 test('the log is snapshotted, and startup reads the last snapshot and the entries after it', async () => {
   const disk = new MemoryDisk()
   const sizes: number[] = []
-  const quorumProbe = {
+  const quorumReporter = {
     elected() {},
     electionLost() {},
     leaderChanged() {},
@@ -103,7 +103,7 @@ test('the log is snapshotted, and startup reads the last snapshot and the entrie
     snapshot: (op: string, _durationMs: number, bytes: number) => void (op === 'write' && sizes.push(bytes)),
     snapshotFailed: (error: Error) => expect.fail(`${error}`)
   }
-  const { quorum, store } = await open(disk, { quorumProbe })
+  const { quorum, store } = await open(disk, { quorumReporter })
   const value = 'x'.repeat(50_000)
   const set = (key: string): MetadataRecord => ({ type: 'config', resource: 'group', name: 'g', key, value })
   for (let i = 0; i < 50; i++) await quorum.propose([set(`k${i % 3}`)])

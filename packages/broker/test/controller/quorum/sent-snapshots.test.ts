@@ -22,7 +22,7 @@ test('a snapshot transfer is reported after its last chunk, with its duration an
       send: message => void responses.push(message),
       follow() {}
     },
-    quorumProbe: {
+    quorumReporter: {
       elected() {},
       electionLost() {},
       leaderChanged() {},

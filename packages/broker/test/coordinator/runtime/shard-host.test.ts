@@ -40,7 +40,7 @@ async function openHost() {
     format: { encode: text => ({ key: Buffer.from(text), value: null }), decode: key => key.toString() },
     createShard: () => shard,
     commitTimeoutMs: () => 5_000,
-    probe: { loaded() {}, skipped() {}, loadFailed() {}, bug: error => void bugs.push(error) }
+    reporter: { loaded() {}, skipped() {}, loadFailed() {}, bug: error => void bugs.push(error) }
   })
   const load = (): void => {
     for (const _step of host.load());

@@ -7,12 +7,12 @@ import type { NewRecord, StoredRecord } from '@streambus/schema-registry/log'
 import { ManualClock } from '@streambus/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { BatchChecks } from '../../../src/http/schema-registry/batch-checks.ts'
-import { SchemaApi, type SchemaProbe } from '../../../src/http/schema-registry/schema-api.ts'
+import { SchemaApi, type SchemaReporter } from '../../../src/http/schema-registry/schema-api.ts'
 import type { SchemaTopic } from '../../../src/http/schema-registry/topic-log.ts'
 import type { SchemasTopicReader } from '../../../src/http/schema-registry/topic-reader.ts'
 import { RegistryWorker } from '../../../src/http/schema-registry/worker-host.ts'
 
-const probe = new Proxy({}, { get: () => () => {} }) as SchemaProbe
+const reporter = new Proxy({}, { get: () => () => {} }) as SchemaReporter
 
 /** Starts with these versions of `t-value`. As on a non-leader of `_schemas`, the worker cannot read the topic. */
 async function start(schemaType: string, ...schemas: unknown[]): Promise<{ api: SchemaApi; worker: RegistryWorker }> {
@@ -32,7 +32,7 @@ async function start(schemaType: string, ...schemas: unknown[]): Promise<{ api: 
       for (const record of batch) records.push({ ...record, offset: records.length, timestampMs: 0 })
     }
   } as unknown as SchemasTopicReader
-  const options = { topic, probe, monotonicMs: () => 0, clusterId: () => '', version: '', notReady: () => null }
+  const options = { topic, reporter, monotonicMs: () => 0, clusterId: () => '', version: '', notReady: () => null }
   const request = {
     method: 'POST',
     path: '/subjects/t-value/versions',
@@ -45,7 +45,7 @@ async function start(schemaType: string, ...schemas: unknown[]): Promise<{ api: 
       body: JSON.stringify({ schemaType, schema: JSON.stringify(schema) })
     })
   }
-  const worker = new RegistryWorker({} as SchemaTopic, probe, new ManualClock())
+  const worker = new RegistryWorker({} as SchemaTopic, reporter, new ManualClock())
   onTestFinished(() => worker.stop())
   return { api: new SchemaApi({ ...options, worker }), worker }
 }
@@ -85,7 +85,7 @@ async function checksOf(schema: object, clock: Clock): Promise<{ checks: BatchCh
     checkNow: () => api.recordCheckNow(),
     isLatest: () => true,
     worker,
-    probe: { batchChecked() {} }
+    reporter: { batchChecked() {} }
   })
   return { checks, worker }
 }

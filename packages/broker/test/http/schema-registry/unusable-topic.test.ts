@@ -26,7 +26,7 @@ test('a topic that cannot be read does not look like one without schemas', async
   const countFailed: string[] = []
   const api = new SchemaApi({
     topic,
-    probe: {
+    reporter: {
       schemaRegistered() {},
       compatibilityChecked() {},
       schemaLookedUp() {},

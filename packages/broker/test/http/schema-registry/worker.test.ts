@@ -2,10 +2,10 @@ import { nodeClock } from '@streambus/base/node'
 import { SchemaLogError, type StoredRecord, WriterFenced } from '@streambus/schema-registry/log'
 import { ManualClock } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import type { SchemaProbe } from '../../../src/http/schema-registry/schema-api.ts'
+import type { SchemaReporter } from '../../../src/http/schema-registry/schema-api.ts'
 import { RegistryWorker } from '../../../src/http/schema-registry/worker-host.ts'
 
-test('the registry thread writes through the broker, decides again when fenced, and reports to the probe', async () => {
+test('the registry thread writes through the broker, decides again when fenced, and reports to the reporter', async () => {
   const records: StoredRecord[] = []
   const failures: Error[] = [new WriterFenced()]
   const events: string[] = []
@@ -70,8 +70,8 @@ test.each([
     clock.advance(20_000)
     return { ...position, nextOffset: from + step, records: [] }
   }
-  const probe = { bug() {} } as unknown as SchemaProbe
-  const worker = new RegistryWorker({ ...position, page, async settle() {}, async append() {} }, probe, clock)
+  const reporter = { bug() {} } as unknown as SchemaReporter
+  const worker = new RegistryWorker({ ...position, page, async settle() {}, async append() {} }, reporter, clock)
   onTestFinished(() => worker.stop())
   const request = { method: 'GET', path: '/subjects', query: new URLSearchParams(), accept: undefined, body: '' }
   expect((await worker.handle(request)).status).toBe(status)

@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest'
-import { finding, problemsOf } from '../../../src/mirror/link/finding.ts'
+import { copyResult, problemsOf } from '../../../src/mirror/link/copy-result.ts'
 import { Prerequisites } from '../../../src/mirror/standby/prerequisites.ts'
 import type { MirrorLink } from '../../../src/rpc/mirror/link-shapes.ts'
 
 test('a cut waits for new schemas for 30 s, and unchanged schemas are not copied again', async () => {
-  const copySchemas = vi.fn(async () => problemsOf([finding('schema', '', 'failed', 'the registry is down')]))
+  const copySchemas = vi.fn(async () => problemsOf([copyResult('schema', '', 'failed', 'the registry is down')]))
   const prerequisites = new Prerequisites({ copySchemas, discover: async () => [] })
   const link = { topics: '.*', excludedTopics: null } as MirrorLink
   const cutAt = (atMs: number) =>

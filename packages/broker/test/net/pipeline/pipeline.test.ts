@@ -6,10 +6,10 @@ import type { Exchange, RequestIdentity } from '../../../src/net/pipeline/exchan
 import { Pipeline } from '../../../src/net/pipeline/pipeline.ts'
 import { RequestClock } from '../../../src/net/pipeline/request-clock.ts'
 import {
-  SILENT_REQUEST_PROBE,
+  SILENT_REQUEST_REPORTER,
   type TrackedRequest,
   type TrailingBytes
-} from '../../../src/net/pipeline/request-probe.ts'
+} from '../../../src/net/pipeline/request-reporter.ts'
 
 const PEER = {
   connectionId: 7,
@@ -32,8 +32,8 @@ function setup(handle: () => unknown = () => Promise.reject(new Error('planted')
   clock.refresh()
   const pipeline = new Pipeline({
     registry: new HandlerRegistry([{ api: apiVersionsApi, handle } as unknown as AnyHandler]),
-    probe: {
-      ...SILENT_REQUEST_PROBE,
+    reporter: {
+      ...SILENT_REQUEST_REPORTER,
       trailingBytes: each => surplus.push(each),
       failed: track => failed.push(track),
       finished: track => finished.push(track)

@@ -2,7 +2,7 @@ import { apis, Errors, exportMetadataApi, holdCommitsApi } from '@streambus/prot
 import { expect, test } from 'vitest'
 import { isLoggableSetting } from '../../../src/config/describe.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
-import type { TrackedRequest } from '../../../src/net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../../src/net/pipeline/request-reporter.ts'
 import { AuditEvents } from '../../../src/observability/audit/audit-events.ts'
 import { AUDITED_APIS } from '../../../src/observability/audit/audited-changes.ts'
 import type { AuditFields } from '../../../src/security/audit/chain.ts'
@@ -24,12 +24,12 @@ function setup(principal = 'User:ann') {
   const write = (event: string, outcome: string, fields: AuditFields): void =>
     void lines.push({ event, outcome, ...fields })
   const events = new AuditEvents({ write, clock, withAllowed: false, isShown: isLoggableSetting })
-  const probe = events.requests(SERVED, image)
+  const reporter = events.requests(SERVED, image)
   const session = { principal, host: '10.0.0.9', connectionId: 3 } as Session
   const change = (name: string, request: object, response: object): AuditFields | undefined => {
     const track = { apiKey: keyOf(name), session, clientId: 'cli', correlationId: 4 } as TrackedRequest
-    probe.started(track, request)
-    probe.finished(track, response)
+    reporter.started(track, request)
+    reporter.finished(track, response)
     return lines.at(-1)
   }
   return { events, lines, clock, image, change }

@@ -17,15 +17,15 @@ function setup() {
 
 test('events are counted when they are written, synced and lost', () => {
   const { metrics, lines, ...reports } = setup()
-  const probe = bindAudit(metrics, reports)
-  probe.logged()
+  const reporter = bindAudit(metrics, reports)
+  reporter.logged()
   const { cells } = metrics
   expect([cells.auditEventsLogged.value, cells.auditQueueSize.child('file').value]).toEqual([1, 1])
   expect(cells.auditLastEvent.child('file').value).toBe(reports.clock.wallMs() / 1000)
-  probe.synced()
+  reporter.synced()
   expect(cells.auditQueueSize.child('file').value).toBe(0)
-  probe.failed(new DiskError({ code: 'ENOSPC', operation: 'write', path: '/audit.log' }))
-  probe.dropped()
+  reporter.failed(new DiskError({ code: 'ENOSPC', operation: 'write', path: '/audit.log' }))
+  reporter.dropped()
   expect([cells.auditWriteErrors.child('file').value, cells.auditDropped.child('file').value]).toEqual([1, 1])
   expect(lines).toMatchObject([{ level: 'error', fields: { event: 'audit_failed' } }])
 })

@@ -1,7 +1,7 @@
 import { leaveGroupApi, offsetCommitApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { MetadataState } from '../../../src/metadata/image.ts'
-import type { TrackedRequest } from '../../../src/net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../../src/net/pipeline/request-reporter.ts'
 import { OffsetResets } from '../../../src/observability/audit/offset-resets.ts'
 import { ManualClock } from '../manual-clock.ts'
 
@@ -11,7 +11,7 @@ function setup(hasHadMembers: boolean) {
   const state = { offset: 10, fetchers: [] as string[] | null, checkCount: 0 }
   const resets: string[] = []
   const members = new Map(['m', 'm1', 'm2', 'm3', 'm4'].map(id => [id, {}]))
-  const { probe } = new OffsetResets({
+  const { reporter } = new OffsetResets({
     clock,
     image: new MetadataState(),
     offsets: () => new Map([['t', new Map([[0, { offset: state.offset }]])]]),
@@ -34,20 +34,20 @@ function setup(hasHadMembers: boolean) {
       clientId,
       session: { principal: 'User:a', host: 'h' }
     } as TrackedRequest
-    probe.started(track, {
+    reporter.started(track, {
       groupId: 'g',
       memberId,
       topics: [{ name: 't', partitions: [{ partitionIndex, committedOffset: offset }] }]
     })
     if (errorCode === 0 && partitionIndex === 0) state.offset = offset
-    probe.finished(track, { topics: [{ partitions: [{ errorCode }] }] })
+    reporter.finished(track, { topics: [{ partitions: [{ errorCode }] }] })
     await new Promise(setImmediate)
     await meanwhile()
     clock.advance(10_000)
     await new Promise(setImmediate)
   }
   const leave = async (memberId: string) => {
-    probe.started({ apiKey: leaveGroupApi.key } as TrackedRequest, { groupId: 'g', memberId, members: [] })
+    reporter.started({ apiKey: leaveGroupApi.key } as TrackedRequest, { groupId: 'g', memberId, members: [] })
     await new Promise(setImmediate)
   }
   return { state, resets, commit, leave }

@@ -7,7 +7,7 @@ import { ManualClock } from '@streambus/testkit'
 import { mergeClients } from '../../../src/cluster-view/clients-view.ts'
 import { ClientAccounting } from '../../../src/observability/clients/client-accounting.ts'
 import type { LateCommit } from '../../../src/replica/leadership.ts'
-import type { ClientProbe, RequestTimes } from '../../../src/security/client-probe.ts'
+import type { ClientReporter, RequestTimes } from '../../../src/security/client-reporter.ts'
 
 export class AccountedCluster {
   readonly clock = new ManualClock()
@@ -35,22 +35,22 @@ export class AccountedCluster {
         })
       })
   )
-  readonly #shared: ClientProbe[] = []
+  readonly #shared: ClientReporter[] = []
 
   /** Opens a connection, and sends one request if there is a client id. */
-  open(clientId: string | null, broker = 0): ClientProbe {
+  open(clientId: string | null, broker = 0): ClientReporter {
     const address = { host: '10.0.0.1', port: 1 }
     const session = { ...address, connectionId: 1, listener: 'L', principal: 'User:ann', advertised: address }
     const connection = this.brokers[broker]?.track({
       ...session,
       software: { name: 'lib', version: '1' }
-    }) as ClientProbe
+    }) as ClientReporter
     if (clientId !== null) exchange(connection, { clientId, api: apiVersionsApi })
     return connection
   }
 
   /** The permanent connection of the client `app`. */
-  app(broker = 0): ClientProbe {
+  app(broker = 0): ClientReporter {
     return (this.#shared[broker] ??= this.open('app', broker))
   }
 
@@ -98,10 +98,10 @@ export interface Exchange {
   readonly times?: RequestTimes
 }
 
-const CLIENT_IDS = new WeakMap<ClientProbe, string>()
+const CLIENT_IDS = new WeakMap<ClientReporter, string>()
 
 /** One request and its response. By default, it is a fast, successful write with the connection's last client id. */
-export function exchange(connection: ClientProbe, options: Exchange = {}): ClientProbe {
+export function exchange(connection: ClientReporter, options: Exchange = {}): ClientReporter {
   const { clientId = CLIENT_IDS.get(connection) ?? '', api = produceApi, request = {}, response = {} } = options
   CLIENT_IDS.set(connection, clientId)
   connection.requested(api.key, clientId, request)
@@ -109,11 +109,11 @@ export function exchange(connection: ClientProbe, options: Exchange = {}): Clien
   return connection
 }
 
-export function fail(connection: ClientProbe, error: ErrorName, name = 'orders', index = 0): ClientProbe {
+export function fail(connection: ClientReporter, error: ErrorName, name = 'orders', index = 0): ClientReporter {
   const response = { responses: [{ name, partitionResponses: [{ index, errorCode: Errors[error].code }] }] }
   return exchange(connection, { response, error })
 }
 
-export function close(connection: ClientProbe, reason = 'client', detail = ''): void {
+export function close(connection: ClientReporter, reason = 'client', detail = ''): void {
   connection.closed(reason, detail, undefined)
 }

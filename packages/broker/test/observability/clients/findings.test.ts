@@ -3,7 +3,7 @@ import { clientFindings } from '@streambus/admin/diagnosis'
 import { CODEC_NAMES } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
 import { explainSilentClose, handshakeProblem } from '../../../src/net/tls-problems.ts'
-import type { ClientProbe } from '../../../src/security/client-probe.ts'
+import type { ClientReporter } from '../../../src/security/client-reporter.ts'
 import { AccountedCluster, batchOf, close, exchange, fail, times } from './accounted-cluster.ts'
 
 type Step = (cluster: AccountedCluster, second: number) => unknown
@@ -17,7 +17,7 @@ const TLS = { certificate: undefined, name: null, address: '', nowMs: 0 }
 const letters = (n: number): string => String(n).replace(/\d/g, digit => 'ghijklmnop'.charAt(Number(digit)))
 const tlsProblem = (code: string): string => handshakeProblem(Object.assign(new Error('failed'), { code }), TLS)
 
-function sendOnce(connection: ClientProbe, isIdempotent = false): void {
+function sendOnce(connection: ClientReporter, isIdempotent = false): void {
   if (isIdempotent) connection.receivedProducerId()
   connection.produced('orders', 0, ONE, 0)
   close(connection)

@@ -11,16 +11,16 @@ test('every authentication is counted, and a failure is logged with its reason',
   const { cells } = metrics
   const { log, lines } = capturedLog()
   const repeated = new RepeatedLines(new ManualClock())
-  const probe = bindAuthentication(
+  const reporter = bindAuthentication(
     metrics,
     { log, repeated, audit: null },
     { listener: 'L', host: '10.0.0.9', connectionId: 3, isUser: () => false }
   )
-  probe.succeeded('PLAIN', 'ann', { tookMs: 10, isReauthentication: false })
-  probe.succeeded('PLAIN', 'ann', { tookMs: 10, isReauthentication: true })
+  reporter.succeeded('PLAIN', 'ann', { tookMs: 10, isReauthentication: false })
+  reporter.succeeded('PLAIN', 'ann', { tookMs: 10, isReauthentication: true })
   const error = new AuthenticationError('unknown_user', 'there is no such user', 'eve\n')
-  probe.failed('PLAIN', error, { tookMs: 10, isReauthentication: false })
-  probe.expired()
+  reporter.failed('PLAIN', error, { tookMs: 10, isReauthentication: false })
+  reporter.expired()
   expect([cells.authenticationAttempts.value, cells.authenticationFailures.value]).toEqual([3, 1])
   expect(cells.saslAuthentications.child('L', 'PLAIN', 'success').value).toBe(2)
   expect(cells.saslFailures.child('PLAIN', 'unknown_user').value).toBe(1)

@@ -13,10 +13,10 @@ test('decisions are counted by operation and resource, and a denial is logged on
   const acls = new RuleSet()
   const rule = { resourceType: 'TOPIC', resourceName: 't', patternType: 'LITERAL', host: '*' } as const
   acls.add({ ...rule, principal: 'User:ann', operation: 'READ', permission: 'ALLOW' })
-  const probe = bindAuthorization(metrics, { log, repeated: new RepeatedLines(new ManualClock()), image: { acls } })
+  const reporter = bindAuthorization(metrics, { log, repeated: new RepeatedLines(new ManualClock()), image: { acls } })
   const access = sessionAccessFactory(
     new Authorizer({ rules: acls, superUsers: new Set(), allowsUnruled: false }),
-    probe
+    reporter
   )({
     connectionId: 1,
     principal: 'User:ann',

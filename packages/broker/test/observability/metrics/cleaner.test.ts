@@ -25,18 +25,18 @@ function setup() {
   const metrics = createBrokerMetrics()
   const clock = new ManualClock()
   const { log, lines } = capturedLog()
-  return { cells: metrics.cells, clock, lines, probe: bindCleaner(metrics, log, clock) }
+  return { cells: metrics.cells, clock, lines, reporter: bindCleaner(metrics, log, clock) }
 }
 
 test('removed records are counted by reason, and add up to records read minus records kept', () => {
-  const { cells, clock, probe } = setup()
+  const { cells, clock, reporter } = setup()
   const startedAt = cells.compactionLastSuccess.value
   expect(startedAt).toBe(clock.wallMs() / 1000)
   clock.advance(5_000)
-  probe.started()
+  reporter.started()
   expect(cells.compactionInProgress.value).toBe(1)
-  probe.compacted({ topic: 't', index: 0 }, STATS, 500)
-  probe.ended()
+  reporter.compacted({ topic: 't', index: 0 }, STATS, 500)
+  reporter.ended()
   expect(cells.compactionInProgress.value).toBe(0)
   const removed = Object.fromEntries(
     [...cells.compactionRecordsRemoved.children()].map(({ labels, cell }) => [labels['reason'], cell.value])
@@ -49,12 +49,12 @@ test('removed records are counted by reason, and add up to records read minus re
 })
 
 test('a failure is counted and is no success; the backlog is reported between rounds', () => {
-  const { cells, clock, lines, probe } = setup()
+  const { cells, clock, lines, reporter } = setup()
   const startedAt = cells.compactionLastSuccess.value
   clock.advance(1_000)
-  probe.failed({ topic: 't', index: 0 }, new Error('EIO'), 60_000)
-  probe.uncleanable(1)
-  probe.scanned({ maxDirtyRatio: 0.75, backlogBytes: 4_096 })
+  reporter.failed({ topic: 't', index: 0 }, new Error('EIO'), 60_000)
+  reporter.uncleanable(1)
+  reporter.scanned({ maxDirtyRatio: 0.75, backlogBytes: 4_096 })
   expect([cells.compactionFailures.value, cells.compactionUncleanable.value]).toEqual([1, 1])
   expect([cells.compactionMaxDirtyRatio.value, cells.compactionBacklog.value]).toEqual([0.75, 4_096])
   expect(cells.compactionLastSuccess.value).toBe(startedAt)

@@ -11,20 +11,20 @@ function setup() {
   const metrics = createBrokerMetrics()
   const timelines = new GroupTimelines()
   const { log, lines } = capturedLog()
-  const probe = bindGroups({ metrics, log, timelines, clock: new ManualClock() })
-  return { cells: metrics.cells, timelines, lines, probe }
+  const reporter = bindGroups({ metrics, log, timelines, clock: new ManualClock() })
+  return { cells: metrics.cells, timelines, lines, reporter }
 }
 
 test('group events reach the metrics, the timeline and the log', () => {
-  const { cells, timelines, lines, probe } = setup()
-  probe.member('g', 'joined', MEMBER)
+  const { cells, timelines, lines, reporter } = setup()
+  reporter.member('g', 'joined', MEMBER)
   const expirations = [...cells.consumerGroupHeartbeatExpirations.children()]
   expect(expirations.map(({ labels, cell }) => [labels['group'], cell.value])).toEqual([['g', 0]])
-  probe.rebalanceStarted('g', 1, 'member_joined')
-  probe.rebalanceEnded('g', 1, { reason: 'member_joined', tookMs: 1_500 })
-  probe.member('g', 'expired', MEMBER)
-  probe.offsetsCommitted('g', 3)
-  probe.offsetsExpired(2)
+  reporter.rebalanceStarted('g', 1, 'member_joined')
+  reporter.rebalanceEnded('g', 1, { reason: 'member_joined', tookMs: 1_500 })
+  reporter.member('g', 'expired', MEMBER)
+  reporter.offsetsCommitted('g', 3)
+  reporter.offsetsExpired(2)
   expect(cells.consumerGroupRebalances.child('g', 'member_joined').value).toBe(1)
   const { count, sum } = cells.consumerGroupRebalance.child('member_joined')
   expect([count, sum]).toEqual([1, 1.5])
@@ -37,13 +37,13 @@ test('group events reach the metrics, the timeline and the log', () => {
 })
 
 test('the counts of a deleted group move to __other__, and its series are removed', () => {
-  const { cells, timelines, probe } = setup()
+  const { cells, timelines, reporter } = setup()
   for (const group of ['gone', 'stays']) {
-    for (const reason of ['member_joined', 'member_left'] as const) probe.rebalanceStarted(group, 1, reason)
-    probe.offsetsCommitted(group, 3)
-    probe.member(group, 'expired', MEMBER)
+    for (const reason of ['member_joined', 'member_left'] as const) reporter.rebalanceStarted(group, 1, reason)
+    reporter.offsetsCommitted(group, 3)
+    reporter.member(group, 'expired', MEMBER)
   }
-  probe.groupDeleted('gone')
+  reporter.groupDeleted('gone')
   expect(timelines.eventsOf('gone')).toEqual([])
   const { consumerGroupRebalances, consumerGroupOffsetCommits, consumerGroupHeartbeatExpirations } = cells
   const counts = [consumerGroupRebalances, consumerGroupOffsetCommits, consumerGroupHeartbeatExpirations].map(family =>
@@ -67,8 +67,8 @@ test('the counts of a deleted group move to __other__, and its series are remove
 })
 
 test('the rebalance counter has series for as many groups as the other counters', () => {
-  const { cells, probe } = setup()
+  const { cells, reporter } = setup()
   const reasons = ['member_joined', 'member_left', 'member_expired', 'sync_timeout', 'topics_changed'] as const
-  for (let i = 0; i < 500; i++) for (const reason of reasons) probe.rebalanceStarted(`g${i}`, 1, reason)
+  for (let i = 0; i < 500; i++) for (const reason of reasons) reporter.rebalanceStarted(`g${i}`, 1, reason)
   expect(cells.consumerGroupRebalances.droppedCount).toBe(0)
 })

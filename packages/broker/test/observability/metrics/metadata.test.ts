@@ -1,5 +1,5 @@
 import { createBrokerMetrics } from '@streambus/metrics'
-import { SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { ManualClock as VirtualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { countPartitions, countReplicas } from '../../../src/cluster-view/replica-counts.ts'
@@ -12,12 +12,12 @@ test('elections and snapshots are counted, and a snapshot that lacks disk space 
   const metrics = createBrokerMetrics()
   const { cells } = metrics
   const { log, lines } = capturedLog()
-  const probe = bindQuorum(metrics, log)
-  probe.elected()
-  probe.electionLost('lost')
-  probe.leaderChanged(1_500, { nodeId: 2, term: 7 })
-  probe.snapshot('write', 250, 4_096)
-  probe.snapshotFailed(new Error('ENOSPC'))
+  const reporter = bindQuorum(metrics, log)
+  reporter.elected()
+  reporter.electionLost('lost')
+  reporter.leaderChanged(1_500, { nodeId: 2, term: 7 })
+  reporter.snapshot('write', 250, 4_096)
+  reporter.snapshotFailed(new Error('ENOSPC'))
   expect(cells.raftElections.child('metadata', 'won').value).toBe(1)
   expect(cells.raftElections.child('metadata', 'lost').value).toBe(1)
   expect(cells.raftLeaderChanges.child('metadata').value).toBe(1)
@@ -39,7 +39,7 @@ test('reports the last, committed and applied index of the metadata log', () => 
     ...view.currentCluster,
     brokers: [1, 2, 3].map(id => ({ id, host: 'h', port: 1, rack: null, isFenced: id === 3 }))
   }
-  const probe = bindMetadata(metrics, view)
+  const reporter = bindMetadata(metrics, view)
   metrics.collect()
   expect([cells.brokers.child('active').value, cells.brokers.child('fenced').value]).toEqual([2, 1])
   expect([cells.metadataOffset.value, cells.metadataLagRecords.value]).toEqual([40, 1])
@@ -51,17 +51,17 @@ test('reports the last, committed and applied index of the metadata log', () => 
     1, 1
   ])
   expect(cells.raftLogEntries.child('metadata').value).toBe(44)
-  probe.committed(12)
-  probe.applied(3)
-  probe.failed(false)
+  reporter.committed(12)
+  reporter.applied(3)
+  reporter.failed(false)
   // The next controller executes the command that this one could not.
-  probe.failed(true)
+  reporter.failed(true)
   expect(cells.raftCommit.child('metadata').sum).toBeCloseTo(0.012)
   expect(cells.raftApply.child('metadata').sum).toBeCloseTo(0.003)
   expect(cells.raftProposals.child('metadata', 'committed').value).toBe(1)
   expect([cells.metadataErrors.value, cells.raftProposals.child('metadata', 'failed').value]).toEqual([1, 2])
-  probe.elected('unclean', 500)
-  probe.elected('preferred', null)
+  reporter.elected('unclean', 500)
+  reporter.elected('preferred', null)
   expect([cells.leaderElections.child('unclean').value, cells.leaderElections.child('preferred').value]).toEqual([1, 1])
   expect([cells.leaderElectionDuration.count, cells.leaderElectionDuration.sum]).toEqual([1, 0.5])
 })
@@ -69,12 +69,12 @@ test('reports the last, committed and applied index of the metadata log', () => 
 test('controller commands report their queue time and processing time by type', () => {
   const metrics = createBrokerMetrics()
   const { controllerQueueSize, controllerEventQueue, controllerEventProcessing } = metrics.cells
-  const probe = bindMetadata(metrics, new FakeBrokerView())
-  probe.queued()
-  probe.queued()
+  const reporter = bindMetadata(metrics, new FakeBrokerView())
+  reporter.queued()
+  reporter.queued()
   expect(controllerQueueSize.value).toBe(2)
-  probe.began('create_topics', 40)
-  probe.ended('create_topics', 10)
+  reporter.began('create_topics', 40)
+  reporter.ended('create_topics', 10)
   expect(controllerQueueSize.value).toBe(1)
   expect(controllerEventQueue.child('create_topics').sum).toBe(0.04)
   expect(controllerEventProcessing.child('create_topics').sum).toBe(0.01)
@@ -84,13 +84,13 @@ test('controller commands report their queue time and processing time by type', 
 test('the metadata log reports to both the log metrics and the Raft metrics', () => {
   const metrics = createBrokerMetrics()
   const events: string[] = []
-  const probe = bindMetadataLog(metrics, {
-    ...SILENT_LOG_PROBE,
+  const reporter = bindMetadataLog(metrics, {
+    ...SILENT_LOG_REPORTER,
     appended: records => void events.push(`appended ${records}`),
     flushed: (_ms, trigger) => void events.push(`flushed for ${trigger}`)
   })
-  probe.appended(3, 100, 2)
-  probe.flushed(5, 'append')
+  reporter.appended(3, 100, 2)
+  reporter.flushed(5, 'append')
   expect(events).toEqual(['appended 3', 'flushed for append'])
   expect(metrics.cells.raftAppend.child('metadata').sum).toBeCloseTo(0.002)
   expect(metrics.cells.raftFsync.child('metadata').sum).toBeCloseTo(0.005)

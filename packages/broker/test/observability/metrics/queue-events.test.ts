@@ -74,11 +74,11 @@ test('groups beyond the limit count as __other__, and keep their outcome', async
 
 test('a repeated event is logged once a minute, and totals are counted without metrics', () => {
   const { events, clock, lines } = setup({ isEnabled: false })
-  const probe = events.opened(FIRST)
-  probe.finished('completed', 1)
-  for (let job = 0; job < 100; job++) probe.finished('discarded', 1)
+  const reporter = events.opened(FIRST)
+  reporter.finished('completed', 1)
+  for (let job = 0; job < 100; job++) reporter.finished('discarded', 1)
   clock.advance(60_000)
-  probe.finished('discarded', 2)
+  reporter.finished('discarded', 2)
   const line = { event: 'queue_jobs_discarded', group: 'g', topic: 't', partition: 0 }
   expect(lines).toEqual([
     { ...line, count: 1 },

@@ -7,9 +7,9 @@ test('throttled requests are counted and timed', async () => {
   const metrics = createBrokerMetrics()
   const quotas = new QuotaTable()
   quotas.set({ user: 'ann' }, 'producer_byte_rate', 5)
-  const probe = bindQuotas(metrics, { quotas })
-  probe.throttled('produce', 2_000)
-  probe.throttled('controller', 500)
+  const reporter = bindQuotas(metrics, { quotas })
+  reporter.throttled('produce', 2_000)
+  reporter.throttled('controller', 500)
   await metrics.render('openmetrics')
   const { cells } = metrics
   expect(cells.quotas.value).toBe(1)

@@ -1,7 +1,7 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { apiByKey, Errors } from '@streambus/protocol'
 import { describe, expect, it } from 'vitest'
-import type { TrackedRequest } from '../../../src/net/pipeline/request-probe.ts'
+import type { TrackedRequest } from '../../../src/net/pipeline/request-reporter.ts'
 import { bindRequests, bindWaits, type MeasuredApi } from '../../../src/observability/metrics/requests.ts'
 
 const LIMITS = { 'slow.request.ms': 1_000, 'slo.produce.latency.ms': 100, 'slo.fetch.latency.ms': 50 }
@@ -12,7 +12,7 @@ function bound() {
   return {
     cells: metrics.cells,
     collect: () => metrics.collect(),
-    probe: bindRequests(metrics, { apis, limits: () => LIMITS, waits: bindWaits(metrics) })
+    reporter: bindRequests(metrics, { apis, limits: () => LIMITS, waits: bindWaits(metrics) })
   }
 }
 
@@ -37,11 +37,11 @@ function partitions(...errorCodes: number[]): object {
 
 describe('bindRequests', () => {
   it('splits a produce request into phases that add up to its duration', () => {
-    const { cells, collect, probe } = bound()
-    probe.started(track({}), {})
+    const { cells, collect, reporter } = bound()
+    reporter.started(track({}), {})
     const request = track({ arrivedMs: 10, receivedMs: 12, handledMs: 15, readyMs: 40, requestBytes: 300 })
-    probe.finished(request, partitions(0))
-    probe.sent(request, 41, 45)
+    reporter.finished(request, partitions(0))
+    reporter.sent(request, 41, 45)
     const phase = (name: string): number => cells.requestPhaseTime.child('Produce', name).value * 1000
     const phases = ['queue', 'local', 'commit', 'remote', 'response_queue', 'send']
     collect()
@@ -54,9 +54,9 @@ describe('bindRequests', () => {
   })
 
   it('counts what a fetch does after its long poll as work, and the poll as neither slow nor late', () => {
-    const { cells, collect, probe } = bound()
+    const { cells, collect, reporter } = bound()
     const times = { receivedMs: 0, handledMs: 4, parkedMs: 30_000, readyMs: 30_010 }
-    probe.finished(track({ apiKey: 1, ...times }), { responses: [{ partitions: [{}] }] })
+    reporter.finished(track({ apiKey: 1, ...times }), { responses: [{ partitions: [{}] }] })
     collect()
     expect(cells.requestPhaseTime.child('FetchConsumer', 'local').value).toBeCloseTo(0.01)
     expect(cells.requestPhaseTime.child('FetchConsumer', 'remote').value).toBeCloseTo(30)
@@ -66,25 +66,25 @@ describe('bindRequests', () => {
   })
 
   it('produce and fetch latencies exclude intentional waits', () => {
-    const { cells, probe } = bound()
-    probe.finished(track({ receivedMs: 10, handledMs: 11, readyMs: 40 }), partitions(Errors.MESSAGE_TOO_LARGE.code))
+    const { cells, reporter } = bound()
+    reporter.finished(track({ receivedMs: 10, handledMs: 11, readyMs: 40 }), partitions(Errors.MESSAGE_TOO_LARGE.code))
     expect([cells.produceLatency.count, cells.produceLatency.sum]).toEqual([1, 0.03])
     const times = { apiKey: 1, receivedMs: 10, handledMs: 11, parkedMs: 500, readyMs: 515 }
-    probe.finished(track(times), { responses: [{ partitions: [{}] }] })
-    probe.finished(track({ apiKey: 1, parkedMs: 0.001 }), { responses: [] })
+    reporter.finished(track(times), { responses: [{ partitions: [{}] }] })
+    reporter.finished(track({ apiKey: 1, parkedMs: 0.001 }), { responses: [] })
     const follower = { ...track(times).session, brokerId: 2 }
-    probe.finished(track({ ...times, session: follower }), { responses: [{ partitions: [{}] }] })
+    reporter.finished(track({ ...times, session: follower }), { responses: [{ partitions: [{}] }] })
     // The whole request was rejected, so nothing was fetched.
-    probe.finished(track(times), { errorCode: Errors.INVALID_FETCH_SESSION_EPOCH.code, responses: [] })
+    reporter.finished(track(times), { errorCode: Errors.INVALID_FETCH_SESSION_EPOCH.code, responses: [] })
     expect([cells.consumeLatency.count, cells.consumeLatency.sum]).toEqual([2, 0.005])
   })
 
   it('reports the waits that handlers record', () => {
-    const { cells, probe } = bound()
-    probe.finished(track({ handledMs: 1, readyMs: 31, waitResult: 'satisfied' }), partitions(0))
-    probe.finished(track({ handledMs: 1, readyMs: 1 }), partitions(0))
+    const { cells, reporter } = bound()
+    reporter.finished(track({ handledMs: 1, readyMs: 31, waitResult: 'satisfied' }), partitions(0))
+    reporter.finished(track({ handledMs: 1, readyMs: 1 }), partitions(0))
     const poll = { apiKey: 1, handledMs: 1, parkedMs: 500, readyMs: 507 }
-    probe.finished(track({ ...poll, waitResult: 'expired' }), { responses: [] })
+    reporter.finished(track({ ...poll, waitResult: 'expired' }), { responses: [] })
     const waited = (operation: string) => {
       const { count, sum } = cells.purgatoryWait.child(operation)
       const results = ['satisfied', 'expired'].map(result => cells.purgatoryCompleted.child(operation, result).value)
@@ -95,22 +95,22 @@ describe('bindRequests', () => {
   })
 
   it('counts a wait for a rebalance as intentional', () => {
-    const { cells, collect, probe } = bound()
-    probe.finished(track({ apiKey: 11, handledMs: 1, readyMs: 3_001 }), { errorCode: 0 })
+    const { cells, collect, reporter } = bound()
+    reporter.finished(track({ apiKey: 11, handledMs: 1, readyMs: 3_001 }), { errorCode: 0 })
     collect()
     expect(cells.requestPhaseTime.child('JoinGroup', 'remote').value).toBeCloseTo(3)
     expect(cells.slowRequests.child('JoinGroup').value).toBe(0)
     expect(cells.requestPhase.child('other', 'remote').count).toBe(1)
-    probe.finished(track({ apiKey: 11, handledMs: 1, readyMs: 2 }), { errorCode: Errors.UNKNOWN_MEMBER_ID.code })
+    reporter.finished(track({ apiKey: 11, handledMs: 1, readyMs: 2 }), { errorCode: Errors.UNKNOWN_MEMBER_ID.code })
     expect(cells.purgatoryCompleted.child('join', 'satisfied').value).toBe(1)
     expect(cells.purgatoryCompleted.child('join', 'expired').value).toBe(1)
     expect(cells.purgatoryWait.child('join').sum).toBeCloseTo(3.001)
   })
 
   it('counts each error code by class, and partition results for the SLI', () => {
-    const { cells, collect, probe } = bound()
+    const { cells, collect, reporter } = bound()
     const storage = Errors.KAFKA_STORAGE_ERROR.code
-    probe.finished(track({ readyMs: 1_500 }), partitions(0, 0, Errors.MESSAGE_TOO_LARGE.code, storage, storage))
+    reporter.finished(track({ readyMs: 1_500 }), partitions(0, 0, Errors.MESSAGE_TOO_LARGE.code, storage, storage))
     const errors = (error: string, errorClass: string): number =>
       cells.requestErrors.child('Produce', error, errorClass).value
     collect()
@@ -125,24 +125,24 @@ describe('bindRequests', () => {
   })
 
   it('counts a response without nested results as one result', () => {
-    const { cells, collect, probe } = bound()
+    const { cells, collect, reporter } = bound()
     const { UNKNOWN_MEMBER_ID, COORDINATOR_NOT_AVAILABLE } = Errors
     for (const { code } of [{ code: 0 }, UNKNOWN_MEMBER_ID, COORDINATOR_NOT_AVAILABLE]) {
-      probe.finished(track({ apiKey: 11 }), { errorCode: code })
+      reporter.finished(track({ apiKey: 11 }), { errorCode: code })
     }
-    probe.failed(track({ apiKey: 11 }))
+    reporter.failed(track({ apiKey: 11 }))
     collect()
     expect(cells.requestResults.child('JoinGroup', 'good').value).toBe(2)
     expect(cells.requestResults.child('JoinGroup', 'bad').value).toBe(2)
   })
 
   it('counts a failed handler as bad, and the result of acks=0 without a response size', () => {
-    const { cells, collect, probe } = bound()
-    probe.started(track({}), {})
-    probe.failed(track({}))
+    const { cells, collect, reporter } = bound()
+    reporter.started(track({}), {})
+    reporter.failed(track({}))
     expect(cells.requestFailures.child('Produce').value).toBe(1)
     expect(cells.sliEvents.child('produce_availability', 'bad').value).toBe(1)
-    probe.finished(track({ responseBytes: 0 }), partitions(0, Errors.KAFKA_STORAGE_ERROR.code))
+    reporter.finished(track({ responseBytes: 0 }), partitions(0, Errors.KAFKA_STORAGE_ERROR.code))
     collect()
     expect(cells.sliEvents.child('produce_availability', 'bad').value).toBe(2)
     expect(cells.sliEvents.child('produce_availability', 'good').value).toBe(1)
@@ -151,12 +151,12 @@ describe('bindRequests', () => {
   })
 
   it('starts at zero, counts parse errors, and throws for an API without a handler', () => {
-    const { cells, probe } = bound()
+    const { cells, reporter } = bound()
     expect([...cells.requestParseErrors.children()]).toHaveLength(3)
-    probe.rejected('unknown-api')
+    reporter.rejected('unknown-api')
     expect(cells.requestParseErrors.child('unknown_api').value).toBe(1)
-    probe.trailingBytes({ api: 'Metadata', byteCount: 3, software: null })
+    reporter.trailingBytes({ api: 'Metadata', byteCount: 3, software: null })
     expect([...cells.requestSurplus.children()].map(({ labels, cell }) => [labels, cell.value])).toHaveLength(1)
-    expect(() => probe.started(track({ apiKey: 3 }), {})).toThrow('known API')
+    expect(() => reporter.started(track({ apiKey: 3 }), {})).toThrow('known API')
   })
 })

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { patternOfSetting } from '../../../src/config/name-pattern.ts'
 import { TopicFilter, TopicSlots } from '../../../src/observability/metrics/topic-slots.ts'
 import { bindPartitions, mergeIntoOther } from '../../../src/observability/metrics/traffic.ts'
-import type { TopicProbe } from '../../../src/replica/partition-probe.ts'
+import type { TopicReporter } from '../../../src/replica/partition-reporter.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', '__internal'] as const
 
@@ -19,7 +19,7 @@ function bound(limit: () => number) {
     Object.assign(texts, change)
     for (const topic of slots.reloadFilter()) mergeIntoOther(cells, topic)
   }
-  return { cells, probe: bindPartitions({ cells, ...metrics } as BrokerMetrics, slots), choose }
+  return { cells, reporter: bindPartitions({ cells, ...metrics } as BrokerMetrics, slots), choose }
 }
 
 function valuesOf(family: Family<{ value: number }>): Record<string, number> {
@@ -89,9 +89,9 @@ const step = fc.record({
 test('topic counters match the model for any order of creations and deletions', () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 4 }), fc.array(step, { maxLength: 60 }), (limit, steps) => {
-      const { cells, probe, choose } = bound(() => limit)
+      const { cells, reporter, choose } = bound(() => limit)
       const model = new Model(limit)
-      const topics = new Map<string, TopicProbe>()
+      const topics = new Map<string, TopicReporter>()
       for (const { topic, records, what } of steps) {
         if (what === 'deletion') {
           topics.get(topic)?.gone()
@@ -106,7 +106,7 @@ test('topic counters match the model for any order of creations and deletions', 
           // The same patterns again change nothing.
           if (what.join() !== [...model.excluded].join()) model.exclude(what)
         }
-        const known = topics.get(topic) ?? probe.forTopic(topic)
+        const known = topics.get(topic) ?? reporter.forTopic(topic)
         topics.set(topic, known)
         known.produced(records, records * 100, 'none')
         known.produceResponded(Errors.NONE.code)
@@ -122,11 +122,11 @@ test('topic counters match the model for any order of creations and deletions', 
 })
 
 test('late reports of a deleted topic do not count for a new topic with the same name', () => {
-  const { cells, probe } = bound(() => 5)
-  const old = probe.forTopic('a')
+  const { cells, reporter } = bound(() => 5)
+  const old = reporter.forTopic('a')
   old.produced(3, 30, 'none')
   old.gone()
-  const young = probe.forTopic('a')
+  const young = reporter.forTopic('a')
   young.produced(2, 20, 'none')
   old.consumed(1, 10, -1)
   expect(valuesOf(cells.topicMessagesIn)).toMatchObject({ a: 2 })
@@ -134,27 +134,27 @@ test('late reports of a deleted topic do not count for a new topic with the same
 })
 
 test('a deleted topic gets no slot when the filter changes', () => {
-  const { cells, probe, choose } = bound(() => 1)
-  const old = probe.forTopic('a')
+  const { cells, reporter, choose } = bound(() => 1)
+  const old = reporter.forTopic('a')
   old.produced(1, 1, 'none')
   old.gone()
   choose({ include: '[ab]' })
   old.consumed(1, 1, -1)
-  probe.forTopic('b').produced(1, 1, 'none')
+  reporter.forTopic('b').produced(1, 1, 'none')
   expect(valuesOf(cells.topicMessagesIn)).toMatchObject({ b: 1 })
 })
 
 test('include and exclude match whole names, and excluded topics do not count as dropped', () => {
-  const { cells, probe, choose } = bound(() => 9)
+  const { cells, reporter, choose } = bound(() => 9)
   choose({ include: 'orders.*', exclude: '.*-tmp' })
-  for (const name of ['orders', 'orders-tmp', 'my-orders']) probe.forTopic(name).produced(1, 1, 'none')
+  for (const name of ['orders', 'orders-tmp', 'my-orders']) reporter.forTopic(name).produced(1, 1, 'none')
   expect(valuesOf(cells.topicMessagesIn)).toEqual({ orders: 1, [OVERFLOW_LABEL]: 2 })
   expect(cells.topicMessagesIn.droppedCount).toBe(0)
 })
 
 test('errors and rejected bytes are counted by topic, and invalid batches also broker-wide', () => {
-  const { cells, probe } = bound(() => 5)
-  const topic = probe.forTopic('a')
+  const { cells, reporter } = bound(() => 5)
+  const topic = reporter.forTopic('a')
   topic.rejected('CORRUPT_MESSAGE', 70)
   topic.rejected('KAFKA_STORAGE_ERROR', 30)
   topic.rejected('OUT_OF_ORDER_SEQUENCE_NUMBER', 10)
@@ -173,9 +173,9 @@ test('errors and rejected bytes are counted by topic, and invalid batches also b
 })
 
 test('a topic without a slot counts as dropped once, and an internal topic never', () => {
-  const { cells, probe } = bound(() => 1)
+  const { cells, reporter } = bound(() => 1)
   for (const name of NAMES) {
-    const topic = probe.forTopic(name)
+    const topic = reporter.forTopic(name)
     topic.produced(1, 1, 'none')
     topic.produced(1, 1, 'none')
   }

@@ -1,10 +1,10 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { expect, test } from 'vitest'
-import type { TransactionState } from '../../../src/coordinator/transaction/transaction-probe.ts'
+import type { TransactionState } from '../../../src/coordinator/transaction/transaction-reporter.ts'
 import { bindLogLines } from '../../../src/observability/metrics/broker.ts'
 import { bindReplication } from '../../../src/observability/metrics/cluster.ts'
 import { bindTransactions } from '../../../src/observability/metrics/coordinators.ts'
-import type { PeerState } from '../../../src/replica/replication-probe.ts'
+import type { PeerState } from '../../../src/replica/replication-reporter.ts'
 
 test('transactions by state and by how they ended', () => {
   const metrics = createBrokerMetrics()
@@ -14,13 +14,13 @@ test('transactions by state and by how they ended', () => {
     ['PrepareAbort', 1],
     ['Empty', 4]
   ])
-  const probe = bindTransactions(metrics, () => ({ byState, oldestOpenMs: 1_500, hanging: 1, markersPending: 3 }))
-  probe.started()
-  probe.committed(20)
-  probe.aborted(3_000, 'timeout')
-  probe.markerFailed()
-  probe.phaseEnded('markers', 40)
-  probe.verificationFailed()
+  const reporter = bindTransactions(metrics, () => ({ byState, oldestOpenMs: 1_500, hanging: 1, markersPending: 3 }))
+  reporter.started()
+  reporter.committed(20)
+  reporter.aborted(3_000, 'timeout')
+  reporter.markerFailed()
+  reporter.phaseEnded('markers', 40)
+  reporter.verificationFailed()
   metrics.collect()
   expect([cells.transactionsActive.value, cells.transactionalIds.value]).toEqual([3, 7])
   expect(cells.transactionsByState.child('Empty').value).toBe(4)
@@ -42,21 +42,21 @@ test('replica lag is reported for each current peer', () => {
     { peer: 2, lagEntries: 3, sinceContactMs: 50 },
     { peer: 3, lagEntries: 9, sinceContactMs: null }
   ]
-  const probe = bindReplication(metrics, () => ({ peers, members, reassigning: 4 }))
-  probe.replicated(7)
-  probe.isrShrunk()
-  probe.isrExpanded()
-  probe.isrUpdateFailed()
-  probe.fetchFailed(2, 'NOT_LEADER_OR_FOLLOWER')
-  probe.bytesIn(10, false)
-  probe.bytesIn(3, true)
-  probe.bytesOut(20, true)
-  probe.truncated()
-  probe.quorum.peerResponded(2, 4)
-  probe.quorum.peerSilent(3)
-  probe.quorum.message('vote', 'out')
-  probe.scrub.verified(100)
-  probe.scrub.progressed(0.5, 2_000)
+  const reporter = bindReplication(metrics, () => ({ peers, members, reassigning: 4 }))
+  reporter.replicated(7)
+  reporter.isrShrunk()
+  reporter.isrExpanded()
+  reporter.isrUpdateFailed()
+  reporter.fetchFailed(2, 'NOT_LEADER_OR_FOLLOWER')
+  reporter.bytesIn(10, false)
+  reporter.bytesIn(3, true)
+  reporter.bytesOut(20, true)
+  reporter.truncated()
+  reporter.quorum.peerResponded(2, 4)
+  reporter.quorum.peerSilent(3)
+  reporter.quorum.message('vote', 'out')
+  reporter.scrub.verified(100)
+  reporter.scrub.progressed(0.5, 2_000)
   metrics.collect()
   expect([cells.scrubBytes.value, cells.scrubProgress.value, cells.scrubOverdue.value]).toEqual([100, 0.5, 2])
   expect(cells.replicationLatency.sum).toBeCloseTo(0.007)

@@ -80,9 +80,9 @@ describe('a shutdown', () => {
     ['hangs', () => net.createServer(() => {})],
     ['is not there', null]
   ])('ends in time when the collector %s; unsent spans are counted and logged as failed', async (_, make) => {
-    const probe = net.createServer()
-    const free = await listening(probe)
-    if (make === null) await new Promise(resolve => probe.close(resolve))
+    const reporter = net.createServer()
+    const free = await listening(reporter)
+    if (make === null) await new Promise(resolve => reporter.close(resolve))
     const { sink, counted, lines } = await open(make === null ? free : await listening(make()))
     sink.emit([SPAN, SPAN], IDS)
     await sink.close(100)

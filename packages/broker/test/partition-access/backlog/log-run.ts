@@ -16,7 +16,7 @@ import {
   LOG_CONFIG_DEFAULTS,
   Log,
   type LogConfig,
-  SILENT_LOG_PROBE,
+  SILENT_LOG_REPORTER,
   type Unread
 } from '@streambus/storage-log'
 import { compactLog } from '@streambus/storage-log/compaction'
@@ -181,7 +181,7 @@ export class LogRun {
       clock,
       directory: '/data/orders-0',
       config: this.#config,
-      probe: SILENT_LOG_PROBE,
+      reporter: SILENT_LOG_REPORTER,
       cleanStart: before !== null,
       recoveryPoint: before?.recoveryPoint ?? 0,
       logStartOffset: before?.logStartOffset ?? 0,

@@ -3,7 +3,7 @@ import { BALLAST_BYTES, LogDirectory } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { DiskWatch, type DiskWatchProbe } from '../../../src/replica/log-dirs/disk-watch.ts'
+import { DiskWatch, type DiskWatchReporter } from '../../../src/replica/log-dirs/disk-watch.ts'
 
 const GIB = 2 ** 30
 const LIMITS = { warnMs: 5_000, refuseMs: 30_000, exitMs: 60_000, warnBytes: 5 * GIB, refuseBytes: GIB }
@@ -44,7 +44,7 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
   const stuck: DiskError[] = []
   /** When the running fsync of each directory began. */
   const began = new Map<LogDirectory, number>()
-  const probe: DiskWatchProbe = {
+  const reporter: DiskWatchReporter = {
     syncRunning() {},
     stalled: path => events.push(`${path} stalled`),
     stallRejection: (path, reason) => events.push(`${path} ${reason === null ? 'unstuck' : 'stuck'}`),
@@ -60,7 +60,7 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
     directories,
     syncRunningMs: (directory, nowMs) => nowMs - (began.get(directory) ?? nowMs),
     limits: () => ({ ...LIMITS, ...limits }),
-    probe,
+    reporter,
     onStuck: error => stuck.push(error)
   })
   watch.start()

@@ -8,13 +8,13 @@ import {
   readRecords,
   walkBatches
 } from '@streambus/protocol/records'
-import { Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { Log, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { MemoryDisk, SeededPrng } from '@streambus/testkit'
 import { LogCleaner, type LogCleanerOptions } from '../../../src/replica/log-dirs/cleaner/cleaner.ts'
 import { inlineRunner } from '../../../src/replica/log-dirs/cleaner/inline-runner.ts'
 import type { CompactionRunner } from '../../../src/replica/log-dirs/cleaner/runner.ts'
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
-import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
+import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-reporter.ts'
 import { Replica } from '../../../src/replica/replica.ts'
 import { type FollowerEvents, FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
@@ -57,7 +57,7 @@ class Node {
       directory: DIRECTORY,
       config: SETTINGS.log,
       clock: this.#clock,
-      probe: SILENT_LOG_PROBE,
+      reporter: SILENT_LOG_REPORTER,
       cleanStart: true,
       lowerRecoveryPoint: offset => void (this.firstDirtyOffset = Math.min(this.firstDirtyOffset, offset)),
       onFatal: error => {
@@ -65,10 +65,10 @@ class Node {
       }
     })
     const directory = new DirectoryState('/data', { release: () => false } as never)
-    const probe = SILENT_PARTITION_PROBE.forTopic('t')
+    const reporter = SILENT_PARTITION_REPORTER.forTopic('t')
     const clock = this.#clock
     const place = { topic: 't', topicId: TOPIC_ID, index: 0 }
-    return new Replica({ ...place, log, settings: SETTINGS, clock, probe, directory, committedOffset })
+    return new Replica({ ...place, log, settings: SETTINGS, clock, reporter, directory, committedOffset })
   }
 }
 
@@ -177,7 +177,7 @@ export class CompactedPartition {
       runner: wrap(inlineRunner(node.disk, clock)),
       ageNowMs: () => this.clock.wallMs(),
       settings: () => ({ backoffMs: 1, dedupeBufferBytes: 4096, ioBufferBytes: 4096, bytesPerSecond: 1e9 }),
-      probe: {
+      reporter: {
         compacted() {},
         uncleanable() {},
         scanned() {},

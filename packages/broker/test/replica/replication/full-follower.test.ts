@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { Replication } from '../../../src/replica/replication/replication.ts'
-import { SILENT_REPLICATION_PROBE } from './silent-probe.ts'
+import { SILENT_REPLICATION_REPORTER } from './silent-reporter.ts'
 
 test('a follower whose disk is full leaves the ISR quickly, unless the disk of the leader is full too', () => {
   const full = new Set<number>()
@@ -19,7 +19,7 @@ test('a follower whose disk is full leaves the ISR quickly, unless the disk of t
       isUpToDate: unused,
       disks: { isFull: brokerId => full.has(brokerId), report: unused }
     },
-    probe: SILENT_REPLICATION_PROBE,
+    reporter: SILENT_REPLICATION_REPORTER,
     events: { truncated() {}, committedDivergence() {}, invalidBatch() {}, unreadable() {}, corrupt() {} }
   })
   expect(replication.lagMsMax(2)).toBe(30_000)

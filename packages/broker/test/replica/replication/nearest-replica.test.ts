@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { type FetchDependencies, fetchHandler } from '../../../src/handlers/01-fetch.ts'
 import { DelayedFetches } from '../../../src/replica/fetch-watchers.ts'
 import { FollowerReader, nearestReplica } from '../../../src/replica/follower-reader.ts'
-import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
+import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-reporter.ts'
 import { batchOf, hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
 
 const BROKERS = new Map([
@@ -23,7 +23,7 @@ async function fetched(
   const clock = new ManualClock()
   const handler = fetchHandler({
     partitions: { nameOf: () => 't', ...partitions } as FetchDependencies['partitions'],
-    probe: SILENT_PARTITION_PROBE,
+    reporter: SILENT_PARTITION_REPORTER,
     clock,
     parked: new DelayedFetches(),
     bytesMax: () => 1 << 20,

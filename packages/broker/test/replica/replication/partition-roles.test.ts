@@ -1,12 +1,12 @@
 import { BufferPool } from '@streambus/base'
-import { LOG_CONFIG_DEFAULTS, LogDirectory, OpenFiles, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, LogDirectory, OpenFiles, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
 import { RemoteTable } from '../../../src/metadata/remote-table.ts'
 import { RetainedTopics } from '../../../src/metadata/retained-topics.ts'
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
-import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
+import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-reporter.ts'
 import { ReplicaManager, type ReplicationHost } from '../../../src/replica/replica-manager.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
 import { batchOf, hostOf, settle, TOPIC_ID } from './replicas.ts'
@@ -34,8 +34,8 @@ function openSet(disk = new MemoryDisk()) {
     stateOf: () => state,
     buffers: new BufferPool(1 << 20),
     openFiles: new OpenFiles(64),
-    probe: SILENT_PARTITION_PROBE,
-    logProbe: SILENT_LOG_PROBE,
+    reporter: SILENT_PARTITION_REPORTER,
+    logReporter: SILENT_LOG_REPORTER,
     settingsOf: () => ({ ...TOPIC_DEFAULTS, log: LOG_CONFIG_DEFAULTS }),
     onFatal(error) {
       throw error

@@ -2,12 +2,12 @@
 import { nextTurn } from '@streambus/base/timers'
 import { type FetchResponse, type Input, ZERO_UUID } from '@streambus/protocol'
 import { RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
-import { Log, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { Log, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import type { IsrHost, ReplicaRoles } from '../../../src/replica/isr-tracker.ts'
 import { Leadership } from '../../../src/replica/leadership.ts'
 import { DirectoryState } from '../../../src/replica/log-dirs/directory-state.ts'
-import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
+import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-reporter.ts'
 import { Replica } from '../../../src/replica/replica.ts'
 import type {
   FollowedPartition,
@@ -16,7 +16,7 @@ import type {
 } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { FollowerSessions } from '../../../src/replica/replication/follower-sessions.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
-import { SILENT_REPLICATION_PROBE } from './silent-probe.ts'
+import { SILENT_REPLICATION_REPORTER } from './silent-reporter.ts'
 
 type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
 
@@ -40,7 +40,7 @@ export function reopenReplica(
     directory: `/data/t-${index}`,
     config: TOPIC_DEFAULTS.log,
     clock,
-    probe: SILENT_LOG_PROBE,
+    reporter: SILENT_LOG_REPORTER,
     cleanStart: true,
     onFatal: error => {
       throw error
@@ -54,7 +54,7 @@ export function reopenReplica(
     disk,
     settings: { ...TOPIC_DEFAULTS, ...settings },
     clock,
-    probe: SILENT_PARTITION_PROBE.forTopic('t'),
+    reporter: SILENT_PARTITION_REPORTER.forTopic('t'),
     directory: new DirectoryState('/data', { release: () => false } as never),
     committedOffset
   })
@@ -77,7 +77,7 @@ export function hostOf(clock: ManualClock, overrides: Partial<IsrHost> = {}): Is
   return {
     nodeId: 1,
     clock,
-    probe: SILENT_REPLICATION_PROBE,
+    reporter: SILENT_REPLICATION_REPORTER,
     lagMsMax: () => 30_000,
     sessionTimeoutMs: () => 1_500,
     lastPauseEndMs: () => 0,
@@ -135,7 +135,7 @@ export function followerSessionsFor(clock: ManualClock, ...leaderships: readonly
       return epoch === leadership?.epoch ? leadership : ('FENCED_LEADER_EPOCH' as const)
     }
   }
-  return new FollowerSessions({ clock, partitions, probe: SILENT_REPLICATION_PROBE, onStorageError }, 1)
+  return new FollowerSessions({ clock, partitions, reporter: SILENT_REPLICATION_REPORTER, onStorageError }, 1)
 }
 
 export interface FetchOptions {

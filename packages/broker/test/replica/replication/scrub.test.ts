@@ -40,7 +40,7 @@ function setUp(sizes: readonly number[], { readMs = 0, startMs = 0 } = {}) {
     partitions: { all: () => replicas },
     tickMs: TICK_MS,
     passMs: () => PASS_MS,
-    probe: {
+    reporter: {
       verified: byteCount => void (seen.bytes += byteCount),
       progressed: (share, overdueMs) => void Object.assign(seen, { share, overdueMs })
     }

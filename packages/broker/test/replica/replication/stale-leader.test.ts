@@ -15,7 +15,7 @@ import { listOffsetsHandler } from '../../../src/handlers/02-list-offsets.ts'
 import { deleteRecordsHandler } from '../../../src/handlers/21-delete-records.ts'
 import { offsetForLeaderEpochHandler } from '../../../src/handlers/23-offset-for-leader-epoch.ts'
 import { FollowerReader } from '../../../src/replica/follower-reader.ts'
-import { SILENT_PARTITION_PROBE } from '../../../src/replica/partition-probe.ts'
+import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-reporter.ts'
 import { hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
 
 /** The possible results when a leader confirms its leadership with the controller. */
@@ -65,7 +65,14 @@ describe.each(Object.entries(CONFIRMATIONS))(
       if (!isEmpty) leadership.appendFromClient(batchOf(0), 9)
       leadership.update(rolesOf([1, 2, 3]), host)
       const partitions = { leader: () => leadership, nameOf: () => 't' }
-      return { partitions, clock, probe: SILENT_PARTITION_PROBE, bytesMax: () => 1_000, schemas: {}, transactions: {} }
+      return {
+        partitions,
+        clock,
+        reporter: SILENT_PARTITION_REPORTER,
+        bytesMax: () => 1_000,
+        schemas: {},
+        transactions: {}
+      }
     }
 
     test('a producer whose earlier records are not here', async () => {
@@ -120,7 +127,12 @@ test('a follower sends a consumer to the leader unless its offset was deleted', 
   const clock = new ManualClock()
   const copy = new FollowerReader(newReplica(clock).replica)
   const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER', followerReader: () => copy }
-  const handler = fetchHandler({ partitions, clock, probe: SILENT_PARTITION_PROBE, bytesMax: () => 1_000 } as never)
+  const handler = fetchHandler({
+    partitions,
+    clock,
+    reporter: SILENT_PARTITION_REPORTER,
+    bytesMax: () => 1_000
+  } as never)
   const response = await handler.handle({ ...fetchOf([AHEAD]), rackId: 'a' }, context as never)
   expect(lastOf(response)?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER.code)
   copy.replica.truncateFullyAndStartAt(AHEAD.fetchOffset + 1)

@@ -14,7 +14,7 @@ function open(disk: MemoryDisk, options: { readonly bytesMax?: number; readonly 
     clock,
     bytesMax: options.bytesMax ?? 1e6,
     filesMax: options.filesMax ?? 100,
-    probe: {
+    reporter: {
       logged: () => void counts.logged++,
       synced() {},
       dropped: () => void counts.dropped++,

@@ -27,7 +27,7 @@ function begun(rules: Partial<SaslConfig> = {}) {
       ...rules
     },
     clock,
-    probe: {
+    reporter: {
       succeeded: (mechanism, user, { isReauthentication }) =>
         void events.push(`${mechanism} ${user} ${isReauthentication}`),
       failed: (mechanism, { reason }) => void events.push(`${mechanism} ${reason}`),

@@ -1,6 +1,6 @@
 // Compatibility of two Avro schemas: the rules of "Schema Resolution" in the Avro specification, as a table.
 // Documentation, sort order and logical types do not affect the encoding and are not compared.
-import { type Finding, listText } from '../parsed-schema.ts'
+import { type Incompatibility, listText } from '../parsed-schema.ts'
 import { type Pair, type Requirement, unmetRequirements, violation } from '../requirements.ts'
 import {
   type AvroField,
@@ -80,12 +80,12 @@ const RULES: readonly Rule[] = [
   }
 ]
 
-export function compareAvro(reader: AvroType, writer: AvroType): readonly Finding[] {
-  const findings = unmetRequirements({ reader, writer }, (pair, chargeSteps) => {
+export function compareAvro(reader: AvroType, writer: AvroType): readonly Incompatibility[] {
+  const incompatibilities = unmetRequirements({ reader, writer }, (pair, chargeSteps) => {
     chargeSteps(Math.max(sizeOf(pair.reader), sizeOf(pair.writer)))
     return RULES.flatMap(rule => rule(pair))
   })
-  return findings.map(finding => ({ ...finding, path: finding.path || '/' }))
+  return incompatibilities.map(incompatibility => ({ ...incompatibility, path: incompatibility.path || '/' }))
 }
 
 /**

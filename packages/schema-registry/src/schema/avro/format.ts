@@ -49,7 +49,7 @@ export class ParsedAvro implements ParsedSchema {
     return format === 'resolved' ? printAvro(this.root, { referencedNames: [], isNormalized: false }) : this.canonical
   }
 
-  findings(writer: ParsedSchema): ReturnType<typeof compareAvro> {
+  incompatibilities(writer: ParsedSchema): ReturnType<typeof compareAvro> {
     return writer instanceof ParsedAvro ? compareAvro(this.root, writer.root) : []
   }
 

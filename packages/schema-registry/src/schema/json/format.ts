@@ -3,7 +3,7 @@
 import { isObject, type Json, parseJsonValue, sortKeys, writeJson } from '../json-text.ts'
 import {
   type CompatibilityPolicy,
-  type Finding,
+  type Incompatibility,
   type ParsedSchema,
   parseSchemaJson,
   type ReferencedTexts,
@@ -76,7 +76,7 @@ export class ParsedJsonSchema implements ParsedSchema {
     return this.canonical
   }
 
-  findings(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Finding[] {
+  incompatibilities(writer: ParsedSchema, policy: CompatibilityPolicy): readonly Incompatibility[] {
     if (!(writer instanceof ParsedJsonSchema)) return []
     return compareSchemas({ writer: writer.root, reader: this.root }, policy)
   }

@@ -1,5 +1,5 @@
 // Compatibility of two Protobuf schemas: pairs their messages and fields, and applies the tables of rules.ts.
-import type { Finding } from '../parsed-schema.ts'
+import type { Incompatibility } from '../parsed-schema.ts'
 import { type Pair, type Requirement, unmetRequirements, violation } from '../requirements.ts'
 import { ONEOF_RULES, type Rule, UNPAIRED_FIELD_RULES, VALUE_RULES } from './rules.ts'
 import { type Field, Scope, type Value } from './scope.ts'
@@ -16,13 +16,13 @@ const CHECKS: readonly ((scopes: Pair<Scope>, fields: Fields) => Requirements)[]
   nestedMessages
 ]
 
-export function compareProto(reader: ProtoTypes, writer: ProtoTypes): readonly Finding[] {
+export function compareProto(reader: ProtoTypes, writer: ProtoTypes): readonly Incompatibility[] {
   const files = { reader: Scope.ofFile(reader), writer: Scope.ofFile(writer) }
   return unmetRequirements(files, (scopes, chargeSteps) => {
     const fields = { reader: scopes.reader.fields(), writer: scopes.writer.fields() }
     chargeSteps(Math.max(scopes.reader.size, scopes.writer.size))
     return CHECKS.flatMap(check => check(scopes, fields))
-  }).map(finding => ({ ...finding, path: `#${finding.path || '/'}` }))
+  }).map(incompatibility => ({ ...incompatibility, path: `#${incompatibility.path || '/'}` }))
 }
 
 /** The package must not change, because deserializers find generated classes by the message's full name. */
@@ -106,7 +106,12 @@ function oneOfs({ reader }: Pair<Scope>, fields: Fields): Requirements {
   })
 }
 
-function violations<T>(rules: readonly Rule<T>[], input: T, path: string, subject: Finding['describe']): Requirements {
+function violations<T>(
+  rules: readonly Rule<T>[],
+  input: T,
+  path: string,
+  subject: Incompatibility['describe']
+): Requirements {
   return rules
     .filter(({ isBroken }) => isBroken(input))
     .map(({ rule, text }) => violation(rule, path, (r, w) => `${subject(r, w)} ${text(r, w)}`))

@@ -2,7 +2,7 @@
 import { toBinary } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
 import {
-  type Finding,
+  type Incompatibility,
   type ParsedSchema,
   type ReferencedTexts,
   type SchemaFormat,
@@ -73,7 +73,7 @@ export class ParsedProto implements ParsedSchema {
     return Buffer.from(toBinary(FileDescriptorProtoSchema, descriptor)).toString('base64')
   }
 
-  findings(writer: ParsedSchema): readonly Finding[] {
+  incompatibilities(writer: ParsedSchema): readonly Incompatibility[] {
     return writer instanceof ParsedProto ? compareProto(this.types, writer.types) : []
   }
 

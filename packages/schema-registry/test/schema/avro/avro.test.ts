@@ -11,7 +11,7 @@ function parse(schema: unknown, references: Record<string, unknown> = {}): Retur
 
 function rules(reader: unknown, writer: unknown): string[] {
   return parse(reader)
-    .findings(parse(writer), 'STRICT')
+    .incompatibilities(parse(writer), 'STRICT')
     .map(({ rule, path }) => `${rule} ${path}`)
 }
 
@@ -26,7 +26,7 @@ describe('compatibility', () => {
     fc.assert(
       fc.property(avroPair, ({ reader, writer }) => {
         // The data of a compatible pair must be readable; avsc itself is stricter than the specification in places.
-        if (parse(reader).findings(parse(writer), 'STRICT').length > 0) return
+        if (parse(reader).incompatibilities(parse(writer), 'STRICT').length > 0) return
         compatible++
         expect(() => decoder(reader).createResolver(decoder(writer)), `${reader}\n${writer}`).not.toThrow()
       }),

@@ -8,7 +8,7 @@ const ref = (name: string | number): object => ({ $ref: `#/definitions/${name}` 
 
 function rules(writer: object, reader: object, policy: CompatibilityPolicy = 'STRICT'): string[] {
   return parse(reader)
-    .findings(parse(writer), policy)
+    .incompatibilities(parse(writer), policy)
     .map(({ rule }) => rule)
 }
 
@@ -81,7 +81,7 @@ test('many small enums can be replaced with one large enum', () => {
   expect(rules(before, { ...closed(propertiesOf(2000, 'code', ref('codes'))), definitions })).toEqual([])
 })
 
-test('a pair that stopped at its first finding reports all findings when they are needed', () => {
+test('a pair that stopped at its first incompatibility reports all incompatibilities when they are needed', () => {
   const schema = (first: object, text: object): object => ({
     properties: { first, second: ref('text') },
     definitions: { text }
@@ -103,6 +103,6 @@ test('optional elements of a pattern count against the step limit even for short
 })
 
 test('TYPE_CHANGED names the integer type', () => {
-  const [found] = parse({ type: 'integer' }).findings(parse(TEXT), 'STRICT')
+  const [found] = parse({ type: 'integer' }).incompatibilities(parse(TEXT), 'STRICT')
   expect(found?.describe('new', 'old')).toBe('the new schema has integer, but the old schema has string')
 })

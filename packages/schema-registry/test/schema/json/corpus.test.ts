@@ -17,8 +17,8 @@ function parse({ schema, references = {} }: SchemaDocument): ParsedSchema {
 /** The policies under which the pair is compatible: B(oth), S(TRICT), L(ENIENT) or `-`. `!` is an invalid schema. */
 function verdictOf({ writer, reader }: SchemaPair): string {
   try {
-    const isStrict = parse(reader).findings(parse(writer), 'STRICT').length === 0
-    const isLenient = parse(reader).findings(parse(writer), 'LENIENT').length === 0
+    const isStrict = parse(reader).incompatibilities(parse(writer), 'STRICT').length === 0
+    const isLenient = parse(reader).incompatibilities(parse(writer), 'LENIENT').length === 0
     if (isStrict) return isLenient ? 'B' : 'S'
     return isLenient ? 'L' : '-'
   } catch (error) {
@@ -35,14 +35,14 @@ test('generated pairs of JSON Schemas have their recorded verdicts', async () =>
 })
 
 function findingsOf(writer: SchemaDocument['schema'], reader: SchemaDocument['schema']): readonly unknown[] {
-  return parse({ schema: reader }).findings(parse({ schema: writer }), 'STRICT')
+  return parse({ schema: reader }).incompatibilities(parse({ schema: writer }), 'STRICT')
 }
 
 function objectWith(count: number, type: string): SchemaDocument['schema'] {
   return { properties: Object.fromEntries(Array.from({ length: count }, (_, index) => [`p${index}`, { type }])) }
 }
 
-test('a comparison reports at most 100 findings', () => {
+test('a comparison reports at most 100 incompatibilities', () => {
   expect(findingsOf(objectWith(150, 'string'), objectWith(150, 'null'))).toHaveLength(100)
 })
 
@@ -53,5 +53,5 @@ test('a comparison past the work limit is rejected', () => {
 
 test.each(['const', 'maximum', 'multipleOf'])('1 and 1.0 are the same value of %s', keyword => {
   const schemaWith = (number: string): ParsedSchema => format.parse(`{"${keyword}":${number}}`, new Map(), true)
-  expect(schemaWith('1.0').findings(schemaWith('1'), 'STRICT')).toEqual([])
+  expect(schemaWith('1.0').incompatibilities(schemaWith('1'), 'STRICT')).toEqual([])
 })

@@ -12,7 +12,7 @@ function parse(schema: unknown, references: Record<string, unknown> = {}): Retur
 
 function rules(old: unknown, fresh: unknown, policy: CompatibilityPolicy = 'STRICT'): string[] {
   return parse(fresh)
-    .findings(parse(old), policy)
+    .incompatibilities(parse(old), policy)
     .map(({ rule, path }) => `${rule} ${path}`)
 }
 
@@ -26,7 +26,7 @@ describe('compatibility', () => {
     expect(rules({ anyOf: twice }, { oneOf: twice })).toEqual(['COMBINED_TYPE_CHANGED #/'])
   })
 
-  test('a finding has a rule and a path', () => {
+  test('an incompatibility has a rule and a path', () => {
     const old = { type: 'object', properties: { a: { type: 'string', maxLength: 5 } }, additionalProperties: false }
     const fresh = {
       type: 'object',

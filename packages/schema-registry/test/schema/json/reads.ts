@@ -34,9 +34,10 @@ export function checkJsonPairs(draft: Draft, numRuns: number): number {
       fc.array(value, { minLength: VALUES, maxLength: VALUES }),
       ({ old, fresh }, values) => {
         const isSame = JSON.stringify(old) === JSON.stringify(fresh)
-        const findings = parse(fresh).findings(parse(old), 'STRICT')
-        if (isSame && findings.length > 0) throw new Error(`not compatible with itself: ${JSON.stringify(old)}`)
-        if (isSame || findings.length > 0 || LEFT_OUT.test(JSON.stringify([old, fresh]))) return
+        const incompatibilities = parse(fresh).incompatibilities(parse(old), 'STRICT')
+        if (isSame && incompatibilities.length > 0)
+          throw new Error(`not compatible with itself: ${JSON.stringify(old)}`)
+        if (isSame || incompatibilities.length > 0 || LEFT_OUT.test(JSON.stringify([old, fresh]))) return
         compatible++
         const accepts = validators(draft)
         const [before, now] = [accepts(old), accepts(fresh)]

@@ -8,7 +8,7 @@ function parse(text: string, references: Record<string, string> = {}): ReturnTyp
 
 function rules(old: string, fresh: string): string[] {
   return parse(fresh)
-    .findings(parse(old), 'STRICT')
+    .incompatibilities(parse(old), 'STRICT')
     .map(({ rule, path }) => `${rule} ${path}`)
 }
 
@@ -57,7 +57,7 @@ describe('compatibility', () => {
       })
     const found = (type: string): string[] =>
       using(type)
-        .findings(using('int32'), 'STRICT')
+        .incompatibilities(using('int32'), 'STRICT')
         .map(({ rule, path }) => `${rule} ${path}`)
     expect(found('int64')).toEqual([])
     expect(found('string')).toEqual(['FIELD_SCALAR_KIND_CHANGED #/A/1', 'FIELD_NAMED_TYPE_CHANGED #/M/1'])

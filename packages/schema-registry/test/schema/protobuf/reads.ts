@@ -42,7 +42,7 @@ function decoded(type: protobuf.Type, bytes: Uint8Array): Record<string, unknown
 
 function isCompatible({ old, fresh }: ProtoPair): boolean {
   const parse = (text: string): ReturnType<typeof protobufFormat.parse> => protobufFormat.parse(text, new Map(), true)
-  return parse(fresh).findings(parse(old), 'STRICT').length === 0
+  return parse(fresh).incompatibilities(parse(old), 'STRICT').length === 0
 }
 
 function messagesOf(root: protobuf.Root): protobuf.Type[] {

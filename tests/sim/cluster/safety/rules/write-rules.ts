@@ -5,7 +5,7 @@ import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
-/** Replicas, log directories and probes outlive a leader epoch, and are intercepted only once. */
+/** Replicas, log directories and reporters outlive a leader epoch, and are intercepted only once. */
 const watched = new WeakSet<object>()
 /** The reports of all brokers. Appends are synchronous, so a change during an append comes from that append. */
 const reportCounts = { diskFull: 0, commit: 0 }
@@ -51,14 +51,14 @@ export function watchWrites({ machine, check }: WatchedBroker, leadership: Leade
 }
 
 /** Includes this leader's reports in `reportCounts` from now on, and returns the counts so far. */
-function countReports({ replica: { directory, probe } }: Leadership): typeof reportCounts {
+function countReports({ replica: { directory, reporter } }: Leadership): typeof reportCounts {
   if (startWatching(directory))
     intercept(directory, 'writeFailed', report => {
       reportCounts.diskFull++
       report()
     })
-  if (startWatching(probe))
-    intercept(probe, 'committed', (report, ...latency) => {
+  if (startWatching(reporter))
+    intercept(reporter, 'committed', (report, ...latency) => {
       reportCounts.commit++
       report(...latency)
     })

@@ -6,7 +6,7 @@ import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { nothing } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
 import type { ProtocolContext } from '../group-context.ts'
-import type { MemberEvent } from '../group-probe.ts'
+import type { MemberEvent } from '../group-reporter.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import {
   assignedPartitions,
@@ -328,7 +328,7 @@ export class ClassicGroupManager {
 
   #report(group: ClassicGroup, event: MemberEvent, memberId: string): void {
     const member = group.members.get(memberId)
-    if (member !== undefined) this.#context.probe.member(group.groupId, event, member)
+    if (member !== undefined) this.#context.reporter.member(group.groupId, event, member)
   }
 }
 

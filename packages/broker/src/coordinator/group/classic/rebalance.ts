@@ -4,7 +4,7 @@ import { type ErrorName, Errors } from '@streambus/protocol'
 import { nothing } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
 import type { ProtocolContext } from '../group-context.ts'
-import type { RebalanceReason } from '../group-probe.ts'
+import type { RebalanceReason } from '../group-reporter.ts'
 import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicMember, JoinResponse } from './classic-member.ts'
 
@@ -32,14 +32,14 @@ export class Rebalance {
 
   /** Moves the group to PreparingRebalance, in which every member must rejoin. */
   prepare(group: ClassicGroup, { reason, nowMs }: RebalanceCause): GroupResult {
-    const { timers, settings, probe } = this.#context
+    const { timers, settings, reporter } = this.#context
     if (group.state === 'CompletingRebalance') this.failSyncs(group, 'REBALANCE_IN_PROGRESS')
     group.pendingSync.clear()
     timers.cancel(syncKey(group))
     const isInitial = group.state === 'Empty'
     group.transitionTo('PreparingRebalance', nowMs)
     this.#rebalanceStarts.set(group, { atMs: nowMs, reason })
-    probe.rebalanceStarted(group.groupId, group.generation, reason)
+    reporter.rebalanceStarted(group.groupId, group.generation, reason)
     if (!isInitial) return group.haveAllJoined ? this.#completeJoinPhase(group, nowMs) : this.#awaitJoins(group)
     // The initial delay lets members that start together join in a single rebalance.
     const delayMs = settings().initialRebalanceDelayMs
@@ -66,7 +66,7 @@ export class Rebalance {
     this.#rebalanceStarts.delete(group)
     if (start === undefined) return
     const { reason, atMs } = start
-    this.#context.probe.rebalanceEnded(group.groupId, group.generation, { reason, tookMs: nowMs - atMs })
+    this.#context.reporter.rebalanceEnded(group.groupId, group.generation, { reason, tookMs: nowMs - atMs })
   }
 
   failSyncs(group: ClassicGroup, error: ErrorName): void {
@@ -139,11 +139,11 @@ export class Rebalance {
 
   /** Ends the join phase. Dynamic members that have not rejoined are removed; static members stay. */
   #completeJoinPhase(group: ClassicGroup, nowMs: number): GroupResult {
-    const { timers, probe } = this.#context
+    const { timers, reporter } = this.#context
     timers.cancel(joinKey(group))
     for (const member of group.members.values()) {
       if (member.joinReply !== null || member.instanceId !== null) continue
-      probe.member(group.groupId, 'expired', member)
+      reporter.member(group.groupId, 'expired', member)
       this.remove(group, member.memberId)
     }
     if (group.members.size > 0 && !group.electJoinedLeader()) {
@@ -177,7 +177,7 @@ export class Rebalance {
     if (group.state !== 'CompletingRebalance' && group.state !== 'Stable') return nothing()
     for (const memberId of group.pendingSync) {
       const member = group.members.get(memberId)
-      if (member !== undefined) this.#context.probe.member(groupId, 'expired', member)
+      if (member !== undefined) this.#context.reporter.member(groupId, 'expired', member)
       this.remove(group, memberId)
     }
     return this.prepare(group, { reason: 'sync_timeout', nowMs })
@@ -190,7 +190,7 @@ export class Rebalance {
   }
 
   #onSessionTimeout(groupId: string, memberId: string, nowMs: number): GroupResult {
-    const { find, probe } = this.#context
+    const { find, reporter } = this.#context
     const group = find(groupId)
     if (group === undefined) return nothing()
     const member = group.members.get(memberId)
@@ -200,7 +200,7 @@ export class Rebalance {
     }
     // A member cannot send heartbeats while its JoinGroup or SyncGroup is pending.
     if (!member.isNew && (member.joinReply !== null || member.syncReply !== null)) return nothing()
-    probe.member(groupId, 'expired', member, member.isNew ? undefined : member.sessionTimeoutMs)
+    reporter.member(groupId, 'expired', member, member.isNew ? undefined : member.sessionTimeoutMs)
     this.remove(group, memberId)
     return this.memberChanged(group, { reason: 'member_expired', nowMs })
   }

@@ -5,7 +5,7 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import { rangeAssignor } from '../assignor/range.ts'
 import { uniformAssignor } from '../assignor/uniform.ts'
 import type { GroupContext } from '../group-context.ts'
-import type { RebalanceReason } from '../group-probe.ts'
+import type { RebalanceReason } from '../group-reporter.ts'
 import { type ConsumerGroup, preferredAssignor } from './consumer-group.ts'
 import { type ConsumerMember, withEpochs } from './consumer-member.ts'
 import {

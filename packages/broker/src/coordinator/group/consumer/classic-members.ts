@@ -34,7 +34,7 @@ export class ClassicMembers {
 
   /** `reply` is called once, unless this throws CoordinatorError. */
   join(group: ConsumerGroup, request: JoinRequest, reply: JoinReply, nowMs: number): GroupResult {
-    const { prng, timeouts, probe, topics } = this.#context
+    const { prng, timeouts, reporter, topics } = this.#context
     const { instanceId, apiVersion, rebalanceTimeoutMs } = request
     const isUnknown = request.memberId === ''
     const memberId = isUnknown ? newMemberId(request, prng) : request.memberId
@@ -78,7 +78,7 @@ export class ClassicMembers {
       records: classicRecords ?? records,
       response: undefined,
       committed: () => {
-        if (before.memberEpoch === 0) probe.member(groupId, 'joined', member)
+        if (before.memberEpoch === 0) reporter.member(groupId, 'joined', member)
         timeouts.reportRebalance(groupId, reason, nowMs)
         reply(response)
       },

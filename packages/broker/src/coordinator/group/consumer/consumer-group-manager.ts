@@ -35,7 +35,7 @@ export class ConsumerGroupManager {
 
   /** `group` may be new and not stored yet. Throws CoordinatorError. */
   heartbeat(group: ConsumerGroup, request: ConsumerHeartbeat, nowMs: number): HeartbeatResult {
-    const { timeouts, prng, timing, probe } = this.#context
+    const { timeouts, prng, timing, reporter } = this.#context
     const memberId = request.memberId === '' ? randomUuid(prng) : request.memberId
     checkGroupSize(this.#context, group, memberId)
     const { before, replaced } = this.#resolveMember(group, { ...request, memberId })
@@ -64,7 +64,7 @@ export class ConsumerGroupManager {
     }
     if (records.length === 0) return { records, response }
     const committed = (): void => {
-      if (hasJoined) probe.member(group.groupId, 'joined', member)
+      if (hasJoined) reporter.member(group.groupId, 'joined', member)
       timeouts.reportRebalance(group.groupId, reason, nowMs)
     }
     return { records, response, committed }

@@ -4,7 +4,7 @@ import type { GroupRecord } from '@streambus/protocol/group-records'
 import { nothing } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
 import type { ProtocolContext } from '../group-context.ts'
-import type { MemberEvent, RebalanceReason } from '../group-probe.ts'
+import type { MemberEvent, RebalanceReason } from '../group-reporter.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 import { epochRecord, memberTombstones } from './consumer-records.ts'
@@ -92,7 +92,7 @@ export class MemberTimeouts {
     members: readonly ConsumerMember[],
     { event, reason, nowMs, sessionTimeoutMs }: RemovalCause
   ): GroupResult {
-    const { probe } = this.#context
+    const { reporter } = this.#context
     const { groupId } = group
     const records =
       downgrade(this.#context, group, members, { replacement: null, nowMs }) ?? this.#removalRecords(group, members)
@@ -101,7 +101,7 @@ export class MemberTimeouts {
       records,
       response: undefined,
       committed: () => {
-        for (const member of members) probe.member(groupId, event, member, sessionTimeoutMs)
+        for (const member of members) reporter.member(groupId, event, member, sessionTimeoutMs)
         this.reportRebalance(groupId, reason, nowMs)
       },
       // The removal was not committed, so restart the members' timeouts.
@@ -112,24 +112,24 @@ export class MemberTimeouts {
   }
 
   /**
-   * Reports the start or end of a rebalance to `probe`, the observability hooks. A non-null `reason` means that the
+   * Reports the start or end of a rebalance. A non-null `reason` means that the
    * group epoch was bumped.
    */
   reportRebalance(groupId: string, reason: RebalanceReason | null, nowMs: number): void {
-    const { find, probe } = this.#context
+    const { find, reporter } = this.#context
     const group = find(groupId)
     const epoch = group?.epoch ?? 0
     if (reason !== null) {
       // Overlapping rebalances are timed as one.
       if (!this.#rebalanceStarts.has(groupId)) this.#rebalanceStarts.set(groupId, { atMs: nowMs, reason })
-      probe.rebalanceStarted(groupId, epoch, reason)
+      reporter.rebalanceStarted(groupId, epoch, reason)
     }
     const start = this.#rebalanceStarts.get(groupId)
     const state = start === undefined ? null : (group?.state ?? 'Empty')
     if (start === undefined || (state !== 'Stable' && state !== 'Empty')) return
     this.#rebalanceStarts.delete(groupId)
     if (state === 'Empty') return
-    probe.rebalanceEnded(groupId, epoch, { reason: start.reason, tookMs: nowMs - start.atMs })
+    reporter.rebalanceEnded(groupId, epoch, { reason: start.reason, tookMs: nowMs - start.atMs })
   }
 
   #restartTimeouts(groupId: string, member: ConsumerMember): void {

@@ -50,7 +50,7 @@ export class OffsetMetadataManager {
     commits: readonly PartitionCommit[],
     request: { validator: CommitPartitionValidator | null; retentionMs: number; nowMs: number }
   ): GroupResult<readonly ErrorName[]> {
-    const { settings, probe, retained } = this.#options
+    const { settings, reporter, retained } = this.#options
     retained.checkWrite(groupId, commits)
     const { metadataBytesMax } = settings()
     const { validator, retentionMs, nowMs } = request
@@ -73,7 +73,7 @@ export class OffsetMetadataManager {
       records.push({ kind: 'offset', groupId, topic, partition, value })
       return 'NONE'
     })
-    const committed = (): void => probe.offsetsCommitted(groupId, records.length)
+    const committed = (): void => reporter.offsetsCommitted(groupId, records.length)
     return { records, response, ...(records.length > 0 ? { committed } : {}) }
   }
 

@@ -36,7 +36,7 @@ const BACKOFF_MS_MAX = 10_000
 /** One failure per queue is reported in this time, because an offline partition can fail thousands of schedules. */
 const REPORT_INTERVAL_MS = 60_000
 
-export interface ScheduleProbe {
+export interface ScheduleReporter {
   failed(key: ScheduleKey, error: Error): void
   skipped(key: ScheduleKey, fromMs: number): void
   rewound(key: ScheduleKey, byMs: number): void
@@ -47,7 +47,7 @@ export interface SchedulerOptions {
   readonly image: Pick<MetadataImage, 'topicById' | 'wasDeleted'>
   readonly clock: Clock
   readonly sender: OccurrenceSender
-  readonly probe: ScheduleProbe
+  readonly reporter: ScheduleReporter
 }
 
 interface QueueState {
@@ -213,8 +213,8 @@ export class Scheduler {
 
   #write(key: ScheduleKey, { value, skippedFromMs, rewoundMs }: Transition): GroupResult<ScheduleValue | null> {
     const committed = (): void => {
-      if (skippedFromMs !== undefined) this.#options.probe.skipped(key, skippedFromMs)
-      if (rewoundMs !== undefined) this.#options.probe.rewound(key, rewoundMs)
+      if (skippedFromMs !== undefined) this.#options.reporter.skipped(key, skippedFromMs)
+      if (rewoundMs !== undefined) this.#options.reporter.rewound(key, rewoundMs)
     }
     return { records: [{ kind: 'schedule', ...key, value }], response: value, committed }
   }
@@ -229,7 +229,7 @@ export class Scheduler {
     this.#failures.set(schedule, { message, sinceMs, retryMs: nowMs + Math.min((nowMs - sinceMs) / 4, BACKOFF_MS_MAX) })
     if (nowMs < queue.nextReportMs) return
     queue.nextReportMs = nowMs + REPORT_INTERVAL_MS
-    this.#options.probe.failed(schedule.key, error)
+    this.#options.reporter.failed(schedule.key, error)
   }
 
   #isCurrent(schedule: StoredSchedule): boolean {

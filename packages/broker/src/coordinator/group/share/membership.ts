@@ -83,19 +83,19 @@ export class ShareMembership {
     ]
     const joinedMember = { memberId, instanceId: null, clientId: request.clientId }
     const committed = (): void => {
-      if (existingMember === undefined) this.#options.probe.member(groupId, 'joined', joinedMember)
+      if (existingMember === undefined) this.#options.reporter.member(groupId, 'joined', joinedMember)
     }
     return { records, response, committed }
   }
 
   #remove(group: ShareGroup, member: ShareMember, event: 'left' | 'expired'): GroupResult {
     const { groupId } = group
-    const { timers, probe } = this.#options
+    const { timers, reporter } = this.#options
     timers.cancel(sessionKey(groupId, member.memberId))
     return {
       records: [...memberTombstones(groupId, member.memberId), nextEpochRecord(group)],
       response: undefined,
-      committed: () => probe.member(groupId, event, member),
+      committed: () => reporter.member(groupId, event, member),
       failed: () => this.#restartSessionTimeout(groupId, member.memberId)
     }
   }

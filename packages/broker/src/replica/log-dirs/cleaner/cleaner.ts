@@ -57,7 +57,7 @@ export interface LogCleanerOptions {
   /** The current wall-clock time for computing the age of records and tombstones. */
   readonly ageNowMs: () => number
   readonly settings: () => CleanerSettings
-  readonly probe: CleanerProbe
+  readonly reporter: CleanerReporter
   readonly onFatal: (error: DiskError) => void
 }
 
@@ -89,7 +89,7 @@ export class LogCleaner {
 
   constructor(options: LogCleanerOptions) {
     this.#options = options
-    this.#uncleanableLogs = new UncleanableLogs(options.clock, count => options.probe.uncleanable(count))
+    this.#uncleanableLogs = new UncleanableLogs(options.clock, count => options.reporter.uncleanable(count))
   }
 
   /** The number of partitions whose compaction keeps failing. */
@@ -172,7 +172,7 @@ export class LogCleaner {
         if (isDue && isBetter) bestCandidate = { partition, logDir, round }
       }
     }
-    this.#options.probe.scanned({ maxDirtyRatio, backlogBytes })
+    this.#options.reporter.scanned({ maxDirtyRatio, backlogBytes })
     return bestCandidate
   }
 
@@ -204,7 +204,7 @@ export class LogCleaner {
   /** Runs one compaction round. Returns false if the cleaner should back off before the next round. */
   async #runRound(candidate: Candidate): Promise<boolean> {
     const { partition, logDir, round } = candidate
-    const { runner, probe, settings } = this.#options
+    const { runner, reporter, settings } = this.#options
     const { log } = partition
     const sizeBefore = log.sizeBytes
     const { truncationCount } = partition
@@ -221,7 +221,7 @@ export class LogCleaner {
       // tombstone or marker of a record that remains.
       swaps = swaps.then(isComplete => this.#swapIn(candidate, log, group, isComplete && !isTruncated()))
     }
-    probe.started()
+    reporter.started()
     try {
       const { bytesPerSecond } = settings()
       const compaction = runner.run({ input, bytesPerSecond, onGroup })
@@ -234,7 +234,7 @@ export class LogCleaner {
       if (result.stats.segmentsSkipped > 0) {
         // Segments were skipped for lack of disk space. If this round freed some space, the next can compact more of
         // them.
-        if (log.sizeBytes < sizeBefore) probe.compacted(partition, result.stats, sizeBefore - log.sizeBytes)
+        if (log.sizeBytes < sizeBefore) reporter.compacted(partition, result.stats, sizeBefore - log.sizeBytes)
         else this.#markUncleanable(partition, noSpaceError(logDir, spareBytes ?? 0), true)
         return true
       }
@@ -247,7 +247,7 @@ export class LogCleaner {
       this.#uncleanableLogs.delete(partition)
       this.#lowSpaceReplicas.delete(partition)
       this.#deleteHorizons.set(partition, result.stats.nextHorizonMs)
-      probe.compacted(partition, result.stats, Math.max(0, sizeBefore - log.sizeBytes))
+      reporter.compacted(partition, result.stats, Math.max(0, sizeBefore - log.sizeBytes))
       return true
     } catch (error) {
       const hasLostInput = isTruncated() || input.segments.some(({ endOffset }) => endOffset <= log.logStartOffset)
@@ -257,7 +257,7 @@ export class LogCleaner {
       this.#skippedReplicas.add(partition)
       return true
     } finally {
-      probe.ended()
+      reporter.ended()
     }
   }
 
@@ -299,12 +299,12 @@ export class LogCleaner {
     else if (!isResourceExhausted(error)) this.#options.onFatal(error)
     else {
       this.#lowSpaceReplicas.add(partition)
-      this.#options.probe.failed(partition, error, this.#options.settings().backoffMs)
+      this.#options.reporter.failed(partition, error, this.#options.settings().backoffMs)
     }
   }
 
   #markUncleanable(partition: CleanableReplica, error: Error, isUrgent = false): void {
-    this.#options.probe.failed(partition, error, this.#uncleanableLogs.add(partition, isUrgent))
+    this.#options.reporter.failed(partition, error, this.#uncleanableLogs.add(partition, isUrgent))
   }
 }
 
@@ -325,7 +325,7 @@ interface CleanedPartition {
 }
 
 /** Interface through which the log cleaner reports its compaction rounds. */
-export interface CleanerProbe {
+export interface CleanerReporter {
   /** A compaction round begins. A call of `ended` always follows. */
   started(): void
   ended(): void

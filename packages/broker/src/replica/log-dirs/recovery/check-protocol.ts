@@ -1,6 +1,6 @@
 // Messages between the event loop and the threads that check logs after an unclean shutdown.
 import { DiskError } from '@streambus/base'
-import { type CheckedLog, LogCorrupt, type LogOptions, type LogProbe } from '@streambus/storage-log'
+import { type CheckedLog, LogCorrupt, type LogOptions, type LogReporter } from '@streambus/storage-log'
 
 export type LogToCheck = Pick<
   LogOptions,
@@ -16,12 +16,15 @@ export interface CheckThreadData {
 export const LOWERED = 1
 export const NOT_LOWERED = 2
 
-type ProbeCall = {
-  readonly [Name in keyof LogProbe]-?: { readonly name: Name; readonly args: Parameters<Required<LogProbe>[Name]> }
+type ReporterCall = {
+  readonly [Name in keyof LogReporter]-?: {
+    readonly name: Name
+    readonly args: Parameters<Required<LogReporter>[Name]>
+  }
 }
 
 export type CheckMessage =
-  | { readonly kind: 'probe'; readonly call: ProbeCall[keyof LogProbe] }
+  | { readonly kind: 'reporter'; readonly call: ReporterCall[keyof LogReporter] }
   /** The thread waits until the log's checkpointed recovery point is at most `offset`. */
   | { readonly kind: 'lower'; readonly offset: number }
   /** The bytes checked since the last such message. */

@@ -7,7 +7,7 @@ import {
   type CheckedLog,
   type LogConfig,
   type LogDirectory,
-  type LogProbe
+  type LogReporter
 } from '@streambus/storage-log'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
 import { readTopicId } from '../../partition-files.ts'
@@ -24,7 +24,7 @@ export interface LogChecksOptions {
   readonly directories: readonly LogDirectory[]
   /** Checks logs in worker threads. If null, each log is checked when it is opened. */
   readonly checker: LogChecker | null
-  readonly probe: LogProbe
+  readonly reporter: LogReporter
   readonly configOf: (topic: TopicImage) => LogConfig
 }
 
@@ -79,7 +79,7 @@ export class LogChecks {
   }
 
   async #check(checker: LogChecker, plannedChecks: readonly PlannedCheck[]): Promise<void> {
-    const { configOf, probe } = this.#options
+    const { configOf, reporter } = this.#options
     const byDirectory = new Map(plannedChecks.map(log => [log.directory, log]))
     const checkOf = ({ directory }: LogToCheck): PlannedCheck => byDirectory.get(directory) as PlannedCheck
     await checker.check(
@@ -89,7 +89,7 @@ export class LogChecks {
         ...logDir.checkpointOf(topic.name, index)
       })),
       {
-        probe,
+        reporter,
         lowerRecoveryPoint: (log, offset) => {
           const { logDir, topic, index } = checkOf(log)
           logDir.lowerCheckpoints(topic.name, index, offset)

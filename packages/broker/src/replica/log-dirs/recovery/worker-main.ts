@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, DiskError } from '@streambus/base'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
-import { checkLog, type LogProbe, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { checkLog, type LogReporter, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import {
   type CheckMessage,
   type CheckOutcome,
@@ -30,13 +30,13 @@ function lowerRecoveryPoint(path: string, offset: number): void {
   throw new DiskError({ code: 'EIO', operation: 'checkpoint', path, message })
 }
 
-const probeMethods = Object.keys(SILENT_LOG_PROBE) as (keyof LogProbe)[]
-const probe = Object.fromEntries(
-  probeMethods.map(name => [
+const reporterMethods = Object.keys(SILENT_LOG_REPORTER) as (keyof LogReporter)[]
+const reporter = Object.fromEntries(
+  reporterMethods.map(name => [
     name,
-    (...args: unknown[]) => send({ kind: 'probe', call: { name, args } } as CheckMessage)
+    (...args: unknown[]) => send({ kind: 'reporter', call: { name, args } } as CheckMessage)
   ])
-) as unknown as LogProbe
+) as unknown as LogReporter
 
 /** Progress is reported in steps of this size, not per batch. */
 const PROGRESS_STEP_BYTES = 4 * 1024 * 1024
@@ -58,7 +58,7 @@ function outcomeOf(log: LogToCheck): CheckOutcome {
       disk: nodeDisk,
       clock: nodeClock,
       // The main thread reports `opened` when it opens the log.
-      probe: { ...probe, opened() {} },
+      reporter: { ...reporter, opened() {} },
       cleanStart: false,
       onChecked: progressReporter(),
       lowerRecoveryPoint: offset => lowerRecoveryPoint(log.directory, offset),

@@ -1,6 +1,6 @@
 // Starts worker threads that check logs after an unclean shutdown, so that the event loop stays responsive.
 import { Worker } from 'node:worker_threads'
-import type { LogProbe } from '@streambus/storage-log'
+import type { LogReporter } from '@streambus/storage-log'
 import {
   type CheckMessage,
   type CheckOutcome,
@@ -14,7 +14,7 @@ import {
 const THREAD_COUNT = 2
 
 export interface CheckHost {
-  readonly probe: LogProbe
+  readonly reporter: LogReporter
   /** Throws if the checkpoint cannot be written. */
   readonly lowerRecoveryPoint: (log: LogToCheck, offset: number) => void
   /** Reports that a further `bytes` of the log's last segment have been checked. */
@@ -59,7 +59,7 @@ export class CheckThreads implements LogChecker {
     }
     worker.on('message', (message: CheckMessage) => {
       if (log === undefined) return
-      if (message.kind === 'probe') forwardProbeCall(host.probe, message)
+      if (message.kind === 'reporter') forwardReporterCall(host.reporter, message)
       else if (message.kind === 'checked') host.onChecked(log, message.bytes)
       else if (message.kind === 'lower')
         respond(resultFlag, () => host.lowerRecoveryPoint(log as LogToCheck, message.offset))
@@ -80,9 +80,9 @@ export class CheckThreads implements LogChecker {
   }
 }
 
-function forwardProbeCall(probe: LogProbe, { call }: Extract<CheckMessage, { kind: 'probe' }>): void {
-  const method = probe[call.name] as (...args: readonly unknown[]) => void
-  method.apply(probe, call.args)
+function forwardReporterCall(reporter: LogReporter, { call }: Extract<CheckMessage, { kind: 'reporter' }>): void {
+  const method = reporter[call.name] as (...args: readonly unknown[]) => void
+  method.apply(reporter, call.args)
 }
 
 function respond(resultFlag: Int32Array, lowerCheckpoint: () => void): void {

@@ -5,7 +5,7 @@ import { BALLAST_BYTES, LOG_CONFIG_DEFAULTS, type Log } from '@streambus/storage
 import { MemoryDisk, SeededPrng, tempDir } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import {
-  type CleanerProbe,
+  type CleanerReporter,
   LogCleaner,
   type LogCleanerOptions
 } from '../../../../src/replica/log-dirs/cleaner/cleaner.ts'
@@ -74,7 +74,7 @@ interface Seen {
 
 function cleanerOf(plane: DataPlane, options: Partial<LogCleanerOptions> = {}) {
   const seen: Seen = { compacted: [], failed: [], fatal: [], uncleanable: 0 }
-  const probe: CleanerProbe = {
+  const reporter: CleanerReporter = {
     compacted: ({ topic, index }) => seen.compacted.push(`${topic}-${index}`),
     failed: (_partition, error, retryMs) => seen.failed.push([error.message, retryMs]),
     uncleanable: count => void (seen.uncleanable = count),
@@ -98,7 +98,7 @@ function cleanerOf(plane: DataPlane, options: Partial<LogCleanerOptions> = {}) {
       ioBufferBytes: 1 << 16,
       bytesPerSecond: Number.POSITIVE_INFINITY
     }),
-    probe,
+    reporter,
     onFatal: error => seen.fatal.push(error),
     ...options
   })

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import { RecordBatchBuilder, summaryOfBuilt } from '@streambus/protocol/records'
-import { LOG_CONFIG_DEFAULTS, Log, LogCorrupt, LogDirectory, SILENT_LOG_PROBE } from '@streambus/storage-log'
+import { LOG_CONFIG_DEFAULTS, Log, LogCorrupt, LogDirectory, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import { tempDir } from '@streambus/testkit'
 import { afterEach, expect, test } from 'vitest'
 import type { MetadataImage } from '../../../../src/metadata/image.ts'
@@ -22,7 +22,13 @@ afterEach(() => {
   for (const cleanup of cleanups.splice(0).reverse()) cleanup()
 })
 
-const common = { disk: nodeDisk, config: LOG_CONFIG_DEFAULTS, clock: nodeClock, probe: SILENT_LOG_PROBE, onFatal() {} }
+const common = {
+  disk: nodeDisk,
+  config: LOG_CONFIG_DEFAULTS,
+  clock: nodeClock,
+  reporter: SILENT_LOG_REPORTER,
+  onFatal() {}
+}
 
 /** Two logs that were not fsynced before a crash. The next start opens `home`. `before` runs before the crash. */
 function crashed(before: (log: Log) => void = () => {}): {
@@ -74,8 +80,8 @@ test('logs are checked by threads, and open as after a clean shutdown', { timeou
     const checked = checks.take(directory)
     expect(checked).toMatchObject({ recoveryPoint: BATCHES })
     const scans: number[] = []
-    const probe = { ...SILENT_LOG_PROBE, recovered: (bytes: number) => void scans.push(bytes) }
-    const log = Log.open({ ...common, probe, directory, cleanStart: true, ...checked })
+    const reporter = { ...SILENT_LOG_REPORTER, recovered: (bytes: number) => void scans.push(bytes) }
+    const log = Log.open({ ...common, reporter, directory, cleanStart: true, ...checked })
     expect([log.logEndOffset, scans]).toEqual([BATCHES, []])
     log.closeUnclean()
     // A second open has to check the log again.

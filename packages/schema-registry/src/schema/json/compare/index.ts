@@ -1,12 +1,12 @@
 // JSON Schema compatibility: selects the rules for each pair of subschemas. The comparison is structural, so it
 // approximates "the reader accepts every value of the writer"; docs/SCHEMAS.md lists the allowed changes.
-import type { CompatibilityPolicy, Finding } from '../../parsed-schema.ts'
+import type { CompatibilityPolicy, Incompatibility } from '../../parsed-schema.ts'
 import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
 import { compareCombinations, hasCompatiblePart } from './logic.ts'
 import { compareArrays, compareObjects, loadItems } from './members.ts'
-import { finding, type Rule, Solver } from './solver.ts'
+import { incompatibility, type Rule, Solver } from './solver.ts'
 import { compareAssertions, compareValues } from './validation.ts'
 
 /** The error codes that each policy ignores. */
@@ -26,7 +26,7 @@ const IGNORED_CODES: Record<CompatibilityPolicy, ReadonlySet<string>> = {
 }
 
 /** Why the reader cannot read the writer's data; empty if it can. Throws SchemaInvalid. */
-export function compareSchemas(root: Pair<JsonNode>, policy: CompatibilityPolicy): Finding[] {
+export function compareSchemas(root: Pair<JsonNode>, policy: CompatibilityPolicy): Incompatibility[] {
   return new Solver(ruleOf, IGNORED_CODES[policy])
     .solve(root)
     .map(problem => ({ ...problem, path: `#${problem.path || '/'}` }))
@@ -39,7 +39,7 @@ function* ruleOf(pair: Pair<JsonNode>, budget: Budget): Rule {
   if (nameOf(reader) !== nameOf(writer)) {
     if (isBytes(reader) && isBytes(writer)) return
     if (!(yield* hasCompatiblePart(pair, budget)))
-      yield finding('TYPE_CHANGED', '', `has ${labelOf(reader)}`, `has ${labelOf(writer)}`)
+      yield incompatibility('TYPE_CHANGED', '', `has ${labelOf(reader)}`, `has ${labelOf(writer)}`)
     return
   }
   if (areBoth(pair, 'array')) loadItems(pair, budget)
@@ -48,10 +48,10 @@ function* ruleOf(pair: Pair<JsonNode>, budget: Budget): Rule {
   if (areBoth(pair, 'object')) yield* compareObjects(pair, budget)
   if (areBoth(pair, 'array')) yield* compareArrays(pair, budget)
   if (areBoth(pair, 'number') && pair.reader.isInteger && !pair.writer.isInteger)
-    yield finding('TYPE_NARROWED', '', 'allows only integers')
+    yield incompatibility('TYPE_NARROWED', '', 'allows only integers')
   // Negation swaps the roles: the writer must exclude every value that the reader excludes.
   if (areBoth(pair, 'not') && !(yield { reader: pair.writer.inner(), writer: pair.reader.inner() }))
-    yield finding('NOT_TYPE_EXTENDED', '/not', 'excludes values', 'allows some of them')
+    yield incompatibility('NOT_TYPE_EXTENDED', '/not', 'excludes values', 'allows some of them')
 }
 
 function areBoth<Kind extends JsonNode['kind']>(

@@ -2,7 +2,7 @@
 import type { Pair } from '../../requirements.ts'
 import type { CombinedNode, JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
-import { finding, type Rule } from './solver.ts'
+import { incompatibility, type Rule } from './solver.ts'
 
 /** If only one schema is an `allOf`, `anyOf` or `oneOf`: whether one of its subschemas makes the pair compatible. */
 export function* hasCompatiblePart({ reader, writer }: Pair<JsonNode>, budget: Budget): Rule<boolean> {
@@ -28,17 +28,17 @@ function partsOf(node: CombinedNode, budget: Budget): JsonNode[] {
  */
 export function* compareCombinations({ reader, writer }: Pair<CombinedNode>, budget: Budget): Rule {
   if (!canReplace(reader, writer)) {
-    yield finding('COMBINED_TYPE_CHANGED', '', `has ${reader.combinator}`, `has ${writer.combinator}`)
+    yield incompatibility('COMBINED_TYPE_CHANGED', '', `has ${reader.combinator}`, `has ${writer.combinator}`)
     return
   }
   const [readerCount, writerCount] = [reader.parts.length, writer.parts.length]
   if (reader.combinator === 'allOf' && readerCount > writerCount)
-    yield finding('PRODUCT_TYPE_EXTENDED', '', `has ${readerCount} conditions`, `has only ${writerCount}`)
+    yield incompatibility('PRODUCT_TYPE_EXTENDED', '', `has ${readerCount} conditions`, `has only ${writerCount}`)
   if (writer.combinator !== 'allOf' && readerCount < writerCount)
-    yield finding('SUM_TYPE_NARROWED', '', 'has fewer alternatives', `needs ${writerCount}`)
+    yield incompatibility('SUM_TYPE_NARROWED', '', 'has fewer alternatives', `needs ${writerCount}`)
   if ((yield* matchingSize({ reader, writer }, budget)) < Math.min(readerCount, writerCount)) {
     const inWriter = 'has subschemas that cannot be paired with compatible ones in it'
-    yield finding('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', `has ${reader.combinator}`, inWriter)
+    yield incompatibility('COMBINED_TYPE_SUBSCHEMAS_CHANGED', '', `has ${reader.combinator}`, inWriter)
   }
 }
 

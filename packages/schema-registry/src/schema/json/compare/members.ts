@@ -4,7 +4,7 @@ import { listText } from '../../parsed-schema.ts'
 import type { Pair } from '../../requirements.ts'
 import type { ContentModel, JsonArrayNode, JsonNode, JsonObjectNode } from '../node.ts'
 import type { Budget } from './budget.ts'
-import { codeOf, finding, type Rule } from './solver.ts'
+import { codeOf, incompatibility, type Rule } from './solver.ts'
 import { truncateText } from './validation.ts'
 
 const MEMBER_STEPS = 10
@@ -29,7 +29,7 @@ export function loadItems({ reader, writer }: Pair<JsonArrayNode>, budget: Budge
 export function* compareArrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule {
   const { reader, writer } = pair
   if (reader.itemSchema !== null) {
-    if (writer.itemSchema === null) yield finding('SCHEMA_ADDED', '/items', 'has a schema for all items')
+    if (writer.itemSchema === null) yield incompatibility('SCHEMA_ADDED', '/items', 'has a schema for all items')
     else yield { reader: reader.itemSchema(), writer: writer.itemSchema(), path: '/items' }
   }
   yield* checkUndeclared(pair, 'Items')
@@ -61,13 +61,13 @@ export function* compareObjects(pair: Pair<JsonObjectNode>, budget: Budget): Rul
     if (readerProperty && writerProperty) {
       yield { reader: readerProperty(), writer: writerProperty(), path: property.path }
       if (isRequired && !writer.required.has(name))
-        yield finding('REQUIRED_ATTRIBUTE_ADDED', `/required/${token}`, description)
+        yield incompatibility('REQUIRED_ATTRIBUTE_ADDED', `/required/${token}`, description)
     } else if (writerProperty) yield* checkRemoved(property, writerProperty(), contentModelFor(reader, name, budget))
     else if (readerProperty) {
       const model = contentModelFor(writer, name, budget)
       yield* checkAdded(property, readerProperty(), model, presence)
       if (isRequired && model !== 'open')
-        yield finding(
+        yield incompatibility(
           'REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL',
           property.path,
           description,
@@ -78,7 +78,7 @@ export function* compareObjects(pair: Pair<JsonObjectNode>, budget: Budget): Rul
 }
 
 /**
- * Yields names on demand, so that a comparison that stops at its first finding does no work for the remaining names.
+ * Yields names on demand, so that a comparison that stops at its first incompatibility skips the remaining names.
  */
 function* propertyNames({ reader, writer }: Pair<JsonObjectNode>): Generator<string> {
   yield* writer.properties.keys()
@@ -90,10 +90,10 @@ function* checkRemoved({ code, label, path }: Member, schema: JsonNode, model: C
   if (model === 'open') return
   if (model === 'closed') {
     if (schema.kind !== 'nothing')
-      yield finding(`${code}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path, `does not allow ${label}`, 'declares it')
+      yield incompatibility(`${code}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, path, `does not allow ${label}`, 'declares it')
   } else if (!(yield { reader: model(), writer: schema, path })) {
     const rule = `${code}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`
-    yield finding(rule, path, `restricts undeclared ${label}`, 'declares it with other values')
+    yield incompatibility(rule, path, `restricts undeclared ${label}`, 'declares it with other values')
   }
 }
 
@@ -102,10 +102,10 @@ function* checkAdded({ code, label, path }: Member, schema: JsonNode, model: Con
   if (model === 'closed') return
   if (model === 'open') {
     if (schema.kind !== 'anything')
-      yield finding(`${codeIfOpen}_ADDED_TO_OPEN_CONTENT_MODEL`, path, `restricts ${label}`, 'allows any value')
+      yield incompatibility(`${codeIfOpen}_ADDED_TO_OPEN_CONTENT_MODEL`, path, `restricts ${label}`, 'allows any value')
   } else if (!(yield { reader: schema, writer: model(), path })) {
     const rule = `${code}_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`
-    yield finding(rule, path, `restricts ${label}`, 'allows other values')
+    yield incompatibility(rule, path, `restricts ${label}`, 'allows other values')
   }
 }
 
@@ -116,8 +116,8 @@ function* checkUndeclared({ reader, writer }: Pair<Container>, memberKind: 'Item
     if (readerModel === 'open' || writerModel === 'closed') continue
     const keyword = field + memberKind
     const path = `/${keyword}`
-    if (readerModel === 'closed') yield finding(`${codeOf(keyword)}_REMOVED`, path, `forbids ${keyword}`)
-    else if (writerModel === 'open') yield finding(`${codeOf(keyword)}_NARROWED`, path, `restricts ${keyword}`)
+    if (readerModel === 'closed') yield incompatibility(`${codeOf(keyword)}_REMOVED`, path, `forbids ${keyword}`)
+    else if (writerModel === 'open') yield incompatibility(`${codeOf(keyword)}_NARROWED`, path, `restricts ${keyword}`)
     else yield { reader: readerModel(), writer: writerModel(), path }
   }
 }
@@ -131,13 +131,13 @@ function* compareDependencies({ reader, writer }: Pair<JsonObjectNode>, budget: 
     if (writerDependency && addedNames.length === 0) continue
     const change = readerDependency.size - addedNames.length === writerDependency?.size ? 'EXTENDED' : 'CHANGED'
     const description = `requires [${truncateText(listText(addedNames, truncateText))}] together with '${truncateText(name)}'`
-    yield finding(`DEPENDENCY_ARRAY_${writerDependency ? change : 'ADDED'}`, path, description)
+    yield incompatibility(`DEPENDENCY_ARRAY_${writerDependency ? change : 'ADDED'}`, path, description)
   }
   for (const [name, readerDependency] of reader.dependentSchemas) {
     const path = `/dependencies/${tokenOf(name, budget)}`
     const writerDependency = writer.dependentSchemas.get(name)
     if (writerDependency) yield { reader: readerDependency(), writer: writerDependency(), path }
-    else yield finding('DEPENDENCY_SCHEMA_ADDED', path, `has a dependent schema for '${truncateText(name)}'`)
+    else yield incompatibility('DEPENDENCY_SCHEMA_ADDED', path, `has a dependent schema for '${truncateText(name)}'`)
   }
 }
 

@@ -1,6 +1,6 @@
 // Runs the compatibility rules over pairs of subschemas. The rules are generators and the solver keeps its own stack,
 // so a long chain of references cannot overflow the call stack.
-import { FINDINGS_MAX, type Finding } from '../../parsed-schema.ts'
+import { INCOMPATIBILITIES_MAX, type Incompatibility } from '../../parsed-schema.ts'
 import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import { Budget } from './budget.ts'
@@ -15,12 +15,12 @@ interface Query extends Pair<JsonNode> {
 }
 
 /** A generator that compares one pair. It yields incompatibilities, with relative paths, and queries for subschemas. */
-export type Rule<Result = void> = Generator<Finding | Query, Result, boolean>
+export type Rule<Result = void> = Generator<Incompatibility | Query, Result, boolean>
 
 type RuleOf = (pair: Pair<JsonNode>, budget: Budget) => Rule
 
 interface Outcome {
-  readonly findings: Finding[]
+  readonly incompatibilities: Incompatibility[]
   /** True if only a yes or no is needed, so that the rule can stop at the first incompatibility. */
   readonly isVerdictOnly: boolean
   /**
@@ -52,31 +52,33 @@ export class Solver {
     this.#ignoredCodes = ignoredCodes
   }
 
-  solve(root: Pair<JsonNode>): readonly Finding[] {
-    let lastFindings = this.#start({ ...root, path: '' })
+  solve(root: Pair<JsonNode>): readonly Incompatibility[] {
+    let lastIncompatibilities = this.#start({ ...root, path: '' })
     for (let frame = this.#stack.at(-1); frame !== undefined; frame = this.#stack.at(-1)) {
       this.#budget.spend(1)
       const next =
-        remainingFindings(frame.outcome) === 0 ? frame.rule.return() : frame.rule.next(lastFindings.length === 0)
-      if (next.done === true) lastFindings = this.#finish(frame)
-      else if ('reader' in next.value) lastFindings = this.#start(next.value)
+        remainingIncompatibilities(frame.outcome) === 0
+          ? frame.rule.return()
+          : frame.rule.next(lastIncompatibilities.length === 0)
+      if (next.done === true) lastIncompatibilities = this.#finish(frame)
+      else if ('reader' in next.value) lastIncompatibilities = this.#start(next.value)
       else if (!this.#ignoredCodes.has(next.value.rule)) this.#report([next.value], '')
     }
-    return lastFindings
+    return lastIncompatibilities
   }
 
-  /** Returns a pair's cached findings, or pushes a frame to compare the pair; `#finish` then returns the findings. */
-  #start(query: Query): readonly Finding[] {
+  /** Returns a pair's cached incompatibilities, or pushes a frame to compare it; `#finish` then returns them. */
+  #start(query: Query): readonly Incompatibility[] {
     this.#budget.spend(QUERY_STEPS)
     const isVerdictOnly = query.path === undefined || this.#stack.at(-1)?.outcome.isVerdictOnly === true
     const byWriter = this.#outcomesByReader.get(query.reader) ?? new Map<JsonNode, Outcome>()
     const cachedOutcome = byWriter.get(query.writer)
-    if (cachedOutcome?.state === 'done' && (isVerdictOnly || hasAllFindings(cachedOutcome)))
-      return this.#report(cachedOutcome.findings, query.path)
+    if (cachedOutcome?.state === 'done' && (isVerdictOnly || hasAllIncompatibilities(cachedOutcome)))
+      return this.#report(cachedOutcome.incompatibilities, query.path)
     if (cachedOutcome?.state !== 'running' && cachedOutcome?.state !== 'assumed') {
       if (cachedOutcome === undefined) this.#budget.countPair()
       else this.#budget.spend(RERUN_STEPS)
-      const outcome: Outcome = { findings: [], isVerdictOnly, state: 'running' }
+      const outcome: Outcome = { incompatibilities: [], isVerdictOnly, state: 'running' }
       this.#outcomesByReader.set(query.reader, byWriter.set(query.writer, outcome))
       this.#stack.push({
         query,
@@ -88,39 +90,39 @@ export class Solver {
     return []
   }
 
-  #finish({ query, outcome, compatibleBefore }: Frame): readonly Finding[] {
+  #finish({ query, outcome, compatibleBefore }: Frame): readonly Incompatibility[] {
     this.#stack.pop()
-    if (outcome.findings.length === 0) this.#compatibleOutcomes.push(outcome)
+    if (outcome.incompatibilities.length === 0) this.#compatibleOutcomes.push(outcome)
     else if (outcome.state === 'assumed') {
       for (const nestedOutcome of this.#compatibleOutcomes.splice(compatibleBefore)) nestedOutcome.state = 'stale'
     }
     outcome.state = 'done'
-    return this.#report(outcome.findings, query.path)
+    return this.#report(outcome.incompatibilities, query.path)
   }
 
-  /** Returns `findings`, after adding them to the current pair if `path` is set. */
-  #report(findings: readonly Finding[], path: string | undefined): readonly Finding[] {
+  /** Returns `incompatibilities`, after adding them to the current pair if `path` is set. */
+  #report(incompatibilities: readonly Incompatibility[], path: string | undefined): readonly Incompatibility[] {
     const target = this.#stack.at(-1)?.outcome
-    if (target === undefined || path === undefined) return findings
-    for (const problem of findings.slice(0, remainingFindings(target))) {
+    if (target === undefined || path === undefined) return incompatibilities
+    for (const problem of incompatibilities.slice(0, remainingIncompatibilities(target))) {
       this.#budget.spend(5)
-      target.findings.push({ rule: problem.rule, path: path + problem.path, describe: problem.describe })
+      target.incompatibilities.push({ rule: problem.rule, path: path + problem.path, describe: problem.describe })
     }
-    return findings
+    return incompatibilities
   }
 }
 
-/** How many more findings the pair needs before its rule can stop. */
-function remainingFindings({ findings, isVerdictOnly }: Outcome): number {
-  return (isVerdictOnly ? 1 : FINDINGS_MAX) - findings.length
+/** How many more incompatibilities the pair needs before its rule can stop. */
+function remainingIncompatibilities({ incompatibilities, isVerdictOnly }: Outcome): number {
+  return (isVerdictOnly ? 1 : INCOMPATIBILITIES_MAX) - incompatibilities.length
 }
 
-function hasAllFindings({ findings, isVerdictOnly }: Outcome): boolean {
-  return !isVerdictOnly || findings.length === 0
+function hasAllIncompatibilities({ incompatibilities, isVerdictOnly }: Outcome): boolean {
+  return !isVerdictOnly || incompatibilities.length === 0
 }
 
 /** Builds an incompatibility whose description reads "the new schema `inReader`, but the old schema `inWriter`". */
-export function finding(rule: string, path: string, inReader: string, inWriter = 'does not'): Finding {
+export function incompatibility(rule: string, path: string, inReader: string, inWriter = 'does not'): Incompatibility {
   return {
     rule,
     path,

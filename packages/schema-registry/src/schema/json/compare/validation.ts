@@ -4,7 +4,7 @@ import { canonicalJson, digitsOf, type Json, numberOf } from '../../json-text.ts
 import type { Pair } from '../../requirements.ts'
 import type { JsonNode } from '../node.ts'
 import type { Budget } from './budget.ts'
-import { codeOf, finding, type Rule } from './solver.ts'
+import { codeOf, incompatibility, type Rule } from './solver.ts'
 
 const QUOTED_CHARS_MAX = 200
 
@@ -67,7 +67,7 @@ export function* compareAssertions(
     if (readerText === writerText) continue
     const suffix = isAdded ? 'ADDED' : change(readerValue, writerValue)
     if (suffix !== null)
-      yield finding(
+      yield incompatibility(
         `${code}_${suffix}`,
         `/${keyword}`,
         `has ${keyword} ${truncateText(readerText)}`,
@@ -87,7 +87,7 @@ export function* compareValues({ reader, writer }: Pair<Values>, budget: Budget)
   if (missingValues.length === 0) return
   const rule =
     writerTexts.size - missingValues.length === readerTexts.size ? 'ENUM_ARRAY_NARROWED' : 'ENUM_ARRAY_CHANGED'
-  yield finding(rule, reader.isConst ? '/const' : '/enum', `rejects ${truncateText(missingValues.join(', '))}`)
+  yield incompatibility(rule, reader.isConst ? '/const' : '/enum', `rejects ${truncateText(missingValues.join(', '))}`)
 }
 
 function textsOf(node: Values, budget: Budget): ReadonlySet<string> {

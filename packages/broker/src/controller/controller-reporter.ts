@@ -25,7 +25,7 @@ export type ControllerEvent =
 /** After an `unclean` election the leader may lack records. The last three types replace a live leader. */
 export type ElectionType = 'clean' | 'unclean' | 'preferred' | 'controlled_shutdown' | 'full_disk'
 
-export interface ControllerProbe {
+export interface ControllerReporter {
   /** A command has entered the queue. */
   queued(): void
   /** The command has left the queue after `queuedMs`. */
@@ -42,7 +42,7 @@ export interface ControllerProbe {
   elected(type: ElectionType, leaderlessMs: number | null): void
 }
 
-export const SILENT_CONTROLLER_PROBE: ControllerProbe = {
+export const SILENT_CONTROLLER_REPORTER: ControllerReporter = {
   queued() {},
   began() {},
   ended() {},

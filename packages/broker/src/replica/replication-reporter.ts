@@ -1,7 +1,7 @@
 // Interface through which replication and the traffic of the metadata quorum report to the metrics.
 
 /** Reports the messages between quorum members. */
-export interface QuorumTrafficProbe {
+export interface QuorumTrafficReporter {
   /** A follower responded to this leader's heartbeat. */
   peerResponded(peer: number, roundTripMs: number): void
   /** A follower had not responded when the next heartbeat was sent. */
@@ -10,14 +10,14 @@ export interface QuorumTrafficProbe {
 }
 
 /** Reports the background verification of this broker's replicas. */
-export interface ScrubProbe {
+export interface ScrubReporter {
   verified(byteCount: number): void
   /** Reports the completed fraction of the pass (0 to 1), and the time by which it exceeds `log.scrub.interval.ms`. */
   progressed(share: number, overdueMs: number): void
 }
 
 /** Reports the replication of both leaders and followers on this broker. */
-export interface ReplicationProbe {
+export interface ReplicationReporter {
   /** The time from the leader's append until a follower's fetch offset passed the batch. */
   replicated(latencyMs: number): void
   isrShrunk(): void
@@ -31,8 +31,8 @@ export interface ReplicationProbe {
   bytesOut(count: number, isAdding: boolean): void
   /** A follower truncated its log to the point where it diverged from the leader's. */
   truncated(): void
-  readonly scrub: ScrubProbe
-  readonly quorum: QuorumTrafficProbe
+  readonly scrub: ScrubReporter
+  readonly quorum: QuorumTrafficReporter
 }
 
 /** The replication lag of a follower broker. */

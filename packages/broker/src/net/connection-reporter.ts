@@ -1,15 +1,15 @@
 // Interfaces through which listeners report traffic, errors, TLS handshakes and certificates to the metrics.
-import type { ClientProbe } from '../security/client-probe.ts'
+import type { ClientReporter } from '../security/client-reporter.ts'
 import type { Session } from '../security/session.ts'
 import type { NetworkErrorReason, NormalCloseReason } from './pipeline/exchange.ts'
 
 export type RejectReason = 'connections-max' | 'connections-per-ip' | 'memory' | 'descriptors'
 
 /** What the network layer reports. Called per socket event, never per record. */
-export interface ConnectionProbe {
+export interface ConnectionReporter {
   opened(): void
   /** Starts client accounting for a new connection. Returns null if it is disabled. */
-  track?(session: Session): ClientProbe | null
+  track?(session: Session): ClientReporter | null
   closed(reason: NetworkErrorReason | NormalCloseReason): void
   rejected(reason: RejectReason): void
   bytesIn(count: number): void
@@ -21,7 +21,7 @@ export interface ConnectionProbe {
   networkError(reason: NetworkErrorReason): void
 }
 
-export const SILENT_CONNECTION_PROBE: ConnectionProbe = {
+export const SILENT_CONNECTION_REPORTER: ConnectionReporter = {
   opened() {},
   closed() {},
   rejected() {},
@@ -38,12 +38,12 @@ export interface CertificateExpiries {
 }
 
 /** Reports TLS handshakes and open TLS connections to the metrics. */
-export interface HandshakeProbe {
+export interface HandshakeReporter {
   ended(result: 'success' | 'failure', tookMs: number): void
   connections(protocol: string, cipher: string, change: 1 | -1): void
 }
 
-export interface TlsProbe extends HandshakeProbe {
+export interface TlsReporter extends HandshakeReporter {
   certificates(expiries: CertificateExpiries): void
   reloaded(): void
   reloadFailed(reason: string): void

@@ -23,7 +23,7 @@ export interface ReportedMember {
 
 export type MemberEvent = 'joined' | 'left' | 'expired' | 'fenced'
 
-export interface GroupProbe {
+export interface GroupReporter {
   rebalanceStarted(groupId: string, generation: number, reason: RebalanceReason): void
   /** `tookMs` is the time from the start of the rebalance until the assignment was stored. */
   rebalanceEnded(groupId: string, generation: number, result: { reason: RebalanceReason; tookMs: number }): void

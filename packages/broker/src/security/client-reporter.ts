@@ -3,7 +3,7 @@
 /** The monotonic timestamps of a request. TrackedRequest describes them. */
 export type RequestTimes = Readonly<Record<'arrivedMs' | 'receivedMs' | 'handledMs' | 'parkedMs' | 'readyMs', number>>
 
-export interface ClientProbe {
+export interface ClientReporter {
   /** Called before the request's handler runs. */
   requested(apiKey: number, clientId: string, request: object): void
   /** `errorCode` is the response's first error code, or 0. */

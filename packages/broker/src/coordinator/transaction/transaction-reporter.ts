@@ -14,7 +14,7 @@ export const TRANSACTION_STATES = [
 ] as const
 export type TransactionState = (typeof TRANSACTION_STATES)[number]
 
-export interface TransactionProbe {
+export interface TransactionReporter {
   /** Called when a transaction's first partition is added. */
   started(): void
   /** Called when all commit markers are written. `durationMs` is the time since the transaction started. */

@@ -97,12 +97,12 @@ describe('bindPartitions and bindLog', () => {
   it('log torn tails, and a full disk once a minute', () => {
     const metrics = createBrokerMetrics()
     const { log, lines } = capturedLog()
-    const probe = bindLog(metrics, log, new RepeatedLines(new ManualClock()))
-    probe.opened(20, '/data/orders-0')
-    probe.opened(30, '/more/data/orders-1')
-    probe.recovered(4_096, 0)
-    probe.recovered(4_096, 12)
-    for (let count = 0; count < 3; count++) probe.diskFull('/data/orders-0')
+    const reporter = bindLog(metrics, log, new RepeatedLines(new ManualClock()))
+    reporter.opened(20, '/data/orders-0')
+    reporter.opened(30, '/more/data/orders-1')
+    reporter.recovered(4_096, 0)
+    reporter.recovered(4_096, 12)
+    for (let count = 0; count < 3; count++) reporter.diskFull('/data/orders-0')
     expect(lines.map(({ level, fields }) => [level, fields['event']])).toEqual([
       ['debug', 'log_recovered'],
       ['warn', 'log_recovered'],
@@ -122,27 +122,27 @@ describe('corruption', () => {
     const metrics = createBrokerMetrics()
     const { cells } = metrics
     const { log, lines } = capturedLog()
-    const probe = bindLog(metrics, log, new RepeatedLines(new ManualClock()))
+    const reporter = bindLog(metrics, log, new RepeatedLines(new ManualClock()))
     const offline = bindOffline(metrics, log)
     const counts = (): (number | undefined)[] =>
       ['partition', 'range', 'hole', 'small_file'].map(reason => cells.logCorruptions.child(reason).value)
     expect(cells.logCorruptions.size).toBe(4)
     const corrupt = new LogCorrupt({ path: '/r', position: 0, reason: 'rot', quarantined: null })
-    probe.fileIgnored({ path: '/f', problem: 'checksum', consequence: 'none' })
-    probe.indexRebuilt('/i', 'wrong')
+    reporter.fileIgnored({ path: '/f', problem: 'checksum', consequence: 'none' })
+    reporter.indexRebuilt('/i', 'wrong')
     const rebuilds = [...cells.indexRebuilds.children()].map(({ labels, cell }) => [labels['reason'], cell.value])
     expect(rebuilds).toEqual([
       ['missing', 0],
       ['wrong', 1]
     ])
-    probe.holeFound({ path: '/h', fromOffset: 3, untilOffset: 9 })
-    probe.rangeOffline('/r', 0, 5, corrupt)
-    probe.rangeOffline('/s', 0, 5, new DiskError({ code: 'EIO', operation: 'read', path: '/s' }))
+    reporter.holeFound({ path: '/h', fromOffset: 3, untilOffset: 9 })
+    reporter.rangeOffline('/r', 0, 5, corrupt)
+    reporter.rangeOffline('/s', 0, 5, new DiskError({ code: 'EIO', operation: 'read', path: '/s' }))
     offline('t', 0, corrupt)
     offline('t', 1, new Error('no room'))
-    probe.tailSetAside({ path: '/t', bytes: 9, fromOffset: 3, hasBatches: true })
+    reporter.tailSetAside({ path: '/t', bytes: 9, fromOffset: 3, hasBatches: true })
     expect(counts()).toEqual([1, 1, 1, 1])
-    probe.overlapFound?.()
+    reporter.overlapFound?.()
     expect(counts()).toEqual([1, 2, 1, 1])
     expect([cells.rangesOffline.value, cells.recoveryTailsKept.value]).toEqual([2, 1])
     expect(lines.filter(({ fields }) => fields['event'] === 'partition_offline')).toHaveLength(2)
@@ -154,9 +154,9 @@ describe('bindDisks', () => {
     const metrics = createBrokerMetrics()
     const { log, lines } = capturedLog()
     const repeated = new RepeatedLines(new ManualClock())
-    const probe = bindDisks(metrics, { log, repeated }, ['/a', '/b'])
+    const reporter = bindDisks(metrics, { log, repeated }, ['/a', '/b'])
     const events = () => lines.map(({ level, fields }) => [level, fields['event'], fields['log_dir']])
-    return { metrics, cells: metrics.cells, probe, lines, events }
+    return { metrics, cells: metrics.cells, reporter, lines, events }
   }
 
   it('serves every directory at zero before anything happens', async () => {
@@ -169,14 +169,14 @@ describe('bindDisks', () => {
   })
 
   it('counts every stall and logs one a minute', () => {
-    const { cells, probe, events } = setup()
-    probe.syncRunning('/a', 6_000)
-    probe.stalled('/a', 6_000)
-    probe.stallRejection('/a', '/a: slow')
+    const { cells, reporter, events } = setup()
+    reporter.syncRunning('/a', 6_000)
+    reporter.stalled('/a', 6_000)
+    reporter.stallRejection('/a', '/a: slow')
     expect(cells.logDirectoryRefusing.child('/a', 'stall').value).toBe(1)
-    probe.stallRejection('/a', null)
-    probe.stallEnded('/a')
-    probe.stalled('/a', 5_500)
+    reporter.stallRejection('/a', null)
+    reporter.stallEnded('/a')
+    reporter.stalled('/a', 5_500)
     expect(events()).toEqual([
       ['warn', 'disk_stalled', '/a'],
       ['error', 'disk_stalled_refusing', '/a'],
@@ -188,16 +188,16 @@ describe('bindDisks', () => {
   })
 
   it('logs low disk space, rejected writes, and the end of each', () => {
-    const { cells, probe, events } = setup()
-    probe.spaceLow('/b', '/b: low')
-    probe.spaceRejection('/b', '/b: full')
+    const { cells, reporter, events } = setup()
+    reporter.spaceLow('/b', '/b: low')
+    reporter.spaceRejection('/b', '/b: full')
     const values = () => [
       cells.logDirectorySpaceLow.child('/b').value,
       cells.logDirectoryRefusing.child('/b', 'space').value
     ]
     expect(values()).toEqual([1, 1])
-    probe.spaceRejection('/b', null)
-    probe.spaceLow('/b', null)
+    reporter.spaceRejection('/b', null)
+    reporter.spaceLow('/b', null)
     expect(values()).toEqual([0, 0])
     expect(events()).toEqual([
       ['warn', 'disk_space_low', '/b'],
@@ -208,15 +208,15 @@ describe('bindDisks', () => {
   })
 
   it('reports a directory as full while the disk reserve is in use, and while writes fail', () => {
-    const { cells, probe, events } = setup()
+    const { cells, reporter, events } = setup()
     const values: number[] = []
     const now = (): void => void values.push(cells.logDirectoryRefusing.child('/a', 'full').value)
-    probe.writesFailing('/a', '/a: writes fail')
+    reporter.writesFailing('/a', '/a: writes fail')
     now()
-    probe.fullRejection('/a', '/a: full')
-    probe.writesFailing('/a', null)
+    reporter.fullRejection('/a', '/a: full')
+    reporter.writesFailing('/a', null)
     now()
-    probe.fullRejection('/a', null)
+    reporter.fullRejection('/a', null)
     now()
     expect(values).toEqual([1, 1, 0])
     expect(cells.logDirectoryRefusing.child('/b', 'full').value).toBe(0)
@@ -228,13 +228,13 @@ describe('bindRetentionClock', () => {
   it('counts steps by direction and logs both times', async () => {
     const metrics = createBrokerMetrics()
     const { log, lines } = capturedLog()
-    const probe = bindRetentionClock(metrics, log)
+    const reporter = bindRetentionClock(metrics, log)
     expect(await metrics.render()).toContain('streambus_retention_clock_steps_total{direction="backward"} 0')
-    probe.stepped('forward', Date.UTC(2030, 0, 1), Date.UTC(2026, 0, 1))
-    probe.behind(4_000)
-    probe.stepped('backward', Number.MAX_SAFE_INTEGER, 0)
-    probe.stepped('off', 0, 0)
-    probe.trusted(0)
+    reporter.stepped('forward', Date.UTC(2030, 0, 1), Date.UTC(2026, 0, 1))
+    reporter.behind(4_000)
+    reporter.stepped('backward', Number.MAX_SAFE_INTEGER, 0)
+    reporter.stepped('off', 0, 0)
+    reporter.trusted(0)
     expect(lines.map(({ level, fields }) => [level, fields])).toEqual([
       [
         'warn',

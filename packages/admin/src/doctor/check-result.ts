@@ -4,7 +4,7 @@
 export type State = 'ok' | 'warning' | 'failed' | 'skipped'
 
 /** One line of the report. */
-export interface Finding {
+export interface CheckResult {
   readonly check: string
   readonly state: State
   /** The observed values and their expected range. */
@@ -21,19 +21,19 @@ export interface Finding {
   readonly consequences?: readonly string[]
 }
 
-export function ok(check: string, found: string): Finding {
+export function ok(check: string, found: string): CheckResult {
   return { check, state: 'ok', found, wayOut: '' }
 }
 
-export function warning(check: string, found: string, wayOut: string): Finding {
+export function warning(check: string, found: string, wayOut: string): CheckResult {
   return { check, state: 'warning', found, wayOut }
 }
 
-export function failed(check: string, found: string, wayOut: string): Finding {
+export function failed(check: string, found: string, wayOut: string): CheckResult {
   return { check, state: 'failed', found, wayOut }
 }
 
-export function skipped(check: string, reason: string, wayOut = ''): Finding {
+export function skipped(check: string, reason: string, wayOut = ''): CheckResult {
   return { check, state: 'skipped', found: reason, wayOut }
 }
 
@@ -43,7 +43,7 @@ export interface Thresholds {
 }
 
 /** The result of a check that needs metrics when none are available. */
-export function withoutMetrics(check: string): Finding {
+export function withoutMetrics(check: string): CheckResult {
   return skipped(check, 'requires metrics from the admin port, which are unavailable')
 }
 
@@ -54,11 +54,11 @@ export function stateAbove(value: number, thresholds: Thresholds): State {
 }
 
 /** A finding with a computed state. The remedy is omitted if the state is ok. */
-export function findingWithState(
+export function resultWithState(
   check: string,
   state: State,
-  { found, wayOut }: Pick<Finding, 'found' | 'wayOut'>
-): Finding {
+  { found, wayOut }: Pick<CheckResult, 'found' | 'wayOut'>
+): CheckResult {
   return { check, state, found, wayOut: state === 'ok' ? '' : wayOut }
 }
 

@@ -27,7 +27,7 @@ export interface TrackedRequest {
   readonly waitResult: WaitResult | null
   /** When the response was encoded. */
   readonly readyMs: number
-  /** State that a RequestProbe implementation keeps between its calls for this request; initially null. */
+  /** State that a RequestReporter implementation keeps between its calls for this request; initially null. */
   note: object | null
 }
 
@@ -43,7 +43,7 @@ export interface TrailingBytes {
 }
 
 /** What the pipeline reports, once per request. */
-export interface RequestProbe {
+export interface RequestReporter {
   /** Called before `started` if the request has trailing bytes. */
   trailingBytes(trailing: TrailingBytes): void
   /** The request is not handled. Its connection is closed, unless it is an ApiVersions request of a newer version. */
@@ -58,7 +58,7 @@ export interface RequestProbe {
   sent(request: TrackedRequest, flushedMs: number, sentMs: number): void
 }
 
-export const SILENT_REQUEST_PROBE: RequestProbe = {
+export const SILENT_REQUEST_REPORTER: RequestReporter = {
   trailingBytes() {},
   rejected() {},
   started() {},

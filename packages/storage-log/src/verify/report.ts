@@ -6,8 +6,8 @@ import type { Disk } from '@streambus/base'
  */
 export type Severity = 'damage' | 'warning' | 'info'
 
-export type FindingCode =
-  /** Findings about batches. */
+export type IssueCode =
+  /** Issues with batches. */
   | 'bad-batch'
   | 'bad-crc'
   | 'bad-header'
@@ -16,12 +16,12 @@ export type FindingCode =
   | 'offset-order'
   | 'offset-gap'
   | 'epoch-order'
-  /** Findings about the end of a log. */
+  /** Issues with the end of a log. */
   | 'torn-tail'
   | 'lost-sectors'
   | 'zero-tail'
   | 'lost-records'
-  /** Findings about indexes, snapshots, checkpoints and other files. */
+  /** Issues with indexes, snapshots, checkpoints and other files. */
   | 'bad-index'
   | 'missing-index'
   | 'bad-snapshot'
@@ -33,9 +33,9 @@ export type FindingCode =
   | 'unknown-file'
   | 'unreadable'
 
-export interface Finding {
+export interface LogIssue {
   readonly severity: Severity
-  readonly code: FindingCode
+  readonly code: IssueCode
   readonly path: string
   /** The byte position of the problem in the file, or −1 if no single byte is at fault. */
   readonly position: number
@@ -55,7 +55,7 @@ export interface CheckedFile {
 
 /** Receives the results in any order, except that `file` is called after all findings about that file. */
 export interface VerifyReport {
-  finding(finding: Finding): void
+  finding(finding: LogIssue): void
   file(file: CheckedFile): void
   /** Reports the segment bytes read since the last call. A returned promise is awaited, so that other tasks can run. */
   progress?(bytes: number): Promise<void> | void
@@ -82,8 +82,8 @@ export interface VerifyOptions {
 }
 
 /** Reports a finding about one file. */
-export type AddFinding = (severity: Severity, code: FindingCode, position: number, message: string) => void
+export type AddIssue = (severity: Severity, code: IssueCode, position: number, message: string) => void
 
-export function reporterFor(report: VerifyReport, path: string): AddFinding {
+export function reporterFor(report: VerifyReport, path: string): AddIssue {
   return (severity, code, position, message) => report.finding({ severity, code, path, position, message })
 }

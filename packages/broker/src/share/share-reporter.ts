@@ -16,7 +16,7 @@ export type RecordOutcome = 'completed' | 'dead_lettered' | 'discarded' | 'delet
 export type RetryCause = 'released' | 'lock_expired' | 'session_closed'
 
 /** Receives the events of one share partition. */
-export interface SharePartitionProbe {
+export interface SharePartitionReporter {
   delivered(count: number): void
   finished(outcome: RecordOutcome, count: number): void
   retried(cause: RetryCause): void
@@ -30,8 +30,8 @@ export interface SharePartitionProbe {
   closed(): void
 }
 
-export interface ShareProbe {
-  opened(name: SharePartitionName): SharePartitionProbe
+export interface ShareReporter {
+  opened(name: SharePartitionName): SharePartitionReporter
 }
 
 /**

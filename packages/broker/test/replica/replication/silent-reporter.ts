@@ -1,9 +1,9 @@
-// A replication probe that ignores every report.
-import type { ReplicationProbe } from '../../../src/replica/replication-probe.ts'
+// A replication reporter that ignores every report.
+import type { ReplicationReporter } from '../../../src/replica/replication-reporter.ts'
 
 const nothing = (): void => {}
 
-export const SILENT_REPLICATION_PROBE: ReplicationProbe = {
+export const SILENT_REPLICATION_REPORTER: ReplicationReporter = {
   replicated: nothing,
   isrShrunk: nothing,
   isrExpanded: nothing,

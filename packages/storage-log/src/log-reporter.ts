@@ -33,7 +33,7 @@ export type FlushTrigger = 'append' | 'limit'
 export type IndexFault = 'missing' | 'wrong'
 
 /** The events of a log. The broker connects them to metrics and to the operator's log. Must not throw. */
-export interface LogProbe {
+export interface LogReporter {
   /** The log in `directory` was opened; `durationMs` includes its recovery, if it needed one. */
   opened(durationMs: number, directory: string): void
   /** Reports an append. `durationMs` is the duration of its write. */
@@ -63,7 +63,7 @@ export interface LogProbe {
   diskFull(path: string): void
 }
 
-export const SILENT_LOG_PROBE: LogProbe = {
+export const SILENT_LOG_REPORTER: LogReporter = {
   opened() {},
   appended() {},
   flushed() {},

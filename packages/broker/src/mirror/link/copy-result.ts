@@ -6,7 +6,7 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext } from '../context.ts'
 
-export interface Finding {
+export interface CopyResult {
   readonly resource: 'topic' | 'setting' | 'group' | 'acl' | 'quota' | 'schema' | 'user' | 'cut'
   /** A topic, also for its settings, or '' for all resources of the type. */
   readonly name: string
@@ -23,12 +23,12 @@ export interface Pass extends MirrorContext {
   readonly isDryRun: boolean
 }
 
-export function finding(
-  resource: Finding['resource'],
+export function copyResult(
+  resource: CopyResult['resource'],
   name: string,
-  outcome: Finding['outcome'],
+  outcome: CopyResult['outcome'],
   message: string
-): Finding {
+): CopyResult {
   return { resource, name, outcome, message }
 }
 
@@ -44,7 +44,7 @@ export function errorText(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
-export function problemsOf(findings: readonly Finding[]): MirrorProblem[] {
+export function problemsOf(findings: readonly CopyResult[]): MirrorProblem[] {
   return findings
     .filter(({ outcome }) => outcome === 'denied' || outcome === 'failed')
     .map(({ resource, name, message }) => ({ kind: `${resource}-not-copied`, subject: name, message }))

@@ -2,7 +2,7 @@
 import type { CodecName } from '@streambus/protocol/records'
 
 /** Receives the events of one topic's partitions, once per batch or once per partition of a request. */
-export interface TopicProbe {
+export interface TopicReporter {
   /** A produced batch was appended, with its original size and codec. Not called for duplicates. */
   produced(records: number, bytes: number, codec: CodecName): void
   /** A duplicate batch was acknowledged without being written again. */
@@ -24,16 +24,16 @@ export interface TopicProbe {
 }
 
 /** Receives the events of Produce and Fetch requests for the metrics. */
-export interface PartitionProbe {
-  /** Creates the probe of a topic. Called once for each topic. */
-  forTopic(name: string): TopicProbe
+export interface PartitionReporter {
+  /** Creates the reporter of a topic. Called once for each topic. */
+  forTopic(name: string): TopicReporter
   /** A Produce request has completed, even if it has no response (acks=0). */
   produceHandled(acks: number): void
   /** A consumer's Fetch request has completed; `isEmpty`: without records. */
   fetchHandled(isEmpty: boolean, isInSession?: boolean): void
 }
 
-const SILENT_TOPIC_PROBE: TopicProbe = {
+const SILENT_TOPIC_REPORTER: TopicReporter = {
   produced() {},
   duplicated() {},
   recompressed() {},
@@ -45,8 +45,8 @@ const SILENT_TOPIC_PROBE: TopicProbe = {
   gone() {}
 }
 
-export const SILENT_PARTITION_PROBE: PartitionProbe = {
-  forTopic: () => SILENT_TOPIC_PROBE,
+export const SILENT_PARTITION_REPORTER: PartitionReporter = {
+  forTopic: () => SILENT_TOPIC_REPORTER,
   produceHandled() {},
   fetchHandled() {}
 }
