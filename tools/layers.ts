@@ -16,14 +16,23 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   metrics: ['base'],
   'storage-log': ['base', 'protocol/records'],
   'tiered-storage': ['base', 'base/node', 'protocol/records'],
-  'wire-client': ['base', 'base/node', 'protocol'],
-  client: ['base', 'base/node', 'protocol', 'protocol/consumer-protocol', 'protocol/records', 'wire-client'],
-  raft: ['base', 'base/node', 'base/timers', 'protocol/records', 'storage-log'],
+  'wire-client': ['base', 'base/node', 'base/wait', 'protocol'],
+  client: [
+    'base',
+    'base/node',
+    'base/wait',
+    'protocol',
+    'protocol/consumer-protocol',
+    'protocol/records',
+    'wire-client'
+  ],
+  raft: ['base', 'base/node', 'base/timers', 'base/wait', 'protocol/records', 'storage-log'],
   // Accesses its topic through an interface, and has no other dependency on the broker.
   'schema-registry': [],
   // Works through a Kafka client, both in the CLI and in a broker.
   admin: [
     'base',
+    'base/wait',
     'client',
     'protocol',
     'protocol/errors',
@@ -172,6 +181,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base',
     'base/free-port',
     'base/node',
+    'base/wait',
     'broker',
     'broker/config',
     'broker/secure',
@@ -235,7 +245,7 @@ const FOLDERS_MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, readon
   raft: RAFT_MAY_IMPORT
 }
 
-const LOWEST = ['admin/acl', 'base', 'base/node', 'base/scheduling', 'base/timers']
+const LOWEST = ['admin/acl', 'base', 'base/node', 'base/scheduling', 'base/timers', 'base/wait']
 
 /** Sources of side effects: files, sockets, time and randomness. Code outside IO_ALLOWED gets them injected. */
 const IO_MODULES =

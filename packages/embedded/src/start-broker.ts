@@ -1,8 +1,11 @@
 // `startBroker`: validates its options, attaches to the broker, and restarts the broker whenever it exits.
+
 import os from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
+import { nodeClock } from '@streambus/base/node'
+import { nextBackoffMs, waitAtMost } from '@streambus/base/wait'
 import { checkNames, invalidOption } from '@streambus/client/check-options'
 import { type ClientSettings, clientSettings } from '@streambus/client/client-settings'
 import { type Attachment, attach, UNRESPONSIVE_MS_MAX } from './attach.ts'
@@ -108,9 +111,9 @@ class SupervisedBroker implements EmbeddedBroker {
   readonly stop = async (): Promise<void> => {
     this.#stopping.abort()
     this.#attachment?.lease.release()
-    const timer = setTimeout(() => this.#killHungBroker(), UNRESPONSIVE_MS_MAX)
-    await this.closed.catch(() => {})
-    clearTimeout(timer)
+    const closed = this.closed.catch(() => {})
+    await waitAtMost(nodeClock, UNRESPONSIVE_MS_MAX, closed, () => this.#killHungBroker())
+    await closed
   };
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -136,7 +139,7 @@ class SupervisedBroker implements EmbeddedBroker {
           `the broker of ${this.dataDir} has other options, ports or credentials: restart the application`
         )
       if (performance.now() - attachedMs > STABLE_MS) this.#restartDelayMs = RESTART_DELAY_MS.min
-      const cause = await Promise.race([exited, sleep(EXIT_CODE_WAIT_MS, null)])
+      const cause = exited === null ? null : await waitAtMost(nodeClock, EXIT_CODE_WAIT_MS, exited, () => null)
       this.#reportRestart(`the broker's process ${record.pid} has ended${cause === null ? '' : ` (${cause})`}`)
     }
   }
@@ -146,7 +149,7 @@ class SupervisedBroker implements EmbeddedBroker {
     const { signal } = this.#stopping
     while (!signal.aborted) {
       const delayMs = this.#restartDelayMs
-      this.#restartDelayMs = Math.min(2 * delayMs, RESTART_DELAY_MS.max)
+      this.#restartDelayMs = nextBackoffMs(delayMs, RESTART_DELAY_MS.max, RESTART_DELAY_MS.min)
       try {
         await sleep(delayMs, undefined, { signal })
         return await attach({ dataDir: this.dataDir, settings, restartPorts: ports }, signal)

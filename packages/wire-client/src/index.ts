@@ -1,3 +1,4 @@
+export { sleep } from '@streambus/base/wait'
 export { type Address, DEFAULT_PORT, formatAddress, parseBootstrap } from './address.ts'
 export {
   ClusterClient,
@@ -18,6 +19,6 @@ export type { AnswerSource } from './deprecated.ts'
 export { BrokerError, isRetriable, tlsError, WireError, type WireFailure } from './errors.ts'
 export { IoTimeout } from './io-timeout.ts'
 export { highestCommonVersion, type PeerVersions } from './negotiation.ts'
-export { DEFAULT_RETRY, pauseMs, type RetryPolicy, retry, sleep } from './retry.ts'
+export { DEFAULT_RETRY, pauseMs, type RetryPolicy, retry } from './retry.ts'
 export { type ScramName, saltedPassword } from './scram.ts'
 export type { ClientLogin, ClientSecurity, ClientTls } from './security.ts'

@@ -1,5 +1,7 @@
 // Retries an operation with exponential backoff until it succeeds or times out.
+
 import type { Clock } from '@streambus/base'
+import { backoffMs, sleep } from '@streambus/base/wait'
 import { IoTimeout } from './io-timeout.ts'
 
 export interface RetryPolicy {
@@ -20,14 +22,7 @@ export interface RetryHooks {
 
 /** The backoff after attempt number `attempt` (from 0), in milliseconds. */
 export function pauseMs(policy: RetryPolicy, attempt: number): number {
-  return Math.min(policy.pauseMs * 2 ** Math.min(attempt, 20), policy.pauseMsMax)
-}
-
-/** Duplicates `sleep` of `@streambus/base/scheduling`, so that `streambus/queue` need not load that module. */
-export function sleep(clock: Clock, delayMs: number): Promise<void> {
-  return new Promise(resolve => {
-    clock.after(delayMs, resolve)
-  })
+  return backoffMs(attempt, policy.pauseMsMax, policy.pauseMs)
 }
 
 /** Throws the last error if it is not retriable or the time is up. `attempt` counts from 0. */

@@ -1,6 +1,7 @@
 // The facts that `doctor` collects about a cluster. A probe is one query for a fact, with a timeout.
 
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/wait'
 import type { Address } from '@streambus/wire-client'
 import type { AdminClients } from '../monitoring/clients.ts'
 import type { AdminDiagnosis } from '../monitoring/diagnosis.ts'
@@ -169,13 +170,12 @@ export async function attempt<T>(
   run: () => Promise<T>,
   { clock, limitMs }: { readonly clock: Clock; readonly limitMs: number }
 ): Promise<Attempt<T>> {
-  const timeout = Promise.withResolvers<never>()
-  const timer = clock.after(limitMs, () => timeout.reject(new Error(`${probeName}: timed out after ${limitMs} ms`)))
+  const timeOut = (): never => {
+    throw new Error(`${probeName}: timed out after ${limitMs} ms`)
+  }
   try {
-    return { value: await Promise.race([run(), timeout.promise]), error: null }
+    return { value: await waitAtMost(clock, limitMs, run(), timeOut), error: null }
   } catch (error) {
     return { value: null, error: error instanceof Error ? error : new Error(String(error)) }
-  } finally {
-    timer.cancel()
   }
 }

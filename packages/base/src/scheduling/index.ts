@@ -1,7 +1,7 @@
 export { afterTurn } from './after-turn.ts'
 export { PauseDetector } from './pause-detector.ts'
 export { SharedResult } from './shared-result.ts'
-export { backoffMs, Sleeper, sleep, waitAtMost } from './sleep.ts'
+export { Sleeper } from './sleeper.ts'
 export {
   BackgroundTasks,
   lockstepQueue,
@@ -12,3 +12,4 @@ export {
   slicedResultOrSync,
   timeSlicer
 } from './time-slices.ts'
+export { backoffMs, nextBackoffMs, sleep, waitAtMost } from './wait.ts'

@@ -1,6 +1,8 @@
 // Queries the state of any broker: this broker by a direct call, and the others by RPC. Queries about partitions go to
 // their leaders, in pages.
+
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { PartitionId } from '../partition-access/backlog/backlog.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { OtherBrokers } from '../rpc/other-brokers.ts'
@@ -46,15 +48,11 @@ export class BrokerCalls<Services extends Handlers<Services>> {
     type Response = Awaited<ReturnType<Services[Name]>>
     const { nodeId, local, others, clock, timeoutMs } = this.#options
     if (brokerId === nodeId) return (await local[name](...request)) as Response
-    const timeout = Promise.withResolvers<null>()
-    const timer = clock.after(timeoutMs, () => timeout.resolve(null))
     try {
-      return (await Promise.race([others.call(brokerId, name, request), timeout.promise])) as Response | null
+      return (await waitAtMost(clock, timeoutMs, others.call(brokerId, name, request), () => null)) as Response | null
     } catch (error) {
       if (error instanceof CoordinatorError) return null
       throw error
-    } finally {
-      timer.cancel()
     }
   }
 }

@@ -1,7 +1,7 @@
 // Finds a cluster for a broker without data. The broker contacts its seeds (configured broker addresses), and joins
 // their cluster or, if bootstrap.ts decides so, creates one.
-import type { Clock, Prng, Timer } from '@streambus/base'
-import { backoffMs, sleep } from '@streambus/base/scheduling'
+import type { Clock, Prng } from '@streambus/base'
+import { backoffMs, sleep, waitAtMost } from '@streambus/base/scheduling'
 import { type HandshakeResponse, identifyPeer, type Sockets, TcpTransport } from '@streambus/raft/network'
 import { type AbsentMember, type NodeIdResponse, nodeIdRequest, parseNodeIdResponse } from '../controller/node-ids.ts'
 import {
@@ -163,15 +163,15 @@ class ClusterBootstrap {
   async #handshakeSeeds(): Promise<HandshakeResults> {
     const { seeds, clock } = this.#options
     const responses = new Map<string, HandshakeResponse | Error>()
-    const graceTimeout = Promise.withResolvers<void>()
-    const timers: Timer[] = []
+    const memberFound = Promise.withResolvers<void>()
     const requests = seeds.map(async seed => {
       const response = await this.#request(seed).catch((error: Error) => error)
       responses.set(seed, response)
-      if (isMember(response) && timers.length === 0) timers.push(clock.after(OTHER_SEEDS_MS, graceTimeout.resolve))
+      if (isMember(response)) memberFound.resolve()
     })
-    await Promise.race([Promise.all(requests), graceTimeout.promise])
-    for (const timer of timers) timer.cancel()
+    const allResponded = Promise.all(requests)
+    await Promise.race([allResponded, memberFound.promise])
+    await waitAtMost(clock, OTHER_SEEDS_MS, allResponded)
     return new Map([...responses].toSorted(([a], [b]) => seeds.indexOf(a) - seeds.indexOf(b)))
   }
 
@@ -216,7 +216,7 @@ class ClusterBootstrap {
       const remedy = `to replace that broker, start with node.id=${nodeId}; to add a broker, set an unused node.id`
       throw new Error(`the cluster expects broker ${nodeId} at ${address}, but log.dirs is empty: ${remedy}`)
     })
-    await Promise.race([Promise.all(checks), sleep(this.#options.clock, OTHER_SEEDS_MS)])
+    await waitAtMost(this.#options.clock, OTHER_SEEDS_MS, Promise.all(checks))
   }
 
   #throwIfPersistent(problem: string): void {

@@ -1,6 +1,6 @@
 // The cluster's wall clock: a broker with clock skew uses its peers' time for timestamps and retention.
 import type { Clock, Timer, TimeSkips } from '@streambus/base'
-import { afterTurn } from '@streambus/base/scheduling'
+import { afterTurn, waitAtMost } from '@streambus/base/scheduling'
 
 /** Smaller clock skew is tolerated: neither timestamps nor retention need that precision. */
 const SKEW_MS_MAX = 60_000
@@ -68,10 +68,7 @@ export class ClusterClock implements Clock {
 
   /** Resolves when a peer has reported its time, or when none responds. */
   async start(): Promise<void> {
-    const timeout = Promise.withResolvers<void>()
-    const timer = this.#options.clock.after(STARTUP_TIMEOUT_MS, timeout.resolve)
-    await Promise.race([this.#poll(), timeout.promise])
-    timer.cancel()
+    await waitAtMost(this.#options.clock, STARTUP_TIMEOUT_MS, this.#poll())
   }
 
   stop(): void {

@@ -1,6 +1,6 @@
 // Sends commands to the active controller, which may be this broker, and turns failures into Kafka errors.
 
-import { Sleeper, sleep } from '@streambus/base/scheduling'
+import { Sleeper, sleep, waitAtMost } from '@streambus/base/scheduling'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import type { BrokerLiveness, MemberContext } from '../controller/broker-liveness.ts'
 import type { IsrChange } from '../controller/cluster-commands.ts'
@@ -109,9 +109,7 @@ export class ControllerClient {
       onRejected(() => false)
     )
     // Add a timeout, because a local controller would wait for its quorum indefinitely.
-    const timeout = Promise.withResolvers<boolean>()
-    const timer = this.#options.clock.after(READ_TIMEOUT_MS, () => timeout.resolve(false))
-    return Promise.race([confirmation, timeout.promise]).finally(() => timer.cancel())
+    return waitAtMost(this.#options.clock, READ_TIMEOUT_MS, confirmation, () => false)
   }
 
   /** Retries `isUpToDate` until it succeeds. */

@@ -1,6 +1,8 @@
 // The health checks of the broker, its storage and its cluster.
+
 import { getHeapStatistics } from 'node:v8'
 import type { Clock, DiskError } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { BrokerView, LogDirectoryView } from '../cluster-view/broker-view.ts'
 import { bindHealth } from '../observability/metrics/broker.ts'
@@ -109,12 +111,8 @@ type TestWriteResult = DiskError | 'slow' | null
 type TestWrite = (path: string, sources: HealthSources) => TestWriteResult | Promise<TestWriteResult>
 
 /** Waits at most SLOW_WRITE_MS, in case the device hangs. */
-async function awaitTestWrite(path: string, { disk, clock }: HealthSources): Promise<TestWriteResult> {
-  const timeout = Promise.withResolvers<'slow'>()
-  const timer = clock.after(SLOW_WRITE_MS, () => timeout.resolve('slow'))
-  const result = await Promise.race([disk.probe(path), timeout.promise])
-  timer.cancel()
-  return result
+function awaitTestWrite(path: string, { disk, clock }: HealthSources): Promise<TestWriteResult> {
+  return waitAtMost(clock, SLOW_WRITE_MS, disk.probe(path), () => 'slow' as const)
 }
 
 /** Starts a test write, but reports the previous one, so that a scrape never waits for the disk. */

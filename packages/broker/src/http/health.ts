@@ -1,5 +1,7 @@
 // Runs all health checks in parallel, each with a time limit, and combines their results.
+
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 
 /**
  * 'warning': no request is rejected yet. 'degraded': some requests fail, and a restart would not help. 'error': this
@@ -94,18 +96,13 @@ export class Health {
 
   #runWithTimeout(check: HealthCheck): Promise<TimedResult> {
     const { clock, timeLimitMs } = this.#options
-    const { promise, resolve } = Promise.withResolvers<TimedResult>()
     const startedMs = clock.monotonicMs()
-    const timer = clock.after(timeLimitMs?.() ?? TIME_LIMIT_MS, () => {
+    const result = runTimed(check, clock)
+    void result.then(() => this.#timedOutChecks.delete(check))
+    return waitAtMost(clock, timeLimitMs?.() ?? TIME_LIMIT_MS, result, () => {
       this.#timedOutChecks.set(check, startedMs)
-      resolve(this.#timeoutResult(startedMs))
+      return this.#timeoutResult(startedMs)
     })
-    void runTimed(check, clock).then(result => {
-      timer.cancel()
-      this.#timedOutChecks.delete(check)
-      resolve(result)
-    })
-    return promise
   }
 
   #timeoutResult(startedMs: number): TimedResult {

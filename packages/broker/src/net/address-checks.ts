@@ -1,7 +1,9 @@
 // Checks at startup whether an address can be bound, and whether an advertised address is reachable.
+
 import { once } from 'node:events'
 import net from 'node:net'
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 
 const CONNECT_TIMEOUT_MS = 2_000
 
@@ -12,13 +14,10 @@ const CONNECT_TIMEOUT_MS = 2_000
 export function connectionProblem(address: { host: string; port: number }, clock: Clock): Promise<string | null> {
   const { promise, resolve } = Promise.withResolvers<string | null>()
   const socket = net.connect(address).setNoDelay(true)
-  const timer = clock.after(CONNECT_TIMEOUT_MS, () => resolve(`no response within ${CONNECT_TIMEOUT_MS} ms`))
   socket.once('connect', () => resolve(null))
   socket.once('error', error => resolve((error as NodeJS.ErrnoException).code ?? error.message))
-  return promise.finally(() => {
-    timer.cancel()
-    socket.destroy()
-  })
+  const onTimeout = (): string => `no response within ${CONNECT_TIMEOUT_MS} ms`
+  return waitAtMost(clock, CONNECT_TIMEOUT_MS, promise, onTimeout).finally(() => socket.destroy())
 }
 
 /** Binds the port and closes it again, or rejects with the system's error. An empty host means all interfaces. */

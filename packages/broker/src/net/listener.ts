@@ -1,7 +1,9 @@
 // Accepts client connections within limits and closes those that stall.
+
 import net from 'node:net'
 import { hostname } from 'node:os'
 import type { Clock, Timer } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { Authentication } from '../security/sasl/authentication.ts'
 import { ANONYMOUS, type ClientSoftware, type Session } from '../security/session.ts'
 import { Connection, type ConnectionEnd, type SharedConnectionOptions } from './connection.ts'
@@ -170,13 +172,7 @@ export class Listener {
     const serverClosed = new Promise<void>(resolve => this.#server.close(() => resolve()))
     for (const connection of this.#connections) connection.finish()
     if (this.#connections.size > 0) {
-      await new Promise<void>(resolve => {
-        const timer = this.#options.clock.after(graceMs, resolve)
-        this.#onEmpty = () => {
-          timer.cancel()
-          resolve()
-        }
-      })
+      await waitAtMost(this.#options.clock, graceMs, new Promise<void>(resolve => (this.#onEmpty = resolve)))
     }
     for (const connection of this.#connections) connection.close('shutdown', 'broker is stopping')
     await serverClosed

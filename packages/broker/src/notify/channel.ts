@@ -1,5 +1,7 @@
 // This broker's connection to one destination: sends one request at a time, and backs off after a failure.
+
 import type { Clock } from '@streambus/base'
+import { backoffMs } from '@streambus/base/scheduling'
 import type { Destination } from '../config/destinations.ts'
 import { type HttpRequest, type HttpResponse, REQUEST_TIMEOUT_MS, type SendHttp } from './send-http.ts'
 
@@ -50,8 +52,8 @@ export class Channel {
     for (const request of requests) {
       const result = await this.#attempt(request)
       if (typeof result !== 'string' && result.status >= 200 && result.status < 300) continue
-      const backoffMs = Math.min(BACKOFF_MS.max, BACKOFF_MS.min * 2 ** this.failureCount++)
-      const waitMs = typeof result === 'string' ? backoffMs : Math.max(backoffMs, this.#requestedWaitMs(result))
+      const delayMs = backoffMs(this.failureCount++, BACKOFF_MS.max, BACKOFF_MS.min)
+      const waitMs = typeof result === 'string' ? delayMs : Math.max(delayMs, this.#requestedWaitMs(result))
       this.#notBeforeMs = this.#clock.monotonicMs() + waitMs
       this.#failedMs = this.#clock.wallMs()
       return (this.failure = typeof result === 'string' ? networkFailure(result) : statusFailure(result.status))

@@ -1,7 +1,7 @@
 // Sends requests to the broker that leads a partition or coordinates a key, and retries them across a failover.
 
 import type { Clock } from '@streambus/base'
-import { sleep } from '@streambus/base/scheduling'
+import { backoffMs, sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { ErrorName } from '@streambus/protocol'
 import { asOutcome, DataAccessError, type Outcome, unwrap } from './partition-access.ts'
 
@@ -68,12 +68,13 @@ export class Router {
     const outcomes = new Map<Key, Outcome<T>>()
     const uncertainKeys = new Set<Key>()
     let pendingKeys = [...new Set(keys)]
-    for (let backoffMs = BACKOFF_MS_MIN; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MS_MAX)) {
+    for (let attempt = 0; ; attempt++) {
       await this.#sendToBrokers(pendingKeys, { route, send, deadlineMs: startedMs + timeoutMs }, (key, outcome) => {
         if (outcome instanceof DataAccessError && outcome.isUncertain) uncertainKeys.add(key)
         outcomes.set(key, outcome)
       })
-      const retryAtMs = clock.monotonicMs() + backoffMs - startedMs
+      const delayMs = backoffMs(attempt, BACKOFF_MS_MAX, BACKOFF_MS_MIN)
+      const retryAtMs = clock.monotonicMs() + delayMs - startedMs
       pendingKeys = pendingKeys.filter(key => {
         const outcome = outcomes.get(key)
         if (!(outcome instanceof DataAccessError) || (!isIdempotent && uncertainKeys.has(key))) return false
@@ -83,7 +84,7 @@ export class Router {
       })
       // The last attempt needs time for a response, or its timeout would replace the real error.
       if (pendingKeys.length === 0 || retryAtMs + BACKOFF_MS_MAX >= timeoutMs || this.#isClosed()) break
-      await sleep(clock, backoffMs)
+      await sleep(clock, delayMs)
     }
     return keys.map(key => {
       const outcome = outcomes.get(key) as Outcome<T>
@@ -119,29 +120,24 @@ export class Router {
     await Promise.all(requests)
   }
 
-  async #attempt<T>(
+  #attempt<T>(
     brokerId: number,
     deadlineMs: number,
     limit: InFlightLimit | null,
     send: () => Promise<T>
   ): Promise<Outcome<T>> {
-    const timeout = Promise.withResolvers<DataAccessError>()
-    let state: 'queued' | 'sent' | 'expired' = 'queued'
-    const timer = this.#clock.after(Math.max(0, deadlineMs - this.#clock.monotonicMs()), () => {
-      const message = `broker ${brokerId} has not responded in time`
-      timeout.resolve(new DataAccessError('REQUEST_TIMED_OUT', message, state === 'sent'))
-      state = 'expired'
-    })
+    let isSent = false
+    let timeoutError: DataAccessError | null = null
     const run = async (): Promise<Outcome<T>> => {
-      if (state === 'expired') return timeout.promise
-      state = 'sent'
+      if (timeoutError !== null) return timeoutError
+      isSent = true
       return send()
     }
-    try {
-      return await Promise.race([(limit === null ? run() : limit.run(run)).catch(asOutcome), timeout.promise])
-    } finally {
-      timer.cancel()
-    }
+    const timeoutMs = Math.max(0, deadlineMs - this.#clock.monotonicMs())
+    return waitAtMost(this.#clock, timeoutMs, (limit === null ? run() : limit.run(run)).catch(asOutcome), () => {
+      timeoutError = new DataAccessError('REQUEST_TIMED_OUT', `broker ${brokerId} has not responded in time`, isSent)
+      return timeoutError
+    })
   }
 }
 

@@ -1,6 +1,8 @@
 // The state machine of a share partition (KIP-932), without a clock or I/O. Each in-flight record is available,
 // acquired, waiting (for a delay, a backoff or an earlier record with its key), or archiving (to be dead-lettered).
+
 import { assert, type Prng } from '@streambus/base'
+import { backoffMs } from '@streambus/base/scheduling'
 import { keepsLocks, type ShareGroupSettings } from '../config/share-group.ts'
 import type { SharePage } from '../rpc/share-state.ts'
 import { firstWhere } from './binary-search.ts'
@@ -351,9 +353,9 @@ export class DeliveryState {
   }
 
   #backOff(record: InFlightRecord, cause: RetryCause): void {
-    const { backoffMs, backoffMaxMs } = this.#options.settings()
-    const waitMsMax = Math.min(backoffMaxMs, backoffMs * 2 ** (record.deliveryCount - 1))
-    const waitMs = backoffMs === 0 ? 0 : Math.ceil(waitMsMax * (1 - this.#options.prng.u32() / 2 ** 33))
+    const settings = this.#options.settings()
+    const waitMsMax = backoffMs(record.deliveryCount - 1, settings.backoffMaxMs, settings.backoffMs)
+    const waitMs = settings.backoffMs === 0 ? 0 : Math.ceil(waitMsMax * (1 - this.#options.prng.u32() / 2 ** 33))
     record.dueMs = waitMs === 0 ? 0 : this.#now.wallMs + waitMs
     this.#unlock(record)
     this.#options.reporter.retried(cause)

@@ -1,5 +1,7 @@
 /** Consumes the partitions that a group assigns to this member, and commits the processed offsets. */
+
 import type { Timer } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/wait'
 import { DEFAULT_RETRY, sleep } from '@streambus/wire-client'
 import { fetchCommitted } from '../admin/committed-offsets.ts'
 import { EARLIEST, LATEST, listOffsets } from '../admin/list-offsets.ts'
@@ -121,8 +123,8 @@ export class GroupConsumer {
     const rebalance = new Promise<void>(resolve => {
       this.#wake = resolve
     })
-    const wakeEvents = [rebalance, interrupted]
-    await Promise.race(stopsAtEnd ? [...wakeEvents, sleep(cluster.clock, REBALANCE_WAIT_MS)] : wakeEvents)
+    const woken = Promise.race([rebalance, interrupted])
+    await (stopsAtEnd ? waitAtMost(cluster.clock, REBALANCE_WAIT_MS, woken) : woken)
     if (stopsAtEnd && !this.#isRebalancing) notice(`all partitions are assigned to other members of group ${groupId}`)
   }
 

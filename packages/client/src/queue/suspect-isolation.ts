@@ -1,6 +1,8 @@
 // Isolates suspects, which are jobs that may have crashed their earlier workers. A crash ends every worker of a
 // process, so these workers share one instance. The package's README explains the time limits.
+
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/wait'
 import type { Delivery } from '../share/partition-locks.ts'
 
 export interface PausableWorker {
@@ -64,9 +66,6 @@ export class SuspectIsolation {
   }
 
   async #waitForAny(promises: readonly Promise<unknown>[], timeoutMs: number): Promise<void> {
-    const timeout = Promise.withResolvers<void>()
-    const timer = this.#clock.after(timeoutMs, timeout.resolve)
-    await Promise.race([...promises, timeout.promise])
-    timer.cancel()
+    await waitAtMost(this.#clock, timeoutMs, Promise.race(promises))
   }
 }

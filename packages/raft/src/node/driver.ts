@@ -1,5 +1,7 @@
 // Executes the actions that the Raft core requests (`Ready`) in a safe order, and retries membership changes.
+
 import type { Clock, Prng } from '@streambus/base'
+import { backoffMs, sleep } from '@streambus/base/wait'
 import type { Entry, Membership, NodeId, SnapshotInfo } from '../core/entry.ts'
 import type { MembershipChange } from '../core/membership.ts'
 import type { RaftLimits } from '../core/options.ts'
@@ -257,12 +259,9 @@ export async function changeMembers(
   isStopped: () => boolean = () => false
 ): Promise<Rejection | 'unknown' | null> {
   const { raft } = driver
-  let delayMs = 1
+  let pauseCount = 0
   // A change usually commits within one round trip, so the first pauses are short.
-  const pause = (): Promise<void> => {
-    delayMs = Math.min(delayMs * 2, RETRY_MS_MAX)
-    return new Promise(resolve => void clock.after(delayMs, resolve))
-  }
+  const pause = (): Promise<void> => sleep(clock, backoffMs(pauseCount++, RETRY_MS_MAX))
   for (;;) {
     const outcome = raft.changeMembership(change)
     driver.work()

@@ -1,6 +1,7 @@
 // The outbound connection to one peer; the peer sends over its own connection.
 
 import { type Clock, microtask, type Timer } from '@streambus/base'
+import { nextBackoffMs } from '@streambus/base/wait'
 import type { Member, NodeId } from '../core/entry.ts'
 import { FrameReader, frame } from './frames.ts'
 import {
@@ -179,7 +180,11 @@ export class Link {
     // A closed connection followed by a refused one means that the peer's process has exited.
     if (code === 'ECONNREFUSED') this.#reportExit()
     const delayMs = wasOpen ? 0 : this.#reconnectBackoffMs
-    this.#reconnectBackoffMs = Math.min(this.#reconnectBackoffMs * 2, RECONNECT_BACKOFF_MS.max)
+    this.#reconnectBackoffMs = nextBackoffMs(
+      this.#reconnectBackoffMs,
+      RECONNECT_BACKOFF_MS.max,
+      RECONNECT_BACKOFF_MS.first
+    )
     this.#reconnectTimer = this.#options.clock.after(delayMs, () => this.#connect())
   }
 

@@ -1,5 +1,7 @@
 // The broker's side of `advanceTime`: stores the skipped time, and runs the retention and expiry that become due.
+
 import { type Clock, readWhole, replaceWhole, type TimeSkip } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import { type Addresses, Broker, type BrokerOptions, CoordinatorError } from '@streambus/broker'
 import { cleanupPausesOf, setCleanupPauses, shortenCleanupPauses } from './cleanup-pauses.ts'
 import type { AgentContext } from './context.ts'
@@ -125,16 +127,13 @@ function checkReplicated({ nodeId, parts }: AgentContext, endOffsets: EndOffsets
 }
 
 async function expireCoordinatorState({ nodeId, parts }: AgentContext, clock: Clock): Promise<PendingWork> {
-  const timeout = Promise.withResolvers<PendingWork>()
   const pendingReason = `a coordinator on broker ${nodeId} cannot commit its records or a transaction's markers`
-  const timer = clock.after(COORDINATOR_TIMEOUT_MS, () => timeout.resolve(pendingReason))
   try {
     const { coordinators, scheduler } = parts()
-    return (await Promise.race([coordinators.catchUp().then(() => scheduler.catchUp()), timeout.promise])) ?? null
+    const catchUp = coordinators.catchUp().then(() => scheduler.catchUp())
+    return (await waitAtMost(clock, COORDINATOR_TIMEOUT_MS, catchUp, () => pendingReason)) ?? null
   } catch (error) {
     if (error instanceof CoordinatorError) return `broker ${nodeId}: ${error.message}`
     throw error
-  } finally {
-    timer.cancel()
   }
 }

@@ -1,5 +1,7 @@
 // One run of a chaos test: starts a broker or cluster, runs the test under one schedule of faults, and cleans up.
+
 import { nodeClock } from '@streambus/base/node'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { Controls } from '../controls.ts'
 import { Injector } from './inject.ts'
 import type { ChaosFault } from './schedule.ts'
@@ -92,11 +94,7 @@ async function runOn<Target extends ChaosTarget>(
 }
 
 async function withTimeout(work: () => unknown, stepName: string, timeoutMs: number): Promise<void> {
-  const { promise, reject } = Promise.withResolvers<never>()
-  const timer = nodeClock.after(timeoutMs, () => reject(new RunTimeout(`${stepName} timed out after ${timeoutMs} ms`)))
-  try {
-    await Promise.race([promise, work()])
-  } finally {
-    timer.cancel()
-  }
+  await waitAtMost(nodeClock, timeoutMs, Promise.resolve(work()), () => {
+    throw new RunTimeout(`${stepName} timed out after ${timeoutMs} ms`)
+  })
 }

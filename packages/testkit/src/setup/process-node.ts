@@ -1,9 +1,11 @@
 // A test broker that runs in a child process.
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { nodeClock } from '@streambus/base/node'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { Addresses } from '@streambus/broker'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { ChildCommands, ChildHost } from '../agent/child.ts'
@@ -191,7 +193,6 @@ function exitOf(child: ChildProcess): Promise<number | null> {
 /** Resolves with the reason why startup failed, or with null once the broker has printed its ready line. */
 async function startProblem({ child, exited }: BrokerProcess): Promise<string | null> {
   const { promise, resolve } = Promise.withResolvers<string | null>()
-  const timer = nodeClock.after(READY_MS_MAX, () => resolve('was not ready in time'))
   void exited.then(code => resolve(`exited with code ${code} before it was ready`))
   child.on('error', error => resolve(`could not be spawned: ${error.message}`))
   let tail = ''
@@ -200,8 +201,7 @@ async function startProblem({ child, exited }: BrokerProcess): Promise<string | 
     if (tail.includes(READY_LINE)) resolve(null)
   }
   child.stdout?.on('data', onData)
-  return promise.finally(() => {
-    timer.cancel()
+  return waitAtMost(nodeClock, READY_MS_MAX, promise, () => 'was not ready in time').finally(() => {
     child.stdout?.off('data', onData)
   })
 }

@@ -1,6 +1,7 @@
 // The transaction coordinator as request handlers use it, with one method for each kind of request.
 
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { Groups } from '../group/groups.ts'
@@ -192,15 +193,9 @@ export class TransactionCoordinator {
 
   /** Resolves with true once the transaction has completed, or with false on timeout. */
   #awaitCompletion(transactionalId: string, timeoutMs: number): Promise<boolean> {
-    return new Promise(resolve => {
-      const timer = this.#options.clock.after(timeoutMs, () => resolve(false))
-      const onEnded = (): void => {
-        timer.cancel()
-        resolve(true)
-      }
-      const shard = this.#runtime.shardOf(transactionalId)
-      if (shard === null) onEnded()
-      else shard.whenEnded(transactionalId, onEnded)
-    })
+    const shard = this.#runtime.shardOf(transactionalId)
+    if (shard === null) return Promise.resolve(true)
+    const completion = new Promise<boolean>(resolve => shard.whenEnded(transactionalId, () => resolve(true)))
+    return waitAtMost(this.#options.clock, timeoutMs, completion, () => false)
   }
 }

@@ -1,5 +1,7 @@
 // The console's RecordStore: reads and writes records anywhere in the cluster, with the ACLs of one caller.
+
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { NewRecord, RecordStore } from '@streambus/console'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import type { ConfigValues } from '../../config/schema.ts'
@@ -70,15 +72,11 @@ export class ConsoleLogs implements RecordStore {
 
   async newProducerId(): Promise<number | null> {
     const { producerIds } = this.#runningBroker().coordinators.transactions
-    const timeout = Promise.withResolvers<null>()
-    const timer = this.#options.clock.after(PRODUCER_ID_TIMEOUT_MS, () => timeout.resolve(null))
     try {
-      return await Promise.race([producerIds.take(), timeout.promise])
+      return await waitAtMost(this.#options.clock, PRODUCER_ID_TIMEOUT_MS, producerIds.take(), () => null)
     } catch (error) {
       if (error instanceof ProposalRefused) return null
       throw error
-    } finally {
-      timer.cancel()
     }
   }
 

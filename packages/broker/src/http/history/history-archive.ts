@@ -1,4 +1,5 @@
 // Keeps seven days of graphs, the group timelines and the cluster's events on disk, and restores them after a restart.
+import { waitAtMost } from '@streambus/base/scheduling'
 import {
   type Archive,
   DAY_MS,
@@ -110,10 +111,7 @@ export class HistoryArchive implements Archive {
       if (isClean && this.#hasNewEvents) await this.#store.write(store => this.#saveEvents(store))
       await this.#store.close()
     }
-    const timeout = Promise.withResolvers<void>()
-    const timer = clock.after(CLOSE_MS_MAX, timeout.resolve)
-    await Promise.race([saveAndClose(), timeout.promise])
-    timer.cancel()
+    await waitAtMost(clock, CLOSE_MS_MAX, saveAndClose())
   }
 
   async #read<T>(work: (store: HistoryStore) => Promise<T>): Promise<T | null> {

@@ -1,6 +1,8 @@
 // Logs committed metadata changes: fenced brokers, ISR changes, offline partitions, and created or deleted topics.
+
 import { CLUSTER, detail, type EventKind } from '@streambus/admin/history'
 import type { Clock, Timer } from '@streambus/base'
+import { nextBackoffMs } from '@streambus/base/scheduling'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../../metadata/image.ts'
 import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
@@ -111,7 +113,7 @@ export class ClusterEventLog {
     for (const name of topicNames) this.#compareTopic(name)
     if (this.#pendingEvents.size === 0 || this.#timer !== null) return
     const isContinuing = this.#clock.monotonicMs() - this.#flushedMs < this.#windowMs
-    this.#windowMs = isContinuing ? Math.min(this.#windowMs * 2, WINDOW_MS_MAX) : WINDOW_MS_MIN
+    this.#windowMs = nextBackoffMs(isContinuing ? this.#windowMs : 0, WINDOW_MS_MAX, WINDOW_MS_MIN)
     this.#timer = this.#clock.after(this.#windowMs, () => this.#flush())
   }
 

@@ -1,5 +1,7 @@
 // Fetches from one leader broker for all partitions that follow it.
+
 import { type Clock, mark, microtask, type Timer } from '@streambus/base'
+import { nextBackoffMs } from '@streambus/base/scheduling'
 import { Errors, errorByCode, type FetchRequest, type FetchResponse, type Input } from '@streambus/protocol'
 import { tryRead } from '../log-dirs/disk-failure.ts'
 import type { FollowerFetchState, FollowStep, LeaderResponse } from './follower-fetch-state.ts'
@@ -366,7 +368,7 @@ export class Fetcher {
   #requestAfterBackoff(fetchState: FollowerFetchState, errorCode: number = Errors.NONE.code): void {
     this.#unsubscribe(fetchState)
     const minMs = NEW_EPOCH_CODES.includes(errorCode) ? NEW_EPOCH_BACKOFF_MS : BACKOFF_MS_MIN
-    fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs, minMs)
+    fetchState.backoffMs = nextBackoffMs(fetchState.backoffMs, BACKOFF_MS_MAX, minMs)
     this.#requestAfter(fetchState, fetchState.backoffMs)
   }
 
@@ -394,7 +396,7 @@ export class Fetcher {
     }
     this.#options.onFailed(error)
     const backoffMs = this.#backoffMs
-    this.#backoffMs = nextBackoffMs(backoffMs)
+    this.#backoffMs = nextBackoffMs(backoffMs, BACKOFF_MS_MAX, BACKOFF_MS_MIN)
     this.#isPaused = true
     this.#setTimer(backoffMs, () => {
       this.#isPaused = false
@@ -414,8 +416,4 @@ export class Fetcher {
 /** Only a replica that a reassignment is adding may be throttled: an ISR member would delay every write. */
 function isBeingAdded({ replica }: FollowerFetchState): boolean {
   return replica.isAdding && !replica.isInIsr
-}
-
-function nextBackoffMs(backoffMs: number, minMs = BACKOFF_MS_MIN): number {
-  return Math.min(Math.max(minMs, backoffMs * 2), BACKOFF_MS_MAX)
 }

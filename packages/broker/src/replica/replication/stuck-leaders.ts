@@ -1,5 +1,7 @@
 // Gives up the leadership of partitions that this broker cannot serve, although the controller sees it alive.
+
 import { type Clock, mark } from '@streambus/base'
+import { nextBackoffMs } from '@streambus/base/scheduling'
 import type { IsrTracker } from '../isr-tracker.ts'
 import type { Leadership } from '../leadership.ts'
 
@@ -39,7 +41,7 @@ export class StuckLeaders {
     const lastResignation = this.#lastResignations.get(replica)
     const { highWatermark } = replica
     const isRepeated = lastResignation?.highWatermark === highWatermark
-    const waitMs = isRepeated ? Math.min(2 * lastResignation.waitMs, WAIT_MS.max) : WAIT_MS.first
+    const waitMs = nextBackoffMs(isRepeated ? lastResignation.waitMs : 0, WAIT_MS.max, WAIT_MS.first)
     // Skip the first wait if the disk is stalled, because detecting the stall has already taken seconds.
     if (nowMs - sinceMs < waitMs && (isRepeated || !replica.directory.isStalled)) return
     mark('a leader that cannot serve yields')
