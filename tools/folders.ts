@@ -71,6 +71,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/restore': "Turns a backup's metadata into that of a new cluster, before any broker runs",
   'packages/broker/src/rpc':
     'The versioned table of RPCs and metadata records, and the interface for calling other brokers',
+  'packages/broker/src/replica/bounds': 'Which records of a partition may be read, and which may or must be deleted',
   'packages/broker/src/replica/large-batches': 'Validates and recompresses large batches in a worker thread',
   'packages/broker/src/replica/log-dirs': 'Log directories: disk monitors, recovery and the log cleaner',
   'packages/broker/src/metadata': 'Metadata records, the image that they build, its publisher, and feature levels',

@@ -32,8 +32,8 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr4',
     name: 'a standby serves records beyond its cut',
-    file: 'replica/replica.ts',
-    within: '#limitToCut',
+    file: 'replica/bounds/bounds.ts',
+    within: 'limitToCut',
     text: 'cutOffset === undefined',
     replacement: 'true',
     mirror: ['standby', 'forced']
@@ -122,16 +122,16 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr14',
     name: 'a standby deletes records that its stored cut has',
-    file: 'mirror/copy/log-starts.ts',
-    within: 'deletionLimit',
-    text: 'partitionCut(topic ?? {}, index)?.startOffset',
+    file: 'replica/bounds/bounds.ts',
+    within: 'boundsOf',
+    text: 'limits.cut?.startOffset',
     replacement: 'undefined',
     mirror: ['standby', 'lag', 'delete-records']
   },
   {
     id: 'mr15',
     name: 'a promotion keeps records whose tombstones the copy has skipped',
-    file: 'replica/partition-cut.ts',
+    file: 'replica/bounds/limits.ts',
     within: 'requiredLogStart',
     text: 'cut === null',
     replacement: 'true',
@@ -176,9 +176,9 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr20',
     name: "a standby's backup ends beyond the stored cut",
-    file: 'tiered/backup/read-ends.ts',
-    within: 'withEnd',
-    text: 'partitionCut(partition.topic, partition.index)?.endOffset',
+    file: 'replica/bounds/bounds.ts',
+    within: 'backupRangeOf',
+    text: 'cut?.endOffset',
     replacement: 'undefined',
     mirror: ['standby', 'backup', 'transactions', 'groups']
   },
@@ -275,10 +275,10 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr31',
     name: "a copy with deletion protection follows the source's log start",
-    file: 'mirror/copy/log-starts.ts',
-    within: 'deletionLimit',
-    text: 'hasDeletionProtection(topic?.configs)',
-    replacement: 'false',
+    file: 'replica/bounds/bounds.ts',
+    within: 'boundsOf',
+    text: 'followsLogStart(limits)',
+    replacement: '!limits.isPaused',
     mirror: ['protection']
   },
   {
@@ -347,9 +347,9 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr39',
     name: 'a paused copy applies a retention that the source has raised',
-    file: 'replica/local-retention.ts',
-    within: 'retentionEnd',
-    text: 'isReadOnly(topic)',
+    file: 'replica/bounds/bounds.ts',
+    within: 'retentionEndOf',
+    text: 'limits.isMirrored',
     replacement: 'false',
     mirror: ['retention']
   },
@@ -367,7 +367,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     name: 'a rejoin does not compare the log starts of a topic with retention.bytes',
     file: 'mirror/reverse/standby-topics.ts',
     within: 'describeTopics',
-    text: 'promotion?.isForced === true || followsLogStart(topic.configs)',
+    text: 'promotion?.isForced === true || followsLogStart(limitsOf(topic, index))',
     replacement: 'context.settingsOf(topic).log.retentionBytes < 0',
     mirror: ['standby', 'forced', 'reversal', 'delete-records']
   },
@@ -383,10 +383,10 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr43',
     name: 'a copy with deletion protection applies a retention that the source has raised',
-    file: 'replica/local-retention.ts',
-    within: 'retentionEnd',
-    text: "partitionCut(topic, index)?.startOffset ?? 'source'",
-    replacement: 'partitionCut(topic, index)?.startOffset ?? Infinity',
+    file: 'replica/bounds/bounds.ts',
+    within: 'retentionEndOf',
+    text: 'limits.cut?.startOffset ?? sourceLogStart',
+    replacement: 'limits.cut?.startOffset ?? Infinity',
     mirror: ['retention']
   },
   {
@@ -394,7 +394,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     name: 'a rejoin compares log starts only after a forced promotion',
     file: 'mirror/reverse/standby-topics.ts',
     within: 'describeTopics',
-    text: 'followsLogStart(topic.configs)',
+    text: 'followsLogStart(limitsOf(topic, index))',
     replacement: 'false',
     mirror: ['standby', 'reversal', 'planned-rejoin', 'delete-records']
   },
@@ -428,7 +428,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'mr48',
     name: "only the first leader applies a deleted mirror's log start",
-    file: 'replica/hosted-partition.ts',
+    file: 'replica/bounds/enforce.ts',
     within: 'catchUpLogStart',
     text: '!hasSameRecords',
     replacement: 'true',

@@ -30,6 +30,14 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   },
   'controller/log-election.ts': {},
   'controller/reassignment.ts': {},
+  'replica/bounds/bounds.ts': {
+    tiering: ['readStartOf', 'isTiered', 'boundsOf: isTiered(input.settings, remote)'],
+    unrelated: ['limitToCut', 'retentionEndOf', 'boundsOf: followsLogStart(limits)', 'boundsOf: limits.isPaused']
+  },
+  'replica/bounds/enforce.ts': {
+    tiering: ['expiredRemoteEnd', 'bytesAfter'],
+    unrelated: ['deleteLocalRecords', 'deleteExpiredSegment', 'mirroredLogStart']
+  },
   'replica/corruption.ts': {},
   'replica/hosted-partition.ts': {
     narrowing: ['applyRole: replication === undefined'],
@@ -69,8 +77,8 @@ export const SCOPE: Readonly<Record<string, Exclusions>> = {
   'replica/replica.ts': {
     reporting: ['findUnread', 'hasTransactions', 'countRecords'],
     efficiency: ['checkpoint', 'prepareLogStart'],
-    tiering: ['clientLogStart', 'remoteGap', 'updateRemote', '#rollIfDue', '#followRemoteStart', '#deletableEnd'],
-    unrelated: ['updateSettings', 'applyRetention', '#retainStep', '#limitToCut', 'updateCut']
+    tiering: ['remoteGap', 'updateRemote', '#rollIfDue'],
+    unrelated: ['updateSettings', 'applyRetention', 'updateLimits']
   },
   'replica/replica-state.ts': {
     reporting: ['updateRoles: roles.leader >= 0 && roles.isr.some(id => id !== nodeId)']

@@ -25,8 +25,6 @@ export interface TopicSettings {
   /** Maximum decompressed size of a batch. */
   readonly unpackedBytesMax: number
   readonly isCompacted: boolean
-  /** Set during a cleanup pause: nothing is compacted, and `log` has no retention limits. */
-  readonly isCleanupPaused?: true
   readonly messageTimestampType: TimestampType
   readonly messageTimestampBeforeMaxMs: number
   readonly messageTimestampAfterMaxMs: number
@@ -170,7 +168,6 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     maxMessageBytes,
     unpackedBytesMax: broker['message.max.unpacked.bytes'],
     isCompacted,
-    ...(isCleanupPaused && { isCleanupPaused }),
     messageTimestampType: values['message.timestamp.type'],
     messageTimestampBeforeMaxMs: values['message.timestamp.before.max.ms'],
     messageTimestampAfterMaxMs: values['message.timestamp.after.max.ms'],

@@ -151,7 +151,7 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
     }
     const retained = image.retained.byId(undeletedId ?? '')
     if (retained === undefined) return { topics, groupShards: [], transactionShards: [] }
-    partitions.retained.pin(retained.topic.id)
+    partitions.retained.hold(retained.topic.id)
     const [groupShards, transactionShards] = await Promise.all([
       coordinators.groups.runtime.partitionsWhere(shard => respond(shard.retainedOffsets.hasHidden(retained.topic.id))),
       coordinators.transactions.endInterrupted(retained)

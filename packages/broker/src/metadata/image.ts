@@ -25,6 +25,8 @@ import { RemoteTable } from './remote-table.ts'
 import { RetainedTopics } from './retained-topics.ts'
 import { collisionKey } from './topic-names.ts'
 
+export { hasDeletionProtection } from '@streambus/protocol'
+
 export type { BrokerInfo, BrokerState, Endpoint, PartitionImage, TopicImage }
 
 export interface RegisteredBroker extends BrokerInfo, BrokerState {

@@ -1,5 +1,4 @@
 // The mirrors of other clusters, with their moved groups and the source's leader epochs.
-import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
 import type { SourceLog } from '../rpc/mirror/copy-shapes.ts'
 import type { TopicCut } from '../rpc/mirror/cut-shapes.ts'
 import type { MovedGroup } from '../rpc/mirror/group-shapes.ts'
@@ -40,11 +39,6 @@ export function isReadOnly(topic: MirrorFields | undefined): boolean {
   return topic?.mirror !== undefined && topic.mirror.state !== 'promoted'
 }
 
-/** Whether a mirrored topic with these settings deletes the records that its source has deleted. */
-export function followsLogStart(configs: ReadonlyMap<string, string>): boolean {
-  return !hasDeletionProtection(configs) && !configs.has(CLEANUP_PAUSE)
-}
-
 /** Whether the mirror exists and copies from its source. */
 export function isActive(link: MirrorLink | undefined): boolean {
   return link !== undefined && !link.isPaused && !link.isPromoted
@@ -75,6 +69,18 @@ export function orphanedTopics(image: {
     .filter(isReadOnly)
     .map(({ name, mirror }) => ({ name, mirror: mirror?.link ?? '' }))
     .filter(({ mirror }) => !image.mirrors.links.has(mirror))
+}
+
+/** The brokers that may store a standby's next cut, by becoming the active controller. Empty without a standby. */
+export function standbyBrokerIds({
+  mirrors,
+  brokers
+}: {
+  readonly mirrors: MirrorTable
+  readonly brokers: ReadonlyMap<number, { readonly nodeId: number; readonly isFenced: boolean }>
+}): number[] {
+  if (![...mirrors.links.values()].some(({ isStandby, isPromoted }) => isStandby && !isPromoted)) return []
+  return [...brokers.values()].filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
 }
 
 export class MirrorTable {

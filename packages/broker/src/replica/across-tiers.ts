@@ -1,7 +1,7 @@
 // Reads and lookups that cover a replica's remote segments as well as its local log. All may throw RemoteMiss.
 import type { Clock } from '@streambus/base'
 import type { EpochEnd, TimestampOffset } from '@streambus/storage-log'
-import { isTiered } from './local-retention.ts'
+import { isTiered } from './bounds/bounds.ts'
 import { type RemoteBatches, RemoteMiss, type RemoteRange, type RemoteRead } from './remote-tier.ts'
 import type { Replica } from './replica.ts'
 

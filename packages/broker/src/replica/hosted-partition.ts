@@ -5,6 +5,7 @@ import type { EndMarker } from '@streambus/protocol/records'
 import { isUnreadable, LogCorrupt } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
+import { catchUpLogStart } from './bounds/enforce.ts'
 import type { NotLeaderError } from './commit-queue.ts'
 import type { FollowerReader } from './follower-reader.ts'
 import { appendMissedMarkers, missedMarkers } from './interrupted-transactions.ts'
@@ -106,26 +107,6 @@ export function* tryRewind(...args: Parameters<typeof applyRewind>): Generator<v
     yield* applyRewind(...args)
   } catch (error) {
     if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
-  }
-}
-
-/** Applies the partition's `logStart` on a new leader. The records below it are committed. */
-function catchUpLogStart(replica: Replica, { logStart, leaderEpoch, uncleanEpoch = -1 }: PartitionImage): void {
-  if (logStart === undefined) return
-  const { log } = replica
-  const { offset } = logStart
-  if (offset <= log.logStartOffset || offset > log.logEndOffset) return
-  // A later leader may have other records at those offsets, after an unclean election or a rewind.
-  const recordEpoch = log.epochOf(offset - 1)
-  const hasSameRecords = recordEpoch >= 0 && Math.max(recordEpoch, uncleanEpoch) < logStart.leaderEpoch
-  if (logStart.leaderEpoch !== leaderEpoch && !hasSameRecords) return
-  mark('a new leader applies a log start that it had missed')
-  replica.updateHighWatermark(offset)
-  try {
-    replica.moveLogStart(offset)
-  } catch (error) {
-    // Serving deleted records again is better than failing the metadata update for every other partition.
-    if (!(error instanceof DiskError)) throw error
   }
 }
 

@@ -7,6 +7,7 @@ import { isHidden } from '../metadata/hidden-topics.ts'
 import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import { type ApplySteps, withBlockingWaits } from './apply-steps.ts'
+import { limitsOf } from './bounds/limits.ts'
 import type { NotLeaderError } from './commit-queue.ts'
 import { nextRepairStep, type RepairStep } from './corruption.ts'
 import { DeltaRunner } from './delta-runner.ts'
@@ -28,7 +29,6 @@ import { abortImportedTransactions } from './interrupted-transactions.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
 import { pendingRewind, type RewindHost } from './mirrored/rewinds.ts'
-import { partitionCut } from './partition-cut.ts'
 import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
 import type { PartitionReporter } from './partition-reporter.ts'
 import type { Replica } from './replica.ts'
@@ -491,8 +491,8 @@ export class ReplicaManager {
   #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
     try {
       Array.from(applyRewind(hosted, entry.image, this.#options))
-      hosted.replica.updateCut(partitionCut(entry.image, image.index))
-      hosted.replica.updateMirror(entry.image, image.index, hosted.replica.clock)
+      hosted.replica.updateLimits(limitsOf(entry.image, image.index))
+      hosted.replica.updateMirror(entry.image, hosted.replica.clock)
       applyRole(hosted, { ...image, undeletions: entry.image.undeletions }, this.#options, this.#leadersWithWaiters)
       if (hosted.leadership !== null) abortImportedTransactions(hosted.leadership, entry.image)
       return hosted

@@ -3,22 +3,8 @@ import type { Clock } from '@streambus/base'
 import type { RetainedSegment } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { isReadOnly } from '../metadata/mirror-table.ts'
+import type { Hold } from './bounds/bounds.ts'
 import type { ReplicaRepairState } from './corruption.ts'
-import { retentionEnd } from './local-retention.ts'
-
-/**
- * Offsets that protect the records that the continuous backup has yet to upload from retention and compaction. Each
- * becomes Infinity when its protection times out.
- */
-export interface ReplicaPin {
-  /** Retention keeps the records from this offset on. */
-  readonly keptOffset: number
-  /** Compaction keeps the tombstones and transaction markers from this offset on. */
-  readonly purgeLimit: number
-  /** The offsets when the backup began. Compaction must not replace a record with one that the backup lacks. */
-  readonly highWatermark: number
-  readonly lastStableOffset: number
-}
 
 type TopicMirror = NonNullable<TopicImage['mirror']>
 
@@ -53,12 +39,10 @@ export abstract class ReplicaState {
   #lastDeletion: RecordDeletion | null = null
   #earlyExpiry: EarlyExpiry | undefined
   #replicatedOffset = 0
-  #backupPin: ReplicaPin | null = null
+  #holds: Readonly<Record<string, Hold>> = {}
   #readOnlyMirror: TopicMirror | null = null
   #promotedAtMs: number | null = null
-  #retentionEnd: number | 'source' = Number.POSITIVE_INFINITY
-  /** The log start at a mirror's source. Only a leader learns it; followers take the leader's log start. */
-  sourceLogStart = 0
+  #sourceLogStart = 0
 
   abstract get log(): { readonly logEndOffset: number }
 
@@ -144,8 +128,14 @@ export abstract class ReplicaState {
     return this.#replicatedOffset
   }
 
-  get pin(): ReplicaPin | null {
-    return this.#backupPin
+  /** The reasons to keep records, by the name of their feature. */
+  get holds(): Readonly<Record<string, Hold>> {
+    return this.#holds
+  }
+
+  /** The log start at a mirror's source. Only a leader learns it; followers take the leader's log start. */
+  get sourceLogStart(): number {
+    return this.#sourceLogStart
   }
 
   /** The mirror state that makes the topic read-only, or null if clients can write to it. */
@@ -158,13 +148,7 @@ export abstract class ReplicaState {
     return this.#promotedAtMs
   }
 
-  /** The offset below which retention may delete records. Only a mirror limits it. */
-  get retentionEnd(): number {
-    return this.#retentionEnd === 'source' ? this.sourceLogStart : this.#retentionEnd
-  }
-
-  updateMirror(topic: TopicImage, index: number, clock: Clock): void {
-    this.#retentionEnd = retentionEnd(topic, index)
+  updateMirror(topic: TopicImage, clock: Clock): void {
     const mirror = isReadOnly(topic) ? (topic.mirror ?? null) : null
     if (mirror === null && this.#readOnlyMirror !== null) this.#promotedAtMs = clock.monotonicMs()
     this.#readOnlyMirror = mirror
@@ -229,7 +213,7 @@ export abstract class ReplicaState {
   }
 
   /** Retention is about to delete `segment`. */
-  protected recordExpiry(segment: RetainedSegment | undefined, retentionMs: number, nowMs: number): void {
+  recordExpiry(segment: RetainedSegment | undefined, retentionMs: number, nowMs: number): void {
     const keptMs = nowMs - (segment?.lastAppendMs ?? -1)
     const timestampMs = keptMs < retentionMs / 2 ? (segment?.maxTimestampMs ?? -1) : -1
     this.#earlyExpiry = timestampMs >= 0 && nowMs - timestampMs > retentionMs ? { timestampMs, keptMs } : undefined
@@ -240,11 +224,13 @@ export abstract class ReplicaState {
     this.#replicatedOffset = offset
   }
 
-  /**
-   * Keeps retention and compaction from removing what a backup needs. Replaces the previous backup attempt's offsets.
-   */
-  pinForBackup(pin: ReplicaPin): void {
-    this.#backupPin = pin
+  recordSourceLogStart(offset: number): void {
+    this.#sourceLogStart = offset
+  }
+
+  /** Replaces the hold of `feature`. Its fields are read at each cleanup; an empty hold keeps nothing. */
+  setHold(feature: string, hold: Hold): void {
+    this.#holds = { ...this.#holds, [feature]: hold }
   }
 }
 

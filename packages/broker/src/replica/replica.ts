@@ -23,12 +23,14 @@ import {
 import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
+import { type Bounds, boundsOf, readEndOf, readStartOf, stableEndOf } from './bounds/bounds.ts'
+import { deleteLocalRecords } from './bounds/enforce.ts'
+import { NO_LIMITS, type PartitionLimits } from './bounds/limits.ts'
 import { DiscardedRecords } from './discarded-records.ts'
-import { isRetentionShorter, isTiered, localRetention } from './local-retention.ts'
+import { isRetentionShorter, localRetention } from './local-retention.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
 import { tryRead } from './log-dirs/disk-failure.ts'
 import { gapEnd } from './log-gaps.ts'
-import type { PartitionCut } from './partition-cut.ts'
 import type { TopicReporter } from './partition-reporter.ts'
 import { NO_REMOTE_TIER, type RemoteTier } from './remote-tier.ts'
 import { ReplicaState } from './replica-state.ts'
@@ -97,7 +99,7 @@ export class Replica extends ReplicaState {
   /** Skips the roll in the retention run after a remote log change, or each upload would cause another one. */
   #isRollPostponed = false
   #unread: UnreadRecords | null = null
-  #cut: PartitionCut | null = null
+  #limits = NO_LIMITS
 
   constructor(options: ReplicaOptions) {
     super()
@@ -205,29 +207,39 @@ export class Replica extends ReplicaState {
     return this.watermark.highWatermark
   }
 
-  /** The high watermark that clients, retention and compaction see. On a standby, it stops at the stored cut. */
+  /** The last stable offset of the whole log, which clients of a standby do not see. */
+  get logStableOffset(): number {
+    return this.watermark.lastStableOffset(firstBlockingOffset(this))
+  }
+
+  /** Which records may be read or deleted now. */
+  get bounds(): Bounds {
+    return boundsOf(this)
+  }
+
+  /** `bounds.readStart`. This getter and the next two allocate nothing. */
+  get clientLogStart(): number {
+    return readStartOf(this)
+  }
+
+  /** `bounds.readEnd`. */
   get clientHighWatermark(): number {
-    return this.#limitToCut(this.highWatermark, this.#cut?.endOffset)
+    return readEndOf(this)
   }
 
+  /** `bounds.stableEnd`. */
   get lastStableOffset(): number {
-    return this.#limitToCut(this.watermark.lastStableOffset(firstBlockingOffset(this)), this.#cut?.stableOffset)
+    return stableEndOf(this)
   }
 
-  #limitToCut(offset: number, cutOffset: number | undefined): number {
-    return cutOffset === undefined ? offset : Math.min(offset, Math.max(cutOffset, this.#log.logStartOffset))
+  get limits(): PartitionLimits {
+    return this.#limits
   }
 
-  updateCut(cut: PartitionCut | null): void {
-    const hasMoved = cut?.endOffset !== this.#cut?.endOffset || cut?.stableOffset !== this.#cut?.stableOffset
-    this.#cut = cut
-    if (hasMoved) this.#boundsMoved()
-  }
-
-  /** Compaction keeps the tombstones and transaction markers from this offset on: another replica may lack them. */
-  get purgeLimit(): number {
-    const limit = this.isSoleReplica ? Number.POSITIVE_INFINITY : this.replicatedOffset
-    return Math.min(limit, this.pin?.purgeLimit ?? limit)
+  updateLimits(limits: PartitionLimits): void {
+    const [before, after] = [this.#limits.cut, limits.cut]
+    this.#limits = limits
+    if (after?.endOffset !== before?.endOffset || after?.stableOffset !== before?.stableOffset) this.#boundsMoved()
   }
 
   /**
@@ -245,10 +257,10 @@ export class Replica extends ReplicaState {
 
   /**
    * Whether compacted segments that lack the tombstones and markers below `offset` may replace the old ones. Adding a
-   * replica can lower `purgeLimit` while compaction runs. Throws DiskError.
+   * replica can lower `bounds.purgeEnd` while compaction runs. Throws DiskError.
    */
   admitPurge(offset: number): boolean {
-    if (offset > this.purgeLimit) return false
+    if (offset > this.bounds.purgeEnd) return false
     if (offset > 0) this.#log.setPurgedOffset(Math.max(offset, this.purgedOffset))
     return true
   }
@@ -371,13 +383,6 @@ export class Replica extends ReplicaState {
   get sharedLogStart(): number {
     const { logStartOffset } = this.#log
     return Math.min(logStartOffset, this.#repairableRanges[0]?.fromOffset ?? logStartOffset)
-  }
-
-  /** The log start that clients see. A gap between the tiers does not hide the remote segments. */
-  get clientLogStart(): number {
-    const { remote, sharedLogStart } = this
-    if (remote === null || (remote.segments.length === 0 && remote.endOffset < sharedLogStart)) return sharedLogStart
-    return Math.min(remote.startOffset, Math.max(this.highWatermark, sharedLogStart))
   }
 
   /** The offsets directly after the remote segments that are in neither tier. Only a leader's result is reliable. */
@@ -511,8 +516,7 @@ export class Replica extends ReplicaState {
    * the retention clock's time. Throws DiskError.
    */
   *applyRetention(nowMs: number): SteppedWork {
-    yield* this.#followRemoteStart()
-    while (!this.#directory.isStalled && (yield* this.#retainStep(nowMs))) yield
+    yield* deleteLocalRecords(this, nowMs, () => this.#boundsMoved())
     if (this.#directory.isStalled) return
     this.#log.background.revertUnappliedLogStart()
     if (!this.#isRollPostponed) this.#rollIfDue(nowMs)
@@ -524,50 +528,6 @@ export class Replica extends ReplicaState {
     const { tiering } = this.#settings
     if (tiering !== null) tryRead(() => this.#log.rollIfExpired(nowMs, this.clientHighWatermark, tiering.local))
     this.#log.maybeRoll(nowMs)
-  }
-
-  *#followRemoteStart(): SteppedWork {
-    const target = (): number =>
-      Math.min(this.#remote?.startOffset ?? 0, this.highWatermark, this.#log.durableEndOffset, this.#pinnedOffset)
-    if (!this.#directory.isStalled) yield* this.#log.prepareDeletion(target())
-    const offset = target()
-    if (this.isClosed || this.#directory.isStalled || offset <= this.#log.logStartOffset) return
-    this.#log.deleteRecordsBefore(offset)
-    this.#boundsMoved()
-    yield
-  }
-
-  get #pinnedOffset(): number {
-    return this.pin?.keptOffset ?? Number.POSITIVE_INFINITY
-  }
-
-  /** The offset below which local retention may delete. In a tiered partition, records must be uploaded first. */
-  get #deletableEnd(): number {
-    const { remote, retentionEnd, settings, log } = this
-    const limit = isTiered(settings, remote) ? (remote?.endOffset ?? 0) : Math.max(retentionEnd, log.logStartOffset)
-    return Math.min(this.clientHighWatermark, limit)
-  }
-
-  /** Retention is the first to read a segment whose index is missing, and may find it corrupt. */
-  *#retainStep(nowMs: number): Generator<() => Promise<void>, boolean, void> {
-    yield* this.#log.background.awaitRolls()
-    const { logStartOffset } = this.#log
-    try {
-      const deletableEnd = (): number => Math.min(this.#deletableEnd, this.#pinnedOffset)
-      const offset = this.#log.retainedOffset(nowMs, deletableEnd(), localRetention(this.#settings))
-      if (offset > logStartOffset)
-        this.#log.lookUp(({ all }) => this.recordExpiry(all[0], this.#settings.log.retentionMs, nowMs))
-      yield* this.#log.prepareDeletion(offset)
-      // The limits may have changed during the fsyncs. Segments that have expired meanwhile wait for the next step.
-      const endOffset = offset > logStartOffset ? Math.min(offset, deletableEnd()) : deletableEnd()
-      return !this.#directory.isStalled && this.#log.retainStep(nowMs, endOffset, localRetention(this.#settings))
-    } catch (error) {
-      if (!(error instanceof LogCorrupt)) throw error
-      if (!this.isSoleReplica) this.markCorrupt(error, this.#log.logEndOffset)
-      return false
-    } finally {
-      if (this.#log.logStartOffset !== logStartOffset) this.#boundsMoved()
-    }
   }
 
   /**

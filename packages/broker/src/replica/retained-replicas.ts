@@ -23,7 +23,7 @@ import type { ReplicaOpenerOptions } from './replica-opener.ts'
 import { type ReplicaRemover, removalReasonOf } from './replica-remover.ts'
 
 /** How long the files of a topic that is about to be undeleted are exempt from eviction. */
-const PIN_MS = 10_000
+const HOLD_MS = 10_000
 /** How long one `retry` may block the event loop. */
 const RETRY_BUDGET_MS = 100
 const LARGE_REPLICA_BYTES = 1024 * 1024
@@ -64,7 +64,7 @@ export class RetainedReplicas {
   readonly #remover: ReplicaRemover
   readonly #isOpen: (directory: ReplicaDirectory) => boolean
   readonly #replicasByTopicId = new Map<string, readonly RetainedReplica[]>()
-  readonly #pinnedUntilMs = new Map<string, number>()
+  readonly #heldUntilMs = new Map<string, number>()
   /** The replicas that `retain` has yet to close. */
   #closing = new Set<Replica>()
   /**
@@ -109,8 +109,8 @@ export class RetainedReplicas {
     this.#candidates?.set(`${topic}-${partition}`, { topic, partition })
   }
 
-  pin(topicId: string): void {
-    if (this.of(topicId).length > 0) this.#pinnedUntilMs.set(topicId, this.#options.clock.monotonicMs() + PIN_MS)
+  hold(topicId: string): void {
+    if (this.of(topicId).length > 0) this.#heldUntilMs.set(topicId, this.#options.clock.monotonicMs() + HOLD_MS)
   }
 
   /** Fsyncs, closes and renames the logs of a deleted topic, one per step. `collect` retries after `onFailed`. */
@@ -281,7 +281,7 @@ export class RetainedReplicas {
   *#evictFrom(image: MetadataImage, logDir: LogDirectory, bytesMin: number): Generator<number, void> {
     const nowMs = this.#options.clock.monotonicMs()
     for (const { topic } of image.retained.all()) {
-      if ((this.#pinnedUntilMs.get(topic.id) ?? 0) > nowMs) continue
+      if ((this.#heldUntilMs.get(topic.id) ?? 0) > nowMs) continue
       let count = 0
       for (const replica of this.of(topic.id)) {
         if (replica.logDir !== logDir || replica.sizeBytes < bytesMin || !this.#remove(replica, 'deleted')) continue
@@ -355,7 +355,7 @@ export class RetainedReplicas {
   #forget({ topicId, path }: RetainedReplica): void {
     const others = this.of(topicId).filter(each => each.path !== path)
     if (others.length > 0) this.#replicasByTopicId.set(topicId, others)
-    else for (const table of [this.#replicasByTopicId, this.#pinnedUntilMs]) table.delete(topicId)
+    else for (const table of [this.#replicasByTopicId, this.#heldUntilMs]) table.delete(topicId)
   }
 
   /** The rename is durable before any file is deleted, so that a partial log is never undeleted. */

@@ -1,12 +1,12 @@
 // Schedules the remote log work of the partitions that this broker leads: uploads, retention, and copying restored
 // segments from the old object store.
-import { BufferPool, skippedMs } from '@streambus/base'
+import { BufferPool } from '@streambus/base'
 import { runSliced, Sleeper } from '@streambus/base/scheduling'
-import { isUnreadable } from '@streambus/storage-log'
 import { type StoreError, segmentKey } from '@streambus/tiered-storage'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
 import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
+import { expiredRemoteEnd } from '../replica/bounds/enforce.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
@@ -219,32 +219,7 @@ function deletionOnDisable({ remote, settings }: Replica): LeaderChange | null {
   return settings.deletesRemote && remote !== null && remote.segments.length > 0 ? { kind: 'clear' } : null
 }
 
-/**
- * The change that deletes the remote segments beyond `retention.ms` or `retention.bytes`; null if there are none.
- * Records that are not uploaded yet are left to a later check. `nowMs` comes from RetentionClock.
- */
 function deletionByRetention(replica: Replica, nowMs: number): LeaderChange | null {
-  const { remote, settings, clock } = replica
-  if (remote === null || remote.segments.length === 0) return null
-  const { retentionMs, retentionBytes } = settings.log
-  let excessBytes = retentionBytes < 0 ? -1 : remote.sizeBytes + bytesAfter(replica, remote.endOffset) - retentionBytes
-  let offset = -1
-  for (const { sizeBytes, maxTimestampMs, endOffset } of remote.segments) {
-    if (endOffset > replica.retentionEnd) break
-    const ageMs = nowMs - maxTimestampMs + skippedMs(clock.skips, maxTimestampMs)
-    if (excessBytes < sizeBytes && (retentionMs < 0 || ageMs <= retentionMs)) break
-    excessBytes -= sizeBytes
-    offset = endOffset
-  }
-  return offset < 0 ? null : { kind: 'trim', offset }
-}
-
-/** The local bytes that are not also in the remote log (KAFKA-20732). 0 if unreadable, which deletes no extra data. */
-function bytesAfter({ log }: Replica, offset: number): number {
-  try {
-    return log.bytesBetween(offset, log.logEndOffset)
-  } catch (error) {
-    if (!isUnreadable(error)) throw error
-    return 0
-  }
+  const offset = expiredRemoteEnd(replica, nowMs)
+  return offset === null ? null : { kind: 'trim', offset }
 }

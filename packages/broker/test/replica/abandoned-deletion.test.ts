@@ -4,7 +4,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { topicSettings } from '../../src/config/topic.ts'
 import type { Replica } from '../../src/replica/replica.ts'
-import { BackupPin } from '../../src/tiered/backup/pin.ts'
+import { BackupHold } from '../../src/tiered/backup/backup-hold.ts'
 import { BROKER_DEFAULTS } from '../bare-broker.ts'
 import { batchAt, newReplica, reopenReplica, withRoles } from './replication/replicas.ts'
 
@@ -31,7 +31,7 @@ test.for<[string, number, (replica: Replica) => void]>([
   ['nothing changes', 2, () => {}],
   ['retention is raised', 0, replica => configure(replica, {})],
   ['tiering is enabled', 0, replica => configure(replica, { 'retention.bytes': '1', 'remote.storage.enable': 'true' })],
-  ['a backup pins the log', 1, replica => replica.pinForBackup(new BackupPin('attempt', replica, 1))]
+  ['a backup holds the log', 1, replica => BackupHold.set('attempt', replica, 1)]
 ])('if %s during the fsyncs of retention, the log starts at %i, also after a restart', async ([, offset, change]) => {
   const { replica, startsAroundRestart } = setUp({ 'retention.bytes': '1' })
   for (const fsync of replica.applyRetention(0)) {

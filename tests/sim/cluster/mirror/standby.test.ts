@@ -352,7 +352,7 @@ test('a cluster backup waits for a leader that lacks the stored cut, and accepts
     await target.sleep(100)
     const leader = target.partition(copyOf(sim, 'orders'))?.leader ?? 1
     const replica = replicaOn(target, orders, leader)!
-    const lag = vi.spyOn(replica, 'updateCut').mockReturnValue()
+    const lag = vi.spyOn(replica, 'updateLimits').mockReturnValue()
     await source.produce(orders, ['b'])
     await untilCut(sim, 'orders', 2)
     await expect.soft(backUp(target)).rejects.toThrow('stored cut')

@@ -150,15 +150,10 @@ test('a key stays deleted when its tombstone is purged between two cuts, and the
     await write('kept', 1)
     expect(tableOf((await nextCut(cluster)).read(table).records)).toEqual({ gone: '0', kept: '0' })
     await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '0')
-    // Replaces the backup's pin on the replica's log with an expired pin.
+    // Ends the backup's hold on the replica's log.
     await cluster.sleep(1_000)
     const replica = cluster.machine(2).running!.partitions.find('table', 0)!
-    replica.pinForBackup({
-      keptOffset: Infinity,
-      purgeLimit: Infinity,
-      highWatermark: Infinity,
-      lastStableOffset: Infinity
-    })
+    replica.setHold('backup', {})
     await cluster.produce(table, [{ key: 'gone', value: null }])
     while (replica.purgedOffset === 0) await Promise.all([write('busy', 2), cluster.sleep(500)])
     await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '1000')
@@ -247,10 +242,10 @@ test('compaction and retention remove nothing between the end of a cut and its u
     const replica = cluster.machine(2).running!.partitions.find('table', 0)!
     const own = stores.own.bind(stores)
     const resumed = Promise.withResolvers<void>()
-    stores.own = async () => (replica.pin === null ? own() : resumed.promise.then(own))
+    stores.own = async () => (replica.holds['backup'] === undefined ? own() : resumed.promise.then(own))
     const next = nextCut(cluster)
     await cluster.admin.setConfig(null, 'remote.backup.interval.ms', '10000')
-    await cluster.until(() => (replica.pin === null ? 'not pinned' : null))
+    await cluster.until(() => (replica.holds['backup'] === undefined ? 'not held' : null))
     for (const value of 'bcd') await write(value)
     await cluster.sleep(4_000)
     resumed.resolve()

@@ -1,24 +1,16 @@
 // Deletes the records of mirrored partitions that their source has deleted.
 import { DiskError, type DiskWork } from '@streambus/base'
 import { runInLockstep } from '@streambus/base/scheduling'
-import { hasDeletionProtection } from '@streambus/protocol'
 import { changeRemoteLogs, type RemoteChange, remoteLogRecord } from '../../controller/remote-commands.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 import { needsTrim } from '../../replica/across-tiers.ts'
+import { isTiered } from '../../replica/bounds/bounds.ts'
+import { mirroredLogStart } from '../../replica/bounds/enforce.ts'
+import { requiredLogStart } from '../../replica/bounds/limits.ts'
 import type { Leadership } from '../../replica/leadership.ts'
-import { isTiered } from '../../replica/local-retention.ts'
-import { partitionCut, requiredLogStart } from '../../replica/partition-cut.ts'
-import type { Replica } from '../../replica/replica.ts'
 import type { MirrorContext } from '../context.ts'
 import { newEpochRecords } from '../reverse/rewind.ts'
-
-/** The offset up to which a partition follows its source's log start, or null if the operator has stopped deletions. */
-export function deletionLimit(image: MetadataImage, { topicId, index, settings }: Replica): number | null {
-  const topic = image.topicById(topicId)
-  if (hasDeletionProtection(topic?.configs) || settings.isCleanupPaused) return null
-  return partitionCut(topic ?? {}, index)?.startOffset ?? Number.POSITIVE_INFINITY
-}
 
 /** The lowest log start among the replicas that can be elected. */
 export function replicatedLogStart({ replica, followerLogStart }: Leadership): number {
@@ -27,12 +19,7 @@ export function replicatedLogStart({ replica, followerLogStart }: Leadership): n
 }
 
 export function isDeletionPending(image: MetadataImage, leader: Leadership): boolean {
-  return replicatedLogStart(leader) < requiredStartOf(image, leader.replica)
-}
-
-function requiredStartOf(image: MetadataImage, { topicId, index, highWatermark }: Replica): number {
-  const topic = image.topicById(topicId)
-  return topic === undefined ? 0 : Math.min(highWatermark, requiredLogStart(image, topic, index))
+  return replicatedLogStart(leader) < mirroredLogStart(image, leader.replica, 0)
 }
 
 /** The records that make each leader apply its `requiredLogStart`, because the mirror is about to be deleted. */
@@ -82,9 +69,8 @@ export async function followLogStarts(
   for (const { leader, sourceStartOffset, isActive } of copies) {
     const { replica, epoch: leaderEpoch } = leader
     const { topicId, index } = replica
-    if (isActive) replica.sourceLogStart = sourceStartOffset
-    const followedOffset = Math.min(sourceStartOffset, replica.highWatermark, deletionLimit(image, replica) ?? 0)
-    const offset = Math.max(isActive ? followedOffset : 0, requiredStartOf(image, replica))
+    if (isActive) replica.recordSourceLogStart(sourceStartOffset)
+    const offset = mirroredLogStart(image, replica, isActive ? sourceStartOffset : 0)
     if (offset <= replica.clientLogStart) continue
     // Each replica of a tiered partition follows the start of the remote log by itself.
     if (needsTrim(replica, offset)) trims.push({ kind: 'trim', topicId, index, leaderEpoch, offset })

@@ -3,13 +3,14 @@ import { mark } from '@streambus/base'
 import type { FetchResponse } from '@streambus/protocol'
 import { AppendError, isDiskFull } from '@streambus/storage-log'
 import type { Connection } from '@streambus/wire-client'
+import { currentBounds } from '../../replica/bounds/enforce.ts'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { PartitionProgress, SafePoint, SourceLog } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorContext } from '../context.ts'
 import { gapRisk } from './compaction-gaps.ts'
 import { CopyMeter } from './copy-meter.ts'
-import { deletionLimit, isDeletionPending, replicatedLogStart } from './log-starts.ts'
+import { isDeletionPending, replicatedLogStart } from './log-starts.ts'
 import { withSkippedOffsets } from './missed-records.ts'
 import {
   fillerBefore,
@@ -234,7 +235,7 @@ export class PartitionCopy {
     const { topicId, index, log, highWatermark } = this.replica
     const nowMs = this.#context.clock.wallMs()
     const problem = this.#problem
-    const followsLogStart = deletionLimit(this.#context.image, this.replica) !== null
+    const followsLogStart = currentBounds(this.#context.image, this.replica).followEnd !== null
     const sourceEndOffset = this.isActive && problem === null ? this.#meter.sourceEndOffset : null
     return {
       topicId,
@@ -304,7 +305,7 @@ export class PartitionCopy {
     const { log, clientLogStart, settings } = this.replica
     if (log.logEndOffset === 0) this.#initialStartOffset = this.sourceStartOffset
     if (this.sourceStartOffset === this.#initialStartOffset) return true
-    const limit = deletionLimit(this.#context.image, this.replica)
+    const limit = currentBounds(this.#context.image, this.replica).followEnd
     const cause = `the source has deleted offsets ${log.logEndOffset} to ${this.sourceStartOffset - 1} before they were copied`
     if ([...log.openTransactions()].length > (limit === null ? 0 : skippedCount))
       throw new CopyFailure('missed-marker', `${cause}, and they may include the end of a transaction`)

@@ -1,9 +1,9 @@
 // The standby's side of a reversal: describes where the copies of its topics ended.
 import type { ReverseMirrorRequest } from '@streambus/protocol'
 import { HEADER_BYTES, LEADER_EPOCH_AT, readBaseOffset } from '@streambus/protocol/records'
-import { followsLogStart } from '../../metadata/mirror-table.ts'
 import type { TopicImage } from '../../metadata/records.ts'
 import { unwrap } from '../../partition-access/partition-access.ts'
+import { followsLogStart, limitsOf } from '../../replica/bounds/limits.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorContext } from '../context.ts'
 import { sourceEpochAt } from '../copy/source-epochs.ts'
@@ -26,14 +26,14 @@ export async function describeTopics(context: MirrorContext, link: MirrorLink): 
     const copy = mirror?.link === link.name ? mirror : undefined
     if (copy === undefined && !isSelected(name)) continue
     const { sourceTopicId = '', state = '', promotion } = copy ?? {}
-    // A protected copy keeps records that the primary has deleted, which must not stop a planned switch.
-    const comparesLogStart = promotion?.isForced === true || followsLogStart(topic.configs)
     const endOffsets = state === 'promoted' ? (promotion?.endOffsets ?? []) : []
     const partitions = await Promise.all(
       endOffsets.map(async (endOffset, index) => {
         const epochs = context.image.mirrors.sourceLogs.get(topicId)?.get(index)?.epochs ?? []
         const leaderEpoch = await epochBefore(context, { name }, index, endOffset)
         const localEpoch = leaderEpoch < 0 ? Number.POSITIVE_INFINITY : leaderEpoch
+        // A protected copy keeps records that the primary has deleted, which must not stop a planned switch.
+        const comparesLogStart = promotion?.isForced === true || followsLogStart(limitsOf(topic, index))
         const retainedOffset = comparesLogStart ? await firstRetained(context, topic, index) : -1
         return { endOffset, leaderEpoch, retainedOffset, sourceEpoch: sourceEpochAt(epochs, endOffset - 1, localEpoch) }
       })

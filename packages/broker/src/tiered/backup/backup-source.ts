@@ -11,8 +11,8 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
 import type { BulkUploads } from '../bulk/bulk-uploads.ts'
 import type { Stores } from '../stores.ts'
+import { BackupHold } from './backup-hold.ts'
 import { type PackedRange, type PackRange, writePacks } from './pack-writer.ts'
-import { BackupPin } from './pin.ts'
 
 /** Limits how long taking a restore point may pause transaction commits, even if the controller crashes. */
 export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500, allowsPendingMarkers: true }
@@ -91,7 +91,7 @@ export class BackupSource implements BackupRpcs {
     this.#options.transactions().hold.release(attemptId)
 
   readonly pinEnds: BackupRpcs['pinEnds'] = (attemptId, queries) =>
-    slicedResult(this.#options.clock, this.#pinAll(attemptId, queries), SLICE_MS)
+    slicedResult(this.#options.clock, this.#holdAll(attemptId, queries), SLICE_MS)
 
   /** Starts a round of uploads that may write only the objects named in `keys`. The first key is the round's id. */
   readonly startPacking: BackupRpcs['startPacking'] = async ({ attemptId, storeId, keys }, ranges) => {
@@ -120,10 +120,10 @@ export class BackupSource implements BackupRpcs {
     }
   }
 
-  *#pinAll(attemptId: string, queries: readonly EndQuery[]): Generator<void, PartitionEnd[]> {
+  *#holdAll(attemptId: string, queries: readonly EndQuery[]): Generator<void, PartitionEnd[]> {
     const ends: PartitionEnd[] = []
     for (const query of queries) {
-      const end = this.#pin(attemptId, query)
+      const end = this.#hold(attemptId, query)
       if (typeof end === 'string')
         throw retriableError(`${this.#options.partitions.nameOf(query.topicId) ?? query.topicId}-${query.index} ${end}`)
       ends.push(end)
@@ -133,7 +133,7 @@ export class BackupSource implements BackupRpcs {
   }
 
   /** Protects one partition from retention and compaction, and returns its offsets or an error message. */
-  #pin(attemptId: string, query: EndQuery): PartitionEnd | string {
+  #hold(attemptId: string, query: EndQuery): PartitionEnd | string {
     const { topicId, index, leaderEpoch, keptOffset, lastEpoch, committingProducerIds } = query
     const leadership = this.#options.partitions.leaderById(topicId, index, leaderEpoch)
     if (typeof leadership === 'string') return `is not served by its leader (${leadership})`
@@ -146,7 +146,7 @@ export class BackupSource implements BackupRpcs {
       // marker.
       const unmarkedIds = committingProducerIds.filter(producerId => log.transactionOf(producerId).firstOffset >= 0)
       const { purgedOffset } = replica
-      replica.pinForBackup(new BackupPin(attemptId, replica, keptOffset))
+      BackupHold.set(attemptId, replica, keptOffset)
       return {
         clientStartOffset: replica.clientLogStart,
         startOffset: replica.sharedLogStart,

@@ -14,12 +14,12 @@ import {
 import { recordCut } from '../../controller/remote-commands.ts'
 import { RecordCodec } from '../../metadata/records.ts'
 import { randomUuid } from '../../metadata/uuid.ts'
+import { HOLD_MS } from './backup-hold.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
 import { PackRecycler, type PackUsage } from './pack-recycler.ts'
 import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
-import { PIN_MS } from './pin.ts'
 import {
   type CutEnds,
   type ExcludedPartition,
@@ -30,7 +30,7 @@ import {
 import { type SegmentRuns, segmentRunsOf } from './segment-runs.ts'
 
 /** An attempt starts no upload round after this time, so its reads end while the logs are protected from cleanup. */
-const UPLOAD_DEADLINE_MS = PIN_MS / 2
+const UPLOAD_DEADLINE_MS = HOLD_MS / 2
 /** The number of objects that a leader uploads concurrently, which bounds its memory. */
 const PACKS_PER_ROUND = 4
 const RANGES_PER_ROUND = 10_000

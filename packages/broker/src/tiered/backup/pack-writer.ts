@@ -1,5 +1,5 @@
 // Reads offset ranges on their leader, and uploads them in a few packs: objects with batches of many partitions. The
-// logs are pinned meanwhile, which protects the ranges from retention and compaction.
+// logs are held meanwhile, which protects the ranges from retention and compaction.
 import { crc32 } from 'node:zlib'
 import type { Clock } from '@streambus/base'
 import { timeSlicer } from '@streambus/base/scheduling'
@@ -22,7 +22,7 @@ import type { BulkUploads } from '../bulk/bulk-uploads.ts'
 import type { FileRange } from '../bulk/file-range.ts'
 import { locateRange } from '../bulk/locate-range.ts'
 import type { CheckedRange } from '../bulk/upload-tasks.ts'
-import { BackupPin } from './pin.ts'
+import { BackupHold } from './backup-hold.ts'
 
 /** The target size of a backup data object. The last read may exceed it. */
 export const PACK_BYTES = 16 * 1024 * 1024
@@ -113,7 +113,7 @@ async function appendRange(
   try {
     while (endOffset < range.untilOffset && pack.sizeBytes + length < PACK_BYTES) {
       await pause()
-      const replica = pinnedReplica(options, range)
+      const replica = heldReplica(options, range)
       const bytesMax = PACK_BYTES - pack.sizeBytes - length
       const limits = { ...range, fromOffset: endOffset, bytesMin: bulk.bytesMin, bytesMax }
       const fileRange: FileRange | null = hasFailedCheck ? null : locateRange(replica, limits)
@@ -126,8 +126,8 @@ async function appendRange(
         continue
       }
       const nextCrc = await bulk.checkRange({ range: fileRange, seed: crc })
-      // The log must have stayed pinned while the upload thread read it.
-      pinnedReplica(options, range)
+      // The log must have stayed held while the upload thread read it.
+      heldReplica(options, range)
       hasFailedCheck = nextCrc === null
       if (nextCrc === null) continue
       parts.push({ ...fileRange, seed: crc, crc: nextCrc })
@@ -148,11 +148,11 @@ async function appendRange(
   return { extent, problem: null }
 }
 
-function pinnedReplica({ partitions, attemptId }: PackOptions, range: PackRange): Replica {
+function heldReplica({ partitions, attemptId }: PackOptions, range: PackRange): Replica {
   const leadership = partitions.leaderById(range.topicId, range.index, range.leaderEpoch)
   if (typeof leadership === 'string') throw new Error(`its leader has changed (${leadership})`)
   const { replica } = leadership
-  if (!BackupPin.isActive(replica, attemptId)) throw new Error('the upload has taken too long')
+  if (!BackupHold.isActive(replica, attemptId)) throw new Error('the upload has taken too long')
   if (replica.purgedOffset > range.purgeLimit) throw new Error('compaction has removed tombstones before the upload')
   const lostRange = replica.log.lostRanges.find(each => each.untilOffset > range.fromOffset)
   if (lostRange === undefined || lostRange.fromOffset >= range.untilOffset) return replica

@@ -7,10 +7,12 @@ import { isExcludedFromBackup } from '../../config/topic.ts'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
 import { withoutHiddenTopics } from '../../metadata/hidden-topics.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import { standbyBrokerIds } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { RemoteLog } from '../../metadata/remote-table.ts'
 import { staticDefaultsRecord } from '../../metadata/saved-settings.ts'
-import { partitionCut, requiredLogStart, standbyBrokerIds } from '../../replica/partition-cut.ts'
+import { backupRangeOf } from '../../replica/bounds/bounds.ts'
+import { limitsOf, requiredLogStart } from '../../replica/bounds/limits.ts'
 import { CUT_HOLD, type EndQuery, type PartitionEnd } from './backup-source.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { PartitionBackup } from './partition-backup.ts'
@@ -113,7 +115,7 @@ function cutRequests(
     async readEnds(partitions) {
       // After the deadline, this request would overwrite the offsets that the next attempt protects from log cleanup.
       if (isReleased) throw timeoutError
-      return pinEnds(options, partitions, pendingCommits)
+      return holdEnds(options, partitions, pendingCommits)
     },
     async readMetadata() {
       if (isReleased) throw timeoutError
@@ -152,7 +154,7 @@ async function pauseCommits(
   return pendingCommits
 }
 
-async function pinEnds(
+async function holdEnds(
   options: ReadEndsOptions,
   partitions: readonly PartitionSnapshot[],
   pendingCommits: PendingCommits
@@ -175,12 +177,9 @@ async function pinEnds(
   return (await Promise.all(requests)).flat()
 }
 
-/** A standby's partitions end at the stored cut in the backup's metadata, because a leader may know another cut. */
 function withEnd(partition: PartitionSnapshot, end: PartitionEnd): PartitionWithEnd {
-  const limit = Math.max(partitionCut(partition.topic, partition.index)?.endOffset ?? Infinity, end.startOffset)
-  const [endOffset, committedOffset] = [Math.min(end.endOffset, limit), Math.min(end.committedOffset, limit)]
-  const clientStartOffset = Math.max(end.clientStartOffset, Math.min(partition.requiredStart, committedOffset))
-  return { ...partition, end: { ...end, clientStartOffset, endOffset, committedOffset } }
+  const range = backupRangeOf(end, limitsOf(partition.topic, partition.index), partition.requiredStart)
+  return { ...partition, end: { ...end, ...range } }
 }
 
 function hasLeader({ leaderId }: PartitionSnapshot): boolean {

@@ -2,8 +2,8 @@
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { Leadership } from '../../../src/replica/leadership.ts'
+import { BackupHold } from '../../../src/tiered/backup/backup-hold.ts'
 import { type PackOptions, writePacks } from '../../../src/tiered/backup/pack-writer.ts'
-import { BackupPin } from '../../../src/tiered/backup/pin.ts'
 import { inlineUploads } from '../../../src/tiered/bulk/bulk-uploads.ts'
 import { batchOf, newReplica, TOPIC_ID } from '../../replica/replication/replicas.ts'
 
@@ -15,7 +15,7 @@ function soleReplica(storedEpoch = 0, bytesMin = 1) {
   const batch = batchOf('value')
   replica.log.updateConfig({ ...replica.log.config, segmentBytes: 10 * batch.length })
   for (let count = 0; count < 30; count++) leadership.appendInternal(batch)
-  replica.pinForBackup(new BackupPin('attempt', replica, 0))
+  BackupHold.set('attempt', replica, 0)
   const partitions = { leaderById: () => leadership }
   const range = { topicId: TOPIC_ID, index: 0, leaderEpoch: 0, purgeLimit: 0 }
   const { disk, path } = replica.log.lookUp(segments => segments.use(0))
@@ -103,7 +103,7 @@ test('any corrupt byte has the same outcome whether the file or the log is read 
     expect(await outcomeOf(1, position)).toEqual(await outcomeOf(Number.POSITIVE_INFINITY, position))
 })
 
-test('a file that changes after its check fails the upload, and a pin that is lost during it fails the range', async () => {
+test('a file that changes after its check fails the upload, and a hold that is lost during it fails the range', async () => {
   const packWith = (change: (fixture: ReturnType<typeof soleReplica>) => void) => {
     const fixture = soleReplica()
     const tasks = { ...fixture.bulk }
@@ -111,6 +111,6 @@ test('a file that changes after its check fails the upload, and a pin that is lo
     return fixture.packFrom(0, 10)
   }
   await expect(packWith(({ corruptOffset2 }) => corruptOffset2(BATCH_BYTES - 2, 0))).rejects.toThrow('was changed')
-  const packed = await packWith(({ replica }) => replica.pinForBackup(new BackupPin('next', replica, 0)))
+  const packed = await packWith(({ replica }) => BackupHold.set('next', replica, 0))
   expect(packed?.problem?.message).toBe('the upload has taken too long')
 })

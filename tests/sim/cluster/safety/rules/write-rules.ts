@@ -43,7 +43,7 @@ export function watchWrites({ machine, check }: WatchedBroker, leadership: Leade
   if (!startWatching(replica)) return
   intercept(replica, 'admitPurge', (admit, offset) => {
     const isAdmitted = admit(offset)
-    const neededCount = Math.max(0, offset - replica.purgeLimit)
+    const neededCount = Math.max(0, offset - replica.bounds.purgeEnd)
     const what = `${isAdmitted ? 'keeps' : 'discards'} a compaction that purges ${neededCount} offsets that are still needed`
     rule(isAdmitted === (neededCount === 0), 'PURGE_LIMIT', what)
     return isAdmitted

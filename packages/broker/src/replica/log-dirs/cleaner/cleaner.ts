@@ -12,6 +12,7 @@ import {
   type Log,
   type LogDirectory
 } from '@streambus/storage-log'
+import type { Bounds } from '../../bounds/bounds.ts'
 import { CompactionFailed, type CompactionRunner } from './runner.ts'
 
 /** The minimum size of a record without its batch header. Bounds the number of keys in the dirty section. */
@@ -32,13 +33,10 @@ export interface CleanerSettings {
 /** The members of Replica that the cleaner uses. They are documented in replica.ts. */
 export interface CleanableReplica extends CleanedPartition {
   readonly log: Log
-  readonly settings: { readonly isCompacted: boolean; readonly isCleanupPaused?: true }
+  readonly settings: { readonly isCompacted: boolean }
   readonly isClosed: boolean
-  readonly clientHighWatermark: number
-  readonly lastStableOffset: number
-  readonly pin?: { readonly highWatermark: number; readonly lastStableOffset: number } | null
+  readonly bounds: Pick<Bounds, 'compactEnd' | 'decidedEnd' | 'purgeEnd'>
   readonly truncationCount: number
-  readonly purgeLimit: number
   admitPurge(purgedOffset: CleanedGroup['purgedOffset']): boolean
 }
 
@@ -179,13 +177,12 @@ export class LogCleaner {
   /** Plans the partition's next compaction round. Returns null if there is nothing to compact. */
   #planRound(partition: CleanableReplica, logDir: LogDirectory, isAllDirty = false): CompactionRound | null {
     const { log } = partition
-    if (partition.settings.isCleanupPaused === true) return null
     if (!partition.settings.isCompacted || log.isFailed || this.#uncleanableLogs.isWaiting(partition)) return null
     const checkpointed = isAllDirty ? -1 : logDir.firstDirtyOffsetOf(partition.topic, partition.index)
     // Only the active segment is dirty, and that one is never compacted.
     if (checkpointed >= log.activeSegment.baseOffset || log.segmentCount === 1) return null
-    const lastStableOffset = Math.min(partition.lastStableOffset, partition.pin?.lastStableOffset ?? Infinity)
-    const highWatermark = Math.min(partition.clientHighWatermark, partition.pin?.highWatermark ?? Infinity)
+    const { compactEnd: lastStableOffset, decidedEnd: highWatermark } = partition.bounds
+    if (lastStableOffset === 0) return null
     const nowMs = this.#options.ageNowMs()
     return this.#tryRead(partition, () => log.planRound({ checkpointed, lastStableOffset, highWatermark, nowMs }))
   }
@@ -213,7 +210,7 @@ export class LogCleaner {
     const baseInput = this.#tryRead(partition, () => this.#inputOf(round))
     if (baseInput === null) return true
     const compactedOffset = logDir.firstDirtyOffsetOf(partition.topic, partition.index)
-    const input = { ...baseInput, purgeLimit: partition.purgeLimit, compactedOffset, spareBytes }
+    const input = { ...baseInput, purgeLimit: partition.bounds.purgeEnd, compactedOffset, spareBytes }
     const isTruncated = (): boolean => partition.truncationCount !== truncationCount
     let swaps = Promise.resolve(true)
     const onGroup = (group: CleanedGroup): void => {

@@ -1,15 +1,15 @@
 // Keeps compaction and retention from removing records that a leader still has to upload for the continuous backup.
 
+import type { Hold } from '../../replica/bounds/bounds.ts'
 import type { Replica } from '../../replica/replica.ts'
-import type { ReplicaPin } from '../../replica/replica-state.ts'
 
 /**
  * How long a backup attempt protects records from retention and compaction. Retries of a failed attempt do not extend
  * the protection from retention.
  */
-export const PIN_MS = 120_000
+export const HOLD_MS = 120_000
 
-export class BackupPin implements ReplicaPin {
+export class BackupHold implements Hold {
   readonly #attemptId: string
   readonly #replica: Replica
   readonly #retainedOffset: number
@@ -20,15 +20,20 @@ export class BackupPin implements ReplicaPin {
   readonly #keepTombstonesUntilMs: number
 
   /** Protects the records from `keptOffset` to the current high watermark from retention and compaction. */
-  constructor(attemptId: string, replica: Replica, keptOffset: number) {
-    const { pin: previous, clock } = replica
+  static set(attemptId: string, replica: Replica, keptOffset: number): void {
+    replica.setHold('backup', new BackupHold(attemptId, replica, keptOffset))
+  }
+
+  private constructor(attemptId: string, replica: Replica, keptOffset: number) {
+    const { holds, clock } = replica
+    const previous = holds['backup']
     this.#attemptId = attemptId
     this.#replica = replica
     this.#retainedOffset = keptOffset
     this.#highWatermark = replica.clientHighWatermark
     this.#lastStableOffset = replica.lastStableOffset
-    this.#expiryMs = clock.monotonicMs() + PIN_MS
-    const isBehind = previous instanceof BackupPin && keptOffset < previous.#highWatermark
+    this.#expiryMs = clock.monotonicMs() + HOLD_MS
+    const isBehind = previous instanceof BackupHold && keptOffset < previous.#highWatermark
     this.#retainUntilMs = isBehind ? previous.#retainUntilMs : this.#expiryMs
     // Keep tombstones while the upload makes any progress: they are small, and purging them would restart the upload.
     const isStuck = isBehind && keptOffset <= previous.#retainedOffset
@@ -39,26 +44,27 @@ export class BackupPin implements ReplicaPin {
    * Whether this backup attempt still protects the log, so that compaction has not replaced a record with one beyond
    * the backup's end offset.
    */
-  static isActive({ pin }: Replica, attemptId: string): boolean {
-    return pin instanceof BackupPin && pin.#attemptId === attemptId && pin.#isBefore(pin.#expiryMs)
+  static isActive({ holds }: Replica, attemptId: string): boolean {
+    const hold = holds['backup']
+    return hold instanceof BackupHold && hold.#attemptId === attemptId && hold.#isBefore(hold.#expiryMs)
   }
 
   /** The first offset that retention must keep. DeleteRecords overrides it, so that it frees disk space at once. */
-  get keptOffset(): number {
+  get localDeleteEnd(): number {
     return this.#isBefore(this.#retainUntilMs)
       ? Math.max(this.#retainedOffset, this.#replica.log.logStartOffset)
       : Infinity
   }
 
-  get purgeLimit(): number {
+  get purgeEnd(): number {
     return this.#isBefore(this.#keepTombstonesUntilMs) ? this.#retainedOffset : Infinity
   }
 
-  get highWatermark(): number {
+  get decidedEnd(): number {
     return this.#isBefore(this.#expiryMs) ? this.#highWatermark : Infinity
   }
 
-  get lastStableOffset(): number {
+  get compactEnd(): number {
     return this.#isBefore(this.#expiryMs) ? this.#lastStableOffset : Infinity
   }
 
