@@ -43,7 +43,8 @@ class DiagnosisRun {
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
-    this.#receiver = new Receiver(cluster)
+    // A sender may fail before its next poll, so its diagnosis is also read when its notification arrives.
+    this.#receiver = new Receiver(cluster, senderId => this.#read(senderId))
   }
 
   async script(): Promise<void> {
@@ -123,11 +124,14 @@ class DiagnosisRun {
     const cluster = this.#cluster
     await cluster.sleep(cluster.random.between(0, ROUND_MS))
     for (;;) {
-      const { life, isServing, running } = cluster.machine(id)
-      if (isServing && life?.isPaused === false)
-        void running?.clusterView.diagnosis().then(copy => this.#check(id, copy))
+      this.#read(id)
       await cluster.sleep(ROUND_MS)
     }
+  }
+
+  #read(id: number): void {
+    const { life, isServing, running } = this.#cluster.machine(id)
+    if (isServing && life?.isPaused === false) void running?.clusterView.diagnosis().then(copy => this.#check(id, copy))
   }
 
   #check(id: number, copy: Diagnosis | null): void {

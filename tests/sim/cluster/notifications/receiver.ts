@@ -32,9 +32,11 @@ export class Receiver {
   /** The brokers that cannot reach the receiver. */
   readonly cutOffIds = new Set<number>()
   readonly #cluster: SimCluster
+  readonly #onNotified: (senderId: number) => void
 
-  constructor(cluster: SimCluster) {
+  constructor(cluster: SimCluster, onNotified: (senderId: number) => void = () => {}) {
     this.#cluster = cluster
+    this.#onNotified = onNotified
     cluster.sendHttp = (senderId, request) => this.#respond(senderId, request)
   }
 
@@ -68,6 +70,7 @@ export class Receiver {
       const { id, key } = data
       this.notifications.push({ type: type.replace('incident.', ''), id, key, name, senderId, atMs: cluster.nowMs })
       cluster.trace.add(`NOTIFICATION from n${senderId}: ${type} ${name} ${id}`)
+      this.#onNotified(senderId)
     }
     return { status: body === null ? 200 : Number(behavior), retryAfter: undefined }
   }
