@@ -105,7 +105,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/cluster-view/history': "Keeps and replicates the cluster's history of events",
   'packages/broker/src/cluster-view/lag': 'Consumer lag, its trend and its status',
   'packages/broker/src/cluster-view/queues': 'The backlog of share groups',
-  'packages/broker/src/server/wiring': 'Builds the subsystems from one shared context',
+  'packages/broker/src/server/wiring': 'Creates the subsystems, and gives each its dependencies',
   'packages/broker/src/net': 'Sockets, TLS, frames and their memory',
   'packages/broker/src/observability': 'Connects the subsystems and the request pipeline to metrics, logs and traces',
   'packages/broker/src/observability/audit': 'Selects and describes the events of the audit log',

@@ -95,6 +95,19 @@ export function unwantedText(source: SourceFile): string[] {
   return found
 }
 
+const WIRING = /^packages\/broker\/src\/(broker\.ts$|server\/)/
+const CONTEXT_SPREAD = /\.\.\.(this\.#)?(\w*[cC]ontext|options|needs|running|subsystems|monitoring|services)\b(?![.(])/
+
+/** A spread context hides what a subsystem depends on, and the compiler does not check it for excess properties. */
+export function contextSpreads({ path: file, text }: Text): string[] {
+  if (!WIRING.test(file)) return []
+  return text
+    .split('\n')
+    .flatMap((line, index) =>
+      CONTEXT_SPREAD.test(line) ? [`${file}:${index + 1} spreads a context: name each dependency`] : []
+    )
+}
+
 const MACHINE_PATH = /(^|[^\w./-])\/(work|farm|root|home\/\w+)\/|\/tmp\/(bash_jobs|setup)\b/
 
 /** Paths that exist on one machine only, in any text file. */

@@ -5,6 +5,7 @@ import { parseSource, readSources, type SourceFile } from '../source.ts'
 import { paraphrasesInMarkdown, paraphrasesInStrings } from '../terminology.ts'
 import {
   committedFiles,
+  contextSpreads,
   deadFiles,
   lengthViolations,
   lineViolations,
@@ -48,6 +49,7 @@ describe('the repository', () => {
     ['file and function length', (): string[] => sources.flatMap(file => lengthViolations(file))],
     ['syntax', (): string[] => sources.flatMap(syntaxViolations)],
     ['unwanted text', (): string[] => sources.flatMap(unwantedText)],
+    ['explicit wiring', (): string[] => sources.flatMap(contextSpreads)],
     ['machine paths', (): string[] => [...texts].flatMap(([file, text]) => machinePaths(file, text))],
     ['terms in messages', (): string[] => sources.flatMap(paraphrasesInStrings)],
     ['terms in Markdown', (): string[] => [...texts].flatMap(([file, text]) => paraphrasesInMarkdown(file, text))],
@@ -135,6 +137,16 @@ describe('each rule can fail', () => {
       expect(unwantedText(source(line)), line).toHaveLength(1)
     }
     expect(unwantedText(source('// oxlint-disable-next-line no-console -- the reason'))).toEqual([])
+  })
+
+  test('a context that the wiring spreads', () => {
+    const spreadsIn = (text: string, file = 'server/wiring/a.ts') =>
+      contextSpreads({ path: `packages/broker/src/${file}`, text })
+    for (const name of ['context', 'this.#context', 'storageContext', 'options', 'subsystems'])
+      expect(spreadsIn(`new Part({ ...${name}, log })`), name).toHaveLength(1)
+    expect(spreadsIn('new Part({ ...context })', 'broker.ts')).toHaveLength(1)
+    expect(spreadsIn('new Part({ ids: [...context.ids], ...linesOf(log), ...fields })')).toEqual([])
+    expect(spreadsIn('open({ ...options, path })', 'replica/a.ts')).toEqual([])
   })
 
   test('paths of one machine', () => {

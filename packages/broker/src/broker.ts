@@ -11,7 +11,7 @@ import { markAsSecondCluster } from './controller/quorum/second-cluster.ts'
 import { retentionSettingWarning } from './controller/topic-deletion.ts'
 import { type ReleasedNames, withReleasedNames } from './deprecated.ts'
 import { HistoryRecorder } from './http/history/history-recorder.ts'
-import { SchemaService } from './http/schema-registry/schema-service.ts'
+import type { SchemaService } from './http/schema-registry/schema-service.ts'
 import type { AdminServer, BoundHttpAddress } from './http/server.ts'
 import { MetadataPublisher } from './metadata/publisher.ts'
 import { warnOfNoMetrics } from './observability/instruments.ts'
@@ -26,9 +26,9 @@ import { claimLogDirs, markAsDecommissioned } from './server/startup/open-direct
 import { announcePorts, warnOfUnreachable } from './server/startup/open-ports.ts'
 import { StartCancelled, throwIfAborted } from './server/startup/start-failure.ts'
 import { BrokerHistory } from './server/wiring/broker-history.ts'
-import { type BrokerContext, type BrokerOptions, createContext } from './server/wiring/context.ts'
-import { createAdminServer } from './server/wiring/http.ts'
-import { createEndToEndProbe, createHistoryArchive, withMonitoring } from './server/wiring/monitoring.ts'
+import { type BrokerContext, type BrokerOptions, createContext, type Monitoring } from './server/wiring/context.ts'
+import { createAdminServer, createSchemaService } from './server/wiring/http.ts'
+import { createEndToEndProbe, createHistoryArchive, createMonitoring } from './server/wiring/monitoring.ts'
 import {
   type BrokerListener,
   connectionsOf,
@@ -68,11 +68,14 @@ export class Broker {
   readonly schemas: SchemaService
   readonly #options: BrokerOptions
   readonly #context: BrokerContext
+  readonly #monitoring: Monitoring
   readonly #settings: EffectiveSettings
   readonly #lifecycleLog: LifecycleLines
   readonly #history: BrokerHistory
   readonly #directories: LogDirectory[] = []
   #clusterId: string | null = null
+  /** Whether this broker's previous process exited without a graceful shutdown. */
+  #isAfterCrash = false
   #admin: AdminServer | null = null
   /** Records the history that the console shows. Null without an admin port. */
   #recorder: HistoryRecorder | null = null
@@ -89,16 +92,19 @@ export class Broker {
     this.#settings = new EffectiveSettings(options.config)
     const context = createContext(options, {
       settings: () => this.#settings.values,
-      running: () => (this.#context.view.status() === 'running' ? this.#subsystems : null),
+      running: () => (this.#monitoring.view.status() === 'running' ? this.#subsystems : null),
       parts: () => this.#subsystems,
       kafkaAddress: () => addressText(this.#listeners[0]?.listener.advertised)
     })
     this.metrics = context.metrics
     this.#lifecycleLog = new LifecycleLines(options.log, options.clock)
-    const listeners = (): readonly BrokerListener[] => this.#listeners
-    this.#context = withMonitoring(context, listeners)
-    this.#history = new BrokerHistory(this.#context)
-    this.schemas = new SchemaService(this.#context)
+    this.#context = context
+    this.#monitoring = createMonitoring(context, {
+      listeners: () => this.#listeners,
+      probe: () => this.#probe?.facts ?? null
+    })
+    this.#history = new BrokerHistory(context, this.#monitoring.instruments.clients)
+    this.schemas = createSchemaService(context)
   }
 
   /** Null until startup has locked the log directories. Remains set after shutdown, for the final log messages. */
@@ -117,15 +123,17 @@ export class Broker {
    */
   async start(signal: AbortSignal | null = null): Promise<Addresses> {
     const context = this.#context
-    const { view } = context
-    context.runtime.start()
-    if (!this.metrics.isEnabled) warnOfNoMetrics(context.log)
+    const { clock, log } = context
+    const { view, runtime, instruments, diagnosis, notifier } = this.#monitoring
+    runtime.start()
+    if (!this.metrics.isEnabled) warnOfNoMetrics(log)
     try {
       context.auditTrail.start()
-      if (context.config.values['probe.enabled']) this.#probe = await createEndToEndProbe(context)
+      if (context.config.values['probe.enabled']) this.#probe = await createEndToEndProbe(context, view)
       const admin = await this.#startAdmin()
-      await checkClientPorts(context.config, context.clock)
-      const subsystems = await this.#startStorage(signal)
+      await checkClientPorts(context.config, clock)
+      const subsystems = await this.#openStorage()
+      await this.#startStorage(subsystems, signal)
       throwIfAborted(signal)
       const kafka = await this.#startListeners(subsystems)
       const schemaRegistry = await this.schemas.start()
@@ -133,16 +141,20 @@ export class Broker {
       view.setStatus('running')
       const logDirs = view.logDirectories().map(({ path, isNew = false }) => ({ path, isNew }))
       this.#ports = announcePorts(context, { kafka, admin, schemaRegistry }, subsystems)
-      const addresses = { kafka: kafka.map(addressText), admin: admin === null ? null : addressText(admin) }
-      this.#lifecycleLog.started({ ...addresses, logDirs: logDirs.map(({ path }) => path) })
+      this.#lifecycleLog.started({
+        kafka: kafka.map(addressText),
+        admin: admin === null ? null : addressText(admin),
+        logDirs: logDirs.map(({ path }) => path)
+      })
       const isRunning = (): boolean => view.status() === 'running'
-      const onProblem = (problem: string): void => context.instruments.clients?.advertisedAddressFailed(problem)
-      void warnOfUnreachable(this.#listeners, { ...context, isRunning, isContainer: process.pid === 1, onProblem })
+      const onProblem = (problem: string): void => instruments.clients?.advertisedAddressFailed(problem)
+      void warnOfUnreachable(this.#listeners, { clock, log, isRunning, isContainer: process.pid === 1, onProblem })
       this.#probe?.start(subsystems)
-      if (admin !== null) context.diagnosis.start()
-      this.#history.start(this.#recorder, () => createHistoryArchive(this.#options, subsystems, context.events.table))
+      if (admin !== null) diagnosis.start()
+      const createArchive = () => createHistoryArchive(this.#options, subsystems, context.events.table)
+      this.#history.start(this.#recorder, createArchive, this.#isAfterCrash)
       const consoleUrl = consoleUrlOf(context.config, admin, context.kafkaAddress())
-      context.notifier.start({ clusterId: this.#clusterId ?? '', consoleUrl })
+      notifier.start({ clusterId: this.#clusterId ?? '', consoleUrl })
       return { kafka, admin, schemaRegistry, logDirs }
     } catch (error) {
       if (error instanceof StartCancelled) this.#lifecycleLog.cancelled()
@@ -154,14 +166,15 @@ export class Broker {
 
   /** In-flight responses get `shutdown.grace.ms` to drain. An unclean shutdown fsyncs nothing, like a crash. */
   async stop({ isClean }: { readonly isClean: boolean } = { isClean: true }): Promise<void> {
-    const { view, auditTrail, runtime, repeated, settings } = this.#context
+    const { auditTrail, repeated, settings } = this.#context
+    const { view, runtime, diagnosis, notifier } = this.#monitoring
     const graceMs = isClean ? settings()['shutdown.grace.ms'] : 0
     view.setStatus('stopping')
     this.#lifecycleLog.stopping()
     this.#options.testHooks?.stopping()
     this.#probe?.stop()
-    this.#context.diagnosis.stop()
-    this.#context.notifier.stop()
+    diagnosis.stop()
+    notifier.stop()
     this.#history.stopping(isClean)
     const historyClosed = this.#recorder?.stop(isClean)
     if (isClean) await this.#subsystems?.peers.controlledShutdown()
@@ -203,36 +216,48 @@ export class Broker {
   }
 
   async #startAdmin(): Promise<Addresses['admin']> {
-    const { adminListener } = this.#context.config
-    if (adminListener === null) return null
-    this.#recorder = new HistoryRecorder({ ...this.#context, log: this.#context.log.named('history') })
-    const { history } = this.#recorder
-    const options = { ...this.#context, history, ports: () => this.#ports(), schemas: this.schemas }
-    this.#admin = await createAdminServer(adminListener, options)
+    const { config, clock, log } = this.#context
+    const monitoring = this.#monitoring
+    if (config.adminListener === null) return null
+    const { view, clusterView: cluster } = monitoring
+    this.#recorder = new HistoryRecorder({ clock, view, cluster, log: log.named('history') })
+    const needs = { monitoring, history: this.#recorder.history, ports: () => this.#ports(), schemas: this.schemas }
+    this.#admin = await createAdminServer(this.#context, config.adminListener, needs)
     return this.#admin.start()
   }
 
-  async #startStorage(signal: AbortSignal | null): Promise<RunningSubsystems> {
-    const context = this.#context
-    const { config, view } = context
+  /** Locks the log directories, and creates the subsystems on them. */
+  async #openStorage(): Promise<RunningSubsystems> {
+    const { config, disk, clock, prng, log, onFatal } = this.#context
+    const { values, cluster } = config
     const directories = this.#directories
-    const claimed = await claimLogDirs({ ...context, ...config, opened: directories })
+    const claimed = await claimLogDirs({ disk, clock, prng, log, onFatal, values, cluster, opened: directories })
     this.#clusterId = claimed.clusterId
-    writeStaticDefaults(context.disk, claimed.home.logDirectory, staticDefaultsOf(config))
-    const events = {
+    writeStaticDefaults(disk, claimed.home.logDirectory, staticDefaultsOf(config))
+    const subsystems = await createSubsystems(this.#context, {
+      claimed,
+      directories,
+      monitoring: this.#monitoring,
+      schemas: this.schemas,
       onLeft: () => this.#onRemoved(),
-      onSecondCluster: (problem: string) => this.#onSecondCluster(claimed.home.logDirectory, problem)
-    }
-    const subsystems = await createSubsystems({ ...context, ...events, claimed, directories, schemas: this.schemas })
+      onSecondCluster: problem => this.#onSecondCluster(claimed.home.logDirectory, problem)
+    })
     this.#subsystems = withReleasedNames(subsystems)
-    const { controller, cluster, peers, diskWatch, logChecks, maintenance } = subsystems
-    view.attach({ ...subsystems, ...claimed })
+    this.#monitoring.view.attach(subsystems)
+    return subsystems
+  }
+
+  async #startStorage(subsystems: RunningSubsystems, signal: AbortSignal | null): Promise<void> {
+    const context = this.#context
+    const { nodeId, config, clock } = context
+    const { claimed, directories, controller, cluster, peers, partitions, coordinators } = subsystems
+    const { diskWatch, logChecks, maintenance } = subsystems
     diskWatch.start()
     await subsystems.startMetadata(() => throwIfAborted(signal))
     await subsystems.remote?.check()
     const directoryIds = [...claimed.directoryIds.values(), ...claimed.formerIds]
-    const isClean = isCleanRestart(directories, controller.image, view.brokerId)
-    this.#history.isAfterCrash = !isClean && controller.image.brokers.has(view.brokerId)
+    const isClean = isCleanRestart(directories, controller.image, nodeId)
+    this.#isAfterCrash = !isClean && controller.image.brokers.has(nodeId)
     await cluster.register({
       ...registrationOf(config, peers.address),
       isClean,
@@ -249,18 +274,26 @@ export class Broker {
     }
     await logChecks.run(controller.image, signal)
     const onChanged = (): void => {
-      context.diagnosis.onMetadata(controller.image)
+      this.#monitoring.diagnosis.onMetadata(controller.image)
       subsystems.mirrors.onMetadata()
     }
     onChanged()
-    const publisher = new MetadataPublisher({ ...context, ...subsystems, applySettings, onChanged })
+    const publisher = new MetadataPublisher({
+      nodeId,
+      clock,
+      controller,
+      partitions,
+      coordinators,
+      applySettings,
+      onChanged
+    })
     this.#publisher = publisher
     await publisher.openPartitions(() => throwIfAborted(signal))
-    peers.replication?.start(subsystems.partitions)
-    subsystems.coordinators.onLeadershipChange()
+    peers.replication?.start(partitions)
+    coordinators.onLeadershipChange()
     subsystems.lag.start()
     publisher.start(
-      metadataChangeLog(context.log.named('metadata'), context.clock, controller.image, this.#history.addOnController)
+      metadataChangeLog(context.log.named('metadata'), clock, controller.image, this.#history.addOnController)
     )
     diskWatch.reserveBallast()
     maintenance.start()
@@ -268,18 +301,23 @@ export class Broker {
     subsystems.deletedTopics.start()
     subsystems.remote?.start()
     subsystems.mirrors.start()
-    return subsystems
   }
 
   async #startListeners(subsystems: RunningSubsystems): Promise<Addresses['kafka']> {
     const context = this.#context
     const { config, clock } = context
-    this.#requests = await createRequestPipeline(context, subsystems, this.schemas)
-    const security = new ListenerSecurity({ ...context, controller: subsystems.controller })
+    const { instruments, view } = this.#monitoring
+    this.#requests = await createRequestPipeline(context, subsystems, { instruments, view, schemas: this.schemas })
+    const security = new ListenerSecurity(context, subsystems.controller)
     this.#security = security
     await security.open()
     const { execute } = this.#requests
-    this.#listeners = createListeners({ ...context, execute, security, clusterAddress: subsystems.peers.address })
+    this.#listeners = createListeners(context, {
+      instruments,
+      execute,
+      security,
+      clusterAddress: subsystems.peers.address
+    })
     const boundAddresses = await Promise.all(
       this.#listeners.map(({ listener }) => listenOrReclaim(() => listener.start(), clock))
     )
@@ -299,10 +337,10 @@ export class Broker {
     }
     // Keep the disk monitors running until here, so that they detect an fsync that hangs in the steps above.
     diskWatch.stop()
-    this.#context.diskProbe.close()
+    this.#monitoring.diskProbe.close()
     if (isClean) for (const { ballast } of directories) ballast.drop()
     peers.stop()
-    const brokerEpoch = provenEpoch(partitions, controller.image, this.#context.view.brokerId)
+    const brokerEpoch = provenEpoch(partitions, controller.image, this.#monitoring.view.brokerId)
     const failure = partitions.close(isClean)
     await quorum.close(isClean)
     if (isClean && failure === null) {
@@ -314,18 +352,18 @@ export class Broker {
   }
 
   #onSecondCluster(logDirectory: string, problem: string): void {
-    const { disk, log, view, onLeft } = this.#context
+    const { disk, log } = this.#context
     markAsSecondCluster(disk, logDirectory, problem)
-    if (view.status() !== 'running') return
+    if (this.#monitoring.view.status() !== 'running') return
     log.error(`this broker is shutting down: ${problem}`, { event: 'second_cluster' })
     for (const { listener } of this.#listeners) listener.disconnect()
-    onLeft?.(new Error(problem))
+    this.#options.onLeft?.(new Error(problem))
   }
 
   #onRemoved(): void {
-    const { disk, log, onLeft } = this.#context
+    const { disk, log } = this.#context
     markAsDecommissioned(disk, this.#directories)
     log.warn('this broker was removed from its cluster and is shutting down', { event: 'cluster_left' })
-    onLeft?.()
+    this.#options.onLeft?.()
   }
 }

@@ -130,6 +130,12 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     retentionNowMs
   })
   const coordinators = openCoordinators({
+    nodeId: 1,
+    others: NO_OTHER_BROKERS,
+    pendingLeadership: () => null,
+    isUpToDate: async () => true,
+    admit: async () => {},
+    onScheduleTick() {},
     patterns,
     controller,
     partitions,

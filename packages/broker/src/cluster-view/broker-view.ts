@@ -172,8 +172,8 @@ export interface BrokerCounts {
  * during startup and never throw. Expensive methods are asynchronous and time-sliced.
  */
 export interface BrokerView extends BrokerFacts {
-  /** The results of the end-to-end probe. Set only with `probe.enabled`. */
-  readonly probe?: () => ProbeFacts
+  /** The results of the end-to-end probe. Null without `probe.enabled`. */
+  readonly probe: () => ProbeFacts | null
   readonly rack: string | null
   /** The process roles, separated by commas: `broker`, `controller`. */
   readonly roles: string

@@ -1,6 +1,6 @@
 // Implements ClusterView by gathering the reports of the brokers that own each part.
 import type { ClientsFacts, Diagnosis } from '@streambus/admin/diagnosis'
-import { type EventList, NO_EVENTS } from '@streambus/admin/history'
+import type { EventList } from '@streambus/admin/history'
 import { SharedResult, timeSlicer } from '@streambus/base/scheduling'
 import { TIMELINE_LIMITS, type TimelineEvent } from '../coordinator/group/timeline.ts'
 import { partitionFor } from '../coordinator/runtime/coordinator-runtime.ts'
@@ -37,8 +37,8 @@ export interface GatheringViewOptions extends Pick<BrokerCallsOptions<ViewServic
   readonly view: Pick<BrokerView, 'brokerId' | 'cluster' | 'topic'> & RemoteStatusView
   /** False if the cluster's protocol version predates share groups, so that some brokers may lack their RPCs. */
   readonly hasShareGroups: () => boolean
-  readonly diagnosis?: ClusterView['diagnosis']
-  readonly history?: ClusterView['history']
+  readonly diagnosis: ClusterView['diagnosis']
+  readonly history: ClusterView['history']
 }
 
 export class GatheringView implements ClusterView {
@@ -60,11 +60,11 @@ export class GatheringView implements ClusterView {
   }
 
   async diagnosis(): Promise<Diagnosis | null> {
-    return this.#options.diagnosis?.() ?? null
+    return this.#options.diagnosis()
   }
 
   async history(options: { readonly isFresh: boolean }): Promise<EventList> {
-    return this.#options.history?.(options) ?? NO_EVENTS
+    return this.#options.history(options)
   }
 
   groups(): Promise<GatheredResult<readonly GroupLagView[]>> {

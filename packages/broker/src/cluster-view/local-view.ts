@@ -58,9 +58,12 @@ export interface LocalParts {
   readonly settingsOf: (topic: TopicImage) => { readonly minInsyncReplicas: MinInSyncSetting }
   readonly partitions: ReplicaManager
   readonly directories: readonly LogDirectory[]
-  readonly failedDirectories: readonly { readonly path: string; readonly error: string }[]
-  /** The paths of the log directories that were empty when the broker started. */
-  readonly newPaths: ReadonlySet<string>
+  readonly claimed: {
+    readonly failedDirectories: readonly { readonly path: string; readonly error: string }[]
+    /** The paths of the log directories that were empty when the broker started. */
+    readonly newPaths: ReadonlySet<string>
+  }
+  readonly logChecks: { progress(): readonly RecoveryView[] }
   readonly diskWatch: DiskWatch
   readonly coordinators: Coordinators
   readonly lag: { readonly groups: GroupLag }
@@ -71,7 +74,7 @@ export interface LocalParts {
 
 type IdentityKey = 'brokerId' | 'rack' | 'version' | 'revision' | 'environment' | 'startedWallMs' | 'startedMonotonicMs'
 
-export interface LocalViewOptions extends Pick<BrokerView, IdentityKey> {
+export interface LocalViewOptions extends Pick<BrokerView, IdentityKey | 'probe'> {
   readonly clock: Clock
   readonly disk: Disk
   readonly listeners: () => readonly (ListenerView & { readonly pendingCount: number })[]
@@ -121,15 +124,15 @@ export class LocalView implements BrokerView {
   readonly roles = 'broker,controller'
   readonly startedWallMs: number
   readonly startedMonotonicMs: number
-  probe?: () => ProbeFacts
+  readonly probe: () => ProbeFacts | null
   readonly #options: LocalViewOptions
   #status: BrokerStatus = 'starting'
   #parts: LocalParts | null = null
-  #recovery: () => readonly RecoveryView[] = () => []
   readonly #diskSpaceByPath = new Map<string, SpaceResult>()
 
   constructor(options: LocalViewOptions) {
     this.#options = options
+    this.probe = options.probe
     this.brokerId = options.brokerId
     this.rack = options.rack
     this.version = options.version
@@ -209,13 +212,8 @@ export class LocalView implements BrokerView {
     return this.#parts?.coordinators.transactions.hanging() ?? []
   }
 
-  /** Sets the source of the log recovery progress. */
-  setRecoverySource(progress: () => readonly RecoveryView[]): void {
-    this.#recovery = progress
-  }
-
   recovery(): readonly RecoveryView[] {
-    return this.#recovery()
+    return this.#parts?.logChecks.progress() ?? []
   }
 
   attach(parts: LocalParts): void {
@@ -257,7 +255,7 @@ export class LocalView implements BrokerView {
 
   logDirectories(): readonly LogDirectoryView[] {
     if (this.#parts === null) return []
-    const { directories, failedDirectories, newPaths, partitions, quorum, diskWatch } = this.#parts
+    const { directories, claimed, partitions, quorum, diskWatch } = this.#parts
     const onlineViews = directories.map(directory => {
       const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
       let usedBytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
@@ -266,9 +264,9 @@ export class LocalView implements BrokerView {
       const { space, error } = this.#diskSpaceOf(directory.path, isStalled)
       const { path } = directory
       const state = { refusal: rejection ?? failing, warning, isStalled }
-      return { path, isNew: newPaths.has(path), usedBytes, space, error, ...state }
+      return { path, isNew: claimed.newPaths.has(path), usedBytes, space, error, ...state }
     })
-    const offlineViews = failedDirectories.map(({ path, error }) => {
+    const offlineViews = claimed.failedDirectories.map(({ path, error }) => {
       return { path, usedBytes: 0, space: null, error, refusal: null, warning: null, isStalled: false }
     })
     return [...onlineViews, ...offlineViews]

@@ -147,7 +147,7 @@ async function reportOf({ view, checks, traffic }: ViewServicesOptions, withChec
   const results = withChecks ? await checks() : []
   const { led, underReplicated, underMinIsr } = view.replicas()
   const remote = view.remote()
-  const probe = view.probe?.()
+  const probe = view.probe()
   return {
     id: view.brokerId,
     version: view.version,

@@ -1,3 +1,4 @@
+import { NO_EVENTS } from '@streambus/admin/history'
 import { expect, test } from 'vitest'
 import { GatheringView } from '../../src/cluster-view/gathering-view.ts'
 import { viewServices } from '../../src/cluster-view/view-services.ts'
@@ -25,7 +26,9 @@ test('a timeline includes the events of former coordinators in order, and does n
     clock,
     local,
     others: { call: sendRequest },
-    hasShareGroups: () => true
+    hasShareGroups: () => true,
+    diagnosis: async () => null,
+    history: async () => NO_EVENTS
   }).group('g')
   await hanging.promise
   clock.advance(500)

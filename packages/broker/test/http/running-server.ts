@@ -1,4 +1,6 @@
 // Starts an admin server on a free port, for tests.
+
+import { NO_EVENTS } from '@streambus/admin/history'
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { type BrokerMetrics, createBrokerMetrics } from '@streambus/metrics'
 import { MemoryDisk } from '@streambus/testkit'
@@ -12,6 +14,7 @@ import { Tokens } from '../../src/http/tokens.ts'
 import { createPinoLog } from '../../src/observability/logs/pino-log.ts'
 import { RepeatedLines } from '../../src/observability/logs/repeated-lines.ts'
 import { bindState } from '../../src/observability/metrics/broker.ts'
+import { NO_OTHER_BROKERS } from '../../src/rpc/other-brokers.ts'
 import { createClusterView } from '../../src/server/wiring/monitoring.ts'
 import { capturedLog, type Line } from '../observability/captured-log.ts'
 import { FakeBrokerView } from '../observability/fake-broker-view.ts'
@@ -71,9 +74,12 @@ export async function startServer(
           clock,
           health,
           metrics,
-          others: () => undefined,
+          clients: null,
+          others: NO_OTHER_BROKERS,
+          diagnosis: async () => null,
+          history: async () => NO_EVENTS,
           hasShareGroups: () => true
-        }).cluster,
+        }).clusterView,
         health,
         metrics,
         clock,

@@ -18,7 +18,7 @@ import {
   type SnapshotReporter,
   type StateMachine
 } from '@streambus/raft/embedded'
-import { LogCorrupt, type LogReporter } from '@streambus/storage-log'
+import { LogCorrupt, type LogReporter, type OpenFiles } from '@streambus/storage-log'
 import { chunksOf, type MetadataRecord, NewerMetadata, RecordCodec } from '../../metadata/records.ts'
 import type { PeerId } from '../../rpc/peer-calls.ts'
 import { readLegacyMetadata, withRemedy } from './legacy-metadata.ts'
@@ -66,6 +66,8 @@ export interface MetadataQuorumOptions {
   /** The id of the log directory that holds the metadata. With a new disk, a broker is a new member (KIP-853). */
   readonly directoryId: string
   readonly reporter: LogReporter
+  /** The open-file cache that the metadata log shares with the partitions. Default: one of its own. */
+  readonly openFiles?: OpenFiles
   readonly quorumReporter?: QuorumReporter
   /** Frees space on a full disk by deleting the ballast file, which exists for that purpose. False if there is none. */
   readonly makeRoom?: () => boolean

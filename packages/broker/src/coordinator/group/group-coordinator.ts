@@ -16,7 +16,7 @@ import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import type { GroupTopics } from './consumer/subscriptions.ts'
 import { type ConsumerDescription, describeClassic, describeConsumer, type GroupDescription } from './describe.ts'
 import { CONSUMER_PROTOCOL_TYPE, type GroupType, type OffsetRequestMember } from './group.ts'
-import { GroupGate, topicNames } from './group-gate.ts'
+import { type AdmitGroupUse, GroupGate, topicNames } from './group-gate.ts'
 import type { CommitRequest, GroupShard } from './group-shard.ts'
 import type { TopicPartition } from './offsets/offset-metadata-manager.ts'
 import type { CommittedOffset } from './offsets/offset-store.ts'
@@ -40,7 +40,8 @@ export interface GroupCoordinatorOptions {
   readonly topics: GroupTopics & Pick<MetadataImage, 'protocolVersion' | 'retained' | 'mirrors'>
   readonly patterns: LazyPatterns
   /** Waits until this broker has all committed metadata. Resolves with false if no controller confirms that. */
-  readonly isUpToDate?: (() => Promise<boolean>) | undefined
+  readonly isUpToDate: () => Promise<boolean>
+  readonly admit: AdmitGroupUse
 }
 
 /** Methods resolve once the state that their response reflects is committed, and reject with CoordinatorError. */
@@ -56,6 +57,7 @@ export class GroupCoordinator {
     const { topics } = options
     this.gate = new GroupGate(
       topics.mirrors,
+      options.admit,
       groupId => topics.topicByName(OFFSETS_TOPIC)?.partitions[runtime.partitionOf(groupId)]?.leaderEpoch
     )
     this.share = new ShareCoordinator(runtime, topics, this.gate)
@@ -151,7 +153,7 @@ export class GroupCoordinator {
       retained.named(topic).length > 0 || topics.topicByName(topic) === undefined
     const hasHiddenOffsets = this.#runtime.shardOf(groupId)?.retainedOffsets.hasAny(groupId) === true
     const mayBeIncomplete = hasHiddenOffsets && (requestedPartitions?.some(mayBeUndeleted) ?? true)
-    if (mayBeIncomplete && (await isUpToDate?.()) === false)
+    if (mayBeIncomplete && !(await isUpToDate()))
       throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', 'this broker may have missed an undeletion')
     return retained.version === version ? offsets : this.fetchOffsets(groupId, caller, requestedPartitions)
   }

@@ -10,15 +10,18 @@ export interface GroupUse {
   readonly topics: readonly string[]
 }
 
+/** Resolves if the request may proceed. Otherwise it rejects with a retriable CoordinatorError. */
+export type AdmitGroupUse = (use: GroupUse) => Promise<void>
+
 export class GroupGate {
-  /** Resolves if the request may proceed. Otherwise it rejects with a retriable CoordinatorError. */
-  admit: (use: GroupUse) => Promise<void> = () => Promise.resolve()
+  readonly admit: AdmitGroupUse
   /** The coordinator epoch in which each move was revoked. */
   readonly #revocations = new WeakMap<MovedGroup, number>()
   readonly #mirrors: MirrorTable
   readonly #epochOf: (groupId: string) => number | undefined
 
-  constructor(mirrors: MirrorTable, coordinatorEpochOf: (groupId: string) => number | undefined) {
+  constructor(mirrors: MirrorTable, admit: AdmitGroupUse, coordinatorEpochOf: (groupId: string) => number | undefined) {
+    this.admit = admit
     this.#mirrors = mirrors
     this.#epochOf = coordinatorEpochOf
   }

@@ -1,4 +1,5 @@
 // Creates the group coordinator and connects it to its topic and its settings.
+
 import type { Clock, Prng } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { decodeGroupRecord, encodeWithTopicId, type GroupRecord } from '@streambus/protocol/group-records'
@@ -17,6 +18,7 @@ import type { ShardReporter } from '../runtime/shard-host.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import { describeGroup, type GroupDescription } from './describe.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
+import type { AdmitGroupUse } from './group-gate.ts'
 import type { GroupReporter } from './group-reporter.ts'
 import type { GroupSettings, GroupTiming, ShareSettings } from './group-settings.ts'
 import { GroupShard } from './group-shard.ts'
@@ -36,8 +38,11 @@ export interface GroupsOptions {
   readonly patterns: LazyPatterns
   readonly reporter: GroupReporter
   readonly hostReporter: ShardReporter
-  readonly pendingLeadership?: PendingLeadership
-  readonly isUpToDate?: () => Promise<boolean>
+  readonly pendingLeadership: PendingLeadership
+  readonly isUpToDate: () => Promise<boolean>
+  readonly admit: AdmitGroupUse
+  /** Called once a second for each active shard that has schedules. */
+  readonly onScheduleTick: (schedules: ScheduleStore) => void
 }
 
 /** This broker's group coordinator, with read-only views of its groups. */
@@ -45,13 +50,12 @@ export class Groups {
   readonly coordinator: GroupCoordinator
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly topic: InternalTopic
-  /** Called once a second for each active shard that has schedules. */
-  onScheduleTick: ((schedules: ScheduleStore) => void) | null = null
   readonly #topics: Commands['image']
   #sweptVersion = -1
 
   constructor(options: GroupsOptions) {
-    const { controller, partitions, clock, prng, patterns, settings, hostReporter, listener, isUpToDate } = options
+    const { controller, partitions, clock, prng, patterns, settings, hostReporter, listener, isUpToDate, admit } =
+      options
     this.#topics = controller.image
     const visibleTopics = withoutHiddenTopics(controller.image)
     this.topic = new InternalTopic(OFFSETS_TOPIC, controller, () => ({
@@ -77,7 +81,7 @@ export class Groups {
           timers,
           timing,
           shareSettings,
-          onScheduleTick: schedules => this.onScheduleTick?.(schedules),
+          onScheduleTick: options.onScheduleTick,
           isCleanupPaused: topic => controller.image.configsOf('topic', topic).has(CLEANUP_PAUSE),
           settings: () => groupSettings(settings())
         })
@@ -85,7 +89,7 @@ export class Groups {
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       reporter: hostReporter
     })
-    this.coordinator = new GroupCoordinator(this.runtime, { topics: visibleTopics, patterns, isUpToDate })
+    this.coordinator = new GroupCoordinator(this.runtime, { topics: visibleTopics, patterns, isUpToDate, admit })
     controller.onImage(changedTopics => {
       this.#deleteOrphanedOffsets(changedTopics)
       this.#sweepShareState()

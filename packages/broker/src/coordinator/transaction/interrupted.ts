@@ -86,7 +86,7 @@ export async function mustFenceProducer(
     controller,
     others,
     nodeId
-  }: { readonly controller: Commands; readonly others?: OtherBrokers; readonly nodeId?: number },
+  }: { readonly controller: Commands; readonly others: OtherBrokers; readonly nodeId: number },
   transaction: Transaction
 ): Promise<boolean | null> {
   if (transaction.version >= 2) return false
@@ -101,7 +101,7 @@ export async function mustFenceProducer(
   if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return true
   try {
     // A broker responds once it has applied the index. The empty topic id keeps its response small.
-    await Promise.all(otherIds.map(async id => others?.call(id, 'describeRetained', [controller.appliedIndex, ''])))
+    await Promise.all(otherIds.map(id => others.call(id, 'describeRetained', [controller.appliedIndex, ''])))
     return false
   } catch (error) {
     if (!(error instanceof CoordinatorError)) throw error

@@ -8,7 +8,7 @@ import { TRANSACTIONS_TOPIC } from '../../metadata/topic-names.ts'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import { NO_OTHER_BROKERS, type OtherBrokers, type Services } from '../../rpc/other-brokers.ts'
+import { type OtherBrokers, type Services } from '../../rpc/other-brokers.ts'
 import type { RpcName } from '../../rpc/table.ts'
 import type { Groups, GroupsOptions } from '../group/groups.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
@@ -45,8 +45,8 @@ export interface TransactionsOptions
   readonly partitions: ReplicaManager
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
   readonly reporter: TransactionReporter
-  readonly others?: OtherBrokers
-  readonly nodeId?: number
+  readonly others: OtherBrokers
+  readonly nodeId: number
 }
 
 export class Transactions {
@@ -65,16 +65,7 @@ export class Transactions {
   #lastOutcomeWrite = Promise.resolve(true)
 
   constructor(options: TransactionsOptions) {
-    const {
-      controller,
-      partitions,
-      groups,
-      clock,
-      settings,
-      reporter,
-      hostReporter,
-      others = NO_OTHER_BROKERS
-    } = options
+    const { controller, partitions, groups, clock, settings, reporter, hostReporter, others } = options
     this.#clock = clock
     this.#options = options
     this.#partitions = partitions

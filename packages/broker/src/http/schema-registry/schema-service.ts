@@ -23,7 +23,8 @@ const BODY_BYTES_MAX = 2 * 1024 * 1024
 const LOOKUP_PATH = /^(\/contexts\/[^/]+)?\/(subjects\/[^/]+\/?|compatibility\/.+)$/
 
 export interface SchemaServiceOptions extends TopicLocatorOptions, Omit<HttpAccessOptions, 'running'> {
-  readonly hasSchemaThread?: boolean
+  readonly hasSchemaThread: boolean
+  readonly refreshMirrored: RefreshSchemas
   readonly prng: Prng
   readonly addEvent: SchemaChangeOptions['add']
   readonly version: string
@@ -41,8 +42,6 @@ export class SchemaService {
   /** Decodes records for the console. */
   readonly recordReader: SchemaApi['recordReader']
   readonly catalogue: SchemaApi['catalogue']
-  /** Set when the broker's subsystems are created. */
-  refreshMirrored: RefreshSchemas = () => Promise.resolve(false)
   readonly #options: SchemaServiceOptions
   readonly #log: Log
   readonly #topic: TopicLocator
@@ -59,7 +58,7 @@ export class SchemaService {
     const locateLeader = (): SchemasLeader => this.#topic.locateLeader()
     const sendRpc: SchemasRpc = (...rpc) => this.#topic.sendRpc(...rpc)
     this.#topic = new TopicLocator(options)
-    this.#worker = options.hasSchemaThread === true ? new RegistryWorker(this.#topic.local, reporter, clock) : null
+    this.#worker = options.hasSchemaThread ? new RegistryWorker(this.#topic.local, reporter, clock) : null
     this.#validationWorker = this.#worker === null ? null : new RegistryWorker(this.#topic.local, reporter, clock)
     const api = new SchemaApi({
       worker: this.#worker,
@@ -95,7 +94,7 @@ export class SchemaService {
           request,
           each => handleAsLeader(this.#topic.local, api, each),
           running()?.controller.image,
-          this.refreshMirrored
+          options.refreshMirrored
         )
     })
     this.recordReader = () => api.recordReader()

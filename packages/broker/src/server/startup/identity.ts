@@ -37,29 +37,29 @@ export interface IdentityOptions {
  * join or create a cluster. Rejects with a message for the operator, or with StartCancelled.
  */
 export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
-  const { disk } = options
+  const { disk, clock, log } = options
   const { values, sources, cluster } = config
   const own = findMetaProperties(disk, values['log.dirs'])
   const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
-  const lookup = { ...options, own, nodeId }
+  const known = { own, nodeId }
   if (cluster.seeds.length === 0) {
     const { presumedSelf, listener } = cluster
     if (presumedSelf !== undefined && listener !== null && (own === null || own.joins !== undefined)) {
       return identified({ ...config, cluster: { ...cluster, ...presumedSelf } }, options)
     }
-    if (own === null || !hasQuorumState(disk, values['log.dirs'])) return rejoinOrCreate(config, lookup)
+    if (own === null || !hasQuorumState(disk, values['log.dirs'])) return rejoinOrCreate(config, known, options)
     return withIdentity(config, { nodeId, isJoining: false })
   }
-  if (own === null || !hasMetadata(disk, values['log.dirs'])) return joinOrCreate(config, lookup)
+  if (own === null || !hasMetadata(disk, values['log.dirs'])) return joinOrCreate(config, known, options)
   const { seeds, seedSetting = 'cluster.join' } = cluster
   const { sockets = await peerSockets(config, options) } = options
   const isSoleVoter = own.joins === undefined && isOnlyVoter(disk, values['log.dirs'])
   const timeoutMs = isSoleVoter ? ONLY_VOTER_HANDSHAKE_TIMEOUT_MS : HANDSHAKE_TIMEOUT_MS
-  await checkSeedsMatchCluster(own, { seeds, seedSetting, timeoutMs }, { ...options, sockets })
+  await checkSeedsMatchCluster(own, { seeds, seedSetting, timeoutMs }, { clock, sockets, log })
   return withIdentity(config, { nodeId, isJoining: !hasLegacyMetadata(disk, values['log.dirs']) })
 }
 
-interface IdentityLookup extends IdentityOptions {
+interface KnownIdentity {
   /** The identity in the log directories. */
   readonly own: MetaProperties | null
   /** The configured node id, else the stored node id, else null. */
@@ -67,14 +67,15 @@ interface IdentityLookup extends IdentityOptions {
 }
 
 /** Finds the cluster of a broker that has seeds (`cluster.join`) but no metadata yet. */
-async function joinOrCreate(config: Config, lookup: IdentityLookup): Promise<Config> {
-  const { disk, clock, prng, log, nodeId, cancelled = null } = lookup
+async function joinOrCreate(config: Config, known: KnownIdentity, options: IdentityOptions): Promise<Config> {
+  const { disk, clock, prng, log, cancelled = null } = options
+  const { nodeId } = known
   const { values, cluster } = config
   const { seedSetting = 'cluster.join' } = cluster
   // Fail before contacting the other new brokers, which would rely on this broker's vote.
   checkLogDirs(disk, values)
   await checkPorts(config, clock)
-  const { sockets = await peerSockets(config, lookup) } = lookup
+  const { sockets = await peerSockets(config, options) } = options
   const { findCluster } = await import('../../cluster/cluster-bootstrap.ts')
   const hint = cluster.presumedSelf === undefined ? '' : `; if this is the only broker, remove ${seedSetting}`
   const discovery = await findCluster({
@@ -92,19 +93,20 @@ async function joinOrCreate(config: Config, lookup: IdentityLookup): Promise<Con
     throw new Error(`${mismatch}: correct one of them, or leave out cluster.id`)
   }
   // If the only seed is this broker itself, no other broker was contacted, so its former cluster may still exist.
-  if (discovery.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, lookup)
+  if (discovery.clusterId === null && cluster.seeds.length === 1) return rejoinOrCreate(config, known, options)
   return withIdentity(config, { ...discovery, isJoining: discovery.clusterId !== null })
 }
 
 /** Identifies a broker that has neither metadata nor seeds. If its former cluster connects to it, it rejoins. */
-async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<Config> {
-  const { clock, log, own, nodeId, cancelled = null } = lookup
+async function rejoinOrCreate(config: Config, known: KnownIdentity, options: IdentityOptions): Promise<Config> {
+  const { clock, log, cancelled = null } = options
+  const { own, nodeId } = known
   const { values, cluster } = config
   const listen = fixedAddress(cluster)
   const waitMs = own === null && isLocalDefault(config) ? 0 : values['cluster.discovery.ms']
   const standaloneConfig = withIdentity(config, { nodeId, isJoining: false })
   if (listen === null || waitMs === 0) return standaloneConfig
-  const { sockets = await peerSockets(config, lookup) } = lookup
+  const { sockets = await peerSockets(config, options) } = options
   const { awaitInboundPeer, describeCaller, expectedNodeId } = await import('../../controller/quorum/discovery.ts')
   const checkCancelled = (): void => throwIfAborted(cancelled)
   const caller = await awaitInboundPeer({ clock, sockets, listen, waitMs, nodeId, checkCancelled })
@@ -124,7 +126,7 @@ async function rejoinOrCreate(config: Config, lookup: IdentityLookup): Promise<C
   log().warn(message, { event: 'cluster_rejoined' })
   const configWithSeed = { ...config, cluster: { ...cluster, seeds: [caller.address] } }
   if (own !== null) return withIdentity(configWithSeed, { nodeId, isJoining: true })
-  return joinOrCreate(configWithSeed, { ...lookup, nodeId: localNodeId })
+  return joinOrCreate(configWithSeed, { own, nodeId: localNodeId }, options)
 }
 
 /**
@@ -189,7 +191,7 @@ interface SeedCheck {
 async function checkSeedsMatchCluster(
   { clusterId, joins }: MetaProperties,
   { seeds, seedSetting, timeoutMs }: SeedCheck,
-  { clock, sockets, log }: IdentityOptions & { readonly sockets: Sockets }
+  { clock, sockets, log }: Required<Pick<IdentityOptions, 'clock' | 'sockets' | 'log'>>
 ): Promise<void> {
   const { identifyPeer } = await import('@streambus/raft/network')
   let isWaiting = true

@@ -1,53 +1,58 @@
 // Creates the TLS acceptors and SASL authenticators of the Kafka listeners.
+
 import { dynamicLayers } from '../../config/dynamic.ts'
 import { clientAuthWarnings } from '../../config/listener-settings.ts'
 import type { ListenerAddress, Protocol } from '../../config/listeners.ts'
+import type { Commands } from '../../controller/controller.ts'
 import type { Acceptor } from '../../net/acceptor.ts'
-import { CertificateReloader, type CertificateReloaderOptions } from '../../net/certificate-reloader.ts'
+import { CertificateReloader } from '../../net/certificate-reloader.ts'
 import type { Authenticate } from '../../net/listener-sasl.ts'
 import { bindAuthentication, bindScramUsers, bindTls, jwksFailureLines } from '../../observability/metrics/security.ts'
 import type { BrokerContext } from '../wiring/context.ts'
-import type { RunningSubsystems } from '../wiring/running.ts'
-
-type ListenerSecurityOptions = BrokerContext & Pick<RunningSubsystems, 'controller'>
 
 export class ListenerSecurity {
-  readonly #options: ListenerSecurityOptions & Pick<CertificateReloaderOptions, 'image'>
+  readonly #context: BrokerContext
+  readonly #controller: Commands
   readonly #certificateReloaders = new Map<string, CertificateReloader>()
   readonly #authenticators = new Map<string, Authenticate>()
 
-  constructor(options: ListenerSecurityOptions) {
-    this.#options = { ...options, image: () => options.controller.image }
+  constructor(context: BrokerContext, controller: Commands) {
+    this.#context = context
+    this.#controller = controller
   }
 
   /** Rejects with a message for the operator. The TLS and SASL code is loaded only if a listener needs it. */
   async open(): Promise<void> {
-    const { config, controller, log, metrics } = this.#options
+    const { config, disk, clock, log, metrics, repeated, audit } = this.#context
+    const controller = this.#controller
     for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
       log.named('security').warn(warning, { event: 'client_auth_ignored' })
     }
     if (config.values['scram.users.file'] !== '' || (config.scramUsers ?? []).length > 0)
-      await (await import('./seed-users.ts')).seedUsers(this.#options)
+      await (await import('./seed-users.ts')).seedUsers({ config, disk, log, controller })
     for (const { name } of this.#listeners(protocol => protocol.startsWith('SASL_'))) {
       const { createSasl } = await import('../../net/listener-sasl.ts')
       const authenticate = await createSasl(name, {
-        ...this.#options,
+        config,
+        disk,
+        clock,
         image: controller.image,
-        onJwksFailure: jwksFailureLines(this.#options, name),
+        onJwksFailure: jwksFailureLines({ clock, log, metrics, repeated }, name),
         reporterOf: (session, isUser) =>
-          bindAuthentication(metrics, this.#options, { ...session, listener: name, isUser })
+          bindAuthentication(metrics, { log, repeated, audit }, { ...session, listener: name, isUser })
       })
       this.#authenticators.set(name, authenticate)
       bindScramUsers(metrics, () => controller.image.scramUsers.size)
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
       const reporter = bindTls(metrics, log.named('net'), name)
-      this.#certificateReloaders.set(name, await CertificateReloader.open(name, { ...this.#options, reporter }))
+      const options = { config, disk, clock, reporter, image: () => controller.image }
+      this.#certificateReloaders.set(name, await CertificateReloader.open(name, options))
     }
   }
 
   #listeners(matches: (protocol: Protocol) => boolean): readonly ListenerAddress[] {
-    const { listeners, protocols } = this.#options.config
+    const { listeners, protocols } = this.#context.config
     return listeners.filter((_, index) => matches(protocols[index] ?? 'PLAINTEXT'))
   }
 

@@ -48,13 +48,15 @@ export interface ClaimedDirectories {
  * release even on failure. Rejects with a message for the operator.
  */
 export async function claimLogDirs(options: ClaimOptions): Promise<ClaimedDirectories> {
-  const { disk, clock, prng, log, cluster } = options
+  const { disk, clock, prng, log, cluster, onFatal } = options
   const claimedDirs = openAndClaim(options)
   const { home, newPaths } = claimedDirs
   if (cluster.listener === null)
     return { ...claimedDirs, formerIds: readMetaProperties(disk, home.logDirectory)?.formerIds ?? [] }
   const { directoryId, formerIds = [] } = await repairLostVote({
-    ...options,
+    disk,
+    clock,
+    onFatal,
     home,
     isJoining: cluster.isJoining,
     isNewDirectory: newPaths.has(home.logDirectory),

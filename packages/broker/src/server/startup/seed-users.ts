@@ -11,7 +11,7 @@ export async function seedUsers({
   disk,
   log,
   controller
-}: BrokerContext & { readonly controller: Commands }): Promise<void> {
+}: Pick<BrokerContext, 'config' | 'disk' | 'log'> & { readonly controller: Commands }): Promise<void> {
   const { 'scram.users.file': path, 'scram.users.merge': isMerged } = config.values
   const { image } = controller
   // The file holds secrets, so an operator may remove it once it has been applied.

@@ -1,24 +1,26 @@
 // Starts and stops the cluster's history with the broker, and records the broker's restarts and its clients' versions.
+
 import { detail, newestFirst, subjectKey } from '@streambus/admin/history'
 import type { Timer } from '@streambus/base'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import type { HistoryArchive } from '../../http/history/history-archive.ts'
 import type { HistoryRecorder } from '../../http/history/history-recorder.ts'
 import { ClientVersions } from '../../observability/history/client-versions.ts'
+import type { Instruments } from '../../observability/instruments.ts'
 import type { BrokerContext } from './context.ts'
 
 const CLIENT_VERSIONS_MS = 10_000
 const VERSION = 'version'
 
 export class BrokerHistory {
-  /** Whether this broker's previous process exited without a graceful shutdown. */
-  isAfterCrash = false
   readonly #context: BrokerContext
+  readonly #clients: Instruments['clients']
   readonly #versions: ClientVersions
   #timer: Timer | null = null
   #isRunning = false
 
-  constructor(context: BrokerContext) {
+  constructor(context: BrokerContext, clients: Instruments['clients']) {
+    this.#clients = clients
     this.#context = context
     this.#versions = new ClientVersions(context.events)
   }
@@ -29,14 +31,14 @@ export class BrokerHistory {
   }
 
   /** A broker without an admin port has no `recorder`. It stores nothing, and the other brokers fetch its events. */
-  start(recorder: HistoryRecorder | null, createArchive: () => HistoryArchive | null): void {
+  start(recorder: HistoryRecorder | null, createArchive: () => HistoryArchive | null, isAfterCrash: boolean): void {
     const { events, clock } = this.#context
     const startedMs = clock.wallMs()
     this.#isRunning = true
-    if (recorder === null) return this.#addStart(startedMs)
+    if (recorder === null) return this.#addStart(startedMs, isAfterCrash)
     const archive = createArchive()
     events.start(() => void archive?.saveEvents())
-    recorder.start(archive, () => this.#addStart(startedMs))
+    recorder.start(archive, () => this.#addStart(startedMs, isAfterCrash))
     this.#scheduleVersions()
   }
 
@@ -59,8 +61,9 @@ export class BrokerHistory {
     return { kind: 'broker', name: String(this.#context.nodeId) }
   }
 
-  #addStart(timeMs: number): void {
-    const { events, addEvent, nodeId, version } = this.#context
+  #addStart(timeMs: number, isAfterCrash: boolean): void {
+    const { events, addEvent, nodeId } = this.#context
+    const { version } = this.#context.options
     const subject = this.#subject
     const [lastVersion] = events.table
       .all()
@@ -68,15 +71,15 @@ export class BrokerHistory {
       .sort(newestFirst)
       .flatMap(({ details }) => details.filter(({ text }) => text === VERSION).map(({ newValue }) => newValue))
     const oldValue = lastVersion === version ? null : (lastVersion ?? null)
-    const summary = `broker ${nodeId} started${this.isAfterCrash ? ' after an unclean shutdown' : ''}`
+    const summary = `broker ${nodeId} started${isAfterCrash ? ' after an unclean shutdown' : ''}`
     addEvent({ kind: 'broker', timeMs, subject, summary, details: [detail(VERSION, { oldValue, newValue: version })] })
   }
 
   #scheduleVersions(): void {
-    const { clock, instruments } = this.#context
+    const { clock } = this.#context
     this.#timer = clock.after(CLIENT_VERSIONS_MS, () => {
       this.#scheduleVersions()
-      this.#versions.update(instruments.clients?.report(true)?.clients ?? [])
+      this.#versions.update(this.#clients?.report(true)?.clients ?? [])
     })
   }
 }

@@ -6,6 +6,7 @@ import { peerSockets } from '../../cluster/peer-sockets.ts'
 import type { Peers } from '../../cluster/peers.ts'
 import { singleBroker } from '../../cluster/peers.ts'
 import { EffectiveSettings } from '../../config/dynamic.ts'
+import type { ConfigValues } from '../../config/schema.ts'
 import { electionRule, type TopicSettings, topicSettings } from '../../config/topic.ts'
 import { ReplicaBalancer, type ReplicaBalancerOptions } from '../../controller/balance/balancer.ts'
 import { reassignmentThrottle } from '../../controller/balance/settings.ts'
@@ -17,7 +18,7 @@ import { ElectionReporter } from '../../controller/election-watch.ts'
 import { MinInSyncPolicy } from '../../controller/min-in-sync-policy.ts'
 import { removedVoters } from '../../controller/quorum/lost-voters.ts'
 import { ignoresCase } from '../../controller/quorum/meta-properties.ts'
-import { MetadataQuorum, type MetadataQuorumOptions } from '../../controller/quorum/metadata-quorum.ts'
+import { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../controller/quorum/metadata-store.ts'
 import type { LeaderChangeListener } from '../../controller/quorum/metadata-stream.ts'
 import { RecentlyUnfencedBrokers } from '../../controller/recently-unfenced.ts'
@@ -26,6 +27,7 @@ import { deletedRetentionMs, retentionAt } from '../../controller/topic-deletion
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import { MIN_IN_SYNC } from '../../metadata/min-in-sync.ts'
 import { readAllInto, readInto } from '../../net/acceptor.ts'
+import type { Instruments } from '../../observability/instruments.ts'
 import { membershipLines } from '../../observability/logs/lifecycle.ts'
 import {
   peerLines,
@@ -33,13 +35,12 @@ import {
   uncleanElectionLines,
   violationLines
 } from '../../observability/logs/replication.ts'
-import { bindReplication } from '../../observability/metrics/cluster.ts'
+import { bindMetadataLog, bindQuorum, bindReplication } from '../../observability/metrics/cluster.ts'
 import { configRules } from '../../tiered/config-rules.ts'
 import { TieringPolicy } from '../../tiered/tiering-policy.ts'
 import { formatListenAddress, machineAddress } from '../startup/identity.ts'
-import type { ClaimedDirectories } from '../startup/open-directories.ts'
-import type { ContextWith, StorageContext } from './context.ts'
-import type { MetadataParts } from './running.ts'
+import type { BrokerContext } from './context.ts'
+import type { MetadataParts, Needs } from './running.ts'
 
 /**
  * The minimum time without a fetch before a follower leaves the ISR, because an idle follower fetches only twice a
@@ -51,20 +52,37 @@ const RESPONSE_BYTES_MAX = 8 * 1024 * 1024 - 64 * 1024
 /** Kafka's replica.fetch.max.bytes. */
 const PARTITION_BYTES_MAX = 3 * 1024 * 1024
 
+export interface MembershipEvents {
+  /** This broker was removed from its cluster. */
+  readonly onLeft: () => void
+  /** This broker has formed a second cluster, and a broker of its former cluster has contacted it. */
+  readonly onSecondCluster: (problem: string) => void
+}
+
+interface PeersNeeds extends Needs<'claimed'>, MembershipEvents {
+  readonly image: () => MetadataImage
+}
+
 /** Without an inter-broker listener, the network code is not loaded. */
-export async function createPeers(
-  context: StorageContext & ClaimedDirectories,
-  image: () => MetadataImage
-): Promise<Peers> {
-  const { config, home, directoryIds, settings, log, metrics, repeated } = context
+export async function createPeers(context: BrokerContext, needs: PeersNeeds): Promise<Peers> {
+  const { nodeId, config, settings, disk, clock, prng, pool, log, metrics, repeated, options } = context
+  const { image, onLeft, onSecondCluster } = needs
+  const { home, directoryIds, clusterId, clusterCreatedMs = null } = needs.claimed
   const { listener, advertised, seeds, isJoining } = config.cluster
-  if (listener === null) return singleBroker(context.clock)
+  if (listener === null) return singleBroker(clock)
   const listen = formatListenAddress(listener)
   const { NetworkPeers } = await import('../../cluster/network-peers.ts')
-  const sockets = context.sockets ?? (await peerSockets(config, { ...context, onTlsError: peerLines(log, repeated) }))
+  const sockets = options.sockets ?? (await peerSockets(config, { disk, clock, onTlsError: peerLines(log, repeated) }))
   const peers: NetworkPeers = new NetworkPeers({
-    ...context,
-    sockets: context.testHooks?.sockets(sockets) ?? sockets,
+    nodeId,
+    clusterId,
+    clusterCreatedMs,
+    clock,
+    prng,
+    pool,
+    onLeft,
+    onSecondCluster,
+    sockets: options.testHooks?.sockets(sockets) ?? sockets,
     readInto,
     readAllInto,
     listen,
@@ -77,7 +95,7 @@ export async function createPeers(
     onForeignCaller: message =>
       repeated.remind('foreign caller', { log, level: 'error', message, fields: { event: 'foreign_cluster' } }),
     ...membershipLines(log, listen),
-    lostVoters: new Set([...config.values['cluster.voters.lost'], ...removedVoters(context.disk, home.directory)]),
+    lostVoters: new Set([...config.values['cluster.voters.lost'], ...removedVoters(disk, home.directory)]),
     sessionTimeoutMs: () => settings()['broker.session.timeout.ms'],
     limits: () => ({
       lagMsMax: settings()['replica.lag.time.max.ms'],
@@ -99,38 +117,36 @@ export async function createPeers(
   return peers
 }
 
-type MetadataOptions = ContextWith<'peers'> &
-  ClaimedDirectories &
-  Pick<ReplicaBalancerOptions, 'replicaSizes' | 'spareSpace'> &
-  Pick<ControllerOptions, 'placement' | 'spaceProblem' | 'configChanges'> &
-  Pick<MetadataQuorumOptions, 'onDamage' | 'quorumReporter' | 'makeRoom'> & { readonly logReporter: LogReporter }
+interface MetadataNeeds
+  extends Needs<'claimed' | 'peers'>,
+    Pick<ReplicaBalancerOptions, 'replicaSizes' | 'spareSpace'>,
+    Pick<ControllerOptions, 'placement' | 'spaceProblem' | 'configChanges'> {
+  readonly instruments: Instruments
+  readonly logReporter: LogReporter
+  readonly makeRoom: () => boolean
+}
 
-export function createMetadata(options: MetadataOptions): MetadataParts {
-  const metadata = new MetadataStore(options.clock)
+export function createMetadata(context: BrokerContext, needs: MetadataNeeds): MetadataParts {
+  const { config, disk, clock, prng } = context
+  const { claimed, peers, instruments, placement, spaceProblem, configChanges, replicaSizes, spareSpace } = needs
+  const metadata = new MetadataStore(clock)
   // A command must see the settings that the commands before it have committed. The broker applies them later.
-  const committed = new EffectiveSettings(options.config)
-  const context = { ...options, settings: () => committed.valuesAt(metadata.image) }
-  const { clock, home, logReporter: reporter, settings, peers } = context
-  const directoryId = context.directoryIds.get(home.logDirectory) ?? ''
-  const quorum = new MetadataQuorum({
-    ...context,
-    reporter,
-    directoryId,
-    network: peers.network,
-    isJoining: peers.isJoining,
-    protocolVersion: (): number => metadata.image.protocolVersion,
-    lostVoters: new Set(settings()['cluster.voters.lost'])
-  })
-  const { queue, minInSync, settingsOf } = createCommandQueue(context, quorum, metadata)
+  const committed = new EffectiveSettings(config)
+  const settings = (): ConfigValues => committed.valuesAt(metadata.image)
+  const quorum = createQuorum(context, needs, metadata)
+  const { queue, minInSync, settingsOf } = createCommandQueue(context, { quorum, metadata, settings, instruments })
   const controller = new Controller({
-    ...context,
-    ignoresCase: [...context.directoryIds.keys()].some(path => ignoresCase(context.disk, path)),
+    clock,
+    prng,
+    placement,
+    spaceProblem,
+    ignoresCase: [...claimed.directoryIds.keys()].some(path => ignoresCase(disk, path)),
     queue,
     store: metadata,
     retention: () => retentionAt(peers.clock.wallMs(), deletedRetentionMs(metadata.image, settings())),
-    defaults: () => topicDefaults(context, metadata.image),
+    defaults: () => topicDefaults({ config, settings }, metadata.image),
     minInSync,
-    ...withPauseRule(metadata.image, configRules(context, new TieringPolicy(metadata.image, settings)))
+    ...withPauseRule(metadata.image, configRules({ configChanges }, new TieringPolicy(metadata.image, settings)))
   })
   const { clientBackoffMs } = new RecentlyUnfencedBrokers(metadata, clock)
   const cluster = new ClusterCommands({
@@ -146,7 +162,7 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
       elections: new ElectionReporter({
         clock,
         image: metadata.image,
-        reporter: context.instruments.controller,
+        reporter: instruments.controller,
         lastContactMs: nodeId => peers.lastContactMs(nodeId),
         onUnclean: uncleanElectionLines(context.log, context.repeated)
       })
@@ -159,7 +175,15 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
     },
     onDeposed: () => queue.onDeposed()
   }
-  const balancer = new ReplicaBalancer({ ...context, image: metadata.image, cluster, clientBackoffMs })
+  const balancer = new ReplicaBalancer({
+    clock,
+    settings,
+    image: metadata.image,
+    cluster,
+    clientBackoffMs,
+    replicaSizes,
+    spareSpace
+  })
   const rules = { internalTopics: () => internalTopics(controller, settings()), clientBackoffMs }
   return {
     ...peers.connect({ quorum, queue, store: metadata, controller, cluster, balancer, rules }),
@@ -171,29 +195,59 @@ export function createMetadata(options: MetadataOptions): MetadataParts {
   }
 }
 
+function createQuorum(context: BrokerContext, needs: MetadataNeeds, metadata: MetadataStore): MetadataQuorum {
+  const { nodeId, config, disk, clock, prng, log, metrics, openFiles, onFatal } = context
+  const { peers, instruments, logReporter, makeRoom } = needs
+  const { home, clusterId, directoryIds } = needs.claimed
+  return new MetadataQuorum({
+    nodeId,
+    clusterId,
+    home,
+    disk,
+    clock,
+    prng,
+    openFiles,
+    onFatal,
+    makeRoom,
+    onDamage: message => log.error(message, { event: 'metadata_damaged' }),
+    quorumReporter: bindQuorum(metrics, log.named('metadata')),
+    reporter: instruments.logs(bindMetadataLog(metrics, logReporter)),
+    directoryId: directoryIds.get(home.logDirectory) ?? '',
+    network: peers.network,
+    isJoining: peers.isJoining,
+    protocolVersion: () => metadata.image.protocolVersion,
+    lostVoters: new Set(config.values['cluster.voters.lost'])
+  })
+}
+
+interface CommandQueueNeeds extends Needs<'quorum' | 'metadata'> {
+  readonly instruments: Instruments
+  /** The settings in the committed metadata. */
+  readonly settings: () => ConfigValues
+}
+
 /** Must be called before any dynamic setting is applied. */
 function createCommandQueue(
-  context: MetadataOptions,
-  stream: MetadataQuorum,
-  store: MetadataStore
+  context: BrokerContext,
+  { quorum: stream, metadata: store, settings, instruments }: CommandQueueNeeds
 ): Pick<MetadataParts, 'settingsOf'> & { readonly queue: CommandQueue; readonly minInSync: MinInSyncPolicy } {
   const { image } = store
   const minInSync = new MinInSyncPolicy({
     image,
     nodeId: context.nodeId,
-    staticSetting: context.config.sources.has(MIN_IN_SYNC) ? context.settings()[MIN_IN_SYNC] : null,
+    staticSetting: context.config.sources.has(MIN_IN_SYNC) ? settings()[MIN_IN_SYNC] : null,
     hasOlderBrokers: () => image.protocolVersion === 0
   })
   const queue = new CommandQueue({
     stream,
     store,
     clock: context.clock,
-    reporter: context.instruments.controller,
+    reporter: instruments.controller,
     minInSync: topic => minInSync.forController(topic),
     onViolation: violationLines(context.log, context.repeated)
   })
   const settingsOf = (topic: TopicImage): TopicSettings => ({
-    ...topicSettings(topic.configs, context.settings()),
+    ...topicSettings(topic.configs, settings()),
     minInsyncReplicas: minInSync.forLeader(topic)
   })
   return { queue, minInSync, settingsOf }

@@ -1,10 +1,10 @@
-// The context passed to each function that creates a subsystem: options, metrics, the instrumented disk, buffer pools,
-// and read-only views of the broker and the cluster.
+// The context that every wiring function receives: the settings, the log, the metrics, the instrumented disk and the
+// buffer pools. Also declares the broker's options and its monitoring services.
 
 import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
 import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
-import { type LogDirectory, OpenFiles, TailCache } from '@streambus/storage-log'
+import { OpenFiles, TailCache } from '@streambus/storage-log'
 import type { OpenStore } from '@streambus/tiered-storage'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { DiagnosisService } from '../../cluster-view/diagnosis/diagnosis-service.ts'
@@ -18,7 +18,6 @@ import type { AnyHandler, HandlerResponse, RequestContext } from '../../handlers
 import type { DiskProbe } from '../../http/disk-probe.ts'
 import type { Health } from '../../http/health.ts'
 import type { HistoryBackend } from '../../http/history/history-store.ts'
-import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import type { SourceOptions } from '../../mirror/source.ts'
 import { openFilesMax, segmentFilesThatFit } from '../../net/descriptor-limit.ts'
 import type { PipelineContext } from '../../net/pipeline/context.ts'
@@ -34,7 +33,6 @@ import { measuredDisk } from '../../observability/metrics/measured-disk.ts'
 import type { CompactionRunner } from '../../replica/log-dirs/cleaner/runner.ts'
 import type { LogChecker } from '../../replica/log-dirs/recovery/worker-threads.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
-import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import { createEventHistory } from './event-history.ts'
 import type { RunningSubsystems } from './running.ts'
 
@@ -93,8 +91,14 @@ export interface BrokerState {
   readonly kafkaAddress: () => string
 }
 
-/** The part of the context that exists before monitoring is set up. */
-export interface BaseContext extends BrokerOptions, BrokerState {
+/** The options that the context replaces with instrumented versions. */
+type Instrumented = 'disk' | 'log' | 'metrics'
+
+/** The dependencies that all subsystems share, from the broker's construction to its shutdown. */
+export interface BrokerContext extends BrokerState, Pick<BrokerOptions, 'config' | 'clock' | 'prng' | 'onFatal'> {
+  readonly options: Omit<BrokerOptions, Instrumented>
+  readonly disk: Disk
+  readonly log: Log
   readonly nodeId: number
   readonly metrics: BrokerMetrics
   readonly repeated: RepeatedLines
@@ -111,11 +115,11 @@ export interface BaseContext extends BrokerOptions, BrokerState {
   readonly openFiles: OpenFiles
 }
 
-/** The dependencies that all subsystems share, from the broker's construction to its shutdown. */
-export interface BrokerContext extends BaseContext {
+/** What observes the broker, from its construction to its shutdown. */
+export interface Monitoring {
   readonly runtime: RuntimeMonitor
   readonly view: LocalView
-  readonly cluster: ClusterView
+  readonly clusterView: ClusterView
   readonly viewServices: RpcHandlers<keyof ViewServices>
   readonly diagnosis: DiagnosisService
   readonly notifier: Notifier
@@ -124,30 +128,28 @@ export interface BrokerContext extends BaseContext {
   readonly instruments: Instruments
 }
 
-/** The context once the log directories are locked and verified to belong to this broker. */
-export interface StorageContext extends BrokerContext {
-  readonly claimed: ClaimedDirectories
-  readonly directories: readonly LogDirectory[]
-  readonly schemas: SchemaService
-  readonly onLeft: () => void
-  readonly onSecondCluster: (problem: string) => void
-}
-
-/** The context, plus the named subsystems, which must have been created earlier. */
-export type ContextWith<Subsystem extends keyof RunningSubsystems> = StorageContext & Pick<RunningSubsystems, Subsystem>
-
-export function createContext(brokerOptions: BrokerOptions, state: BrokerState): BaseContext {
-  const eventHistory = createEventHistory(brokerOptions, state)
-  const options = { ...brokerOptions, ...eventHistory }
-  const { config, clock } = options
+export function createContext(options: BrokerOptions, state: BrokerState): BrokerContext {
+  const { config, clock, prng, onFatal } = options
+  const { settings, running, parts, kafkaAddress } = state
+  const { events, addEvent, log } = createEventHistory(options, state)
   const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
   const logLineReporter = bindLogLines(metrics)
   const repeated = new RepeatedLines(clock, () => logLineReporter.suppressed())
-  const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { ...options, metrics, repeated })
-  const auditTrail = new AuditTrail({ ...options, disk, values: config.values, metrics, repeated })
+  const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { clock, log, metrics, repeated })
+  const auditTrail = new AuditTrail({ disk, clock, log, values: config.values, metrics, repeated })
   return {
-    ...options,
-    ...state,
+    options,
+    config,
+    clock,
+    prng,
+    onFatal,
+    settings,
+    running,
+    parts,
+    kafkaAddress,
+    events,
+    addEvent,
+    log,
     nodeId: config.values['node.id'],
     disk,
     metrics,

@@ -4,15 +4,16 @@ import { GroupQueues, type QueueServices, queueSettings } from '../../cluster-vi
 import { LeaderQueues } from '../../cluster-view/queues/leader-queues.ts'
 import { cachedShareGroupSettings } from '../../config/share-group.ts'
 import { type Coordinators, openCoordinators } from '../../coordinator/coordinators.ts'
-import { DeletedTopics, type DeletedTopicsOptions } from '../../coordinator/deleted-topics.ts'
+import { DeletedTopics } from '../../coordinator/deleted-topics.ts'
 import { LazyPatterns } from '../../coordinator/group/consumer/subscription-regex.ts'
+import type { GroupsOptions } from '../../coordinator/group/groups.ts'
 import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
-import type { GroupListener } from '../../coordinator/group/offsets/offset-store.ts'
 import { OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
 import { produceBatch } from '../../handlers/00-produce.ts'
+import type { SchemaChecks } from '../../handlers/services.ts'
 import {
   bindGroupHosts,
   bindGroups,
@@ -24,6 +25,7 @@ import { brokerCalls, ClusterReader, ClusterWriter, type DataAccess } from '../.
 import { LocalReader, LocalWriter } from '../../partition-access/local-access.ts'
 import { partitionRpcHandlers } from '../../partition-access/peer-access.ts'
 import { Router } from '../../partition-access/router.ts'
+import { validateLargeBatch } from '../../replica/large-batches/validate.ts'
 import { SILENT_PARTITION_REPORTER } from '../../replica/partition-reporter.ts'
 import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
 import { JOB_CONTROL_VERSION, type RpcHandlers } from '../../rpc/table.ts'
@@ -31,22 +33,32 @@ import { DeadLetterWriter } from '../../share/dead-letter-writer.ts'
 import { SharePartitions } from '../../share/share-partitions.ts'
 import type { ShareReporter } from '../../share/share-reporter.ts'
 import { StateClient } from '../../share/state-client.ts'
-import type { ContextWith } from './context.ts'
+import type { BrokerContext } from './context.ts'
+import type { Needs } from './running.ts'
 
-export function createCoordinators(
-  context: ContextWith<'controller' | 'partitions' | 'peers' | 'timelines'> & { readonly listener: GroupListener }
-): Coordinators {
-  const { metrics, timelines, peers } = context
+type CoordinatorsNeeds = Needs<'controller' | 'partitions' | 'peers' | 'lag'> &
+  Pick<GroupsOptions, 'admit' | 'onScheduleTick'>
+
+export function createCoordinators(context: BrokerContext, needs: CoordinatorsNeeds): Coordinators {
+  const { nodeId, prng, settings, metrics } = context
+  const { controller, partitions, peers, lag, admit, onScheduleTick } = needs
   const { clock } = peers
   const log = context.log.named('groups')
   const coordinators: Coordinators = openCoordinators({
-    ...context,
+    nodeId,
     clock,
+    prng,
+    settings,
+    controller,
+    partitions,
+    admit,
+    onScheduleTick,
+    listener: lag.groups,
     others: peers,
-    pendingLeadership: (topic, index) => pendingLeadership(context, topic, index),
+    pendingLeadership: (topic, index) => pendingLeadership({ nodeId, controller, peers }, topic, index),
     isUpToDate: () => peers.isUpToDate(),
     patterns: new LazyPatterns(),
-    groupReporter: bindGroups({ metrics, log, timelines, clock }),
+    groupReporter: bindGroups({ metrics, log, timelines: lag.timelines, clock }),
     groupHosts: bindGroupHosts(metrics, log),
     transactionReporter: bindTransactions(metrics, () => coordinators.transactions.counts()),
     transactionHosts: bindTransactionHosts(metrics, context.log.named('transactions'))
@@ -55,26 +67,43 @@ export function createCoordinators(
 }
 
 export function createDeletedTopics(
-  context: Pick<ContextWith<'peers'>, 'peers'> & DeletedTopicsOptions
+  { nodeId, clock }: BrokerContext,
+  needs: Needs<'controller' | 'metadata' | 'isActiveController' | 'partitions' | 'peers' | 'maintenance'>,
+  coordinators: Coordinators
 ): DeletedTopics {
-  const deletedTopics = new DeletedTopics(context)
-  context.peers.serve(servicesOf({ describeRetained: (...args) => deletedTopics.describeRetained(...args) }))
+  const { controller, metadata, isActiveController, partitions, peers, maintenance } = needs
+  const deletedTopics = new DeletedTopics({
+    nodeId,
+    clock,
+    controller,
+    metadata,
+    isActiveController,
+    partitions,
+    coordinators,
+    peers,
+    retentionNowMs: () => maintenance.retentionClock.nowMs()
+  })
+  peers.serve(servicesOf({ describeRetained: (...args) => deletedTopics.describeRetained(...args) }))
   return deletedTopics
 }
 
 /** Creates the cluster-wide PartitionReader and PartitionWriter, and the RPC handlers that serve other brokers. */
 export function createDataAccess(
-  context: ContextWith<'controller' | 'partitions' | 'coordinators' | 'peers'>
+  context: BrokerContext,
+  needs: Needs<'controller' | 'partitions' | 'coordinators' | 'peers'>,
+  schemas: SchemaChecks
 ): DataAccess {
-  const { nodeId, clock, partitions, coordinators, peers } = context
-  const { image } = context.controller
+  const { nodeId, clock } = context
+  const { partitions, coordinators, peers } = needs
+  const { image } = needs.controller
   const { groups, transactions } = coordinators
   // Topic metrics count these appends; the metrics of Produce requests do not.
   const produceContext = {
-    schemas: context.schemas.checks,
+    schemas,
     partitions,
     clock,
     transactions: transactions.starts,
+    validateLarge: validateLargeBatch,
     reporter: SILENT_PARTITION_REPORTER
   }
   const localReader = new LocalReader(partitions)
@@ -103,17 +132,15 @@ export function createDataAccess(
   }
 }
 
-type QueuesContext = ContextWith<'controller' | 'partitions' | 'peers' | 'coordinators' | 'data' | 'configs' | 'lag'>
+type QueuesNeeds = Needs<'controller' | 'partitions' | 'peers' | 'coordinators' | 'data' | 'configs' | 'lag'>
 
-export function createQueues(context: QueuesContext): {
-  shares: SharePartitions
-  queues: GroupQueues
-  leaderQueues: LeaderQueues
-} {
-  const { nodeId, clock, controller, peers, coordinators, configs, lag, log, settings } = context
+export function createQueues(context: BrokerContext, needs: QueuesNeeds): Needs<'shares' | 'queues' | 'leaderQueues'> {
+  const { nodeId, log, metrics, repeated, settings } = context
+  const { controller, peers, coordinators, configs, lag } = needs
+  const { clock } = peers
   const pairsMax = (): number => settings()['metrics.groups.max']
-  const events = new QueueEvents({ ...context, log: log.named('groups'), pairsMax })
-  const shares = createShares(context, events)
+  const events = new QueueEvents({ clock, metrics, repeated, log: log.named('groups'), pairsMax })
+  const shares = createShares(context, needs, events)
   const leaderQueues = new LeaderQueues({ clock, shares, backlogs: lag.local, totals: name => events.totalsOf(name) })
   const local: QueueServices = { measureQueues: queries => leaderQueues.measure(queries) }
   peers.serve(servicesOf(local satisfies RpcHandlers<'measureQueues'>))
@@ -137,8 +164,9 @@ export function createQueues(context: QueuesContext): {
 /** The size limit of one share state write, which becomes one batch in the coordinator's log. */
 const WRITE_BYTES_MAX = 128 * 1024
 
-function createShares(context: QueuesContext, reporter: ShareReporter): SharePartitions {
-  const { clock, prng, partitions, coordinators, controller, data, settings } = context
+function createShares({ prng, settings }: BrokerContext, needs: QueuesNeeds, reporter: ShareReporter): SharePartitions {
+  const { partitions, coordinators, controller, data } = needs
+  const { clock } = needs.peers
   const store = new StateClient({
     clock,
     router: data.router,

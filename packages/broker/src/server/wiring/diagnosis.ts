@@ -1,31 +1,37 @@
 // Creates the diagnosis service, and connects it to the health checks, the metrics and the log.
+
 import { clientFindings, groupFindings, probeFindings } from '@streambus/admin/diagnosis'
 import { DiagnosisService } from '../../cluster-view/diagnosis/diagnosis-service.ts'
 import { type HealthSources, passiveChecks } from '../../http/health-checks.ts'
 import { IncidentEvents } from '../../observability/history/incident-events.ts'
 import { bindDiagnosis, logIncidents } from '../../observability/metrics/diagnosis.ts'
-import { NO_OTHER_BROKERS } from '../../rpc/other-brokers.ts'
-import type { BaseContext, BrokerContext } from './context.ts'
+import type { BrokerContext, Monitoring } from './context.ts'
+import { otherBrokersOf } from './running.ts'
 
 export function createDiagnosis(
-  context: BaseContext & Pick<BrokerContext, 'view' | 'cluster' | 'diskProbe' | 'notifier'>,
+  context: BrokerContext,
+  { view, clusterView, diskProbe, notifier }: Pick<Monitoring, 'view' | 'clusterView' | 'diskProbe' | 'notifier'>,
   healthSources: Omit<HealthSources, 'heap'>
 ): DiagnosisService {
-  const { metrics, repeated, running, diskProbe, cluster } = context
+  const { clock, metrics, repeated, running, settings } = context
   const log = context.log.named('diagnosis')
   const incidentEvents = new IncidentEvents(context.events)
   const service = new DiagnosisService({
-    ...context,
-    others: { call: (...args) => (running()?.peers ?? NO_OTHER_BROKERS).call(...args) },
+    view,
+    clock,
+    running,
+    metrics,
+    settings,
+    others: otherBrokersOf(running),
     checks: () => passiveChecks(healthSources),
     writeError: path => diskProbe.lastError(path)?.message ?? null,
     groupFindings,
-    otherFindings: () => context.notifier.findings(),
+    otherFindings: () => notifier.findings(),
     async gatheredFindings() {
-      const isProbing = context.settings()['probe.enabled']
+      const isProbing = settings()['probe.enabled']
       const [clients, reports] = await Promise.all([
-        cluster.clients({ withUsage: false }),
-        isProbing ? cluster.brokers({ withChecks: false }) : null
+        clusterView.clients({ withUsage: false }),
+        isProbing ? clusterView.brokers({ withChecks: false }) : null
       ])
       return {
         value: [...clientFindings(clients.value), ...probeFindings(reports?.value ?? [])],

@@ -6,8 +6,7 @@ import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import type { Config } from '../../config/load.ts'
 import { withHistoryEvents } from '../../observability/history/log-events.ts'
 import type { Log } from '../../observability/logs/log.ts'
-import { NO_OTHER_BROKERS } from '../../rpc/other-brokers.ts'
-import type { RunningSubsystems } from './running.ts'
+import { otherBrokersOf, type RunningSubsystems } from './running.ts'
 
 interface EventHistoryParts {
   readonly events: EventHistory
@@ -27,7 +26,7 @@ export function createEventHistory(
     clock,
     // Not from the injected Prng: with a fixed seed, a restarted broker would reuse its event ids.
     incarnation: randomBytes(6).toString('hex'),
-    others: { call: (...args) => (parts()?.peers ?? NO_OTHER_BROKERS).call(...args) },
+    others: otherBrokersOf(parts),
     brokers: () => Array.from(parts()?.controller.image.brokers ?? [], ([id, { isFenced }]) => ({ id, isFenced })),
     onError(err) {
       if (!hasFailed) log.named('history').error('failed to update the history', { event: 'history_failed', err })

@@ -13,7 +13,7 @@ import { kafkaClient } from '../../observability/history/identities.ts'
 import { combineReporters } from '../../observability/watch-requests.ts'
 import type { PartitionId } from '../../partition-access/backlog/backlog.ts'
 import { metadataLevelOf } from '../../rpc/table.ts'
-import type { BaseContext } from './context.ts'
+import type { BrokerContext } from './context.ts'
 import type { RunningSubsystems } from './running.ts'
 
 const RPC_TIMEOUT_MS = 3_000
@@ -37,7 +37,7 @@ export function fetchServices({ partitions, lag }: Pick<RunningSubsystems, 'part
 /** Adds administrative requests and offset resets to `reporter`. Other requests cost two array lookups. */
 export function withChangeReporter(
   reporter: RequestReporter,
-  context: BaseContext,
+  context: BrokerContext,
   running: RunningSubsystems,
   apis: ChangeEventOptions['apis']
 ): RequestReporter {
@@ -59,7 +59,7 @@ export function withChangeReporter(
 }
 
 function changeReporter(
-  context: BaseContext,
+  context: BrokerContext,
   running: RunningSubsystems,
   apis: ChangeEventOptions['apis']
 ): RequestReporter {
@@ -92,7 +92,7 @@ function changeReporter(
   return combineReporters(changes, resets.reporter)
 }
 
-function recordReset({ audit, addEvent }: BaseContext, reset: OffsetReset): void {
+function recordReset({ audit, addEvent }: BrokerContext, reset: OffsetReset): void {
   const { groupId, moves, clientId, session, timeMs } = reset
   audit?.offsetsReset(reset)
   addEvent({
@@ -106,7 +106,7 @@ function recordReset({ audit, addEvent }: BaseContext, reset: OffsetReset): void
 }
 
 export function recordAutoCreation(
-  { audit, addEvent }: BaseContext,
+  { audit, addEvent }: BrokerContext,
   { topic, errorCode }: { readonly topic: string; readonly errorCode: number },
   { session, clientId }: Pick<RequestContext, 'session' | 'clientId'>
 ): void {

@@ -1,41 +1,128 @@
-// Creates the admin server of a running broker, with its routes and tokens.
+// Creates the admin server with its routes, tokens and console, and the schema registry.
 
 import type { History } from '@streambus/console/history'
 import type { OpenPort } from '../../cluster-view/broker-view.ts'
 import { isLoopback } from '../../config/listeners.ts'
 import type { HttpAddress } from '../../config/load.ts'
-import type { AdminResponse } from '../../http/route.ts'
 import { adminRoutes } from '../../http/routes/index.ts'
 import type { MirrorReader } from '../../http/routes/mirrors.ts'
-import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
+import { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import { httpSecurity, httpsOf, warnOfOpenAddress } from '../../http/security.ts'
 import { AdminServer } from '../../http/server.ts'
 import { isOpenPath } from '../../http/users.ts'
 import { orphanedTopics } from '../../metadata/mirror-table.ts'
 import { WebConsole } from './console.ts'
-import type { BrokerContext } from './context.ts'
+import type { BrokerContext, Monitoring } from './context.ts'
 
-interface AdminOptions extends BrokerContext {
+interface AdminNeeds {
+  readonly monitoring: Monitoring
   readonly ports: () => readonly OpenPort[]
   readonly history: History
   readonly schemas: SchemaService
 }
 
 /** Rejects with a message for the operator if the token file or a certificate is unusable. */
-export async function createAdminServer(address: HttpAddress, context: AdminOptions): Promise<AdminServer> {
+export async function createAdminServer(
+  context: BrokerContext,
+  address: HttpAddress,
+  needs: AdminNeeds
+): Promise<AdminServer> {
+  const { config, disk, clock, prng, metrics, repeated, audit, running, kafkaAddress, addEvent } = context
+  const { view, clusterView: cluster, health, notifier } = needs.monitoring
   const log = context.log.named('admin')
-  const { tokens, users, accessOf } = httpSecurity('ADMIN', context)
+  const { tokens, users, accessOf } = httpSecurity('ADMIN', {
+    config,
+    disk,
+    clock,
+    log: context.log,
+    metrics,
+    repeated,
+    audit,
+    running
+  })
   if (!isLoopback(address.host) && users === null) warnOfOpenAddress(address, tokens, log)
-  const heapSnapshotBytesMax = (): number => context.settings()['admin.heap.snapshot.max.bytes']
-  const webConsole = new WebConsole(context)
-  const page = (acceptEncoding: string | undefined): Promise<AdminResponse> => webConsole.page(acceptEncoding)
-  const others = { readMirrors: mirrorReader(context), notifications: context }
-  const routes = adminRoutes({ ...context, log, heapSnapshotBytesMax, page, ...others })
-  const mounted = [context.schemas.mounted, webConsole.mounted]
-  const isMetricsOpen = context.config.values['admin.metrics.open']
+  const webConsole = createWebConsole(context, needs)
+  const routes = adminRoutes({
+    view,
+    cluster,
+    health,
+    metrics,
+    clock,
+    log,
+    logControl: context.options.logControl,
+    ports: needs.ports,
+    heapSnapshotBytesMax: () => context.settings()['admin.heap.snapshot.max.bytes'],
+    page: acceptEncoding => webConsole.page(acceptEncoding),
+    readMirrors: mirrorReader(context),
+    notifications: { notifier, prng, addEvent }
+  })
+  const isMetricsOpen = config.values['admin.metrics.open']
   const isOpen = (path: string): boolean => isOpenPath(path, isMetricsOpen)
-  const tls = address.isTls ? await httpsOf('ADMIN', { ...context, isOpen }) : null
-  return new AdminServer({ ...address, ...context, log, tokens, users, accessOf, isOpen, routes, mounted, tls })
+  const tls = address.isTls
+    ? await httpsOf('ADMIN', { config, disk, clock, log: context.log, metrics, running, isOpen })
+    : null
+  const mounted = [needs.schemas.mounted, webConsole.mounted]
+  return new AdminServer({
+    host: address.host,
+    port: address.port,
+    clock,
+    prng,
+    log,
+    metrics,
+    repeated,
+    audit,
+    kafkaAddress,
+    tokens,
+    users,
+    accessOf,
+    isOpen,
+    routes,
+    mounted,
+    tls
+  })
+}
+
+function createWebConsole(context: BrokerContext, { monitoring, history, schemas }: AdminNeeds): WebConsole {
+  const { config, settings, clock, log, metrics, audit, addEvent, running, kafkaAddress } = context
+  const { view, clusterView: cluster, health } = monitoring
+  return new WebConsole({
+    config,
+    settings,
+    clock,
+    log,
+    metrics,
+    audit,
+    addEvent,
+    running,
+    kafkaAddress,
+    view,
+    cluster,
+    health,
+    history,
+    schemas
+  })
+}
+
+export function createSchemaService(context: BrokerContext): SchemaService {
+  const { config, settings, disk, clock, prng, log, metrics, repeated, audit, addEvent, running, parts } = context
+  const { version, hasSchemaThread = false } = context.options
+  return new SchemaService({
+    config,
+    settings,
+    disk,
+    clock,
+    prng,
+    log,
+    metrics,
+    repeated,
+    audit,
+    addEvent,
+    running,
+    kafkaAddress: context.kafkaAddress,
+    version,
+    hasSchemaThread,
+    refreshMirrored: async name => (await parts()?.mirrors.load())?.links.refreshSchemas(name) ?? false
+  })
 }
 
 function mirrorReader({ running }: BrokerContext): MirrorReader {

@@ -1,35 +1,47 @@
 // Creates and runs the mirror. Loaded only in a cluster that uses one.
+
 import { inProcessRegistry } from '@streambus/admin'
+import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import { createMirrors } from '../../mirror/mirrors.ts'
 import { Sources } from '../../mirror/source.ts'
-import type { ContextWith } from './context.ts'
+import type { BrokerContext } from './context.ts'
 import type { RunningMirrors } from './mirror-loader.ts'
-import type { MetadataParts } from './running.ts'
+import type { Needs } from './running.ts'
 
 const TICK_MS = 250
 /** A tick visits every mirrored partition, so a large mirror pauses between ticks, even if the metadata changes. */
 const TICK_PAUSE = { msPerPartition: 0.15, msMax: 1_000 }
 
-type MirrorOptions = Omit<
-  ContextWith<'peers' | 'partitions' | 'coordinators' | 'data' | 'configs' | 'connector'>,
-  'cluster'
-> &
-  MetadataParts
+type MirrorNeeds = Needs<
+  'controller' | 'isActiveController' | 'settingsOf' | 'peers' | 'partitions' | 'coordinators' | 'data'
+>
 
-export function startMirrors(options: MirrorOptions): RunningMirrors {
-  const { clock } = options.peers
-  const log = options.log.named('mirror')
-  const { image } = options.controller
-  const sources = new Sources({ ...options, clock, image })
+export function startMirrors(context: BrokerContext, needs: MirrorNeeds, schemas: SchemaService): RunningMirrors {
+  const { nodeId, disk, prng, settings } = context
+  const { dialSource } = context.options
+  const { controller, isActiveController, settingsOf, peers, partitions, coordinators, data } = needs
+  const { clock } = peers
+  const log = context.log.named('mirror')
+  const { image } = controller
+  const sources = new Sources({ clock, disk, image, settings, ...(dialSource && { dialSource }) })
   const mirrors = createMirrors({
-    ...options,
+    nodeId,
+    prng,
+    settings,
+    settingsOf,
+    controller,
+    isActiveController,
+    partitions,
+    coordinators,
+    data,
+    peers,
     clock,
     log,
     image,
     source: link => sources.clientOf(link),
     sourceUser: link => sources.userOf(link),
     sourceRegistry: link => sources.registryOf(link),
-    registry: inProcessRegistry(request => options.schemas.route.handle(request))
+    registry: inProcessRegistry(request => schemas.route.handle(request))
   })
   const parts = [...mirrors.workers, sources]
   let earliestTickMs = 0

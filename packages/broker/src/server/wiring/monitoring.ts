@@ -1,18 +1,21 @@
 // Creates the read-only views of this broker and the cluster, the health checks, the reporters of the
 // subsystems, and the console's history archive.
 
+import type { ProbeFacts } from '@streambus/admin/diagnosis'
 import { nodeDisk, nodeSystem } from '@streambus/base/node'
 import { SharedResult } from '@streambus/base/scheduling'
 import { observeHost, RuntimeMonitor } from '@streambus/metrics'
 import { HISTORY_DIRECTORY } from '@streambus/storage-log'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
+import type { DiagnosisService } from '../../cluster-view/diagnosis/diagnosis-service.ts'
 import { GatheringView } from '../../cluster-view/gathering-view.ts'
 import type { EventTable } from '../../cluster-view/history/event-table.ts'
 import { LocalView } from '../../cluster-view/local-view.ts'
 import { type ViewServicesOptions, viewServices } from '../../cluster-view/view-services.ts'
 import { accessControlWarnings } from '../../config/authorizer.ts'
 import { DiskProbe } from '../../http/disk-probe.ts'
+import type { Health } from '../../http/health.ts'
 import { createHealth } from '../../http/health-checks.ts'
 import { HistoryArchive } from '../../http/history/history-archive.ts'
 import { levelBackend } from '../../http/history/level-backend.ts'
@@ -24,25 +27,78 @@ import type { KafkaExporter } from '../../observability/metrics/kafka-exporter.t
 import { bindMirrors } from '../../observability/metrics/mirrors.ts'
 import { trafficOf } from '../../observability/metrics/traffic.ts'
 import type { EndToEndProbe } from '../../observability/probe/end-to-end-probe.ts'
-import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
+import type { OtherBrokers } from '../../rpc/other-brokers.ts'
 import { SHARE_GROUP_VERSION } from '../../rpc/table.ts'
-import type { BaseContext, BrokerContext, BrokerOptions } from './context.ts'
+import type { BrokerContext, BrokerOptions, Monitoring } from './context.ts'
 import { createDiagnosis } from './diagnosis.ts'
 import type { BrokerListener } from './network.ts'
 import { createNotifier } from './notifier.ts'
-import type { RunningSubsystems } from './running.ts'
+import { otherBrokersOf, type RunningSubsystems } from './running.ts'
 
-/** Adds monitoring to the context. */
-export function withMonitoring(context: BaseContext, listeners: () => readonly BrokerListener[]): BrokerContext {
-  const { config, disk, clock, metrics, settings, parts } = context
+/** Accessors for what the broker creates during startup. */
+interface Observed {
+  readonly listeners: () => readonly BrokerListener[]
+  readonly probe: () => ProbeFacts | null
+}
+
+export function createMonitoring(context: BrokerContext, observed: Observed): Monitoring {
+  const { disk, clock, metrics, settings, parts, pool, fetchPool, openFiles } = context
+  const { isClientPeer } = context.options
   const runtime = new RuntimeMonitor(metrics, { clock, openDescriptors: countDescriptors })
   observeHost(metrics, nodeSystem)
   metrics.serveCompatibility(() => settings()['metrics.compat.enable'])
   metrics.serveUnused(() => settings()['metrics.unused.series.enable'])
   metrics.cacheFor(() => settings()['metrics.cache.ms'])
-  const view = createLocalView(context, listeners)
+  const view = createLocalView(context, observed)
   const diskProbe = new DiskProbe(disk, clock)
-  const healthSources = {
+  const healthSources = healthSourcesOf(context, { view, diskProbe })
+  const health = createHealth(healthSources)
+  const hasShareGroups = (): boolean => (parts()?.controller.image.protocolVersion ?? 0) >= SHARE_GROUP_VERSION
+  const instruments = connectInstruments({
+    metrics,
+    clock,
+    settings,
+    pool,
+    fetchPool,
+    openFiles,
+    ...(isClientPeer && { isClientPeer }),
+    view,
+    listeners: observed.listeners,
+    image: () => parts()?.controller.image,
+    waitingLeaders: () => parts()?.partitions.leadershipsWithWaiters ?? []
+  })
+  bindMirrors(metrics, () => {
+    const broker = parts()
+    const orphans = broker?.isActiveController() === true ? orphanedTopics(broker.controller.image) : []
+    return { mirrors: broker?.mirrors.loaded?.status.sampled ?? [], orphans }
+  })
+  const { clients } = instruments
+  const { clusterView, viewServices: services } = createClusterView({
+    view,
+    clients,
+    clock,
+    health,
+    metrics,
+    hasShareGroups,
+    others: otherBrokersOf(parts),
+    diagnosis: () => diagnosis.current(),
+    history: options => context.events.list(options)
+  })
+  const notifier = createNotifier(context, () => diagnosis.current())
+  const diagnosis: DiagnosisService = createDiagnosis(
+    context,
+    { view, clusterView, diskProbe, notifier },
+    healthSources
+  )
+  serveKafkaExporter(context, view, clusterView)
+  return { runtime, view, clusterView, viewServices: services, diskProbe, health, instruments, diagnosis, notifier }
+}
+
+function healthSourcesOf(
+  { config, clock, metrics, settings, parts }: BrokerContext,
+  { view, diskProbe }: Pick<Monitoring, 'view' | 'diskProbe'>
+): Parameters<typeof createHealth>[0] {
+  return {
     view,
     metrics,
     clock,
@@ -58,43 +114,10 @@ export function withMonitoring(context: BaseContext, listeners: () => readonly B
       return image === undefined ? null : unsafeVersionWarning(image)
     }
   }
-  const health = createHealth(healthSources)
-  const hasShareGroups = (): boolean => (parts()?.controller.image.protocolVersion ?? 0) >= SHARE_GROUP_VERSION
-  const instruments = connectInstruments({
-    ...context,
-    view,
-    listeners,
-    image: () => parts()?.controller.image,
-    waitingLeaders: () => parts()?.partitions.leadershipsWithWaiters ?? []
-  })
-  bindMirrors(metrics, () => {
-    const broker = parts()
-    const orphans = broker?.isActiveController() === true ? orphanedTopics(broker.controller.image) : []
-    return { mirrors: broker?.mirrors.loaded?.status.sampled ?? [], orphans }
-  })
-  const { clients } = instruments
-  const clusterView = createClusterView({
-    view,
-    clients,
-    clock,
-    health,
-    metrics,
-    hasShareGroups,
-    others: () => parts()?.peers,
-    diagnosis: () => diagnosis.current(),
-    history: options => context.events.list(options)
-  })
-  const notifier = createNotifier(context, () => diagnosis.current())
-  const diagnosis: BrokerContext['diagnosis'] = createDiagnosis(
-    { ...context, ...clusterView, view, diskProbe, notifier },
-    healthSources
-  )
-  serveKafkaExporter({ ...context, ...clusterView, view })
-  return { ...context, ...clusterView, runtime, view, diskProbe, health, instruments, diagnosis, notifier }
 }
 
-function serveKafkaExporter(context: BaseContext & Pick<BrokerContext, 'view' | 'cluster'>): void {
-  const { metrics, settings, running, repeated, log } = context
+function serveKafkaExporter(context: BrokerContext, view: LocalView, cluster: ClusterView): void {
+  const { clock, metrics, settings, running, repeated, log } = context
   const onError = (err: Error): void => {
     const fields = { event: 'kafka_exporter_failed', err }
     repeated.remind('exporter', { log, level: 'error', message: "failed to compute kafka_exporter's series", fields })
@@ -106,21 +129,21 @@ function serveKafkaExporter(context: BaseContext & Pick<BrokerContext, 'view' | 
       return []
     }
     const exporterModule = await import('../../observability/metrics/kafka-exporter.ts')
-    exporter ??= new exporterModule.KafkaExporter({ ...context, onError })
+    exporter ??= new exporterModule.KafkaExporter({ view, cluster, clock, metrics, onError })
     return exporter.series(settings()['metrics.series.max'])
   })
 }
 
 /** Rejects with ConfigErrors if the probe lacks a setting that its listener requires. */
-export async function createEndToEndProbe(context: BrokerContext): Promise<EndToEndProbe> {
+export async function createEndToEndProbe(context: BrokerContext, view: LocalView): Promise<EndToEndProbe> {
+  const { config, disk, clock, log, metrics } = context
   const probeModule = await import('../../observability/probe/end-to-end-probe.ts')
-  const probe = new probeModule.EndToEndProbe(context)
-  context.view.probe = () => probe.facts
-  return probe
+  return new probeModule.EndToEndProbe({ config, disk, clock, log, metrics, view })
 }
 
-function createLocalView(context: BaseContext, listeners: () => readonly BrokerListener[]): LocalView {
-  const { config, nodeId, version, revision = '', clock, disk } = context
+function createLocalView(context: BrokerContext, { listeners, probe }: Observed): LocalView {
+  const { config, nodeId, clock, disk } = context
+  const { version, revision = '' } = context.options
   return new LocalView({
     brokerId: nodeId,
     rack: config.values['broker.rack'] || null,
@@ -131,10 +154,12 @@ function createLocalView(context: BaseContext, listeners: () => readonly BrokerL
     startedMonotonicMs: clock.monotonicMs(),
     clock,
     disk,
+    probe,
     listeners: () =>
       listeners().map(({ name, listener, connectionsMax, isInterBroker }) => {
         const { isListening, connectionCount: connections, pendingCount } = listener
-        return { name, ...listener.advertised, isListening, isInterBroker, connections, connectionsMax, pendingCount }
+        const { host, port } = listener.advertised
+        return { name, host, port, isListening, isInterBroker, connections, connectionsMax, pendingCount }
       })
   })
 }
@@ -143,23 +168,22 @@ function createLocalView(context: BaseContext, listeners: () => readonly BrokerL
 const HEALTH_CACHE_MS = 5_000
 
 interface ClusterViewOptions
-  extends Pick<BrokerContext, 'clock' | 'health' | 'metrics'>,
-    Pick<ViewServicesOptions, 'clients'> {
+  extends Pick<BrokerContext, 'clock' | 'metrics'>,
+    Required<Pick<ViewServicesOptions, 'clients'>>,
+    Pick<ClusterView, 'diagnosis' | 'history'> {
   readonly view: BrokerView
-  /** Returns the RPC client for other brokers; undefined until this broker has opened its log directories. */
-  readonly others: () => Pick<OtherBrokers, 'call'> | undefined
+  readonly health: Health
+  readonly others: Pick<OtherBrokers, 'call'>
   readonly hasShareGroups: () => boolean
-  readonly diagnosis?: ClusterView['diagnosis']
-  readonly history?: ClusterView['history']
 }
 
 /** Creates the view of the whole cluster, and the services through which other brokers see this one. */
-export function createClusterView(options: ClusterViewOptions): Pick<BrokerContext, 'cluster' | 'viewServices'> {
-  const { clock, health, metrics, others } = options
+export function createClusterView(options: ClusterViewOptions): Pick<Monitoring, 'clusterView' | 'viewServices'> {
+  const { view, clients, clock, health, metrics, others, hasShareGroups, diagnosis, history } = options
   const checks = new SharedResult({ clock, ttlMs: HEALTH_CACHE_MS, compute: async () => (await health.run()).checks })
-  const local = viewServices({ ...options, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
-  const call: OtherBrokers['call'] = (...args) => (others() ?? NO_OTHER_BROKERS).call(...args)
-  return { cluster: new GatheringView({ ...options, local, others: { call } }), viewServices: local }
+  const local = viewServices({ view, clients, checks: () => checks.get(), traffic: () => trafficOf(metrics) })
+  const clusterView = new GatheringView({ view, clock, local, others, hasShareGroups, diagnosis, history })
+  return { clusterView, viewServices: local }
 }
 
 /** Creates the console's history archive, or null if none is stored. `options.disk` must not be a MeasuredDisk. */

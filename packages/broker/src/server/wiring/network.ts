@@ -1,4 +1,5 @@
 // Creates the Kafka listeners, the request handlers, and the pipeline that authorizes, throttles and measures requests.
+
 import type { Connections } from '../../cluster/peers.ts'
 import { accessControlWarnings, authorizerOf } from '../../config/authorizer.ts'
 import { parseAddress } from '../../config/listeners.ts'
@@ -23,6 +24,7 @@ import { clientText } from '../../observability/logs/log.ts'
 import { accessReporter, bindQuotas } from '../../observability/metrics/security.ts'
 import { type RequestWatch, watchRequests } from '../../observability/watch-requests.ts'
 import { nearestReplica } from '../../replica/follower-reader.ts'
+import { type LargeBatchValidator, validateLargeBatch } from '../../replica/large-batches/validate.ts'
 import { workerValidator } from '../../replica/large-batches/worker-validator.ts'
 import { type Access, OPEN_ACCESS } from '../../security/access.ts'
 import { sessionAccessFactory } from '../../security/acl/session-access.ts'
@@ -30,11 +32,11 @@ import { Quotas } from '../../security/quota/quotas.ts'
 import type { Session } from '../../security/session.ts'
 import type { ListenerSecurity } from '../startup/listener-security.ts'
 import { warnOfOpenListener } from '../startup/open-ports.ts'
-import type { BrokerContext, TestHooks } from './context.ts'
+import type { BrokerContext, Monitoring, TestHooks } from './context.ts'
 import { recordAutoCreation, withChangeReporter } from './history-sources.ts'
 import type { RunningSubsystems } from './running.ts'
 
-interface ListenersOptions extends BrokerContext {
+interface ListenersNeeds extends Pick<Monitoring, 'instruments'> {
   readonly execute: ExecuteRequest
   readonly security: ListenerSecurity
   /** The inter-broker address, or empty. The last listener serves the followers that connect there. */
@@ -67,23 +69,26 @@ export function connectionsOf(listeners: readonly BrokerListener[]): Connections
 }
 
 /** Creates the client listeners and the inter-broker listener, without starting them. */
-export function createListeners(context: ListenersOptions): readonly BrokerListener[] {
-  const { config, clock, log, repeated, audit, instruments, pool, execute, security } = context
-  const clusterAddress = parseAddress(context.clusterAddress)
+export function createListeners(context: BrokerContext, needs: ListenersNeeds): readonly BrokerListener[] {
+  const { config, clock, log, repeated, audit, pool } = context
+  const { instruments, execute, security } = needs
+  const clusterAddress = parseAddress(needs.clusterAddress)
   const { values } = config
   const budget = new MemoryBudget(values['queued.max.request.bytes'])
   const responseMemory = new ResponseMemoryLimit(values['output.bytes.max'])
   const scheduler = new ConnectionScheduler(clock)
   let connectionCount = 0
   const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
-  const clientListeners = config.listeners.map(listener => ({
-    ...listener,
-    acceptor: security.acceptorOf(listener.name)
+  const clientListeners = config.listeners.map(({ name, host, port }) => ({
+    name,
+    host,
+    port,
+    acceptor: security.acceptorOf(name)
   }))
   const interBrokerListeners =
     clusterAddress === null
       ? []
-      : [{ ...clusterAddress, name: INTER_BROKER_LISTENER, port: null, acceptor: handoffAcceptor }]
+      : [{ name: INTER_BROKER_LISTENER, host: clusterAddress.host, port: null, acceptor: handoffAcceptor }]
   return [...clientListeners, ...interBrokerListeners].map(({ name, host, port, acceptor }, index) => {
     const authenticate = port === null ? null : security.authenticateOf(name)
     if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
@@ -126,17 +131,30 @@ export interface RequestPipeline {
   readonly close: RequestWatch['close']
 }
 
+interface PipelineNeeds extends Pick<Monitoring, 'instruments' | 'view'> {
+  readonly schemas: SchemaService
+}
+
 export async function createRequestPipeline(
   context: BrokerContext,
   running: RunningSubsystems,
-  schemas: SchemaService
+  needs: PipelineNeeds
 ): Promise<RequestPipeline> {
-  const { log, metrics, instruments } = context
+  const { config, settings, clock, prng, log, metrics, repeated } = context
+  const { version, testHooks } = context.options
+  const { instruments } = needs
   const { image } = running.controller
   const accessOf = createAccess(context, image)
-  const registry = createHandlers({ ...context, schemas, hasAuthorizer: accessOf !== null }, running)
+  const registry = createHandlers(context, running, needs, accessOf !== null)
   const requestWatch = await watchRequests({
-    ...context,
+    config,
+    settings,
+    version,
+    clock,
+    prng,
+    log,
+    metrics,
+    repeated,
     apis: registry.apis(),
     waits: instruments.waits,
     clusterId: image.clusterId,
@@ -144,14 +162,19 @@ export async function createRequestPipeline(
   })
   const auditedReporter = context.auditTrail.withRequestAudit(requestWatch.reporter, registry.apis(), image)
   const pipeline = new Pipeline({
-    registry: hookedRegistry(registry, context.testHooks),
+    registry: hookedRegistry(registry, testHooks),
     reporter: withChangeReporter(auditedReporter, context, running, registry.apis()),
     clock: instruments.requestClock,
     accessOf,
     quotas: new Quotas(image.quotas, bindQuotas(metrics, image)),
     onBug: (api, error, { session, correlationId, clientId }) => {
-      const request = { request_id: `${session.connectionId}-${correlationId}`, api, client_id: clientText(clientId) }
-      log.error('a request handler failed', { event: 'handler_failed', ...request, err: error as Error })
+      log.error('a request handler failed', {
+        event: 'handler_failed',
+        request_id: `${session.connectionId}-${correlationId}`,
+        api,
+        client_id: clientText(clientId),
+        err: error as Error
+      })
     }
   })
   running.connector.attach(pipeline)
@@ -164,20 +187,20 @@ export async function createRequestPipeline(
   }
 }
 
-interface HandlerOptions extends BrokerContext {
-  readonly schemas: SchemaService
-  readonly hasAuthorizer: boolean
-}
-
-function createHandlers(context: HandlerOptions, running: RunningSubsystems): HandlerRegistry {
-  const { nodeId, clock, log, repeated, settings, view } = context
+function createHandlers(
+  context: BrokerContext,
+  running: RunningSubsystems,
+  { instruments, view, schemas }: PipelineNeeds,
+  hasAuthorizer: boolean
+): HandlerRegistry {
+  const { nodeId, config, disk, clock, log, repeated, settings } = context
   const { controller, cluster, configs, partitions, parked, directories, peers } = running
   const { groups, transactions } = running.coordinators
   const { image } = controller
   return createRegistry({
-    hasAuthorizer: context.hasAuthorizer,
-    staticDefaults: staticDefaultsOf(context.config),
-    localProblem: change => tlsChangeProblem({ ...context, configs, image }, change),
+    hasAuthorizer,
+    staticDefaults: staticDefaultsOf(config),
+    localProblem: change => tlsChangeProblem({ config, disk, clock, configs, image }, change),
     nodeId,
     configs,
     controller,
@@ -203,25 +226,28 @@ function createHandlers(context: HandlerOptions, running: RunningSubsystems): Ha
     mirrors: running.mirrors,
     fetchSessions: running.fetchSessions,
     fetchPositions: running.lag.local.fetchPositions,
-    schemas: context.schemas.checks,
+    schemas: schemas.checks,
     quorumAdmin: running.quorumAdmin,
     directories,
     mover: running.mover,
     logDirs: () => logDirViews(directories, view.logDirectories(), running),
-    reporter: context.instruments.partitions,
+    reporter: instruments.partitions,
     clock,
     settings,
-    ...(context.hasBulkThreads === true && {
-      validateLarge: workerValidator(err => {
-        const message = 'the validation thread failed, so large batches are validated on the event loop for a minute'
-        const fields = { event: 'validation_thread_failed', err }
-        repeated.remind('validation thread', { log, level: 'warn', message, fields })
-      })
-    }),
+    validateLarge: largeBatchValidator(context),
     onStorageError: ({ topic, index }, error) => {
       const fields = { event: 'read_failed', topic, partition: index, err: error }
       repeated.remind(`read ${topic}-${index}`, { log, level: 'error', message: 'a log cannot be read', fields })
     }
+  })
+}
+
+function largeBatchValidator({ options, log, repeated }: BrokerContext): LargeBatchValidator {
+  if (options.hasBulkThreads !== true) return validateLargeBatch
+  return workerValidator(err => {
+    const message = 'the validation thread failed, so large batches are validated on the event loop for a minute'
+    const fields = { event: 'validation_thread_failed', err }
+    repeated.remind('validation thread', { log, level: 'warn', message, fields })
   })
 }
 
@@ -234,11 +260,11 @@ function hookedRegistry(registry: HandlerRegistry, hooks: TestHooks | undefined)
 
 /** Returns a function that gives each session's permissions, or null if all requests are allowed. */
 function createAccess(context: BrokerContext, image: MetadataImage): ((session: Session) => Access) | null {
-  const { config } = context
+  const { config, metrics, repeated, audit } = context
   const log = context.log.named('security')
   for (const warning of accessControlWarnings(config, image)) log.warn(warning, { event: 'access_open' })
   const authorizer = authorizerOf(config.values, image.acls)
   if (authorizer === null) return null
-  const accessOf = sessionAccessFactory(authorizer, accessReporter({ ...context, log, image }))
+  const accessOf = sessionAccessFactory(authorizer, accessReporter({ log, metrics, repeated, audit, image }))
   return session => (session.isUnrestricted === true ? OPEN_ACCESS : accessOf(session))
 }

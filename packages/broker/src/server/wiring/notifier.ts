@@ -1,4 +1,5 @@
 // Creates the notifier, and connects it to the network and the log.
+
 import type { Diagnosis } from '@streambus/admin/diagnosis'
 import { addressText, isLoopback } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
@@ -6,14 +7,15 @@ import type { BoundHttpAddress } from '../../http/server.ts'
 import { latestOf } from '../../notify/ledger.ts'
 import { Notifier } from '../../notify/notifier.ts'
 import { sendHttp } from '../../notify/send-http.ts'
-import { NO_OTHER_BROKERS } from '../../rpc/other-brokers.ts'
-import type { BaseContext } from './context.ts'
+import type { BrokerContext } from './context.ts'
+import { otherBrokersOf } from './running.ts'
 
-export function createNotifier(context: BaseContext, diagnosis: () => Promise<Diagnosis | null>): Notifier {
-  const { config, clock, nodeId, parts, running, repeated } = context
+export function createNotifier(context: BrokerContext, diagnosis: () => Promise<Diagnosis | null>): Notifier {
+  const { config, clock, nodeId, events, parts, running, repeated } = context
   const log = context.log.named('notify')
   return new Notifier({
-    ...context,
+    nodeId,
+    events,
     clock: {
       wallMs: () => (parts()?.peers.clock ?? clock).wallMs(),
       monotonicMs: () => clock.monotonicMs(),
@@ -21,8 +23,8 @@ export function createNotifier(context: BaseContext, diagnosis: () => Promise<Di
     },
     values: config.values,
     diagnosis,
-    sendHttp: context.sendHttp ?? sendHttp,
-    others: { call: (...args) => (running()?.peers ?? NO_OTHER_BROKERS).call(...args) },
+    sendHttp: context.options.sendHttp ?? sendHttp,
+    others: otherBrokersOf(running),
     brokerIds: () => [...new Set([nodeId, ...(parts()?.controller.image.brokers.keys() ?? [])])],
     onAttempt({ name: destination }, message, failure) {
       if (failure !== null) {
@@ -31,8 +33,14 @@ export function createNotifier(context: BaseContext, diagnosis: () => Promise<Di
         repeated.remind(`notify ${destination} ${failure.text}`, line)
       } else if (message !== null) {
         const { cause, subject } = latestOf(message.announcement).content
-        const fields = { destination, type: message.type, cause, subject_kind: subject.kind, subject: subject.name }
-        log.info('notification sent', { event: 'notification_sent', ...fields })
+        log.info('notification sent', {
+          event: 'notification_sent',
+          destination,
+          type: message.type,
+          cause,
+          subject_kind: subject.kind,
+          subject: subject.name
+        })
       }
     },
     onError(err) {

@@ -5,17 +5,18 @@ import { versionProblem, withUnreadable } from '../../cluster-view/remote-view.t
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import { RemoteMonitor } from '../../observability/metrics/remote.ts'
 import { ContinuousBackup } from '../../tiered/backup/continuous-backup.ts'
-import { inlineUploads, workerUploads } from '../../tiered/bulk/bulk-uploads.ts'
+import { type BulkUploads, inlineUploads, workerUploads } from '../../tiered/bulk/bulk-uploads.ts'
 import { RemoteReader } from '../../tiered/remote-reader.ts'
 import { SegmentCheck } from '../../tiered/segment-check.ts'
 import { StoreCheck } from '../../tiered/store-check.ts'
 import { Stores } from '../../tiered/stores.ts'
 import { uploadLagOf } from '../../tiered/upload-lag.ts'
 import { Uploader } from '../../tiered/uploader.ts'
-import type { ContextWith } from './context.ts'
-import type { MetadataParts, RemoteStorage } from './running.ts'
+import type { BrokerContext } from './context.ts'
+import type { MetadataParts, Needs, RemoteStorage } from './running.ts'
 
-interface RemoteOptions extends Omit<ContextWith<'peers' | 'partitions'>, 'cluster'>, MetadataParts {
+interface RemoteNeeds extends Needs<'peers' | 'partitions'> {
+  readonly metadata: MetadataParts
   readonly clusterId: string
   /** Returns the transaction coordinator. Not called before `start` or the first RPC. */
   readonly transactions: () => Transactions
@@ -23,43 +24,39 @@ interface RemoteOptions extends Omit<ContextWith<'peers' | 'partitions'>, 'clust
   readonly retentionNowMs: () => number
 }
 
-export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
-  const { config, clock, nodeId, settings, openStore: open = openStore } = context
+export function createRemoteStorage(context: BrokerContext, needs: RemoteNeeds): RemoteStorage {
+  const { config, clock, prng, nodeId, settings, log, repeated, metrics } = context
+  const { openStore: open = openStore, hasBulkThreads = false } = context.options
+  const { partitions, retentionNowMs } = needs
+  const { controller } = needs.metadata
   const url = config.values['remote.storage.url']
-  const reporter = new RemoteMonitor({ ...context, url })
+  const reporter = new RemoteMonitor({ log, repeated, metrics, url })
   const onRequest = (request: StoreRequest): void => {
     reporter.requested(request)
     storeCheck.requested(request)
   }
-  const stores = new Stores({
-    ...context,
-    url,
-    originUrl: config.values['remote.storage.origin.url'],
-    openStore: (storeUrl, options) => open(storeUrl, { ...options, onRequest }),
-    versionProblem: () => versionProblem(context.controller.image.protocolVersion)
-  })
-  const segmentCheck = new SegmentCheck({ image: context.controller.image, stores, clock })
+  const stores = createStores(context, needs, onRequest)
+  const segmentCheck = new SegmentCheck({ image: controller.image, stores, clock })
   const { suspect: suspectSegment } = segmentCheck
-  const reader = new RemoteReader({
-    stores,
-    reporter: {
-      cacheRead: isHit => reporter.cacheRead(isHit),
-      downloadFailed(partition, key, error) {
-        reporter.downloadFailed(partition, key, error)
-        suspectSegment(key, error.kind)
-      }
-    },
-    clock,
-    bytesMax: config.values['remote.fetch.cache.bytes'],
-    bytesPerSecond: () => settings()['remote.log.manager.fetch.max.bytes.per.second']
-  })
+  const reader = createReader(context, { stores, reporter, suspectSegment })
   // A thread cannot reach an injected store.
-  const hasThread = context.hasBulkThreads === true && open === openStore
+  const hasThread = hasBulkThreads && open === openStore
   const bulk = hasThread ? workerUploads(onRequest, clock) : inlineUploads(context.disk, clock, stores)
-  const uploader = new Uploader({ ...context, bulk, stores, reporter, suspectSegment })
+  const uploader = new Uploader({
+    clock,
+    prng,
+    settings,
+    controller,
+    partitions,
+    retentionNowMs,
+    bulk,
+    stores,
+    reporter,
+    suspectSegment
+  })
   const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => reporter.storeChecked(problem) })
-  const backup = new ContinuousBackup({ ...context, bulk, stores, reporter, suspectSegment })
-  context.peers.serve(backup.services())
+  const backup = createBackup(context, needs, { bulk, stores, reporter, suspectSegment })
+  needs.peers.serve(backup.services())
   return {
     stores,
     reader,
@@ -90,4 +87,71 @@ export function createRemoteStorage(context: RemoteOptions): RemoteStorage {
       stores.close()
     }
   }
+}
+
+function createStores(context: BrokerContext, needs: RemoteNeeds, onRequest: (request: StoreRequest) => void): Stores {
+  const { config, clock, prng } = context
+  const { openStore: open = openStore } = context.options
+  const { controller, isActiveController, quorum } = needs.metadata
+  return new Stores({
+    clock,
+    prng,
+    controller,
+    isActiveController,
+    quorum,
+    clusterId: needs.clusterId,
+    url: config.values['remote.storage.url'],
+    originUrl: config.values['remote.storage.origin.url'],
+    openStore: (storeUrl, storeOptions) => open(storeUrl, { ...storeOptions, onRequest }),
+    versionProblem: () => versionProblem(controller.image.protocolVersion)
+  })
+}
+
+interface StoreAccess {
+  readonly stores: Stores
+  readonly reporter: RemoteMonitor
+  readonly suspectSegment: SegmentCheck['suspect']
+}
+
+function createReader({ config, clock, settings }: BrokerContext, access: StoreAccess): RemoteReader {
+  const { stores, reporter, suspectSegment } = access
+  return new RemoteReader({
+    stores,
+    reporter: {
+      cacheRead: isHit => reporter.cacheRead(isHit),
+      downloadFailed(partition, key, error) {
+        reporter.downloadFailed(partition, key, error)
+        suspectSegment(key, error.kind)
+      }
+    },
+    clock,
+    bytesMax: config.values['remote.fetch.cache.bytes'],
+    bytesPerSecond: () => settings()['remote.log.manager.fetch.max.bytes.per.second']
+  })
+}
+
+function createBackup(
+  { nodeId, config, settings, clock, prng }: BrokerContext,
+  { metadata, peers, partitions, transactions }: RemoteNeeds,
+  { bulk, stores, reporter, suspectSegment }: StoreAccess & { readonly bulk: BulkUploads }
+): ContinuousBackup {
+  const { controller, isActiveController, quorum, settingsOf } = metadata
+  return new ContinuousBackup({
+    nodeId,
+    config,
+    settings,
+    clock,
+    prng,
+    controller,
+    isActiveController,
+    quorum,
+    settingsOf,
+    peers,
+    partitions,
+    transactions,
+    bulk,
+    stores,
+    reporter,
+    suspectSegment
+  })
 }

@@ -27,20 +27,19 @@ import type { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
 import type { LogMaintenance } from '../../replica/log-maintenance.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ReplicaMover } from '../../replica/replica-mover.ts'
+import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import type { RemoteReader } from '../../tiered/remote-reader.ts'
 import type { Stores } from '../../tiered/stores.ts'
 import type { Uploader } from '../../tiered/uploader.ts'
+import type { ClaimedDirectories } from '../startup/open-directories.ts'
 import type { MirrorLoader } from './mirror-loader.ts'
 
-export interface RunningSubsystems extends MetadataParts {
-  readonly directories: readonly LogDirectory[]
-  readonly configs: ConfigCatalogue
-  readonly logChecks: LogChecks
-  readonly partitions: ReplicaManager
+/** The named subsystems, which a wiring function needs and which must therefore be created before it is called. */
+export type Needs<Name extends keyof RunningSubsystems> = Pick<RunningSubsystems, Name>
+
+export interface RunningSubsystems extends StorageParts {
   readonly mover: ReplicaMover
-  readonly diskWatch: DiskWatch
-  readonly maintenance: LogMaintenance
   readonly parked: DelayedFetches
   readonly fetchSessions: FetchSessions
   /** Creates connections for Kafka requests that originate in this process. */
@@ -55,10 +54,21 @@ export interface RunningSubsystems extends MetadataParts {
   readonly lag: LagMonitor
   readonly clusterView: ClusterView
   readonly timelines: GroupTimelines
-  readonly replicaSizes: ReplicaSizeReader
-  readonly peers: Peers
   readonly data: DataAccess
   readonly mirrors: MirrorLoader
+}
+
+/** The metadata and the replicas, on which the coordinators and the queues are built. */
+export interface StorageParts extends MetadataParts {
+  readonly claimed: ClaimedDirectories
+  readonly directories: readonly LogDirectory[]
+  readonly peers: Peers
+  readonly configs: ConfigCatalogue
+  readonly logChecks: LogChecks
+  readonly partitions: ReplicaManager
+  readonly diskWatch: DiskWatch
+  readonly maintenance: LogMaintenance
+  readonly replicaSizes: ReplicaSizeReader
   /** Null without `remote.storage.url`. */
   readonly remote: RemoteStorage | null
 }
@@ -88,4 +98,9 @@ export interface RemoteStorage {
   /** Call when the partitions are open. */
   start(): void
   stop(): void
+}
+
+/** The RPC client for a service that is created before the subsystems. Its calls fail while `parts` returns null. */
+export function otherBrokersOf(parts: () => Needs<'peers'> | null): Pick<OtherBrokers, 'call'> {
+  return { call: (...args) => (parts()?.peers ?? NO_OTHER_BROKERS).call(...args) }
 }

@@ -6,12 +6,15 @@ import { type ScheduleReporter, Scheduler } from '../../coordinator/group/schedu
 import { effectiveMinInSync } from '../../metadata/min-in-sync.ts'
 import { clientText } from '../../observability/logs/log.ts'
 import { bindScheduleLag } from '../../observability/metrics/queues.ts'
-import type { ContextWith } from './context.ts'
+import type { BrokerContext } from './context.ts'
+import type { Needs } from './running.ts'
 
 export function createScheduler(
-  context: ContextWith<'controller' | 'coordinators' | 'data' | 'peers' | 'settingsOf'>
+  context: BrokerContext,
+  needs: Needs<'controller' | 'coordinators' | 'data' | 'peers' | 'settingsOf'>
 ): Scheduler {
-  const { controller, coordinators, data, metrics, peers, prng, settingsOf } = context
+  const { metrics, prng } = context
+  const { controller, coordinators, data, peers, settingsOf } = needs
   const { image } = controller
   const log = context.log.named('groups')
   const fieldsOf = ({ groupId, topicId, name }: ScheduleKey): Record<string, string> => {
@@ -37,7 +40,6 @@ export function createScheduler(
     minInSync: (topic, partition) => effectiveMinInSync(settingsOf(topic).minInsyncReplicas, partition)
   })
   const scheduler = new Scheduler({ runtime: coordinators.groups.runtime, image, clock: peers.clock, sender, reporter })
-  coordinators.groups.onScheduleTick = store => scheduler.tick(store)
   bindScheduleLag(metrics, () => scheduler.maxLagMs())
   return scheduler
 }

@@ -1,9 +1,11 @@
 // Creates this broker's replicas, its disk monitors, log recovery, retention and compaction.
-import type { LogConfig, LogReporter } from '@streambus/storage-log'
+import type { LogConfig, LogDirectory, LogReporter } from '@streambus/storage-log'
 import { diskLimits } from '../../config/settings/disk.ts'
 import { topicSettings } from '../../config/topic.ts'
 import { CleanupPauses } from '../../controller/cleanup-pauses.ts'
+import type { DiskProbe } from '../../http/disk-probe.ts'
 import type { TopicImage } from '../../metadata/image.ts'
+import type { Instruments } from '../../observability/instruments.ts'
 import { quarantineLines, replicaMoveLines } from '../../observability/logs/replication.ts'
 import {
   bindCleaner,
@@ -23,10 +25,17 @@ import { type LogMaintenance, logMaintenance } from '../../replica/log-maintenan
 import { ReplicaManager, type ReplicaManagerOptions } from '../../replica/replica-manager.ts'
 import { ReplicaMover } from '../../replica/replica-mover.ts'
 import { RetentionClock, readTrustedTime } from '../../replica/retention-clock.ts'
-import type { ContextWith, StorageContext } from './context.ts'
+import type { BrokerContext } from './context.ts'
+import type { Needs } from './running.ts'
 
-export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () => ReplicaManager): DiskWatch {
-  const { disk, clock, log, metrics, repeated, directories, claimed, quorum, diskProbe } = context
+interface DiskWatchNeeds extends Needs<'claimed' | 'directories' | 'quorum'> {
+  readonly diskProbe: DiskProbe
+  readonly partitions: () => ReplicaManager
+}
+
+export function createDiskWatch(context: BrokerContext, needs: DiskWatchNeeds): DiskWatch {
+  const { disk, clock, log, metrics, repeated } = context
+  const { directories, claimed, quorum, diskProbe, partitions } = needs
   const paths = directories.map(({ path }) => path)
   return new DiskWatch({
     disk,
@@ -49,20 +58,23 @@ export function createDiskWatch(context: ContextWith<'quorum'>, partitions: () =
   })
 }
 
-export function createLogChecks(context: StorageContext, reporter: LogReporter): LogChecks {
-  const { disk, clock, directories, logChecker: checker = null, settings, view } = context
+export function createLogChecks(
+  context: BrokerContext,
+  directories: readonly LogDirectory[],
+  reporter: LogReporter
+): LogChecks {
+  const { disk, clock, settings } = context
+  const { logChecker: checker = null } = context.options
   const configOf = (topic: TopicImage): LogConfig => topicSettings(topic.configs, settings()).log
-  const checks = new LogChecks({ disk, clock, directories, checker, reporter, configOf })
-  view.setRecoverySource(() => checks.progress())
-  return checks
+  return new LogChecks({ disk, clock, directories, checker, reporter, configOf })
 }
 
-export function createPartitions(
-  context: ContextWith<'peers' | 'diskWatch' | 'logChecks' | 'settingsOf'> &
-    Required<Pick<ReplicaManagerOptions, 'logReporter' | 'onDeletable' | 'remoteTier'>>
-): ReplicaManager {
-  const { config, disk, prng, log, onFatal, openFiles, directories, logReporter, settingsOf, onDeletable } = context
-  const { claimed, peers, diskWatch, logChecks } = context
+type PartitionsNeeds = Needs<'claimed' | 'directories' | 'peers' | 'diskWatch' | 'logChecks' | 'settingsOf'> &
+  Required<Pick<ReplicaManagerOptions, 'reporter' | 'logReporter' | 'onDeletable' | 'remoteTier'>>
+
+export function createPartitions(context: BrokerContext, needs: PartitionsNeeds): ReplicaManager {
+  const { config, disk, prng, log, onFatal, openFiles } = context
+  const { claimed, directories, peers, diskWatch, logChecks, settingsOf, reporter, logReporter, onDeletable } = needs
   return new ReplicaManager({
     disk,
     syncsLater: true,
@@ -75,7 +87,7 @@ export function createPartitions(
     stateOf: directory => diskWatch.stateOf(directory),
     buffers: context.fetchPool,
     openFiles,
-    reporter: context.instruments.partitions,
+    reporter,
     logReporter,
     settingsOf,
     onFatal,
@@ -83,16 +95,25 @@ export function createPartitions(
     onOffline: bindOffline(context.metrics, log),
     ...(peers.replication !== null && { replication: peers.replication }),
     onDeletable,
-    remoteTier: context.remoteTier,
+    remoteTier: needs.remoteTier,
     checkedLog: directory => logChecks.take(directory),
     ...quarantineLines(log)
   })
 }
 
-export function createReplicaMover(context: ContextWith<'controller' | 'partitions' | 'diskWatch'>): ReplicaMover {
-  const { nodeId, log, settings, claimed, controller, diskWatch } = context
+export function createReplicaMover(
+  context: BrokerContext,
+  needs: Needs<'claimed' | 'directories' | 'controller' | 'partitions' | 'diskWatch'>
+): ReplicaMover {
+  const { nodeId, disk, clock, log, settings, onFatal } = context
+  const { claimed, directories, controller, partitions, diskWatch } = needs
   return new ReplicaMover({
-    ...context,
+    nodeId,
+    disk,
+    clock,
+    onFatal,
+    directories,
+    partitions,
     image: controller.image,
     idOf: ({ path }) => claimed.directoryIds.get(path) ?? '',
     stateOf: directory => diskWatch.stateOf(directory),
@@ -103,22 +124,30 @@ export function createReplicaMover(context: ContextWith<'controller' | 'partitio
   })
 }
 
-type MaintenanceContext = ContextWith<
-  'partitions' | 'diskWatch' | 'peers' | 'remote' | 'controller' | 'isActiveController'
+type MaintenanceNeeds = Needs<
+  'directories' | 'partitions' | 'diskWatch' | 'peers' | 'remote' | 'controller' | 'isActiveController'
 >
 
-export function createLogMaintenance(context: MaintenanceContext): LogMaintenance {
-  const retentionClock = openRetentionClock(context)
-  const housekeeping = openHousekeeping(context, retentionClock)
-  const cleaner = openCleaner(context, retentionClock)
-  bindPurgeHolds(context.metrics, () => context.partitions.leaderships())
-  const pauses = new CleanupPauses({ ...context, retentionNowMs: () => retentionClock.nowMs() })
-  const uploader = context.remote?.uploader ?? null
+export function createLogMaintenance(context: BrokerContext, needs: MaintenanceNeeds): LogMaintenance {
+  const { clock } = context
+  const { controller, isActiveController } = needs
+  const retentionClock = openRetentionClock(context, needs)
+  const housekeeping = openHousekeeping(context, needs, retentionClock)
+  const cleaner = openCleaner(context, needs, retentionClock)
+  bindPurgeHolds(context.metrics, () => needs.partitions.leaderships())
+  const pauses = new CleanupPauses({
+    clock,
+    controller,
+    isActiveController,
+    retentionNowMs: () => retentionClock.nowMs()
+  })
+  const uploader = needs.remote?.uploader ?? null
   return logMaintenance({ retentionClock, housekeeping, cleaner }, uploader, context.settings, pauses)
 }
 
-function openRetentionClock(context: MaintenanceContext): RetentionClock {
-  const { clock, disk, log, metrics, settings, directories, peers } = context
+function openRetentionClock(context: BrokerContext, needs: MaintenanceNeeds): RetentionClock {
+  const { clock, disk, log, metrics, settings } = context
+  const { directories, peers } = needs
   const paths = directories.map(({ path }) => path)
   return new RetentionClock({
     clock,
@@ -132,10 +161,19 @@ function openRetentionClock(context: MaintenanceContext): RetentionClock {
   })
 }
 
-function openHousekeeping(context: MaintenanceContext, retentionClock: RetentionClock): Housekeeping {
-  const { log, repeated, settings, diskWatch } = context
+function openHousekeeping(
+  context: BrokerContext,
+  needs: MaintenanceNeeds,
+  retentionClock: RetentionClock
+): Housekeeping {
+  const { disk, clock, log, repeated, settings, onFatal } = context
+  const { directories, partitions, diskWatch } = needs
   return new Housekeeping({
-    ...context,
+    disk,
+    clock,
+    onFatal,
+    directories,
+    partitions,
     retentionClock,
     retentionCheckMs: () => settings()['log.retention.check.interval.ms'],
     checkpointMs: () => settings()['log.flush.offset.checkpoint.interval.ms'],
@@ -148,14 +186,19 @@ function openHousekeeping(context: MaintenanceContext, retentionClock: Retention
   })
 }
 
-function openCleaner(context: MaintenanceContext, retentionClock: RetentionClock): LogCleaner {
-  const { clock, log, metrics, settings, diskWatch } = context
+function openCleaner(context: BrokerContext, needs: MaintenanceNeeds, retentionClock: RetentionClock): LogCleaner {
+  const { clock, prng, log, metrics, settings, onFatal } = context
+  const { directories, partitions, diskWatch } = needs
   return new LogCleaner({
-    ...context,
+    clock,
+    prng,
+    onFatal,
+    directories,
+    partitions,
     isStalled: directory => diskWatch.stateOf(directory).isStalled,
     isOutOfSpace: directory => diskWatch.stateOf(directory).isOutOfSpace,
     spareBytes: directory => spareBytesIn(context.disk, directory),
-    runner: context.compaction ?? new WorkerRunner(),
+    runner: context.options.compaction ?? new WorkerRunner(),
     ageNowMs: () => retentionClock.nowMs(),
     settings: () => ({
       backoffMs: settings()['log.cleaner.backoff.ms'],
@@ -167,7 +210,11 @@ function openCleaner(context: MaintenanceContext, retentionClock: RetentionClock
   })
 }
 
-export function createLogReporter({ instruments, metrics, log, repeated, directories }: StorageContext): LogReporter {
+export function createLogReporter(
+  { metrics, log, repeated }: BrokerContext,
+  directories: readonly LogDirectory[],
+  instruments: Instruments
+): LogReporter {
   const reporter = instruments.logs(bindLog(metrics, log.named('log'), repeated))
   for (const { ignored } of directories) for (const file of ignored) reporter.fileIgnored(file)
   return reporter

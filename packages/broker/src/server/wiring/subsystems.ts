@@ -1,15 +1,18 @@
 // Creates the subsystems that need the log directories, and connects them. Nothing is started or read yet.
 
-import { createLag, type LagMonitor } from '../../cluster-view/lag/lag-monitor.ts'
+import type { Clock } from '@streambus/base'
+import { createLag } from '../../cluster-view/lag/lag-monitor.ts'
+import type { Coordinators } from '../../coordinator/coordinators.ts'
+import type { Scheduler } from '../../coordinator/group/schedules/scheduler.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import { currentConfigs } from '../../handlers/config-catalogue.ts'
 import { configChanges } from '../../handlers/config-changes.ts'
 import { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
 import { settingsServices } from '../../http/console/broker-settings.ts'
+import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import { JobIds } from '../../job-ids/job-ids.ts'
 import { LocalConnector } from '../../net/pipeline/local-connection.ts'
-import { bindMetadataLog, bindQuorum } from '../../observability/metrics/cluster.ts'
 import { bindJobIds } from '../../observability/metrics/queues.ts'
 import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
 import { ReplicaSizeReader } from '../../partition-access/replica-sizes.ts'
@@ -19,13 +22,13 @@ import type { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
 import { freeSpaceProblem } from '../../replica/log-dirs/space-watch.ts'
 import type { LogMaintenance } from '../../replica/log-maintenance.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
-import { createMetadata, createPeers } from './cluster.ts'
-import type { StorageContext } from './context.ts'
+import { servicesOf } from '../../rpc/other-brokers.ts'
+import { createMetadata, createPeers, type MembershipEvents } from './cluster.ts'
+import type { BrokerContext, Monitoring } from './context.ts'
 import { createCoordinators, createDataAccess, createDeletedTopics, createQueues } from './coordinators.ts'
 import { fetchServices } from './history-sources.ts'
 import { MirrorLoader } from './mirror-loader.ts'
-import type { MetadataParts, RunningSubsystems } from './running.ts'
+import type { MetadataParts, Needs, RunningSubsystems, StorageParts } from './running.ts'
 import { createScheduler } from './schedules.ts'
 import {
   createDiskWatch,
@@ -36,18 +39,78 @@ import {
   createReplicaMover
 } from './storage.ts'
 
-export async function createSubsystems(context: StorageContext): Promise<RunningSubsystems> {
-  const { config, disk, log, metrics, instruments, claimed, directories } = context
-  const logReporter = createLogReporter(context)
-  const peers = await createPeers({ ...context, ...claimed }, () => metadata.controller.image)
-  const remoteModule = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
-  const metadata: MetadataParts = createMetadata({
-    ...context,
-    ...claimed,
+interface SubsystemsNeeds extends Needs<'claimed' | 'directories'>, MembershipEvents {
+  readonly monitoring: Monitoring
+  readonly schemas: SchemaService
+}
+
+export async function createSubsystems(context: BrokerContext, needs: SubsystemsNeeds): Promise<RunningSubsystems> {
+  const { monitoring, schemas } = needs
+  const storage = await createStorage(context, needs, () => coordinators.transactions)
+  const { controller, settingsOf, configs, partitions, maintenance, peers } = storage
+  const { image } = controller
+  const lag = createLag({
+    nodeId: context.nodeId,
+    clock: peers.clock,
+    image,
+    partitions,
+    instruments: monitoring.instruments,
+    others: peers,
+    groups: () => coordinators.groups,
+    retentionNowMs: () => maintenance.retentionClock.nowMs()
+  })
+  const coordinators: Coordinators = createCoordinators(context, {
+    controller,
+    partitions,
     peers,
-    onDamage: message => log.error(message, { event: 'metadata_damaged' }),
-    quorumReporter: bindQuorum(metrics, log.named('metadata')),
-    logReporter: instruments.logs(bindMetadataLog(metrics, logReporter)),
+    lag,
+    admit: async use => (await mirrors.load()).groups.admit(use),
+    onScheduleTick: store => scheduler.tick(store)
+  })
+  const data = createDataAccess(context, { controller, partitions, coordinators, peers }, schemas.checks)
+  const deletedTopics = createDeletedTopics(context, storage, coordinators)
+  const scheduler: Scheduler = createScheduler(context, { controller, settingsOf, peers, coordinators, data })
+  const mirrors = new MirrorLoader(image, async () =>
+    (await import('./mirror.ts')).startMirrors(context, subsystems, schemas)
+  )
+  const subsystems: RunningSubsystems = {
+    ...storage,
+    lag,
+    coordinators,
+    data,
+    deletedTopics,
+    scheduler,
+    mirrors,
+    mover: createReplicaMover(context, storage),
+    parked: new DelayedFetches(),
+    fetchSessions: createFetchSessions(context),
+    connector: new LocalConnector(),
+    ...createQueues(context, { controller, partitions, peers, coordinators, data, configs, lag }),
+    jobIds: createJobIds(context, peers.clock),
+    timelines: lag.timelines,
+    clusterView: monitoring.clusterView
+  }
+  for (const part of [coordinators.transactions, schemas, mirrors]) peers.serve(part.services())
+  serveMonitoring(context, monitoring, subsystems)
+  return subsystems
+}
+
+async function createStorage(
+  context: BrokerContext,
+  needs: SubsystemsNeeds,
+  transactions: () => Transactions
+): Promise<StorageParts> {
+  const { nodeId, config, disk } = context
+  const { claimed, directories, onLeft, onSecondCluster } = needs
+  const { instruments, diskProbe } = needs.monitoring
+  const logReporter = createLogReporter(context, directories, instruments)
+  const peers = await createPeers(context, { claimed, onLeft, onSecondCluster, image: () => metadata.controller.image })
+  const remoteModule = config.values['remote.storage.url'] === '' ? null : await import('./remote.ts')
+  const metadata: MetadataParts = createMetadata(context, {
+    claimed,
+    peers,
+    instruments,
+    logReporter,
     makeRoom: () => diskWatch.releaseBallastIn(claimed.home.directory),
     replicaSizes: (brokerId, ids) => replicaSizes.of(brokerId, ids),
     spareSpace: brokerId => spareSpace.of(brokerId),
@@ -55,13 +118,22 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     spaceProblem: () => diskWatch.diskFullReason(quorum.directory) ?? freeSpaceProblem(disk, directories),
     configChanges: (alteration, currentValues) => configChanges(configs, alteration, currentValues)
   })
-  const { quorum, controller, settingsOf } = metadata
-  const configs: ConfigCatalogue = currentConfigs({ config, image: controller.image })
-  const diskWatch: DiskWatch = createDiskWatch({ ...context, quorum }, () => partitions)
-  const logChecks = createLogChecks(context, logReporter)
-  const partitions: ReplicaManager = createPartitions({
-    ...context,
+  const { quorum, controller, isActiveController, settingsOf } = metadata
+  const { image } = controller
+  const configs: ConfigCatalogue = currentConfigs({ config, image })
+  const diskWatch: DiskWatch = createDiskWatch(context, {
+    claimed,
+    directories,
+    quorum,
+    diskProbe,
+    partitions: () => partitions
+  })
+  const logChecks = createLogChecks(context, directories, logReporter)
+  const partitions: ReplicaManager = createPartitions(context, {
+    claimed,
+    directories,
     peers,
+    reporter: instruments.partitions,
     logReporter,
     diskWatch,
     logChecks,
@@ -70,66 +142,34 @@ export async function createSubsystems(context: StorageContext): Promise<Running
     onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
   })
   const retentionNowMs = (): number => maintenance.retentionClock.nowMs()
-  const transactions = (): Transactions => coordinators.transactions
-  const remoteParts = { ...context, ...claimed, ...metadata, peers, partitions, retentionNowMs, transactions }
-  const remote = remoteModule?.createRemoteStorage(remoteParts) ?? null
-  const maintenanceParts = { ...metadata, ...context, partitions, diskWatch, peers, remote }
-  const maintenance: LogMaintenance = createLogMaintenance(maintenanceParts)
-  const localParts = { nodeId: context.nodeId, image: controller.image, controller, partitions, peers, instruments }
-  const groups = (): RunningSubsystems['coordinators']['groups'] => coordinators.groups
-  const lag: LagMonitor = createLag({ ...localParts, clock: peers.clock, others: peers, groups, retentionNowMs })
-  const { timelines } = lag
-  const coordinators = createCoordinators({ ...context, ...localParts, listener: lag.groups, timelines })
-  peers.serve(new Map([...coordinators.transactions.services(), ...context.schemas.services()]))
-  peers.serve(monitoringServices(context, { partitions, lag }))
-  const replicaSizes: ReplicaSizeReader = new ReplicaSizeReader(localParts)
-  const spareSpace: SpareSpaceReader = new SpareSpaceReader({ ...localParts, localSpace: () => diskWatch.spareSpace() })
+  const remoteNeeds = { clusterId: claimed.clusterId, metadata, peers, partitions, retentionNowMs, transactions }
+  const remote = remoteModule?.createRemoteStorage(context, remoteNeeds) ?? null
+  const maintenanceNeeds = { directories, controller, isActiveController, partitions, diskWatch, peers, remote }
+  const maintenance: LogMaintenance = createLogMaintenance(context, maintenanceNeeds)
+  const replicaSizes = new ReplicaSizeReader({ nodeId, image, partitions, peers })
+  const spareSpace = new SpareSpaceReader({ nodeId, peers, localSpace: () => diskWatch.spareSpace() })
   peers.serve(new Map([...replicaSizes.services(), ...spareSpace.services(), ...servicesOf(settingsServices(configs))]))
-  const data = createDataAccess({ ...context, controller, partitions, coordinators, peers })
-  const storage = { replicaSizes, data, directories, logChecks, partitions, diskWatch, maintenance, remote }
-  return withMirrors(context, {
-    ...metadata,
-    ...storage,
-    deletedTopics: createDeletedTopics({ ...remoteParts, coordinators }),
-    scheduler: createScheduler({ ...context, controller, settingsOf, peers, coordinators, data }),
-    configs,
-    mover: createReplicaMover({ ...context, controller, partitions, diskWatch }),
-    parked: new DelayedFetches(),
-    fetchSessions: createFetchSessions(context),
-    connector: new LocalConnector(),
-    coordinators,
-    ...createQueues({ ...context, ...localParts, clock: peers.clock, coordinators, data, configs, lag }),
-    jobIds: createJobIds({ ...context, clock: peers.clock }),
-    lag,
-    timelines,
-    peers,
-    clusterView: context.cluster
-  })
+  const replicas = { claimed, directories, logChecks, partitions, diskWatch, maintenance, remote, replicaSizes }
+  return { ...metadata, ...replicas, peers, configs }
 }
 
-function monitoringServices(context: StorageContext, parts: Pick<RunningSubsystems, 'partitions' | 'lag'>): Services {
-  const { viewServices, diagnosis, notifier, events } = context
-  const historyServices = { ...events.services, ...notifier.services, ...fetchServices(parts) }
-  return servicesOf({ ...parts.lag.services, ...viewServices, ...diagnosis.services, ...historyServices })
+function serveMonitoring(
+  { events }: BrokerContext,
+  { viewServices, diagnosis, notifier }: Monitoring,
+  { peers, partitions, lag }: Needs<'peers' | 'partitions' | 'lag'>
+): void {
+  for (const { services } of [lag, diagnosis, events, notifier]) peers.serve(servicesOf(services))
+  peers.serve(servicesOf(viewServices))
+  peers.serve(servicesOf(fetchServices({ partitions, lag })))
 }
 
-function withMirrors(context: StorageContext, subsystems: Omit<RunningSubsystems, 'mirrors'>): RunningSubsystems {
-  const mirrors = new MirrorLoader(subsystems.controller.image, async () =>
-    (await import('./mirror.ts')).startMirrors({ ...context, ...subsystems })
-  )
-  subsystems.peers.serve(mirrors.services())
-  subsystems.coordinators.groups.coordinator.gate.admit = async use => (await mirrors.load()).groups.admit(use)
-  context.schemas.refreshMirrored = async name => (await mirrors.load()).links.refreshSchemas(name)
-  return { ...subsystems, mirrors }
-}
-
-function createJobIds({ clock, prng, settings, metrics }: StorageContext): JobIds {
+function createJobIds({ prng, settings, metrics }: BrokerContext, clock: Clock): JobIds {
   const jobIds = new JobIds(clock, prng, () => settings()['job.id.count.max'])
   bindJobIds(metrics, () => jobIds.usageRatio())
   return jobIds
 }
 
-function createFetchSessions({ config, clock, prng, metrics }: StorageContext): FetchSessions {
+function createFetchSessions({ config, clock, prng, metrics }: BrokerContext): FetchSessions {
   const slots = config.values['max.incremental.fetch.session.cache.slots']
   return new FetchSessions({ clock, prng, slots, reporter: bindFetchSessions(metrics) })
 }
