@@ -1,6 +1,6 @@
 // Sends commands to the active controller, which may be this broker, and turns failures into Kafka errors.
 
-import { Sleeper, sleep, waitAtMost } from '@streambus/base/scheduling'
+import { backoffMs, Sleeper, sleep, waitAtMost } from '@streambus/base/scheduling'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
 import type { BrokerLiveness, MemberContext } from '../controller/broker-liveness.ts'
 import type { IsrChange } from '../controller/cluster-commands.ts'
@@ -27,6 +27,11 @@ const READ_TIMEOUT_MS = 1_500
 /** A short timeout, because a pending AlterPartition request blocks further ISR changes, and can be retried. */
 const ALTER_PARTITION_TIMEOUT_MS = 2_000
 const RETRY_BACKOFF_MS = 250
+/**
+ * The retries of `execute` after a conflict. Most follow at once, because the gap in steady metadata traffic begins just
+ * after a commit, and a caller that always waited would miss it.
+ */
+const CONFLICT_RETRY = { attemptsPerBackoff: 8, backoffMsMax: 50 }
 
 export interface ControllerClientOptions extends MemberContext {
   readonly liveness: BrokerLiveness
@@ -150,7 +155,8 @@ export class ControllerClient {
         routedCommands.alterAllConfigs(alterations).catch(onRejected(rejection => alterations.map(() => rejection))),
       alterConfigs: async alteration => (await commands.alterAllConfigs([alteration]))[0] as ApiError,
       onImage: (listener, known) => controller.onImage(listener, known),
-      execute: (event, decide, errorResponse) => this.#execute(event, decide).catch(onRejected(errorResponse)),
+      execute: (event, decide, errorResponse) =>
+        this.#execute(event, decide, errorResponse).catch(onRejected(errorResponse)),
       planUndeletion: (retained, request) => controller.planUndeletion(retained, request),
       planPartitions: request => controller.planPartitions(request),
       applied: () => controller.applied(),
@@ -159,15 +165,30 @@ export class ControllerClient {
     return commands
   }
 
-  /** Like CommandQueue.run, on any broker. Runs `decide` on the local metadata image, and retries if it was stale. */
-  async #execute<T>(event: ControllerEvent, decide: ControllerOperation<T>): Promise<T> {
-    const { queue, store } = this.#options
-    for (;;) {
+  /**
+   * Like CommandQueue.run, on any broker. Runs `decide` on the local metadata image, and retries for COMMAND_TIMEOUT_MS
+   * while other commits make its result stale. See "Two write paths" in controller/README.md.
+   */
+  async #execute<T>(
+    event: ControllerEvent,
+    decide: ControllerOperation<T>,
+    onTimeout: (error: ApiError) => T
+  ): Promise<T> {
+    const { clock, queue, store } = this.#options
+    const { attemptsPerBackoff, backoffMsMax } = CONFLICT_RETRY
+    const deadlineMs = clock.monotonicMs() + COMMAND_TIMEOUT_MS
+    for (let attempt = 1; ; attempt++) {
       if (queue.isActive) return queue.run(event, decide)
       const index = await this.member.catchUp()
       await store.reached(index)
       const { records, respond } = decide()
       if (records.length === 0 || (await this.member.commitIfUnchanged(event, index, records))) return respond()
+      if (attempt % attemptsPerBackoff !== 0) continue
+      // Checked only here, so that a command that has waited for an election still gets several attempts.
+      if (clock.monotonicMs() >= deadlineMs)
+        return onTimeout(apiError('REQUEST_TIMED_OUT', 'the metadata kept changing, and nothing was committed: retry'))
+      await this.#sleeper.sleep(backoffMs(attempt / attemptsPerBackoff - 1, backoffMsMax))
+      if (this.#sleeper.isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
     }
   }
 
