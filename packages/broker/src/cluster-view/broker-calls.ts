@@ -6,7 +6,7 @@ import { waitAtMost } from '@streambus/base/scheduling'
 import type { PartitionId } from '../partition-access/backlog/backlog.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { OtherBrokers } from '../rpc/other-brokers.ts'
-import type { RpcName } from '../rpc/table.ts'
+import type { RpcName, RpcRequest } from '../rpc/table.ts'
 
 /**
  * The maximum number of rows per RPC. It keeps a message below about 1 MB, so that the message does not delay Raft
@@ -43,8 +43,9 @@ export class BrokerCalls<Services extends Handlers<Services>> {
   async call<Name extends keyof Services & RpcName>(
     brokerId: number,
     name: Name,
-    ...request: Parameters<Services[Name]>
+    ...request: Parameters<Services[Name]> & RpcRequest<Name>
   ): Promise<Awaited<ReturnType<Services[Name]>> | null> {
+    // A service's type is that of the table, with its strings narrowed to their known values.
     type Response = Awaited<ReturnType<Services[Name]>>
     const { nodeId, local, others, clock, timeoutMs } = this.#options
     if (brokerId === nodeId) return (await local[name](...request)) as Response

@@ -3,8 +3,8 @@ import { type Clock, delayMsAt, isFaultAt, mark } from '@streambus/base'
 import { backoffMs, Sleeper } from '@streambus/base/scheduling'
 import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
-import type { RpcResponse } from '../rpc/rpc.ts'
-import { RPCS, type RpcHandlers, type RpcName } from '../rpc/table.ts'
+import type { RpcEnvelope } from '../rpc/rpc.ts'
+import { RPCS, type RpcHandlers, type RpcName, type RpcRequest } from '../rpc/table.ts'
 
 /** The longest retry backoff. A controller election usually takes a fraction of a second. */
 const RETRY_MS_MAX = 50
@@ -22,9 +22,9 @@ export interface CommandRouteOptions {
   readonly call: (
     controllerId: PeerId,
     name: RpcName,
-    args: readonly unknown[],
+    args: Readonly<RpcRequest<RpcName>>,
     timeoutMs: number
-  ) => Promise<RpcResponse>
+  ) => Promise<RpcEnvelope>
   /** Resolves when this broker has applied the metadata log up to `index`. */
   readonly reached: (index: number) => Promise<void>
   readonly timeoutMs: () => number
@@ -50,7 +50,8 @@ export class CommandRoute {
   wrap<Name extends RpcName, T extends RpcHandlers<Name>>(target: T, names: readonly Name[]): Pick<T, Name> {
     const entries = names.map(name => {
       const command: Command = target[name]
-      const run = (...args: never[]): Promise<unknown> => this.#execute(name, args, () => command.apply(target, args))
+      const run = (...args: RpcRequest<RpcName>): Promise<unknown> =>
+        this.#execute(name, args, () => command.apply(target, args as never[]))
       return [name, run]
     })
     return Object.fromEntries(entries) as Pick<T, Name>
@@ -60,7 +61,7 @@ export class CommandRoute {
    * Rejects with ProposalRefused if no controller responds in time. A command whose response was lost may have been
    * executed, so only idempotent commands are retried.
    */
-  async #execute(name: RpcName, args: readonly unknown[], runLocally: () => Promise<unknown>): Promise<unknown> {
+  async #execute(name: RpcName, args: RpcRequest<RpcName>, runLocally: () => Promise<unknown>): Promise<unknown> {
     const { clock, isLocalController, leader, reached, timeoutMs } = this.#options
     const deadlineMs = clock.monotonicMs() + timeoutMs()
     let attemptMs = RPCS[name].isIdempotent ? FIRST_ATTEMPT_MS : Number.POSITIVE_INFINITY
@@ -94,7 +95,7 @@ export class CommandRoute {
   }
 
   /** Sends the RPC, and fails early on a controller failover, so that a hung controller does not block the command. */
-  async #call(controllerId: PeerId, name: RpcName, args: readonly unknown[], timeoutMs: number): Promise<RpcResponse> {
+  async #call(controllerId: PeerId, name: RpcName, args: RpcRequest<RpcName>, timeoutMs: number): Promise<RpcEnvelope> {
     const { clock, isLocalController, leader, call } = this.#options
     const failover = Promise.withResolvers<never>()
     const check = (): void => {

@@ -27,8 +27,15 @@ import type { MemberState, ReplicationReporter, ReplicationState } from '../repl
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { Services } from '../rpc/other-brokers.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
-import { type RpcCall, type RpcResponse, sendRpc, serveRpc } from '../rpc/rpc.ts'
-import { PORT_RELEASED_RESPONSE, PUSH_SERVICE, RELEASE_PORT_REQUEST, type RpcName } from '../rpc/table.ts'
+import { type RpcCall, type RpcEnvelope, sendRpc, serveRpc } from '../rpc/rpc.ts'
+import {
+  PORT_RELEASED_RESPONSE,
+  PUSH_SERVICE,
+  RELEASE_PORT_REQUEST,
+  type RpcName,
+  type RpcRequest,
+  type RpcResponse
+} from '../rpc/table.ts'
 import { AlterPartitionBatcher } from './alter-partition-batcher.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { ClusterClock } from './cluster-clock.ts'
@@ -379,7 +386,7 @@ export class NetworkPeers implements Peers, LogReportSource {
     this.#services = new Map([...this.#services, ...services])
   }
 
-  async #handle(call: RpcCall, peerVersion: number): Promise<RpcResponse> {
+  async #handle(call: RpcCall, peerVersion: number): Promise<RpcEnvelope> {
     const service = this.#services.get(call.name)
     if (service !== undefined) return { answer: await service(...(call.args as never[])), index: -1 }
     return this.#connected.apis.handle(call, peerVersion, this.#connected.client.member)
@@ -429,7 +436,11 @@ export class NetworkPeers implements Peers, LogReportSource {
     return leader < 0 || isHidden(topicImage) || leader === this.#options.nodeId ? null : leader
   }
 
-  async call(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> {
+  async call<Name extends RpcName>(
+    brokerId: number,
+    name: Name,
+    args: Readonly<RpcRequest<Name>>
+  ): Promise<RpcResponse<Name>> {
     try {
       const id = this.#memberOf(brokerId)
       const { answer } = await sendRpc(this.network.calls, id, { name, args }, RPC_TIMEOUT_MS)
@@ -448,7 +459,7 @@ export class NetworkPeers implements Peers, LogReportSource {
     return surveyLogs(store.image, partitions, async (nodeId, brokerPartitions) => {
       if (nodeId === this.#options.nodeId) return this.#describeLogs(store.knownIndex, brokerPartitions)
       try {
-        return (await this.call(nodeId, 'describeLogs', [store.knownIndex, brokerPartitions])) as DescribedLogs
+        return await this.call(nodeId, 'describeLogs', [store.knownIndex, brokerPartitions])
       } catch (error) {
         if (!(error instanceof CoordinatorError)) throw error
         return null
@@ -476,7 +487,7 @@ export class NetworkPeers implements Peers, LogReportSource {
 
   async #fetchWallClock(brokerId: number): Promise<number | null> {
     try {
-      return (await this.call(brokerId, 'wallClock', [])) as number
+      return await this.call(brokerId, 'wallClock', [])
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null

@@ -2,7 +2,7 @@
 
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { PeerId } from '../rpc/peer-calls.ts'
-import type { RpcCall, RpcResponse } from '../rpc/rpc.ts'
+import type { RpcCall, RpcEnvelope } from '../rpc/rpc.ts'
 import { metadataLevelOf } from '../rpc/table.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
 import type { ControllerEvent } from './controller-reporter.ts'
@@ -68,7 +68,7 @@ export class ControllerApis {
   }
 
   /** `peerVersion` is the caller's highest protocol version. `forward` sends a command to the active controller. */
-  async handle({ name, args }: RpcCall, peerVersion: number, forward: ForwardedCommands): Promise<RpcResponse> {
+  async handle({ name, args }: RpcCall, peerVersion: number, forward: ForwardedCommands): Promise<RpcEnvelope> {
     const { queue, store } = this.#context
     const command = this.#commands.get(name)
     if (command === undefined) throw new ProposalRefused('UNSUPPORTED_VERSION', `this broker does not serve ${name}`)

@@ -182,7 +182,7 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
       const report = await waitAtMost(clock, BROKER_TIMEOUT_MS, response).catch((error: unknown) => {
         if (!(error instanceof CoordinatorError)) throw error
       })
-      if (report != null) reports.set(nodeId, report as Report)
+      if (report != null) reports.set(nodeId, report)
     }
     await Promise.all([...image.brokers.keys()].filter(nodeId => isAvailable(image, nodeId)).map(query))
     return reports

@@ -7,7 +7,7 @@ import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../rpc/other-brokers.ts'
 import type { PeerCallFailed } from '../rpc/peer-calls.ts'
-import type { RpcName } from '../rpc/table.ts'
+import type { RpcResponse } from '../rpc/table.ts'
 import { readReplica, replicaOffsets } from './local-access.ts'
 import {
   type AppendRequest,
@@ -199,13 +199,12 @@ export function brokerCalls(
   services: Services,
   peers: Pick<OtherBrokers, 'call'>
 ): DataAccess['broker'] {
-  const call = async (brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown> => {
+  return brokerId => async (name, request) => {
     try {
-      if (brokerId === nodeId) return await services.get(name)?.(...(args as never[]))
-      return await peers.call(brokerId, name, args)
+      if (brokerId === nodeId) return (await services.get(name)?.(...(request as never[]))) as RpcResponse<typeof name>
+      return await peers.call(brokerId, name, request)
     } catch (error) {
       throw error instanceof CoordinatorError ? accessError(brokerId, error) : error
     }
   }
-  return brokerId => ((name, args) => call(brokerId, name, args)) as PeerCall
 }

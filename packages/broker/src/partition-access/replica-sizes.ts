@@ -22,13 +22,13 @@ export class ReplicaSizeReader {
   }
 
   /** Each replica's size in bytes, or null if it is not open. Resolves with null if the broker does not respond. */
-  async of(brokerId: number, ids: PartitionIds): Promise<(number | null)[] | null> {
+  async of(brokerId: number, ids: PartitionIds): Promise<readonly (number | null)[] | null> {
     const { nodeId, image, peers } = this.#options
     if (brokerId === nodeId) return this.#localSizes(ids)
     // A request to a fenced broker would only wait for its timeout.
     if (image.brokers.get(brokerId)?.isFenced !== false) return null
     try {
-      return (await peers.call(brokerId, 'replicaSizes', [ids])) as (number | null)[]
+      return await peers.call(brokerId, 'replicaSizes', [ids])
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null

@@ -22,7 +22,7 @@ export class SpareSpaceReader {
     const { nodeId, peers, localSpace } = this.#options
     if (brokerId === nodeId) return localSpace()
     try {
-      return (await peers.call(brokerId, 'spareSpace', [])) as SpareSpace | null
+      return await peers.call(brokerId, 'spareSpace', [])
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return error.errorName === 'UNSUPPORTED_VERSION' ? 'unsupported' : null

@@ -14,13 +14,13 @@ export type LogCondition = 'verified' | 'intact' | 'damaged' | 'unreadable' | 'o
 export interface LogReport {
   readonly condition: LogCondition
   /** Set for an `offline` log whose log directory is missing, and not merely unmounted. */
-  readonly isDirectoryLost?: boolean
+  readonly isDirectoryLost?: boolean | undefined
   /** The leader epoch of the last batch, or −1 if there is no batch. */
   readonly lastEpoch: number
   /** For an empty log, an upper bound on the leader epoch of its last deleted batch. Undefined if unknown. */
-  readonly deletedEpoch?: number
+  readonly deletedEpoch?: number | undefined
   /** Undefined if the broker's release does not report the log start, or the log is unreadable. */
-  readonly logStartOffset?: number
+  readonly logStartOffset?: number | undefined
   readonly endOffset: number
   readonly highWatermark: number
   /** The latest leader epochs with their start offsets, ascending. */

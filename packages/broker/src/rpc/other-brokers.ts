@@ -1,12 +1,16 @@
 // The interface through which a subsystem calls its counterparts on other brokers.
 import { CoordinatorError } from './coordinator-error.ts'
-import type { RpcHandlers, RpcName } from './table.ts'
+import type { RpcHandlers, RpcName, RpcRequest, RpcResponse } from './table.ts'
 
 export interface OtherBrokers {
   /** The id of the partition's leader. Null if this broker is the leader, or the partition has no leader. */
   leaderOf(topic: string, index: number): number | null
   /** Calls one of another broker's `Services`. Rejects with CoordinatorError, also if the broker is unreachable. */
-  call(brokerId: number, name: RpcName, args: readonly unknown[]): Promise<unknown>
+  call<Name extends RpcName>(
+    brokerId: number,
+    name: Name,
+    request: Readonly<RpcRequest<Name>>
+  ): Promise<RpcResponse<Name>>
 }
 
 /** RPC handlers by name. Arguments and responses are plain data. */

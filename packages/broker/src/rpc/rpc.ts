@@ -2,11 +2,11 @@
 
 import { PeerCallFailed, type PeerCalls, type PeerId } from './peer-calls.ts'
 import { ShapeMismatch } from './shape.ts'
-import { RPCS, type Rpc, type RpcName } from './table.ts'
+import { RPCS, type Rpc, type RpcName, type RpcRequest, type RpcResponse } from './table.ts'
 
 /** The envelope of every response. Its field names are on the wire. */
-export interface RpcResponse {
-  readonly answer: unknown
+export interface RpcEnvelope<Response = unknown> {
+  readonly answer: Response
   /** The metadata log index that the response is based on and that the caller waits for, or −1 if there is none. */
   readonly index: number
 }
@@ -19,12 +19,12 @@ export interface RpcCall {
 const RPC_NAMES_BY_WIRE_NAME = new Map(Object.entries(RPCS).map(([name, { wireName }]) => [wireName, name as RpcName]))
 
 /** Sends an RPC. Rejects with PeerCallFailed, whose reason is UNSUPPORTED_VERSION if the peer is too old for it. */
-export async function sendRpc(
+export async function sendRpc<Name extends RpcName>(
   calls: Pick<PeerCalls, 'call'>,
   to: PeerId,
-  { name, args }: RpcCall,
+  { name, args }: { readonly name: Name; readonly args: Readonly<RpcRequest<Name>> },
   timeoutMs: number
-): Promise<RpcResponse> {
+): Promise<RpcEnvelope<RpcResponse<Name>>> {
   const { wireName, since, request, response }: Rpc = RPCS[name]
   try {
     const { answer, index } = (await calls.call(
@@ -32,8 +32,8 @@ export async function sendRpc(
       wireName,
       request.convert(args, 'encode'),
       timeoutMs
-    )) as RpcResponse
-    return { answer: response.convert(answer, 'decode'), index }
+    )) as RpcEnvelope
+    return { answer: response.convert(answer, 'decode') as RpcResponse<Name>, index }
   } catch (error) {
     if (error instanceof ShapeMismatch) throw new PeerCallFailed(error.errorName, `${wireName}: ${error.message}`)
     // A peer at protocol version 0 responds to an unknown RPC with NOT_CONTROLLER, which callers would retry.
@@ -49,8 +49,8 @@ export async function sendRpc(
 export async function serveRpc(
   wireName: string,
   args: readonly unknown[],
-  handle: (call: RpcCall) => Promise<RpcResponse>
-): Promise<RpcResponse> {
+  handle: (call: RpcCall) => Promise<RpcEnvelope>
+): Promise<RpcEnvelope> {
   const name = RPC_NAMES_BY_WIRE_NAME.get(wireName)
   if (name === undefined) throw new PeerCallFailed('UNSUPPORTED_VERSION', `this release has no RPC ${wireName}`)
   const { request, response }: Rpc = RPCS[name]

@@ -52,6 +52,11 @@ export const stringOrNumber: Shape<string | number> = primitive('a string or a n
 /** The response of an RPC without a result. A later version may return one. */
 export const ignored: Shape<unknown> = { convert: () => undefined }
 
+/** Gives `shape` the type of the values that this release sends. They are not checked: a later one may add others. */
+export function narrowed<T extends string | number>(shape: Shape<string | number>): Shape<T> {
+  return shape as Shape<T>
+}
+
 export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
   return { convert: (value, direction) => (value === undefined ? value : shape.convert(value, direction)) }
 }

@@ -5,6 +5,7 @@ import * as backup from './backup-shapes.ts'
 import { clientsResponse } from './client-shapes.ts'
 import { diagnosisResponse, findingsReport } from './diagnosis-shapes.ts'
 import { exchangeRequest, exchangeResponse } from './history-shapes.ts'
+import type { LogCondition } from './log-report.ts'
 import { partitionProgress, sourceLog } from './mirror/copy-shapes.ts'
 import { topicCut } from './mirror/cut-shapes.ts'
 import { importRequest, importResponse, movedGroup } from './mirror/group-shapes.ts'
@@ -19,6 +20,7 @@ import {
   dictionary,
   ignored,
   map,
+  narrowed,
   nullable,
   number,
   optional,
@@ -286,10 +288,10 @@ const schemaPage = struct({
   records: array(struct({ offset: number, key: nullable(bytes), value: nullable(bytes), timestampMs: number })),
   nextOffset: number
 })
-const grants = array(tuple(string, strings))
+const grants = array<readonly [string, readonly string[]]>(tuple(string, strings))
 const permissions = struct({ cluster: strings, literals: grants, prefixes: grants })
 const logReport = struct({
-  condition: string,
+  condition: narrowed<LogCondition>(string),
   isDirectoryLost: optional(boolean),
   lastEpoch: number,
   deletedEpoch: optional(number),
@@ -563,7 +565,7 @@ export const RPCS = {
   writeMarker: rpc(
     'writeMarker',
     [struct({ topic: string, index: number, topicId: optional(string) }), marker],
-    stringOrNumber
+    narrowed<'done' | 'failed' | number>(stringOrNumber)
   ),
   transactionPlaces: rpc('transactionPlaces', [ids], struct({ shards: ids, places: strings })),
   schemaRequest: rpc(

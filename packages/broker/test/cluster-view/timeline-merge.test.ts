@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { GatheringView } from '../../src/cluster-view/gathering-view.ts'
 import { viewServices } from '../../src/cluster-view/view-services.ts'
 import type { TimelineEvent } from '../../src/coordinator/group/timeline.ts'
+import type { OtherBrokers } from '../../src/rpc/other-brokers.ts'
 import { FakeBrokerView, groupLag, topic } from '../observability/fake-broker-view.ts'
 import { ManualClock } from '../observability/manual-clock.ts'
 
@@ -25,7 +26,7 @@ test('a timeline includes the events of former coordinators in order, and does n
     view,
     clock,
     local,
-    others: { call: sendRequest },
+    others: { call: sendRequest as OtherBrokers['call'] },
     hasShareGroups: () => true,
     diagnosis: async () => null,
     history: async () => NO_EVENTS

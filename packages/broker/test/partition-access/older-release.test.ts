@@ -45,7 +45,7 @@ test('schemas are read with the released RPC', async () => {
     locateLeader: () => 2,
     reader: () => readerWith([1, 2]),
     sendRpc: async (_, name) =>
-      name === 'schemaPage' ? { incarnation: 'T:0', endOffset: 1, records, nextOffset: 1 } : null
+      name === 'schemaPage' ? ({ incarnation: 'T:0', endOffset: 1, records, nextOffset: 1 } as never) : null
   })
   const read: unknown[] = []
   expect(await log.read(0, record => void read.push(record))).toBe(1)

@@ -12,7 +12,7 @@ import { NewerMetadata, RecordCodec } from '../../src/metadata/records.ts'
 import { PeerCalls } from '../../src/rpc/peer-calls.ts'
 import { type RpcCall, sendRpc, serveRpc } from '../../src/rpc/rpc.ts'
 import { named, number, ShapeMismatch, struct } from '../../src/rpc/shape.ts'
-import { LATEST_VERSION, RPCS, type RpcName } from '../../src/rpc/table.ts'
+import { LATEST_VERSION, RPCS, type RpcName, type RpcRequest } from '../../src/rpc/table.ts'
 import { OPTIONAL_FIELD_SAMPLES, RECORD_SAMPLES, RPC_SAMPLES } from './samples.ts'
 
 const golden: { records: Record<string, string>; rpcs: Record<string, { request: string; response: string }> } =
@@ -83,7 +83,7 @@ describe.each(SAMPLES)('the RPC %s', (key, name, [args, answer]) => {
 
   test('sends its golden request and reads its golden response', async () => {
     const { calls, sent } = endpoint()
-    const result = sendRpc(calls, '2-d', { name, args }, 1_000)
+    const result = sendRpc(calls, '2-d', { name, args: args as RpcRequest<RpcName> }, 1_000)
     const [own] = sent as [Buffer]
     expect(request, `request: ${own.toString('base64')}`).toBeDefined()
     expect(deserialize(own)).toEqual([...deserialize(frame(request)).slice(0, 4), LATEST_VERSION])

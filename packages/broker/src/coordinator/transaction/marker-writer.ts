@@ -127,7 +127,7 @@ export class MarkerWriter {
     if (leader === null && topicId === undefined) return this.attempt(target, marker)
     if (leader === null) return this.attemptForRemoteCoordinator(target, marker)
     try {
-      return (await others.call(leader, 'writeMarker', [target, marker])) as MarkerResult
+      return await others.call(leader, 'writeMarker', [target, marker])
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return 'failed'

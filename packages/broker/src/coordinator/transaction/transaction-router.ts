@@ -1,7 +1,9 @@
 // Sends a partition leader's transaction requests to the coordinator, which may be on another broker.
+
 import { AppendError } from '@streambus/storage-log'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { OtherBrokers, Services } from '../../rpc/other-brokers.ts'
+import type { RpcRequest } from '../../rpc/table.ts'
 import type { TransactionCoordinator } from './transaction-coordinator.ts'
 
 const METHOD_NAMES = ['verify', 'addPartitions', 'verifyOffsets', 'addOffsets'] as const
@@ -17,16 +19,20 @@ export function transactionRouter(
   otherBrokers: OtherBrokers,
   coordinatorOf: (transactionalId: string) => number | null
 ): TransactionRouter {
-  const methods = METHOD_NAMES.map(name => {
-    const localMethod = coordinator[name].bind(coordinator) as Method
-    const routedMethod: Method = async (transactionalId, ...args) => {
-      const brokerId = coordinatorOf(transactionalId)
-      if (brokerId === null) return localMethod(transactionalId, ...args)
-      await otherBrokers.call(brokerId, name, [transactionalId, ...args])
-    }
-    return [name, routedMethod] as const
-  })
-  return Object.fromEntries(methods) as unknown as TransactionRouter
+  const route = async <Name extends keyof TransactionRouter>(
+    name: Name,
+    request: RpcRequest<Name>,
+    runLocally: () => Promise<void>
+  ): Promise<void> => {
+    const brokerId = coordinatorOf(request[0])
+    await (brokerId === null ? runLocally() : otherBrokers.call(brokerId, name, request))
+  }
+  return {
+    verify: (...request) => route('verify', request, () => coordinator.verify(...request)),
+    addPartitions: (...request) => route('addPartitions', request, () => coordinator.addPartitions(...request)),
+    verifyOffsets: (...request) => route('verifyOffsets', request, () => coordinator.verifyOffsets(...request)),
+    addOffsets: (...request) => route('addOffsets', request, () => coordinator.addOffsets(...request))
+  }
 }
 
 /** The RPC handlers for remote partition leaders. Only the name of an error is sent to the caller. */

@@ -136,7 +136,7 @@ export class Transactions {
         const requests = [...new Set(leaderIds)].map(async leader =>
           leader === null
             ? this.#openPartitionsOf(producerIds)
-            : ((await others.call(leader, 'transactionPlaces', [producerIds])) as OpenTransactionPartitions)
+            : await others.call(leader, 'transactionPlaces', [producerIds])
         )
         return Promise.all(requests)
       }

@@ -50,10 +50,7 @@ export class SchemaRoute {
 
   async #forward(leader: 'offline' | number, { query, ...request }: RegistryRequest): Promise<RegistryResponse | null> {
     if (leader === 'offline') return null
-    return (await this.#options.sendRpc(leader, 'schemaRequest', [
-      request,
-      query.toString()
-    ])) as RegistryResponse | null
+    return this.#options.sendRpc(leader, 'schemaRequest', [request, query.toString()])
   }
 }
 

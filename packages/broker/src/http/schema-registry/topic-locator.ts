@@ -56,9 +56,9 @@ export class TopicLocator {
     return broker.data.reader
   }
 
-  async sendRpc(...rpc: Parameters<SchemasRpc>): Promise<unknown> {
+  readonly sendRpc: SchemasRpc = async (...rpc) => {
     try {
-      return await this.#options.running()?.peers.call(...rpc)
+      return (await this.#options.running()?.peers.call(...rpc)) ?? null
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null

@@ -1,4 +1,5 @@
 // Reads `_schemas` on any broker, for record validation and the console. Only the topic's leader can append.
+
 import type { Clock } from '@streambus/base'
 import {
   type LogPosition,
@@ -9,6 +10,7 @@ import {
   type StoredRecord
 } from '@streambus/schema-registry/log'
 import { asOutcome, DataAccessError, type PartitionReader } from '../../partition-access/partition-access.ts'
+import type { RpcRequest, RpcResponse } from '../../rpc/table.ts'
 import { incarnationOf, readBatches, type SchemaPage, type SchemaTopic } from './topic-log.ts'
 
 /** How long a non-leader caches the end offset of `_schemas`. Meanwhile it may still accept a deleted schema. */
@@ -20,11 +22,11 @@ const READ_TIMEOUT_MS = 5_000
 export type SchemasLeader = 'here' | 'offline' | number
 
 /** Sends an RPC to another broker. Resolves with null if that broker is unreachable or no longer leads the topic. */
-export type SchemasRpc = (
+export type SchemasRpc = <Name extends 'schemaRequest' | 'schemaPage'>(
   brokerId: number,
-  name: 'schemaRequest' | 'schemaPage',
-  args: readonly unknown[]
-) => Promise<unknown>
+  name: Name,
+  request: RpcRequest<Name>
+) => Promise<RpcResponse<Name> | null>
 
 export interface SchemasTopicReaderOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
@@ -108,8 +110,7 @@ export class SchemasTopicReader implements SchemaLog {
     }
     if (result.errorName !== 'UNSUPPORTED_VERSION') throw new SchemaLogError(result.message)
     const leader = locateLeader()
-    const page =
-      typeof leader === 'number' ? ((await sendRpc(leader, 'schemaPage', [fromOffset])) as SchemaPage | null) : null
+    const page = typeof leader === 'number' ? await sendRpc(leader, 'schemaPage', [fromOffset]) : null
     if (page === null) throw new SchemaLogError('its leader does not respond')
     return page
   }

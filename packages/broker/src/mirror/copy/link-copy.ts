@@ -102,7 +102,7 @@ export class LinkCopy {
     const responses = await Promise.all(
       this.#otherLeaders.map(async id => {
         const response = await this.#context.peers.call(id, 'mirrorProgress', [this.#link.name]).catch(() => null)
-        return [id, response as readonly PartitionProgress[] | null] as const
+        return [id, response] as const
       })
     )
     const isMirroring = ({ topicId }: PartitionProgress): boolean =>

@@ -95,7 +95,7 @@ export class Status {
   async #reportOf(brokerId: number, link: string): Promise<MirrorReport | null> {
     const { nodeId, peers } = this.#context
     if (brokerId === nodeId) return this.#localReport(link)
-    return (peers.call(brokerId, 'mirrorReport', [link]) as Promise<MirrorReport>).catch(() => null)
+    return peers.call(brokerId, 'mirrorReport', [link]).catch(() => null)
   }
 
   #localReport(name: string): MirrorReport {

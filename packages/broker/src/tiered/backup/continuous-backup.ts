@@ -1,11 +1,13 @@
 // The continuous backup. The active controller periodically takes a cut (a consistent restore point of the cluster) and
 // garbage-collects the object store. Every broker serves the controller's backup RPCs.
+
 import type { Clock } from '@streambus/base'
 import { Sleeper } from '@streambus/base/scheduling'
 import { listCuts } from '@streambus/tiered-storage'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { type OtherBrokers, type Services, servicesOf } from '../../rpc/other-brokers.ts'
+import type { RpcResponse } from '../../rpc/table.ts'
 import type { VerifiedStore } from '../stores.ts'
 import { type BackupRpcs, BackupSource, type BackupSourceOptions } from './backup-source.ts'
 import { StoreGarbageCollector } from './collector.ts'
@@ -137,16 +139,16 @@ export class ContinuousBackup {
       if (isCurrent()) await quorum.confirm()
       if (!isCurrent()) throw new Error('this broker is no longer the active controller')
     }
-    const call = this.#call.bind(this) as CallBroker
+    const call = this.#call
     return { ...this.#options, number, store, storeId, image, clock: peers.clock, call, isCurrent, confirm }
   }
 
-  async #call(brokerId: number, name: keyof BackupRpcs, ...args: unknown[]): Promise<unknown> {
+  readonly #call: CallBroker = async (brokerId, name, ...request) => {
     const { nodeId, peers } = this.#options
     try {
       if (this.#sleeper.isStopped) throw new Error('the active controller is stopping')
-      const localHandler = this.#rpcs[name] as (...args: unknown[]) => Promise<unknown>
-      return await (brokerId === nodeId ? localHandler(...args) : peers.call(brokerId, name, args))
+      const localHandler = this.#rpcs[name] as (...args: unknown[]) => Promise<RpcResponse<typeof name>>
+      return await (brokerId === nodeId ? localHandler(...request) : peers.call(brokerId, name, request))
     } catch (cause) {
       const isUnsupported = cause instanceof CoordinatorError && cause.errorName === 'UNSUPPORTED_VERSION'
       const remedy = isUnsupported ? '. Set remote.storage.url on every broker' : ''

@@ -6,6 +6,7 @@ import type { ConfigValues } from '../../config/schema.ts'
 import type { TopicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { RpcRequest, RpcResponse } from '../../rpc/table.ts'
 import type { RemoteReporter } from '../remote-reporter.ts'
 import type { SuspectSegment } from '../segment-check.ts'
 import type { VerifiedStore } from '../stores.ts'
@@ -14,8 +15,8 @@ import type { BackupRpcs } from './backup-source.ts'
 export type CallBroker = <Name extends keyof BackupRpcs>(
   brokerId: number,
   name: Name,
-  ...args: Parameters<BackupRpcs[Name]>
-) => Promise<Awaited<ReturnType<BackupRpcs[Name]>>>
+  ...request: RpcRequest<Name> & unknown[]
+) => Promise<RpcResponse<Name>>
 
 export interface ControllerTerm extends VerifiedStore {
   /** Raft's term. */

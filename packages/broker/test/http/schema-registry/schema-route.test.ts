@@ -21,7 +21,7 @@ function setup(places: SchemasLeader[], responses: { here?: RegistryResponse; th
     locateLeader: () => (places.length > 1 ? places.shift() : places[0]) as SchemasLeader,
     sendRpc(...rpcArgs) {
       asked.push(rpcArgs)
-      return Promise.resolve(responses.there ?? null)
+      return Promise.resolve((responses.there ?? null) as never)
     },
     handle: ({ query }) => Promise.resolve(responses.here ?? response(200, `here ${query.get('deleted')}`))
   })
