@@ -1,5 +1,7 @@
 // A cache of object store downloads. Its size limit also counts the downloads in flight.
+
 import type { Clock, Timer } from '@streambus/base'
+import { backoffMs } from '@streambus/base/scheduling'
 import type { FetchWatcher } from '../replica/fetch-watchers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
 
@@ -240,8 +242,8 @@ export class DownloadCache<T extends object> {
       this.#remove(entry)
       return entry.onFailed()
     }
-    const backoffMs = Math.min(BACKOFF_MS_MIN * 2 ** (entry.failures - 1), BACKOFF_MS_MAX)
-    entry.untilMs = this.#options.clock.monotonicMs() + backoffMs
+    const delayMs = backoffMs(entry.failures - 1, BACKOFF_MS_MAX, BACKOFF_MS_MIN)
+    entry.untilMs = this.#options.clock.monotonicMs() + delayMs
     this.#backoffEntries.add(entry)
   }
 

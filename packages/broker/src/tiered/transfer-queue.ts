@@ -1,5 +1,7 @@
 // Schedules partitions round-robin on a few concurrent transfers, and backs off after failures.
+
 import type { Clock } from '@streambus/base'
+import { nextBackoffMs } from '@streambus/base/scheduling'
 import { StoreError } from '@streambus/tiered-storage'
 import type { Leadership } from '../replica/leadership.ts'
 
@@ -93,7 +95,7 @@ export class TransferQueue {
   }
 
   #nextBackoff(last: Backoff | undefined): Backoff {
-    const delayMs = last === undefined ? BACKOFF_MS_MIN : Math.min(2 * last.delayMs, BACKOFF_MS_MAX)
+    const delayMs = nextBackoffMs(last?.delayMs ?? 0, BACKOFF_MS_MAX, BACKOFF_MS_MIN)
     return { delayMs, untilMs: this.#options.clock.monotonicMs() + delayMs }
   }
 

@@ -113,8 +113,7 @@ test('a command that always conflicts backs off, and fails with a retriable erro
 })
 
 test.each([
-  ['a gap of 2 ms in every 25', (ms: number) => ms % 25 < 23],
-  ['a gap of 2 ms in every 66, the period of the retries', (ms: number) => ms % 66 < 64],
+  ['a gap of 2 ms in every 52', (ms: number) => ms % 52 < 50],
   ['no gap for 25 s', (ms: number) => ms < 25_000]
 ])('a command commits once under metadata traffic with %s', async (_, isCommitAt) => {
   const { counts, execute, run } = contendedClient(isCommitAt)

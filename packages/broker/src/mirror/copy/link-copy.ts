@@ -1,4 +1,5 @@
 // Copies the partitions of one mirror that this broker leads, with one fetch loop for each broker of the source.
+import { waitAtMost } from '@streambus/base/scheduling'
 import { sleep } from '@streambus/wire-client'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
@@ -139,7 +140,7 @@ export class LinkCopy {
 
   #lookUp(copies: readonly PartitionCopy[]): Promise<void> {
     const lookUp = this.#leaders.lookUp(copies).then(() => this.#startLoops())
-    return Promise.race([lookUp, sleep(this.#context.clock, OVERDUE_MS)])
+    return waitAtMost(this.#context.clock, OVERDUE_MS, lookUp)
   }
 
   #startLoops(): void {

@@ -2,7 +2,7 @@
 // garbage-collects the object store. Every broker serves the controller's backup RPCs.
 
 import type { Clock } from '@streambus/base'
-import { Sleeper } from '@streambus/base/scheduling'
+import { backoffMs, Sleeper } from '@streambus/base/scheduling'
 import { listCuts } from '@streambus/tiered-storage'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
@@ -158,5 +158,5 @@ export class ContinuousBackup {
 }
 
 function retryMs(failures: number): number {
-  return Math.min(RETRY_MS * 2 ** failures, RETRY_MS_MAX)
+  return backoffMs(failures, RETRY_MS_MAX, RETRY_MS)
 }

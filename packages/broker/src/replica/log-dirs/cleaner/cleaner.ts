@@ -1,6 +1,6 @@
 // Chooses which log to compact next, and replaces old segments with the compacted ones.
 import { type Clock, DiskError, type Prng, type Timer } from '@streambus/base'
-import { runInLockstep } from '@streambus/base/scheduling'
+import { nextBackoffMs, runInLockstep } from '@streambus/base/scheduling'
 import {
   type CleanedGroup,
   type CompactionInput,
@@ -357,7 +357,7 @@ class UncleanableLogs {
   /** Records a failure, and returns the backoff until the retry. With `isUrgent`, the backoff does not grow. */
   add(replica: CleanableReplica, isUrgent: boolean): number {
     const previousMs = isUrgent ? 0 : (this.#retries.get(replica)?.waitMs ?? 0)
-    const waitMs = Math.min(Math.max(2 * previousMs, RETRY_MS_MIN), RETRY_MS_MAX)
+    const waitMs = nextBackoffMs(previousMs, RETRY_MS_MAX, RETRY_MS_MIN)
     this.#retries.set(replica, { waitMs, atMs: this.#clock.monotonicMs() + waitMs })
     this.#onCount(this.size)
     return waitMs
