@@ -28,8 +28,8 @@ const READ_TIMEOUT_MS = 1_500
 const ALTER_PARTITION_TIMEOUT_MS = 2_000
 const RETRY_BACKOFF_MS = 250
 /**
- * The retries of `execute` after a conflict. Most follow at once, because the gap in steady metadata traffic begins just
- * after a commit, and a caller that always waited would miss it.
+ * The retries of `execute` after a conflict. Most follow at once, because a caller that always waited could miss
+ * every gap in steady metadata traffic.
  */
 const CONFLICT_RETRY = { attemptsPerBackoff: 8, backoffMsMax: 50 }
 

@@ -1,5 +1,8 @@
 // Adds the initial SCRAM users to the cluster. Each entry is applied at most once, so a deleted user stays deleted.
+
 import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streambus/base'
+import { Errors } from '@streambus/protocol'
+import type { ApiError } from '../../controller/command-queue.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { type InitialUser, parseInitialUsers, SEEDED_USERS_RESOURCE } from '../../security/sasl/first-users.ts'
@@ -23,31 +26,36 @@ export async function seedUsers({
   const pendingUsers = (): readonly InitialUser[] =>
     users.filter(({ id }) => !image.configsOf('broker', SEEDED_USERS_RESOURCE).has(id))
   if (pendingUsers().length === 0) return
-  const skippedUsers = await controller.execute<readonly InitialUser[] | string>(
-    'alter_scram_users',
-    () => {
-      const lines = pendingUsers()
-      const mayAdd = isMerged || image.scramUsers.size === 0
-      const newUsers = lines.filter(({ user }) => mayAdd && image.scramUsers.mechanismsOf(user).length === 0)
-      const records = [
-        ...newUsers.map(
-          ({ user, mechanism, credential }): MetadataRecord => ({ type: 'scram-user', user, mechanism, credential })
-        ),
-        ...lines.map(
-          ({ id }): MetadataRecord => ({
-            type: 'config',
-            resource: 'broker',
-            name: SEEDED_USERS_RESOURCE,
-            key: id,
-            value: ''
-          })
-        )
-      ]
-      return { records, respond: () => lines.filter(line => !newUsers.includes(line)) }
-    },
-    ({ errorMessage }) => errorMessage
-  )
-  if (typeof skippedUsers === 'string') throw new Error(`${source}: the users cannot be added: ${skippedUsers}`)
+  const addUsers = (): Promise<readonly InitialUser[] | ApiError> =>
+    controller.execute<readonly InitialUser[] | ApiError>(
+      'alter_scram_users',
+      () => {
+        const lines = pendingUsers()
+        const mayAdd = isMerged || image.scramUsers.size === 0
+        const newUsers = lines.filter(({ user }) => mayAdd && image.scramUsers.mechanismsOf(user).length === 0)
+        const records = [
+          ...newUsers.map(
+            ({ user, mechanism, credential }): MetadataRecord => ({ type: 'scram-user', user, mechanism, credential })
+          ),
+          ...lines.map(
+            ({ id }): MetadataRecord => ({
+              type: 'config',
+              resource: 'broker',
+              name: SEEDED_USERS_RESOURCE,
+              key: id,
+              value: ''
+            })
+          )
+        ]
+        return { records, respond: () => lines.filter(line => !newUsers.includes(line)) }
+      },
+      rejection => rejection
+    )
+  let skippedUsers = await addUsers()
+  // Other metadata changes may delay the startup, but must not fail it.
+  while ('errorCode' in skippedUsers && skippedUsers.errorCode === Errors.REQUEST_TIMED_OUT.code)
+    skippedUsers = await addUsers()
+  if ('errorCode' in skippedUsers) throw new Error(`${source}: the users cannot be added: ${skippedUsers.errorMessage}`)
   for (const user of isMerged ? new Set(skippedUsers.map(each => each.user)) : []) {
     log.warn(`user ${user} exists and keeps its password: the one in ${hasFile ? path : source} does not work`, {
       event: 'user_not_seeded'
