@@ -14,6 +14,8 @@ import { consumerText, type LagReason, PROBLEM_MS, partitionText, verdict } from
 const CRASH_WINDOW_MS = 30 * 60_000
 /** Records may wait this long before a lag sample shows them. */
 const UNNOTICED_MS = 10_000
+/** The partitions of one lag sample are measured within this time. */
+const SAME_SAMPLE_MS = 1_000
 const REBALANCE_WINDOW_MS = 120_000
 /** Short, or a crash loop that has just been repaired would be reported again as a rebalance loop. */
 const REBALANCE_QUIET_MS = 5_000
@@ -121,7 +123,7 @@ function restartLoop(
 function crashLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
   const { partitions, members, nowMs } = observed
   const candidates = partitions.filter(({ facts, waitingMs }) => !facts.isHeldBack && waitingMs >= PROBLEM_MS / 2)
-  const suspect = maxBy(candidates, each => each.waitingMs)
+  const suspect = firstBlocked(candidates)
   if (suspect === undefined) return null
   const loop = restartLoop(memberships, nowMs - Math.min(suspect.waitingMs, CRASH_WINDOW_MS), nowMs, PROBLEM_MS)
   const restarts = loop.length > 0 ? loop : failedStarts(observed, suspect, memberships)
@@ -138,6 +140,13 @@ function crashLoopReason(observed: ObservedGroup, memberships: readonly Membersh
     topics: [suspect.facts.topic],
     consumers: restarts.toReversed()
   })
+}
+
+/** The partition in which records began to wait first. Within one lag sample, the records' age decides. */
+function firstBlocked(partitions: readonly PartitionProgress[]): PartitionProgress | undefined {
+  const byWait = partitions.toSorted((a, b) => b.waitingMs - a.waitingMs)
+  const earliest = byWait.filter(({ waitingMs }) => waitingMs + SAME_SAMPLE_MS >= (byWait[0]?.waitingMs ?? 0))
+  return maxBy(earliest, ({ facts }) => facts.lagSeconds ?? 0)
 }
 
 /** The members that joined and timed out without any progress, if the current owner has made none either. */

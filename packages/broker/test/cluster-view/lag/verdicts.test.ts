@@ -169,3 +169,20 @@ test.each([
   await scenario.run(detectSeconds, ABSENT)
   expect([...scenario.causes]).toEqual(['consumer-stopped'])
 })
+
+test.each([0, 1].flatMap(partition => [20, 21, 22, 23, 24].map(seconds => [partition, seconds])))(
+  'a crash loop names partition %i, whose record began it after %i s, and not one that got records just after',
+  async (partition, seconds) => {
+    const scenario = await Scenario.open('classic')
+    await scenario.join()
+    await scenario.run(seconds)
+    await scenario.run(2, { processes: [0, 0], produces: partition === 0 ? [1, 0] : [0, 1] })
+    for (let restart = 0; restart < 8; restart++) {
+      await scenario.leave()
+      await scenario.run(3, ABSENT)
+      await scenario.join()
+      await scenario.run(1, { processes: [0, 0] })
+    }
+    expect((await scenario.view()).reason).toMatchObject({ kind: 'restarting', record: { partition } })
+  }
+)
