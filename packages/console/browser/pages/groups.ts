@@ -43,8 +43,8 @@ export function GroupTable({ groups, total, isPartial }: GroupTableProps): VNode
   if (groups.length === 0 && isPartial) return html`<p class="empty">No groups found on the brokers that responded.</p>`
   if (groups.length === 0 && total > 0) return html`<p class="empty">No groups match.</p>`
   if (groups.length === 0) {
-    return html`<p class="empty">There are no consumer groups yet. A group appears when a consumer with a
-      <code>group.id</code> joins it or commits. The workers of job queues are under Queues.</p>`
+    return html`<p class="empty">There are no consumer groups yet. A group appears when a consumer
+      with a <code>group.id</code> joins it or commits. The workers of job queues are under Queues.</p>`
   }
   const span = spanOf(groups.map(({ day }) => day))
   return html`<table>

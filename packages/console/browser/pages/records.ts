@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { PartitionProblem, RecordJson, TransactionStatus } from '../../src/records/record-json.ts'
 import { consumeCommand } from '../command.ts'
 import { Command, ErrorNotice } from '../components.ts'
@@ -93,7 +93,9 @@ function Problems({ stream: { records, unavailable, undecodable } }: { readonly 
 }
 
 function RecordTable({ topic, stream }: { readonly topic: string; readonly stream: StreamHandle }): VNode | null {
-  const [expandedId, setExpandedId] = useState(route.value.query.get('open') ?? '')
+  const linkedId = route.value.query.get('open') ?? ''
+  const [expandedId, setExpandedId] = useState(linkedId)
+  useEffect(() => setExpandedId(linkedId), [linkedId])
   const { records, isRunning, nextCursor, problem } = stream
   if (records.length === 0) {
     if (problem !== null) return null
