@@ -1,4 +1,5 @@
 // Connects the pipeline, handlers, partitions and controller without sockets, for tests.
+
 import type { Clock } from '@streambus/base'
 import { createBrokerMetrics } from '@streambus/metrics'
 import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input } from '@streambus/protocol'
@@ -10,9 +11,11 @@ import { NO_TOTALS } from '../src/cluster-view/queues/queue-view.ts'
 import { loadConfig } from '../src/config/load.ts'
 import type { ConfigValues } from '../src/config/schema.ts'
 import { shareGroupSettings } from '../src/config/share-group.ts'
+import { staticDefaultsOf } from '../src/config/static-defaults.ts'
 import type { TopicSettings } from '../src/config/topic.ts'
 import { QuorumAdmin } from '../src/controller/quorum/quorum-admin.ts'
 import { openCoordinators } from '../src/coordinator/coordinators.ts'
+import { DeletedTopics } from '../src/coordinator/deleted-topics.ts'
 import { LazyPatterns } from '../src/coordinator/group/consumer/subscription-regex.ts'
 import { shareStateHandlers } from '../src/coordinator/group/share-state/share-state-rpcs.ts'
 import { currentConfigs } from '../src/handlers/config-catalogue.ts'
@@ -28,8 +31,11 @@ import { bindRequests, bindWaits } from '../src/observability/metrics/requests.t
 import { TopicSlots } from '../src/observability/metrics/topic-slots.ts'
 import { bindFetchSessions, bindPartitions } from '../src/observability/metrics/traffic.ts'
 import { LocalReader } from '../src/partition-access/local-access.ts'
+import { ReplicaSizeReader } from '../src/partition-access/replica-sizes.ts'
 import { Router } from '../src/partition-access/router.ts'
 import { DelayedFetches } from '../src/replica/fetch-watchers.ts'
+import { nearestReplica } from '../src/replica/follower-reader.ts'
+import { validateLargeBatch } from '../src/replica/large-batches/validate.ts'
 import type { Leadership } from '../src/replica/leadership.ts'
 import type { Replica } from '../src/replica/replica.ts'
 import { NO_OTHER_BROKERS } from '../src/rpc/other-brokers.ts'
@@ -205,6 +211,12 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     settingsOf: groupId => shareGroupSettings(controller.image.configsOf('group', groupId), settings()),
     writeBytesMax: () => 128 * 1024
   })
+  const replicaSizes = new ReplicaSizeReader({
+    nodeId: 1,
+    image: controller.image,
+    partitions,
+    peers: NO_OTHER_BROKERS
+  })
   const registry = createRegistry({
     shares,
     fetchSessions,
@@ -231,7 +243,34 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     clock: turns,
     settings,
     onStorageError,
-    hasAuthorizer: options.accessOf !== undefined
+    hasAuthorizer: options.accessOf !== undefined,
+    staticDefaults: staticDefaultsOf(config),
+    localProblem: async () => null,
+    settled: () => null,
+    isUpToDate: async () => true,
+    mayBeFenced: () => false,
+    followers: () => null,
+    nearest: nearestReplica(controller.image.brokers, 1),
+    onAutoCreation() {},
+    validateLarge: validateLargeBatch,
+    replicaSizes: (brokerId, ids) => replicaSizes.of(brokerId, ids),
+    deletedTopics: new DeletedTopics({
+      nodeId: 1,
+      clock,
+      controller,
+      metadata: {
+        get knownIndex() {
+          return controller.appliedIndex
+        },
+        reached: async () => {}
+      },
+      isActiveController: () => queue.isActive,
+      partitions,
+      coordinators,
+      peers: NO_OTHER_BROKERS,
+      retentionNowMs
+    }),
+    mirrors: { load: () => Promise.reject(new Error('the data plane has no mirrors')) }
   })
   const requestClock = new RequestClock(clock, true)
   const pipeline = new Pipeline({

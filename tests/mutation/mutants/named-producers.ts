@@ -37,7 +37,7 @@ export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'pr5',
     name: 'a deposed leader acknowledges a transactional duplicate',
-    file: 'handlers/00-produce.ts',
+    file: 'handlers/batch-writes.ts',
     within: 'isDoubtfulDuplicate',
     text: 'leader.inSync !== null',
     replacement: 'false'

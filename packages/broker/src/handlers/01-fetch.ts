@@ -5,7 +5,7 @@ import { Errors, type FetchRequest, fetchApi } from '@streambus/protocol'
 import { FetchCall } from './fetch/fetch-call.ts'
 import { replicaIdOf } from './fetch/fetch-partition.ts'
 import { type FetchScope, SessionlessScope } from './fetch/fetch-scope.ts'
-import { type FetchSessions, isIncremental, type SessionError } from './fetch/fetch-sessions.ts'
+import type { SessionError } from './fetch/fetch-sessions.ts'
 import type { FetchServices } from './fetch/response-builder.ts'
 import type { HandlerOf, RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
@@ -21,7 +21,7 @@ export function fetchHandler(services: FetchDependencies): HandlerOf<typeof fetc
     pipelined: true,
     handle: (request, context) => {
       if (request.replicaState.replicaId >= 0) {
-        const response = services.followers?.(request, context) ?? null
+        const response = services.followers(request, context)
         if (response !== null) return response
       }
       const scope = scopeOf(request, context, services.fetchSessions)
@@ -33,9 +33,12 @@ export function fetchHandler(services: FetchDependencies): HandlerOf<typeof fetc
   }
 }
 
-function scopeOf(request: FetchRequest, context: RequestContext, sessions?: FetchSessions): FetchScope | Rejection {
+function scopeOf(
+  request: FetchRequest,
+  context: RequestContext,
+  sessions: FetchDependencies['fetchSessions']
+): FetchScope | Rejection {
   if (replicaIdOf(request) >= 0) return 'CLUSTER_AUTHORIZATION_FAILED'
   if (request.minBytes < 0 || request.maxBytes < 0) return 'INVALID_REQUEST'
-  if (sessions === undefined && isIncremental(request)) return 'FETCH_SESSION_ID_NOT_FOUND'
-  return sessions?.sessionFor(request, context) ?? new SessionlessScope(request)
+  return sessions.sessionFor(request, context) ?? new SessionlessScope(request)
 }

@@ -52,7 +52,7 @@ interface MetadataSources extends MetadataServices {
 export function metadataHandler(options: MetadataServices): HandlerOf<typeof metadataApi> {
   const services = { ...options, advertised: new AdvertisedBrokers(options.controller, options.clock) }
   return handler(metadataApi, (request, context) => {
-    const leadersReady = services.settled?.() ?? null
+    const leadersReady = services.settled()
     const call = { request, context }
     return leadersReady === null ? respond(services, call) : leadersReady.then(() => respond(services, call))
   })
@@ -101,7 +101,7 @@ async function createAndDescribe(
   const creationErrors = new Map(await controller.ensureTopics([...missing]))
   for (const name of missing) {
     const errorCode = creationErrors.get(name) ?? Errors.NONE.code
-    if (!NOT_ATTEMPTED_ERRORS.has(errorCode)) services.onAutoCreation?.(name, errorCode, call.context)
+    if (!NOT_ATTEMPTED_ERRORS.has(errorCode)) services.onAutoCreation(name, errorCode, call.context)
   }
   if (isOffsetsTopicMissing) {
     const errorName = await offsetsTopic.ensure()

@@ -137,7 +137,7 @@ async function fetchGroup(
     // librdkafka does not retry OffsetFetch after NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE, and never starts to
     // fetch the partitions. A slow coordinator therefore responds with an error that clients retry at the same broker.
     // A broker that has lost contact with the controller does not, because its clients must find the new coordinator.
-    const isOnlySlow = error instanceof CoordinatorTimeout && mayBeFenced?.() === false
+    const isOnlySlow = error instanceof CoordinatorTimeout && !mayBeFenced()
     const errorName = isOnlySlow ? 'COORDINATOR_LOAD_IN_PROGRESS' : errorNameOf(error)
     return { groupId, topics: [], errorCode: Errors[errorName].code }
   }

@@ -24,7 +24,7 @@ export function findCoordinatorHandler(
     [TRANSACTION_KEY_TYPE, transactions.topic]
   ])
   return handler(findCoordinatorApi, async (request, { apiVersion, session, access }) => {
-    await settled?.()
+    await settled()
     const { keyType } = request
     const isBatched = apiVersion >= BATCHED_VERSION
     const keys = isBatched ? request.coordinatorKeys : [request.key]

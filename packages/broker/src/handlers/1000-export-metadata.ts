@@ -17,8 +17,8 @@ const NO_RECORDS = Buffer.alloc(0)
 export function exportMetadataHandler(
   services: Services<'image' | 'settings' | 'hasAuthorizer' | 'isUpToDate' | 'staticDefaults'>
 ): HandlerOf<typeof exportMetadataApi> {
-  const { image, settings, hasAuthorizer, isUpToDate = async () => true } = services
-  const defaultsRecord = staticDefaultsRecord(services.staticDefaults ?? null)
+  const { image, settings, hasAuthorizer, isUpToDate } = services
+  const defaultsRecord = staticDefaultsRecord(services.staticDefaults)
   return handler(exportMetadataApi, async ({ includeRecords }, { access, session }) => {
     if (!access.isAllowed('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)) {
       return errorResponse('CLUSTER_AUTHORIZATION_FAILED', 'a backup requires ClusterAction on the cluster')

@@ -46,7 +46,7 @@ export function beginTopicRestoreHandler(
       return reject(errorFields('TOPIC_AUTHORIZATION_FAILED', 'a restore requires Create on the topic'))
     if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC)
       return reject(errorFields('INVALID_TOPIC_EXCEPTION', 'an internal topic can only be restored under another name'))
-    if ((await isUpToDate?.()) === false) return reject(NO_CONTROLLER)
+    if (!(await isUpToDate())) return reject(NO_CONTROLLER)
     // An older controller would ignore `restoreId`, and create a visible topic.
     if (controller.image.protocolVersion < TOPIC_RECOVERY_VERSION) return reject(VERSION_TOO_LOW)
     const isNew = !validateOnly && controller.image.topicByName(name) === undefined
@@ -77,7 +77,7 @@ export function listTopicRestoresHandler({
     // Describe is enough for `doctor`, as it is for DescribeLogDirs, which also names all topics.
     if (!access.wouldAllow('DESCRIBE', 'CLUSTER', CLUSTER_NAME) && !mayRestore(access))
       return { ...RESTORE_DENIED, ...empty }
-    if ((await isUpToDate?.()) === false) return { ...NO_CONTROLLER, ...empty }
+    if (!(await isUpToDate())) return { ...NO_CONTROLLER, ...empty }
     const topics = hiddenTopics(image).map(({ name, id: topicId, restoreId = '', partitions }) => {
       return { name, topicId, restoreId, leaderIds: partitions.map(({ leader }) => leader) }
     })
@@ -92,7 +92,7 @@ export function endTopicRestoreHandler({
   return handler(endTopicRestoreApi, async ({ topics, cancel }, { access }) => {
     if (!mayRestore(access)) return RESTORE_DENIED
     // A deposed controller would take a topic that it does not know for a cancelled one.
-    if ((await isUpToDate?.()) === false) return NO_CONTROLLER
+    if (!(await isUpToDate())) return NO_CONTROLLER
     return resultFields(await endRestores(controller, topics, cancel))
   })
 }

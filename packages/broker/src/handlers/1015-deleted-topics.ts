@@ -17,7 +17,8 @@ const DELETION_DISABLED = apiError('TOPIC_DELETION_DISABLED', 'topic deletion is
 export function listDeletedTopicsHandler(services: DeletedTopicServices): HandlerOf<typeof listDeletedTopicsApi> {
   return handler(listDeletedTopicsApi, async (_request, { access }) => {
     const error = await clusterError(services)
-    const { topics = [], missingBrokers = [] } = (error === null ? await services.deletedTopics?.list() : null) ?? {}
+    const { topics, missingBrokers } =
+      error === null ? await services.deletedTopics.list() : { topics: [], missingBrokers: [] }
     return {
       ...(error ?? NO_ERROR),
       retentionMs: deletedRetentionMs(services.image, services.settings()),
@@ -59,7 +60,7 @@ export function undeleteTopicHandler(services: DeletedTopicServices): HandlerOf<
     // The request is a retry after a lost response.
     if (current?.name === newName && current.undeletions !== undefined) return NO_ERROR
     const retained = image.retained.byId(topicId)
-    if (retained?.topic.name !== name || deletedTopics === undefined) return NOT_RETAINED
+    if (retained?.topic.name !== name) return NOT_RETAINED
     if (!request.validateOnly && !context.mayChange(retained.topic.partitions.length, true)) return QUOTA_EXCEEDED_ERROR
     return deletedTopics.undelete(retained, { ...request, name: newName, replacedId })
   })
@@ -73,7 +74,7 @@ export function purgeTopicHandler(services: DeletedTopicServices): HandlerOf<typ
     const error = await clusterError(services)
     if (error !== null) return error
     const isKnown = image.retained.byId(topicId)?.topic.name === name || image.wasDeleted(topicId)
-    return isKnown && deletedTopics !== undefined ? deletedTopics.purge(topicId) : NOT_RETAINED
+    return isKnown ? deletedTopics.purge(topicId) : NOT_RETAINED
   })
 }
 
@@ -82,7 +83,7 @@ function mayChange(access: Access, operation: 'CREATE' | 'DELETE', topic: string
 }
 
 async function clusterError({ image, isUpToDate }: DeletedTopicServices): Promise<ApiError | null> {
-  if ((await isUpToDate?.()) === false) return apiError('NOT_CONTROLLER', 'the metadata quorum has no leader')
+  if (!(await isUpToDate())) return apiError('NOT_CONTROLLER', 'the metadata quorum has no leader')
   if (image.protocolVersion >= TOPIC_RECOVERY_VERSION) return null
   const command = `streambus feature set metadata.version=${metadataLevelOf(TOPIC_RECOVERY_VERSION)}`
   const remedy = `upgrade all brokers, run \`${command}\`, and set delete.topic.retention.ms`

@@ -1,48 +1,79 @@
 // Handles AddJobs v0: appends a batch of jobs as Produce does with acks=all, unless it has a job id that is known.
 
-import { type AddJobsResponse, addJobsApi, Errors, JOB_ID_PARTITIONS_SETTING } from '@streambus/protocol'
+import {
+  type AddJobsResponse,
+  addJobsApi,
+  type ErrorName,
+  Errors,
+  type Input,
+  JOB_ID_PARTITIONS_SETTING
+} from '@streambus/protocol'
 import { InvalidRecordError } from '@streambus/protocol/records'
 import type { IdIndex } from '../job-ids/id-index.ts'
 import { JobBatch } from '../job-ids/job-batch.ts'
-import type { JobIds } from '../job-ids/job-ids.ts'
-import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { AppendedBatch, Leadership } from '../replica/leadership.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { JOB_CONTROL_VERSION } from '../rpc/table.ts'
 import { jobControlError } from '../share/acknowledge.ts'
-import { type ProduceServices, produceWith } from './00-produce.ts'
-import { type HandlerOf, pipelinedHandler } from './handler.ts'
+import {
+  ACKS_ALL,
+  type Appender,
+  BatchWrites,
+  type PartitionResponse,
+  type PartitionWrite,
+  throwIfEnded
+} from './batch-writes.ts'
+import { type HandlerOf, pipelinedHandler, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
-interface AddJobsServices extends ProduceServices, Services<'image' | 'controller'> {
-  readonly jobIds: JobIds
-}
+type AddJobsServices = Services<'clock' | 'image' | 'controller' | 'partitions' | 'reporter' | 'schemas' | 'jobIds'>
 
 /** Why a valid batch was not appended. */
 type Conflict = Partial<Pick<AddJobsResponse, 'duplicates' | 'idPartitionCount'>>
 
 export function addJobsHandler(services: AddJobsServices): HandlerOf<typeof addJobsApi> {
-  return pipelinedHandler(addJobsApi, async (request, context) => {
-    const call = new AddJobsCall(services, request.timeoutMs)
-    const result = await produceWith(services, request, context, (leader, batch) => call.append(leader, batch))
-    const { errorCode, errorMessage = null, recordErrors = [], baseOffset } = result
-    const response = { errorCode, errorMessage, recordErrors, baseOffset, duplicates: [], idPartitionCount: 0 }
-    return errorCode !== 0 || call.conflict === null ? response : { ...response, ...call.conflict, baseOffset: -1 }
-  })
+  return pipelinedHandler(addJobsApi, ({ topic, partition, records, timeoutMs }, context) =>
+    new AddJobsCall(services, timeoutMs, context).run(topic, partition, records)
+  )
 }
 
-class AddJobsCall {
-  conflict: Conflict | null = null
+class AddJobsCall implements Appender {
+  readonly rejected = null
   readonly #services: AddJobsServices
   readonly #deadlineMs: number
+  readonly #writes: BatchWrites
+  #conflict: Conflict | null = null
 
-  constructor(services: AddJobsServices, timeoutMs: number) {
+  constructor(services: AddJobsServices, timeoutMs: number, { access, session }: RequestContext) {
     this.#services = services
     this.#deadlineMs = services.clock.monotonicMs() + timeoutMs
+    const header = { acks: ACKS_ALL, timeoutMs, transactionalId: null }
+    // Later requests need not wait: a client sends one batch per partition at a time.
+    const context = { access, session, waitResult: null, holdBack() {} }
+    this.#writes = new BatchWrites(services.partitions, this, header, context)
+  }
+
+  async run(topic: string, partition: number, records: Buffer): Promise<Input<AddJobsResponse>> {
+    const writes = this.#writes
+    const result: PartitionResponse = { index: partition, errorCode: Errors.NONE.code, baseOffset: -1 }
+    writes.write(topic, records, { response: result, sequenced: null })
+    if (writes.isPending) await new Promise<void>((resolve, reject) => writes.whenComplete(resolve, reject))
+    this.#services.reporter.produceHandled(ACKS_ALL)
+    const { errorCode, errorMessage = null, recordErrors = [], baseOffset } = result
+    const response = { errorCode, errorMessage, recordErrors, baseOffset, duplicates: [], idPartitionCount: 0 }
+    return errorCode !== 0 || this.#conflict === null ? response : { ...response, ...this.#conflict, baseOffset: -1 }
+  }
+
+  append(leader: Leadership, batch: Buffer, write: PartitionWrite): void {
+    this.#writes.appendAsync(leader, batch, write, copy => this.#appendJobs(leader, copy))
+  }
+
+  errorNameOf(error: CoordinatorError): ErrorName {
+    return error.errorName
   }
 
   /** Resolves to the offsets that must be committed before the response. */
-  async append(leader: Leadership, bytes: Buffer): Promise<AppendedBatch | NotLeaderError> {
+  async #appendJobs(leader: Leadership, bytes: Buffer): Promise<AppendedBatch> {
     const { image, schemas, jobIds } = this.#services
     const { topic, settings, log } = leader.replica
     if (image.protocolVersion < JOB_CONTROL_VERSION) {
@@ -59,11 +90,11 @@ class AddJobsCall {
       const idPartitionCount = batch.hasKeylessIds ? await this.#idPartitionCount(leader) : 0
       const append = (index: IdIndex | null): AppendedBatch => this.#appendIfNew(leader, batch, index, idPartitionCount)
       const hasIds = batch.ids.some(id => id !== null)
-      return leader.endedBy ?? (hasIds ? await jobIds.withIndex(leader, append) : append(null))
+      throwIfEnded(leader)
+      return hasIds ? await jobIds.withIndex(leader, append) : append(null)
     } catch (error) {
-      if (!(error instanceof CoordinatorError)) throw error
-      // Produce would take a CoordinatorError for the transaction coordinator's, and replace its code.
-      return leader.endedBy ?? Promise.reject(new InvalidRecordError(Errors[error.errorName], error.message))
+      if (error instanceof CoordinatorError) throwIfEnded(leader)
+      throw error
     }
   }
 
@@ -88,7 +119,7 @@ class AddJobsCall {
 
   /** The response waits until the originals are committed, because a failover could still lose them. */
   #decline(conflict: Conflict): AppendedBatch {
-    this.conflict = conflict
+    this.#conflict = conflict
     const lastOffset = (conflict.duplicates ?? []).reduce((max, { offset }) => Math.max(max, offset), -1)
     return { isDuplicate: true, baseOffset: 0, lastOffset, logAppendTimeMs: -1 }
   }

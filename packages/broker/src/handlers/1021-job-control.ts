@@ -13,8 +13,8 @@ import type { Services } from './services.ts'
 import { mapConcurrently } from './time-slicing.ts'
 
 type CommonServices = Services<'clock' | 'image' | 'mayBeFenced'>
-type ControlServices = CommonServices & Required<Services<'shares' | 'jobIds'>>
-type CountServices = CommonServices & Required<Services<'leaderQueues'>>
+type ControlServices = CommonServices & Services<'shares' | 'jobIds'>
+type CountServices = CommonServices & Services<'leaderQueues'>
 type FoundJob = ResponseOf<typeof controlJobApi>['jobs'][number]
 
 interface JobLocation {
@@ -76,7 +76,7 @@ function requestedPartitions(
   if (topic === undefined || partitions.some(partition => topic.partitions[partition] === undefined))
     throw new DataAccessError('UNKNOWN_TOPIC_OR_PARTITION', 'the topic or partition does not exist')
   // A deposed leader would miss the jobs that were added to its successor.
-  if (mayBeFenced?.() === true) throw new DataAccessError('NOT_LEADER_OR_FOLLOWER', 'the broker may be fenced')
+  if (mayBeFenced()) throw new DataAccessError('NOT_LEADER_OR_FOLLOWER', 'the broker may be fenced')
   return Array.from(new Set(partitions), partition => ({ groupId, topicId: topic.id, partition }))
 }
 

@@ -67,7 +67,7 @@ async function topicOf(
   if (groupId === '') throw new CoordinatorError('INVALID_GROUP_ID', 'the request has no group id')
   if (INTERNAL_TOPICS.has(name)) throw new CoordinatorError('INVALID_TOPIC_EXCEPTION', `${name} is an internal topic`)
   // With stale metadata, the schedule could be stored for a deleted topic of the same name.
-  if ((await isUpToDate?.()) === false)
+  if (!(await isUpToDate()))
     throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'the coordinator cannot reach the active controller')
   if (image.protocolVersion < JOB_CONTROL_VERSION)
     throw new CoordinatorError('UNSUPPORTED_VERSION', jobControlError('a schedule').message)

@@ -14,13 +14,12 @@ const UNKNOWN = -1
 export function describeBalanceHandler(
   services: Services<'image' | 'settings' | 'isUpToDate' | 'replicaSizes'>
 ): HandlerOf<typeof describeBalanceApi> {
-  const { image, settings, isUpToDate, replicaSizes = null } = services
+  const { image, settings, isUpToDate, replicaSizes } = services
   return handler(describeBalanceApi, async ({ omitsSizes }, { access }) => {
     if (!access.isAllowed('DESCRIBE', 'CLUSTER', CLUSTER_NAME))
       return { ...standardError('CLUSTER_AUTHORIZATION_FAILED'), brokers: [] }
     // With stale metadata, a drain that has just begun would look complete.
-    if ((await isUpToDate?.()) === false)
-      return { ...apiError('NOT_CONTROLLER', 'there is no active controller'), brokers: [] }
+    if (!(await isUpToDate())) return { ...apiError('NOT_CONTROLLER', 'there is no active controller'), brokers: [] }
     const versionProblem = balanceVersionProblem(image)
     if (versionProblem !== null) return { ...apiError('UNSUPPORTED_VERSION', versionProblem), brokers: [] }
     const loads = await brokerLoads(image, omitsSizes ? null : replicaSizes)

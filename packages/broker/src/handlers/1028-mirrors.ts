@@ -27,7 +27,7 @@ export function mirrorHandlers({ image, mirrors: loader }: Services<'image' | 'm
     handler(api, async (request, { access }) => {
       if (!access.isAllowed(operation, 'CLUSTER', CLUSTER_NAME))
         return reject(standardError('CLUSTER_AUTHORIZATION_FAILED'))
-      if (loader !== undefined && image.protocolVersion >= MIRROR_VERSION) return handle(await loader.load(), request)
+      if (image.protocolVersion >= MIRROR_VERSION) return handle(await loader.load(), request)
       return reject(
         errorFields('UNSUPPORTED_VERSION', `mirrors need metadata.version ${metadataLevelOf(MIRROR_VERSION)}`)
       )

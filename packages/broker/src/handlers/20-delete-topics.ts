@@ -44,7 +44,7 @@ export function deleteTopicsHandler(
     // Unless all topics were found by id, the metadata must be up to date. A stale image may lack a new topic, which
     // the client would then treat as deleted, or map a name to an older topic.
     const isResolved = targets.every(target => target.name === null && find(target) !== undefined)
-    const isMetadataCurrent = isResolved || (await services.isUpToDate?.()) !== false
+    const isMetadataCurrent = isResolved || (await services.isUpToDate())
     const topics = targets.map(find)
     const duplicates = duplicateIndexes(targets, topics)
     const deleteOne = ([i, target]: readonly [number, TopicRequest]): TopicResponse | Promise<TopicResponse> => {

@@ -41,7 +41,7 @@ export function deleteRecordsHandler(dependencies: DeleteRecordsDependencies): H
     const deadlineMs = clock.monotonicMs() + Math.max(0, request.timeoutMs)
     const authorizedTopics = new Set(request.topics.filter(({ name }) => access.isAllowed('DELETE', 'TOPIC', name)))
     // Catch up with the controller, because this broker's metadata may lack a protection that was already acknowledged.
-    const isStale = authorizedTopics.size > 0 && (await dependencies.isUpToDate?.()) === false
+    const isStale = authorizedTopics.size > 0 && !(await dependencies.isUpToDate())
     const allowedTopics = new Set(
       [...authorizedTopics].filter(({ name }) => !isStale && !dependencies.isProtected(name))
     )

@@ -37,7 +37,7 @@ export async function alterResources<R extends NamedResource>(
     })
     for (const [index, alteration] of alterations.entries()) {
       if ('errorCode' in alteration || alteration.resource !== 'broker') continue
-      const problem = (await services.localProblem?.(alteration)) ?? null
+      const problem = await services.localProblem(alteration)
       if (problem !== null) alterations[index] = invalidConfig(problem)
     }
     const validAlterations = alterations.filter(

@@ -96,13 +96,20 @@ export function createRegistry(
     addCurrentLeaders: leaderHints(image, nodeId)
   }
   const registry: HandlerRegistry = new HandlerRegistry([
-    apiVersionsHandler({ ...services, ranges: () => registry.ranges(), featuresEpoch: () => controller.appliedIndex }),
+    apiVersionsHandler({
+      nodeId,
+      image,
+      versions: services.versions,
+      ranges: () => registry.ranges(),
+      featuresEpoch: () => controller.appliedIndex
+    }),
     saslHandshakeHandler,
     saslAuthenticateHandler,
     ...dataHandlers(services),
     ...groupHandlers(services),
     ...shareHandlers(services),
-    ...jobControlHandlers(services),
+    controlJobHandler(services),
+    countJobsHandler(services),
     ...transactionHandlers(services),
     ...adminHandlers(services),
     ...mirrorHandlers(services),
@@ -112,12 +119,24 @@ export function createRegistry(
 }
 
 function dataHandlers(services: HandlerServices): AnyHandler[] {
-  const { settings, transactions, partitions, jobIds } = services
+  const { clock, settings, image, controller, partitions, reporter, schemas, validateLarge, addCurrentLeaders } =
+    services
+  const { parked, nearest, followers, fetchSessions, fetchPositions, onStorageError } = services
+  const transactions = services.transactions.starts
   return [
-    produceHandler({ ...services, transactions: transactions.starts }),
-    ...(jobIds === undefined ? [] : [addJobsHandler({ ...services, jobIds, transactions: transactions.starts })]),
+    produceHandler({ clock, partitions, reporter, schemas, validateLarge, transactions, addCurrentLeaders }),
+    addJobsHandler(services),
     fetchHandler({
-      ...services,
+      clock,
+      partitions,
+      reporter,
+      parked,
+      nearest,
+      followers,
+      fetchSessions,
+      fetchPositions,
+      onStorageError,
+      addCurrentLeaders,
       bytesMax: () => settings()['fetch.max.bytes'],
       remoteWaitMs: () => settings()['remote.fetch.max.wait.ms']
     }),
@@ -126,11 +145,13 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
     findCoordinatorHandler(services),
     offsetForLeaderEpochHandler(services),
     deleteRecordsHandler({
-      ...services,
+      clock,
+      partitions,
+      controller,
       // Stale metadata suffices while no topic can be protected. Catch up first, in case the version was raised.
-      isUpToDate: async () => (await services.isUpToDate?.()) !== false || !supportsProtection(services.image),
+      isUpToDate: async () => (await services.isUpToDate()) || !supportsProtection(image),
       isProtected: name => {
-        const topic = services.image.topicByName(name)
+        const topic = image.topicByName(name)
         return hasDeletionProtection(topic?.configs) || isReadOnly(topic)
       },
       isOnlyCompacted: (topic, index) => isOnlyCompacted(partitions.find(topic, index)?.settings)
@@ -138,16 +159,10 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
   ]
 }
 
-function groupHandlers({
-  groups,
-  mayBeFenced = () => false,
-  controller,
-  clock
-}: Services<'groups' | 'mayBeFenced' | 'controller' | 'clock'>): AnyHandler[] {
-  const services = { groups, image: controller.image, clock }
+function groupHandlers(services: Services<'groups' | 'mayBeFenced' | 'image' | 'clock'>): AnyHandler[] {
   return [
     offsetCommitHandler(services),
-    offsetFetchHandler({ ...services, mayBeFenced }),
+    offsetFetchHandler(services),
     joinGroupHandler(services),
     heartbeatHandler(services),
     leaveGroupHandler(services),
@@ -162,8 +177,11 @@ function groupHandlers({
 }
 
 function shareHandlers(services: HandlerServices): AnyHandler[] {
-  const { shares, settings } = services
-  const coordinatorHandlers = [
+  const { clock, settings, image, parked, shares, addCurrentLeaders } = services
+  const shareSessions = new ShareSessions(shares, () => settings()['group.share.max.share.sessions'])
+  const bytesMax = (): number => settings()['fetch.max.bytes']
+  const shareServices = { clock, image, parked, shares, shareSessions, addCurrentLeaders, bytesMax }
+  return [
     shareGroupHeartbeatHandler(services),
     acquireJobPermitsHandler(services),
     shareGroupDescribeHandler(services),
@@ -171,18 +189,10 @@ function shareHandlers(services: HandlerServices): AnyHandler[] {
     listSchedulesHandler(services),
     describeShareGroupOffsetsHandler(services),
     alterShareGroupOffsetsHandler(services),
-    deleteShareGroupOffsetsHandler(services)
+    deleteShareGroupOffsetsHandler(services),
+    shareFetchHandler(shareServices),
+    shareAcknowledgeHandler(shareServices)
   ]
-  if (shares === undefined) return coordinatorHandlers
-  const shareSessions = new ShareSessions(shares, () => settings()['group.share.max.share.sessions'])
-  const shareServices = { ...services, shares, shareSessions, bytesMax: () => settings()['fetch.max.bytes'] }
-  return [...coordinatorHandlers, shareFetchHandler(shareServices), shareAcknowledgeHandler(shareServices)]
-}
-
-function jobControlHandlers(services: HandlerServices): AnyHandler[] {
-  const { shares, jobIds, leaderQueues } = services
-  if (shares === undefined || jobIds === undefined || leaderQueues === undefined) return []
-  return [controlJobHandler({ ...services, shares, jobIds }), countJobsHandler({ ...services, leaderQueues })]
 }
 
 function transactionHandlers(

@@ -36,16 +36,15 @@ import type { RequestContext } from './handler.ts'
 
 export type Services<Name extends keyof HandlerServices> = Pick<HandlerServices, Name>
 
-/** The optional services are absent in tests and simulations of a single broker. */
 export interface HandlerServices {
   readonly nodeId: number
   readonly clock: Clock
   /** The current broker settings, including the dynamic ones. */
   readonly settings: () => ConfigValues
   readonly configs: ConfigCatalogue
-  readonly staticDefaults?: StaticDefaults
+  readonly staticDefaults: StaticDefaults
   /** Runs the checks of a config change that only this broker can make. Resolves with an error message or null. */
-  readonly localProblem?: (change: ConfigAlteration) => Promise<string | null>
+  readonly localProblem: (change: ConfigAlteration) => Promise<string | null>
   readonly hasAuthorizer: boolean
 
   readonly image: MetadataImage
@@ -54,22 +53,22 @@ export interface HandlerServices {
   readonly cluster: Pick<ClusterCommands, 'electLeaders' | 'raiseVersion' | 'reassign' | 'unregister'>
   readonly quorumAdmin: Pick<QuorumAdmin, 'describeQuorum' | 'changeVoter'>
   /** Resolves when the partition leaders are known and may be advertised. Returns null if they already are. */
-  readonly settled?: () => Promise<void> | null
+  readonly settled: () => Promise<void> | null
   /** Resolves with true once `image` has everything that was committed before the call. */
-  readonly isUpToDate?: () => Promise<boolean>
+  readonly isUpToDate: () => Promise<boolean>
   /** See Peers.mayBeFenced. */
-  readonly mayBeFenced?: () => boolean
-  readonly deletedTopics?: DeletedTopics
-  readonly replicaSizes?: SizeSource
-  readonly addCurrentLeaders?: AddCurrentLeaders
-  readonly onAutoCreation?: (topic: string, errorCode: number, context: RequestContext) => void
+  readonly mayBeFenced: () => boolean
+  readonly deletedTopics: Pick<DeletedTopics, 'list' | 'undelete' | 'purge'>
+  readonly replicaSizes: SizeSource
+  readonly addCurrentLeaders: AddCurrentLeaders
+  readonly onAutoCreation: (topic: string, errorCode: number, context: RequestContext) => void
 
   readonly partitions: ReplicaManager
   readonly reader: Pick<PartitionReader, 'offsets'>
   readonly reporter: PartitionReporter
   readonly schemas: SchemaChecks
-  /** Validates a batch that is too large for one event loop turn. Default: in time slices on the event loop. */
-  readonly validateLarge?: LargeBatchValidator
+  /** Validates a batch that is too large for one event loop turn. */
+  readonly validateLarge: LargeBatchValidator
   /** Reports a log that cannot be read. The client gets KAFKA_STORAGE_ERROR for that partition only. */
   readonly onStorageError: (partition: { readonly topic: string; readonly index: number }, error: Error) => void
   /** The log directories that are online. */
@@ -78,15 +77,15 @@ export interface HandlerServices {
   readonly mover: Pick<ReplicaMover, 'move' | 'sync'>
 
   readonly parked: DelayedFetches
-  readonly fetchSessions?: FetchSessions
-  readonly fetchPositions?: Pick<FetchPositions, 'record'>
-  readonly followers?: FollowerFetches
+  readonly fetchSessions: Pick<FetchSessions, 'sessionFor'>
+  readonly fetchPositions: Pick<FetchPositions, 'record'>
+  readonly followers: FollowerFetches
   /** The preferred read replica for a consumer in `rack`, or −1 for this broker (KIP-392). */
-  readonly nearest?: (leader: Leadership, rack: string, fetchOffset: number) => number
-  readonly leaderQueues?: Pick<LeaderQueues, 'count'>
-  readonly shares?: SharePartitions
-  readonly jobIds?: JobIds
-  readonly mirrors?: { load(): Promise<Mirrors> }
+  readonly nearest: (leader: Leadership, rack: string, fetchOffset: number) => number
+  readonly leaderQueues: Pick<LeaderQueues, 'count'>
+  readonly shares: SharePartitions
+  readonly jobIds: JobIds
+  readonly mirrors: { load(): Promise<Mirrors> }
 
   readonly groups: GroupCoordinator
   readonly scheduler: Pick<Scheduler, 'alter' | 'list'>

@@ -26,7 +26,9 @@ export async function openAdmin(flags: Record<string, string> = {}) {
     config,
     image: controller.image,
     configs,
-    settings: () => config.values
+    settings: () => config.values,
+    isUpToDate: async () => true,
+    localProblem: async () => null
   }
 }
 

@@ -219,6 +219,7 @@ describe('DeleteRecords', () => {
   ])
   const request = async (version: number, topic: string, wanted: [partitionIndex: number, offset: number][]) => {
     const handler = deleteRecordsHandler({
+      isUpToDate: async () => true,
       controller: admin.controller,
       clock: admin.clock,
       partitions: {

@@ -128,6 +128,7 @@ test('a waiting ListOffsets request does not count in the produce metrics', asyn
 test.each([-1, 3])('DeleteRecords to %d includes earlier writes', async offset => {
   write(0, 3)
   const handler = deleteRecordsHandler({
+    isUpToDate: async () => true,
     controller: null as never,
     clock: plane.clock,
     partitions: plane.partitions,

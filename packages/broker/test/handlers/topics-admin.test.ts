@@ -139,6 +139,7 @@ describe('CreateTopics', () => {
 describe('DeleteTopics', () => {
   const remove = (topics: { name: string | null; topicId?: string }[], { version = 6, isEnabled = true } = {}) => {
     const handler = deleteTopicsHandler({
+      isUpToDate: admin.isUpToDate,
       clock: admin.clock,
       controller: admin.controller,
       settings: () => ({ ...admin.config.values, 'delete.topic.enable': isEnabled })

@@ -223,6 +223,7 @@ function openBroker(fixture: ShareFixture, prng: SeededPrng) {
     image: fixture.plane.controller.image,
     clock,
     parked,
+    addCurrentLeaders: () => [],
     bytesMax: () => 1 << 26
   }
   return { shares, fetch: shareFetchHandler(dependencies), acknowledge: shareAcknowledgeHandler(dependencies) }

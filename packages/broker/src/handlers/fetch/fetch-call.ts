@@ -53,7 +53,7 @@ export class FetchCall implements ParkedFetch {
     let waitMs = Math.min(request.maxWaitMs, WAIT_MS_MAX)
     // Wait for remote data even if the request wants no wait, or the client would busy-poll during the download.
     if ((waitMs <= 0 || this.#hasMinBytes) && partitions.some(isRemote)) {
-      waitMs = this.#services.remoteWaitMs?.() ?? 0
+      waitMs = this.#services.remoteWaitMs()
       this.#missingBytes = 1
     }
     if (waitMs <= 0 || scope.isEmpty) return this.#respond()
@@ -176,7 +176,7 @@ function lookUpReaders(
     if (typeof leader !== 'string') {
       // Do not redirect a fetch below the log start offset: a follower may not know that those records were deleted.
       if (rackId !== '' && !isDebugging && fetchOffset >= leader.replica.clientLogStart)
-        partition.preferredReadReplica = nearest?.(leader, rackId, fetchOffset) ?? -1
+        partition.preferredReadReplica = nearest(leader, rackId, fetchOffset)
     } else if (leader === 'NOT_LEADER_OR_FOLLOWER' && (rackId !== '' || isDebugging)) {
       reader = partitions.followerReader(name, index, currentLeaderEpoch)
     }

@@ -41,7 +41,7 @@ export interface FetchSessionsOptions {
   readonly partitionsMax?: number
 }
 
-export function isIncremental({ sessionEpoch }: FetchRequest): boolean {
+function isIncremental({ sessionEpoch }: FetchRequest): boolean {
   return sessionEpoch !== OPENING_EPOCH && sessionEpoch !== SESSIONLESS_EPOCH
 }
 

@@ -34,8 +34,8 @@ export interface FetchServices
   > {
   /** The broker's `fetch.max.bytes`. */
   readonly bytesMax: () => number
-  /** The broker's `remote.fetch.max.wait.ms`. Default: 0. */
-  readonly remoteWaitMs?: () => number
+  /** The broker's `remote.fetch.max.wait.ms`. */
+  readonly remoteWaitMs: () => number
 }
 
 export interface ConsumerFetch {
@@ -122,7 +122,7 @@ export class ResponseBuilder {
   #recordPosition({ reader, request, preferredReadReplica }: FetchPartition): void {
     if (typeof reader === 'string') return
     const isFromLeader = reader instanceof Leadership && preferredReadReplica < 0
-    this.#services.fetchPositions?.record(reader.replica, this.#fetcher, isFromLeader ? request.fetchOffset : -1)
+    this.#services.fetchPositions.record(reader.replica, this.#fetcher, isFromLeader ? request.fetchOffset : -1)
   }
 
   #add(partition: FetchPartition, response: PartitionResponse): void {
@@ -150,7 +150,7 @@ export class ResponseBuilder {
   #currentLeaders(responses: readonly TopicResponse[]): Pick<Input<FetchResponse>, 'nodeEndpoints'> {
     const { addCurrentLeaders } = this.#services
     const { apiVersion, session } = this.#fetch.context
-    if (addCurrentLeaders === undefined || apiVersion < LEADER_HINT_SINCE) return {}
+    if (apiVersion < LEADER_HINT_SINCE) return {}
     return { nodeEndpoints: addCurrentLeaders(responses, session) }
   }
 }

@@ -2,15 +2,13 @@
 import { Errors, type ShareAcknowledgeRequest } from '@streambus/protocol'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import { type AcknowledgementBatch, type ShareError, validateAcknowledgements } from '../../share/acknowledge.ts'
-import type { SharePartitions } from '../../share/share-partitions.ts'
 import { delayLeaderHint, type LeaderIdAndEpoch, type NodeEndpoint } from '../current-leaders.ts'
 import type { RequestContext } from '../handler.ts'
 import type { Services } from '../services.ts'
 import type { ShareSession } from './share-session.ts'
 import { CLOSE_EPOCH, type ShareSessions } from './share-sessions.ts'
 
-export interface ShareServices extends Services<'clock' | 'image' | 'parked' | 'addCurrentLeaders'> {
-  readonly shares: SharePartitions
+export interface ShareServices extends Services<'clock' | 'image' | 'parked' | 'shares' | 'addCurrentLeaders'> {
   readonly shareSessions: ShareSessions
   /** The broker's `fetch.max.bytes`. */
   readonly bytesMax: () => number
@@ -109,7 +107,7 @@ export function shareResponse<Partition extends PartitionResponse>(
     Map.groupBy(partitions, ([topicId]) => topicId),
     ([topicId, entries]) => ({ topicId, partitions: entries.map(([, response]) => response) })
   )
-  const nodeEndpoints = addCurrentLeaders?.(responses, context.session) ?? []
+  const nodeEndpoints = addCurrentLeaders(responses, context.session)
   const acquisitionLockTimeoutMs = shares.settingsOf(session.groupId).lockDurationMs
   return delayLeaderHint({ ...shareErrorFields(null), acquisitionLockTimeoutMs, responses, nodeEndpoints }, clock)
 }

@@ -36,6 +36,7 @@ async function leading(isr: readonly number[], overrides: Partial<IsrHost> = {})
   const outcome: { errorCode?: number } = {}
   const deleteRecords = async (): Promise<void> => {
     const handler = deleteRecordsHandler({
+      isUpToDate: async () => true,
       clock,
       controller: null as never,
       partitions: { leader: () => leader },

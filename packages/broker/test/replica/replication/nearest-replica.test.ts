@@ -5,6 +5,7 @@ import { type FetchDependencies, fetchHandler } from '../../../src/handlers/01-f
 import { DelayedFetches } from '../../../src/replica/fetch-watchers.ts'
 import { FollowerReader, nearestReplica } from '../../../src/replica/follower-reader.ts'
 import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-reporter.ts'
+import { PLAIN_FETCH } from './fetch-services.ts'
 import { batchOf, hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
 
 const BROKERS = new Map([
@@ -22,6 +23,7 @@ async function fetched(
 ): Promise<Input<FetchResponse>['responses'][number]['partitions'][number] | undefined> {
   const clock = new ManualClock()
   const handler = fetchHandler({
+    ...PLAIN_FETCH,
     partitions: { nameOf: () => 't', ...partitions } as FetchDependencies['partitions'],
     reporter: SILENT_PARTITION_REPORTER,
     clock,

@@ -1,4 +1,5 @@
 // A deposed leader that does not know it yet must not tell clients that records are missing.
+
 import {
   type ErrorName,
   Errors,
@@ -16,6 +17,7 @@ import { deleteRecordsHandler } from '../../../src/handlers/21-delete-records.ts
 import { offsetForLeaderEpochHandler } from '../../../src/handlers/23-offset-for-leader-epoch.ts'
 import { FollowerReader } from '../../../src/replica/follower-reader.ts'
 import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-reporter.ts'
+import { PLAIN_FETCH } from './fetch-services.ts'
 import { hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
 
 /** The possible results when a leader confirms its leadership with the controller. */
@@ -66,6 +68,8 @@ describe.each(Object.entries(CONFIRMATIONS))(
       leadership.update(rolesOf([1, 2, 3]), host)
       const partitions = { leader: () => leadership, nameOf: () => 't' }
       return {
+        ...PLAIN_FETCH,
+        isUpToDate: async () => true,
         partitions,
         clock,
         reporter: SILENT_PARTITION_REPORTER,
@@ -128,6 +132,7 @@ test('a follower sends a consumer to the leader unless its offset was deleted', 
   const copy = new FollowerReader(newReplica(clock).replica)
   const partitions = { leader: () => 'NOT_LEADER_OR_FOLLOWER', followerReader: () => copy }
   const handler = fetchHandler({
+    ...PLAIN_FETCH,
     partitions,
     clock,
     reporter: SILENT_PARTITION_REPORTER,
