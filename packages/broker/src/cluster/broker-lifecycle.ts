@@ -5,7 +5,6 @@ import type { MemberContext } from '../controller/broker-liveness.ts'
 import { peerIdOf } from '../controller/quorum/metadata-quorum.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { sendRpc } from '../rpc/rpc.ts'
-import type { RpcResponse } from '../rpc/table.ts'
 import type { RoutedCluster } from './peers.ts'
 
 /** The timeout of a join request, whose response may be lost. Joining twice is harmless. */
@@ -185,7 +184,7 @@ export class BrokerLifecycle {
     const { quorum, network, memberId } = this.#options
     const ask = async (id: PeerId): Promise<boolean> => {
       const call = sendRpc(network.calls, id, { name: 'describeQuorum', args: [] }, REJOIN_INTERVAL_MS)
-      const view = (await call.catch(() => null))?.answer as RpcResponse<'describeQuorum'> | undefined
+      const view = (await call.catch(() => null))?.answer
       if (view === undefined || view.voters.some(voter => peerIdOf(voter) === memberId)) return false
       // The controller's latest voters may not be committed yet, and the controller may have been deposed.
       const lastIndexes = [...view.voters, ...view.learners].map(({ lastIndex }) => lastIndex)

@@ -1,7 +1,6 @@
 // Checks the settings of a topic and converts them to the form that partitions use.
 import { type CodecName, type TimestampType } from '@streambus/protocol/records'
 import { type LogConfig, segmentLimits } from '@streambus/storage-log'
-import { CLEANUP_PAUSE } from './cleanup-pause.ts'
 import type { ConfigValues } from './schema.ts'
 import { LONG_MAX } from './setting.ts'
 import { didYouMean } from './suggest.ts'
@@ -130,7 +129,6 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
   const isCompacted = values['cleanup.policy'].includes('compact') && !values['remote.storage.enable']
   const maxCompactionLagMs = values['max.compaction.lag.ms']
   const retention = { retentionBytes: values['retention.bytes'], retentionMs: values['retention.ms'] }
-  const isCleanupPaused = values[CLEANUP_PAUSE] !== ''
   const tiering = tieringOf(values)
   const limits = segmentLimits({
     ...retention,
@@ -152,7 +150,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
       segmentJitterMs: Math.min(values['segment.jitter.ms'], segmentMs),
       indexIntervalBytes: values['index.interval.bytes'],
       indexBytesMax: values['segment.index.bytes'],
-      ...(retentionDeletes && !isCleanupPaused ? retention : { retentionBytes: -1, retentionMs: -1 }),
+      ...(retentionDeletes ? retention : { retentionBytes: -1, retentionMs: -1 }),
       maxMessageBytes,
       flushMessages: values['flush.messages'],
       flushMs: values['flush.ms'],

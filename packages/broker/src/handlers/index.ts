@@ -1,9 +1,8 @@
 // Creates all request handlers with the parts of the broker that they need.
-import { hasDeletionProtection } from '@streambus/protocol'
 import type { TopicSettings } from '../config/topic.ts'
 import { supportsProtection } from '../controller/deletion-protection.ts'
 import { withOverrides, withoutHiddenTopics } from '../metadata/hidden-topics.ts'
-import { isReadOnly } from '../metadata/mirror-table.ts'
+import { allowsDeleteRecords, limitsOf } from '../replica/bounds/limits.ts'
 import { produceHandler } from './00-produce.ts'
 import { fetchHandler } from './01-fetch.ts'
 import { listOffsetsHandler } from './02-list-offsets.ts'
@@ -150,10 +149,7 @@ function dataHandlers(services: HandlerServices): AnyHandler[] {
       controller,
       // Stale metadata suffices while no topic can be protected. Catch up first, in case the version was raised.
       isUpToDate: async () => (await services.isUpToDate()) || !supportsProtection(image),
-      isProtected: name => {
-        const topic = image.topicByName(name)
-        return hasDeletionProtection(topic?.configs) || isReadOnly(topic)
-      },
+      isProtected: name => !allowsDeleteRecords(limitsOf(image.topicByName(name), 0)),
       isOnlyCompacted: (topic, index) => isOnlyCompacted(partitions.find(topic, index)?.settings)
     })
   ]

@@ -238,7 +238,9 @@ export class Replica extends ReplicaState {
 
   updateLimits(limits: PartitionLimits): void {
     const [before, after] = [this.#limits.cut, limits.cut]
+    const isResumed = this.#limits.isPaused && !limits.isPaused
     this.#limits = limits
+    if (isResumed) this.#applyRetentionSoon()
     if (after?.endOffset !== before?.endOffset || after?.stableOffset !== before?.stableOffset) this.#boundsMoved()
   }
 
@@ -416,7 +418,10 @@ export class Replica extends ReplicaState {
     const isShorter = isRetentionShorter(localRetention(settings), localRetention(this.#settings))
     this.#settings = settings
     this.#log.updateConfig(settings.log)
-    if (!isShorter) return
+    if (isShorter) this.#applyRetentionSoon()
+  }
+
+  #applyRetentionSoon(): void {
     this.#isRollPostponed = false
     this.#onDeletable()
   }

@@ -516,7 +516,7 @@ export const RPCS = {
   // Served by any broker with an object store, to create a restore point (a cut) of the continuous backup.
   holdForCut: rpc('holdForCut', [string], backup.holdResponse, { since: 3 }),
   releaseForCut: rpc('releaseForCut', [string], boolean, { since: 3 }),
-  pinEnds: rpc('pinEnds', [string, array(backup.endQuery)], array(backup.partitionEnd), { since: 3 }),
+  holdEnds: rpc('pinEnds', [string, array(backup.endQuery)], array(backup.partitionEnd), { since: 3 }),
   startPacking: rpc(
     'startPacking',
     [struct({ attemptId: string, storeId: string, keys: strings }), array(backup.packRange)],

@@ -4,7 +4,14 @@ import { expect, test } from 'vitest'
 import type { TopicImage } from '../../src/metadata/image.ts'
 import { MirrorTable } from '../../src/metadata/mirror-table.ts'
 import type { RemoteLog } from '../../src/metadata/remote-table.ts'
-import { type Bounds, type BoundsInput, backupRangeOf, boundsOf, type Hold } from '../../src/replica/bounds/bounds.ts'
+import {
+  type Bounds,
+  type BoundsInput,
+  backupRangeOf,
+  boundsOf,
+  type Hold,
+  isExpirable
+} from '../../src/replica/bounds/bounds.ts'
 import { allowsDeleteRecords, limitsOf, requiredLogStart } from '../../src/replica/bounds/limits.ts'
 
 const HELD_BOUNDS = ['localDeleteEnd', 'retentionEnd', 'compactEnd', 'decidedEnd', 'purgeEnd'] as const
@@ -170,6 +177,14 @@ test.for(HELD_BOUNDS)('the lowest hold on %s decides, raises no bound and change
         reads.every(name => held[name] === free[name])
       )
     }
+  )
+})
+
+test.for([34, 35])('forecasts expect the record at offset %i to expire exactly if retention may delete it', offset => {
+  const holds = { reason: { retentionEnd: 35 } }
+  check(
+    each => !isMirrored(each),
+    (_, each) => isExpirable(inputOf(each, holds), offset) === offset < boundsOf(inputOf(each, holds)).retentionEnd
   )
 })
 

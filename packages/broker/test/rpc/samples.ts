@@ -225,7 +225,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
     { shards: [{ partitionIndex: 1, leaderEpoch: 2 }], pendingCommits: [{ topic: 't', index: 1, producerId: 5 }] }
   ],
   releaseForCut: [['A'], true],
-  pinEnds: [
+  holdEnds: [
     ['A', [{ topicId: 'T', index: 1, leaderEpoch: 3, keptOffset: 7, lastEpoch: 2, committingProducerIds: [5] }]],
     [
       {

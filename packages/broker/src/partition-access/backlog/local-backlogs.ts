@@ -5,6 +5,7 @@ import type { Clock } from '@streambus/base'
 import { runSliced, slicedResult } from '@streambus/base/scheduling'
 import type { RetainedSegment, Unread } from '@streambus/storage-log'
 import { remoteRange } from '../../replica/across-tiers.ts'
+import { isExpirable } from '../../replica/bounds/bounds.ts'
 import { tryRead } from '../../replica/log-dirs/disk-failure.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -252,13 +253,13 @@ export class LocalBacklogs {
   }
 
   #headroom(replica: Replica, unreadOffset: number | null, ends: EndOffsetHistory): number | null {
-    if (unreadOffset === null) return Number.POSITIVE_INFINITY
+    if (unreadOffset === null || !isExpirable(replica, unreadOffset)) return Number.POSITIVE_INFINITY
     const { log, settings } = replica
     const { logStartOffset, logEndOffset, sizeBytes } = log
     const recordsPerSecond = ends.recordsPerSecondSince(this.#options.clock.wallMs() - RECENT_MS)
     const inputFor = (segments: readonly RetainedSegment[]): HeadroomInput => ({
       segments: withRemoteSegments(replica, segments),
-      config: settings.retentionDeletes ? settings.log : { ...settings.log, retentionMs: -1, retentionBytes: -1 },
+      config: settings.log,
       logStartOffset: replica.remote === null ? logStartOffset : replica.clientLogStart,
       committedOffset: unreadOffset,
       unreadOffset,

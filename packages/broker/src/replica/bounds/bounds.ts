@@ -102,6 +102,14 @@ function retentionEndOf(limits: PartitionLimits, sourceLogStart: number): number
   return followsLogStart(limits) ? 0 : (limits.cut?.startOffset ?? sourceLogStart)
 }
 
+/**
+ * Whether forecasts may assume that the retention settings will delete the record at `offset`. They may for a mirrored
+ * partition, because its source has the same settings.
+ */
+export function isExpirable({ limits, holds }: BoundsInput, offset: number): boolean {
+  return !limits.isPaused && Object.values(holds).every(({ retentionEnd = Infinity }) => offset < retentionEnd)
+}
+
 /** A partition stays tiered after tiering is turned off, for as long as it has remote segments. */
 export function isTiered({ tiering }: BoundsInput['settings'], remote: RemoteLog | null | undefined): boolean {
   return tiering !== null || (remote?.segments.length ?? 0) > 0

@@ -20,7 +20,7 @@ export const CUT_HOLD: HoldKind = { holdMsMax: 2_000, drainMsMax: 500, allowsPen
 const POLL_MS = 3_000
 const SLICE_MS = 5
 
-export type BackupRpcs = RpcHandlers<'holdForCut' | 'releaseForCut' | 'pinEnds' | 'startPacking' | 'awaitPacking'>
+export type BackupRpcs = RpcHandlers<'holdForCut' | 'releaseForCut' | 'holdEnds' | 'startPacking' | 'awaitPacking'>
 
 export interface EndQuery {
   readonly topicId: string
@@ -90,7 +90,7 @@ export class BackupSource implements BackupRpcs {
   readonly releaseForCut: BackupRpcs['releaseForCut'] = async attemptId =>
     this.#options.transactions().hold.release(attemptId)
 
-  readonly pinEnds: BackupRpcs['pinEnds'] = (attemptId, queries) =>
+  readonly holdEnds: BackupRpcs['holdEnds'] = (attemptId, queries) =>
     slicedResult(this.#options.clock, this.#holdAll(attemptId, queries), SLICE_MS)
 
   /** Starts a round of uploads that may write only the objects named in `keys`. The first key is the round's id. */

@@ -71,7 +71,7 @@ export async function checkLeaders({ image, clock, call }: ControllerTerm): Prom
   )
   await allSettled(
     Array.from(leaders, async leader => {
-      if ((await waitAtMost(clock, PING_TIMEOUT_MS, call(leader, 'pinEnds', '', []))) === undefined)
+      if ((await waitAtMost(clock, PING_TIMEOUT_MS, call(leader, 'holdEnds', '', []))) === undefined)
         throw new Error(`broker ${leader} does not respond within ${PING_TIMEOUT_MS} ms`)
     })
   )
@@ -170,7 +170,7 @@ async function holdEnds(
   for (const [leader, leaderPartitions] of Map.groupBy(partitions, partition => partition.leaderId)) {
     for (let from = 0; from < leaderPartitions.length; from += PARTITIONS_PER_RPC) {
       const page = leaderPartitions.slice(from, from + PARTITIONS_PER_RPC)
-      const ends = term.call(leader, 'pinEnds', attemptId, page.map(queryOf))
+      const ends = term.call(leader, 'holdEnds', attemptId, page.map(queryOf))
       requests.push(ends.then(pageEnds => page.map((partition, i) => withEnd(partition, pageEnds[i] as PartitionEnd))))
     }
   }
