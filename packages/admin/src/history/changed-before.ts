@@ -25,8 +25,11 @@ export function changedBefore(incidents: readonly Incident[], events: readonly H
     const keys = [...concernedKeys(incident), CLUSTER_KEY, ...(incident.topics.length > 0 ? [ANY_TOPIC] : [])]
     const range = { fromMs: incident.sinceMs - WINDOW_MS, toMs: incident.sinceMs }
     const rank = ({ kind }: HistoryEvent): number => (DELIBERATE_KINDS.includes(kind) ? 0 : 1)
-    return [...new Set(keys.flatMap(key => eventsByKey.get(key) ?? []))]
-      .filter(event => isInRange(event, range))
+    const related = [...new Set(keys.flatMap(key => eventsByKey.get(key) ?? []))].filter(each => isInRange(each, range))
+    // An automatic event that keeps repeating during the incident is a symptom.
+    const symptoms = related.filter(event => rank(event) > 0 && (event.endMs ?? 0) > incident.sinceMs)
+    return related
+      .filter(({ kind, subject }) => !symptoms.some(each => each.kind === kind && each.subject.name === subject.name))
       .sort((a, b) => rank(a) - rank(b) || newestFirst(a, b))
       .slice(0, CHANGES_MAX)
       .sort(newestFirst)

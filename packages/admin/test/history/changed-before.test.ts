@@ -53,3 +53,10 @@ test('rebalances do not displace an earlier administrative change', () => {
   )
   expect(idsBefore([...rebalances, event('topic:t', 10)])).toEqual(['r1', 'r2', 'r3', 'r4', 'topic:t'])
 })
+
+test('rebalances that continue during the incident are its symptom, and not a change before it', () => {
+  const first = event('group:g', 2, { kind: 'rebalance', id: 'first' })
+  const merged = event('group:g', 1, { kind: 'rebalance', id: 'merged', endMs: SINCE_MS - 1 })
+  expect(idsBefore([first, merged])).toEqual(['merged', 'first'])
+  expect(idsBefore([first, { ...merged, endMs: SINCE_MS + 1 }, event('group:g', 3)])).toEqual(['group:g'])
+})

@@ -126,14 +126,20 @@ function likenessOf({ kind, summary, clients, details, brokers, topics }: Writte
   return EventWriter.sharedId(JSON.stringify([summary, clients, isAlike ? [] : [details, brokers, topics]]))
 }
 
-/** A value that changes again keeps its first old value, and gets the last new one. */
+/** Two changes of a value share a line only if the second continues the first. Others would read as one large change. */
 function merged(earlier: Written, later: Written, isPart: boolean): Written {
-  const details = new Map(earlier.details.map(each => [each.text, each]))
-  for (const each of later.details)
-    details.set(each.text, { ...each, oldValue: (details.get(each.text) ?? each).oldValue })
+  const details = [...earlier.details]
+  const lastIndexes = new Map(details.map(({ text }, index) => [text, index]))
+  for (const each of later.details) {
+    const index = lastIndexes.get(each.text) ?? -1
+    const last = details[index]
+    if (last !== undefined && [each.oldValue, each.newValue].includes(last.newValue))
+      details[index] = { ...each, oldValue: last.oldValue }
+    else details.push(each)
+  }
   return {
     ...earlier,
-    details: [...details.values()],
+    details,
     // A repeat omits the same details again.
     ...(!isPart && { count: earlier.count + 1, endMs: later.timeMs, omittedDetails: later.omittedDetails })
   }

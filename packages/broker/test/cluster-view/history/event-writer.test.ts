@@ -67,3 +67,12 @@ test('long names and many topics do not make an event large', () => {
   expect(JSON.stringify(table.all()).length).toBeLessThan(6_000)
   expect(table.all()).toMatchObject([{ hasMoreTopics: true }])
 })
+
+test('merged resets stay apart if the group has consumed records between them', () => {
+  const { clock, table, writer } = setup()
+  for (const offset of [10, 20, 30, 31, 40]) {
+    clock.advance(60_000)
+    writer.add(moved(0, offset, offset + 1))
+  }
+  expect(table.all().at(-1)?.details).toEqual([moved(0, 30, 32), moved(0, 40, 41)].flatMap(each => each.details))
+})
