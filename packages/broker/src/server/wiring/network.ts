@@ -141,7 +141,7 @@ export async function createRequestPipeline(
   needs: PipelineNeeds
 ): Promise<RequestPipeline> {
   const { config, settings, clock, prng, log, metrics, repeated } = context
-  const { version, testHooks } = context.options
+  const { version } = context.options
   const { instruments } = needs
   const { image } = running.controller
   const accessOf = createAccess(context, image)
@@ -162,7 +162,7 @@ export async function createRequestPipeline(
   })
   const auditedReporter = context.auditTrail.withRequestAudit(requestWatch.reporter, registry.apis(), image)
   const pipeline = new Pipeline({
-    registry: hookedRegistry(registry, testHooks),
+    registry: hookedRegistry(registry, context.options.testHooks),
     reporter: withChangeReporter(auditedReporter, context, running, registry.apis()),
     clock: instruments.requestClock,
     accessOf,
