@@ -1,5 +1,6 @@
 // The job ids of one partition, which its leader reads from the log.
 import { ageMs, type Clock, skippedMs } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import { ADDED_HEADER, JOB_ID_HEADER } from '@streambus/protocol'
 import { forEachRecord, isTransactional, readMaxTimestamp } from '@streambus/protocol/records'
 import { isUnreadable, type KeyHash } from '@streambus/storage-log'
@@ -105,14 +106,10 @@ export class IdIndex {
 
   /** Rejects after LOAD_WAIT_MS. The read then continues, and further requests fail at once until it ends. */
   #startUpdate(): Promise<void> {
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const timer = this.#clock.after(LOAD_WAIT_MS, () => reject(loadingError()))
-    const onEnd = (): void => {
-      timer.cancel()
-      this.#update = null
-    }
-    this.#catchUp().finally(onEnd).then(resolve, reject)
-    return promise
+    const update = this.#catchUp().finally(() => (this.#update = null))
+    return waitAtMost(this.#clock, LOAD_WAIT_MS, update, () => {
+      throw loadingError()
+    })
   }
 
   /** Throws if the index is closed. */

@@ -1,5 +1,6 @@
 // Checks that a broker can bind its ports before it joins or creates a cluster, so a failed start changes no cluster.
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/scheduling'
 import type { Config } from '../../config/load.ts'
 import { tryBind } from '../../net/address-checks.ts'
 import { PORT_RELEASED_RESPONSE, RELEASE_PORT_REQUEST } from '../../rpc/table.ts'
@@ -37,8 +38,5 @@ async function requestPortRelease({ code, address = '', port }: SocketError, clo
     ({ greeting }) => greeting === PORT_RELEASED_RESPONSE,
     () => false
   )
-  return Promise.race([
-    request,
-    new Promise<false>(resolve => void clock.after(RESPONSE_TIMEOUT_MS, () => resolve(false)))
-  ])
+  return waitAtMost(clock, RESPONSE_TIMEOUT_MS, request, () => false)
 }
