@@ -108,6 +108,34 @@ export function contextSpreads({ path: file, text }: Text): string[] {
     )
 }
 
+/** The broker's files with a function that schedules itself, but is no periodic task. */
+const SELF_SCHEDULING_FILES: ReadonlySet<string> = new Set([
+  // Timers that are set again for the next deadline.
+  'cluster/alter-partition-batcher.ts',
+  'coordinator/runtime/deferred-responses.ts',
+  'replica/replication/fetcher.ts',
+  'replica/replication/push-connection.ts',
+  // Polls that end with one request or with the startup.
+  'cluster/command-route.ts',
+  'cluster/startup-waits.ts',
+  'http/diagnostics.ts',
+  // The steps of one run of the replication task.
+  'replica/replication/scrub.ts'
+])
+
+/** Finds a function of the broker that names itself after a call of `clock.after`: a hand-written periodic task. */
+export function handWrittenTasks({ path: file, text, functions }: SourceFile): string[] {
+  const name = /^packages\/broker\/src\/(.*)/.exec(file)?.[1]
+  if (name === undefined || SELF_SCHEDULING_FILES.has(name)) return []
+  const lines = text.split('\n')
+  return functions.flatMap(each => {
+    if (each.name === '(anonymous)') return []
+    const body = lines.slice(each.line - 1, each.line - 1 + each.lines).join('\n')
+    const schedulesItself = new RegExp(`\\.after\\([^]*(this\\.#?|[^\\w.#])${each.name}[()]`)
+    return schedulesItself.test(body) ? [`${file}:${each.line} ${each.name} schedules itself: use PeriodicTasks`] : []
+  })
+}
+
 const MACHINE_PATH = /(^|[^\w./-])\/(work|farm|root|home\/\w+)\/|\/tmp\/(bash_jobs|setup)\b/
 
 /** Paths that exist on one machine only, in any text file. */

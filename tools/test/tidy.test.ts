@@ -7,6 +7,7 @@ import {
   committedFiles,
   contextSpreads,
   deadFiles,
+  handWrittenTasks,
   lengthViolations,
   lineViolations,
   machinePaths,
@@ -50,6 +51,7 @@ describe('the repository', () => {
     ['syntax', (): string[] => sources.flatMap(syntaxViolations)],
     ['unwanted text', (): string[] => sources.flatMap(unwantedText)],
     ['explicit wiring', (): string[] => sources.flatMap(contextSpreads)],
+    ['periodic tasks', (): string[] => sources.flatMap(handWrittenTasks)],
     ['machine paths', (): string[] => [...texts].flatMap(([file, text]) => machinePaths(file, text))],
     ['terms in messages', (): string[] => sources.flatMap(paraphrasesInStrings)],
     ['terms in Markdown', (): string[] => [...texts].flatMap(([file, text]) => paraphrasesInMarkdown(file, text))],
@@ -147,6 +149,15 @@ describe('each rule can fail', () => {
     expect(spreadsIn('new Part({ ...context })', 'broker.ts')).toHaveLength(1)
     expect(spreadsIn('new Part({ ids: [...context.ids], ...linesOf(log), ...fields })')).toEqual([])
     expect(spreadsIn('open({ ...options, path })', 'replica/a.ts')).toEqual([])
+  })
+
+  test('a periodic task that is written by hand', () => {
+    const tasksIn = (text: string, file = 'broker/src/a.ts') => handWrittenTasks(parseSource(`packages/${file}`, text))
+    const method = 'class A { #tick() { this.clock.after(5, () => {\nthis.#tick()\n}) } }'
+    expect(tasksIn(method)).toHaveLength(1)
+    expect(tasksIn('const tick = () => { clock.after(5, tick) }')).toHaveLength(1)
+    expect(tasksIn('function stop() { clock.after(5, () => socket.stop()) }')).toEqual([])
+    expect(tasksIn(method, 'client/src/a.ts')).toEqual([])
   })
 
   test('paths of one machine', () => {

@@ -158,10 +158,11 @@ const admin = section('Admin port, log and metrics', [
     legend: 'table'
   }),
   timeseries('Log Lines', {
-    description: 'Log lines per second by level.',
+    description: 'Log lines per second by level, and failures of periodic tasks, whose repetitions are not logged.',
     queries: [
       { expr: sum(rate(m.logMessages), ['level']) },
-      { expr: sum(rate(m.logSuppressed)), legend: 'suppressed' }
+      { expr: sum(rate(m.logSuppressed)), legend: 'suppressed' },
+      { expr: sum(rate(m.taskFailures), ['task']), legend: '{{task}} failed' }
     ],
     unit: 'cps',
     links: to('streambus-logs')

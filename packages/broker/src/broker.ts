@@ -216,11 +216,11 @@ export class Broker {
   }
 
   async #startAdmin(): Promise<Addresses['admin']> {
-    const { config, clock, log } = this.#context
+    const { config, clock, tasks } = this.#context
     const monitoring = this.#monitoring
     if (config.adminListener === null) return null
     const { view, clusterView: cluster } = monitoring
-    this.#recorder = new HistoryRecorder({ clock, view, cluster, log: log.named('history') })
+    this.#recorder = new HistoryRecorder({ clock, tasks, view, cluster })
     const needs = { monitoring, history: this.#recorder.history, ports: () => this.#ports(), schemas: this.schemas }
     this.#admin = await createAdminServer(this.#context, config.adminListener, needs)
     return this.#admin.start()

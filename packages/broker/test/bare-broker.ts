@@ -17,6 +17,7 @@ import type { PartitionReporter } from '../src/replica/partition-reporter.ts'
 import type { Replica } from '../src/replica/replica.ts'
 import { ReplicaManager } from '../src/replica/replica-manager.ts'
 import { plainChanges } from './controller/harness.ts'
+import { strictTasks } from './strict-tasks.ts'
 
 export const TOPIC_DEFAULTS: TopicSettings = {
   log: LOG_CONFIG_DEFAULTS,
@@ -101,6 +102,7 @@ export function openBareBroker(options: BareBrokerOptions) {
   })
   const prng = options.prng ?? new SeededPrng(++starts)
   const quorum = new MetadataQuorum({
+    tasks: strictTasks(clock),
     disk,
     clock,
     prng,

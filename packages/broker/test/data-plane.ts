@@ -52,6 +52,7 @@ import {
   SILENT_SHARE_REPORTER,
   SILENT_TRANSACTION_REPORTER
 } from './coordinator/silent-reporters.ts'
+import { strictTasks } from './strict-tasks.ts'
 
 export interface Reply<Res> {
   /** 'none' if the request gets no response, and 'closed' if the connection was closed. */
@@ -127,6 +128,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
   }
   const retentionNowMs = () => clock.wallMs()
   const lag = createLag({
+    tasks: strictTasks(clock),
     nodeId: 1,
     clock,
     image: controller.image,
@@ -185,6 +187,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     ...options.brokerSettings
   })
   const fetchSessions = new FetchSessions({
+    tasks: strictTasks(clock),
     clock,
     prng: new SeededPrng(2),
     reporter: bindFetchSessions(metrics),
@@ -255,6 +258,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     validateLarge: validateLargeBatch,
     replicaSizes: (brokerId, ids) => replicaSizes.of(brokerId, ids),
     deletedTopics: new DeletedTopics({
+      tasks: strictTasks(clock),
       nodeId: 1,
       clock,
       controller,

@@ -22,6 +22,7 @@ export const owners = {
   diagnosis: source('broker/src/observability/metrics/diagnosis.ts', 'at a scrape'),
   http: source('broker/src/http/server.ts', 'after each HTTP response'),
   logging: source('broker/src/observability/metrics/broker.ts', 'when a line is logged'),
+  tasks: source('broker/src/observability/metrics/tasks.ts', 'when a periodic task fails'),
   tracing: source('broker/src/observability/traces/tracing.ts', 'when spans are sent'),
   probe: source('broker/src/observability/probe/end-to-end-probe.ts', 'after each round of probes'),
   self: source('metrics/src/broker-metrics.ts', 'at a scrape'),

@@ -351,7 +351,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'f13',
     name: 'a controller whose fsync hangs stays the controller',
     file: 'controller/membership.ts',
-    within: '#watchStall',
+    within: '#checkStall',
     text: 'blockedChecks % STALL.transferChecks === 0',
     replacement: 'false'
   },

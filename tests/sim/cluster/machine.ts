@@ -343,8 +343,8 @@ export class Machine {
     const write: Log['write'] = (level, message, fields = {}) => {
       if (level === 'debug') return
       if (message === 'log compacted') this.compactionStartMs = null
-      // The broker survives these events, but each indicates a bug.
-      if (BUG_EVENTS.has(String(fields['event'])) && !life.isOver && !this.hasDiskErrors)
+      // The broker survives these events, but each indicates a bug. A disk error excuses no periodic task.
+      if (BUG_EVENTS.has(String(fields['event'])) && !life.isOver && ('task' in fields || !this.hasDiskErrors))
         this.#options.onAlarm(`${nameOf(this.id)} logs that ${message}: ${(fields['err'] as Error | undefined)?.stack}`)
       const fieldTexts = Object.entries(fields)
         .filter(([name, value]) => !OMIT.has(name) && value !== undefined)
@@ -371,7 +371,10 @@ const OMIT: ReadonlySet<string> = new Set(['event', 'pid', 'node_version', 'log_
 const BUG_EVENTS: ReadonlySet<string> = new Set([
   'handler_failed',
   'partition_change_rejected',
+  'task_failed',
   'diagnosis_failed',
+  'notifier_failed',
+  'history_failed',
   'group_timer_failed',
   'transaction_failed',
   'schema_registry_failed'

@@ -1,6 +1,6 @@
 // Takes this broker through its states in the cluster: joining, unfenced, in controlled shutdown, decommissioned.
 
-import { Sleeper, sleep } from '@streambus/base/scheduling'
+import { type PeriodicTask, Sleeper, sleep } from '@streambus/base/scheduling'
 import type { MemberContext } from '../controller/broker-liveness.ts'
 import { peerIdOf } from '../controller/quorum/metadata-quorum.ts'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
@@ -31,6 +31,7 @@ export class BrokerLifecycle {
   readonly #sleeper: Sleeper
   /** The member that accepted this broker's join request. */
   #seed: PeerId | null = null
+  #rejoinTask: PeriodicTask | null = null
   #hasLeft = false
   #isRegistered = false
 
@@ -77,22 +78,27 @@ export class BrokerLifecycle {
    * Runs until shutdown, and sends join requests whenever no leader is known: this broker may have been removed while
    * it was down. All members may also have new addresses, which are then found through `seeds`.
    */
-  async rejoinWhenLeaderless(seeds: readonly string[]): Promise<void> {
+  rejoinWhenLeaderless(seeds: readonly string[]): void {
+    if (this.#sleeper.isStopped) return
+    this.#rejoinTask = this.#options.tasks.repeat(
+      { name: 'quorum_rejoin', isCritical: true, intervalMs: REJOIN_INTERVAL_MS },
+      () => this.#rejoin(seeds)
+    )
+  }
+
+  async #rejoin(seeds: readonly string[]): Promise<void> {
     const { quorum, network, memberId } = this.#options
-    for (;;) {
-      await this.#sleeper.sleep(REJOIN_INTERVAL_MS)
-      if (this.#sleeper.isStopped || this.#hasLeft) return
-      if (quorum.status.leader !== null) continue
-      for (const address of new Set([...seeds, ...network.callers])) {
-        network.handshake(address).then(
-          ({ id }) => id !== memberId && network.updateAddress({ id, address }),
-          () => {}
-        )
-      }
-      for (const id of new Set([this.#seed, ...quorum.members.map(member => member.id)])) {
-        // A failed request is repeated in the next round.
-        if (id !== null && id !== memberId) await this.#sendJoin(id, REJOIN_INTERVAL_MS).catch(() => {})
-      }
+    if (this.#hasLeft) return this.#rejoinTask?.stop()
+    if (quorum.status.leader !== null) return
+    for (const address of new Set([...seeds, ...network.callers])) {
+      network.handshake(address).then(
+        ({ id }) => id !== memberId && network.updateAddress({ id, address }),
+        () => {}
+      )
+    }
+    for (const id of new Set([this.#seed, ...quorum.members.map(member => member.id)])) {
+      // A failed request is repeated in the next round.
+      if (id !== null && id !== memberId) await this.#sendJoin(id, REJOIN_INTERVAL_MS).catch(() => {})
     }
   }
 
@@ -138,6 +144,7 @@ export class BrokerLifecycle {
   }
 
   stop(): void {
+    this.#rejoinTask?.stop()
     this.#sleeper.stop()
   }
 

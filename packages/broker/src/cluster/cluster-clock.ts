@@ -1,6 +1,6 @@
 // The cluster's wall clock: a broker with clock skew uses its peers' time for timestamps and retention.
 import type { Clock, Timer, TimeSkips } from '@streambus/base'
-import { afterTurn, waitAtMost } from '@streambus/base/scheduling'
+import { afterTurn, type PeriodicTask, type PeriodicTasks, waitAtMost } from '@streambus/base/scheduling'
 
 /** Smaller clock skew is tolerated: neither timestamps nor retention need that precision. */
 const SKEW_MS_MAX = 60_000
@@ -15,6 +15,7 @@ const STARTUP_TIMEOUT_MS = 500
 export interface ClusterClockOptions {
   /** The local clock. */
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   /** All other registered brokers, live or not. */
   readonly others: () => readonly number[]
   /** Fetches a broker's wall clock time; null if the broker does not respond, or its release lacks the RPC. */
@@ -47,7 +48,7 @@ export class ClusterClock implements Clock {
    */
   #retentionOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
   #isStopped = false
 
   constructor(options: ClusterClockOptions) {
@@ -68,12 +69,18 @@ export class ClusterClock implements Clock {
 
   /** Resolves when a peer has reported its time, or when none responds. */
   async start(): Promise<void> {
-    await waitAtMost(this.#options.clock, STARTUP_TIMEOUT_MS, this.#poll())
+    if (this.#isStopped) return
+    const { clock, tasks, others } = this.#options
+    const firstPoll = this.#poll()
+    const intervalMs = (): number => (others().every(id => this.#clockOffsets.has(id)) ? POLL_MS : RETRY_POLL_MS)
+    // A run only sends the requests, so that an unresponsive peer does not delay the next poll.
+    this.#task = tasks.repeat({ name: 'cluster_clock', isCritical: true, intervalMs }, () => void this.#poll())
+    await waitAtMost(clock, STARTUP_TIMEOUT_MS, firstPoll)
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#timer?.cancel()
+    this.#task?.stop()
   }
 
   monotonicMs(): number {
@@ -109,12 +116,9 @@ export class ClusterClock implements Clock {
 
   /** Polls all peers. Resolves with the first response, or when all have failed. */
   async #poll(): Promise<void> {
-    if (this.#isStopped) return
     const peerIds = this.#options.others()
     for (const id of this.#clockOffsets.keys()) if (!peerIds.includes(id)) this.#clockOffsets.delete(id)
     this.#computeBounds(peerIds)
-    const isComplete = peerIds.every(id => this.#clockOffsets.has(id))
-    this.#timer = this.#options.clock.after(isComplete ? POLL_MS : RETRY_POLL_MS, () => void this.#poll())
     await Promise.any(peerIds.map(id => this.#pollPeer(id))).catch(() => {})
   }
 

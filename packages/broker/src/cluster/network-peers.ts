@@ -1,7 +1,7 @@
 // Connects a broker to its peers over the inter-broker listener: quorum traffic, RPCs, membership and replication.
 
 import { type BufferPool, type Clock, microtask, type ReadInto } from '@streambus/base'
-import { sleep, waitAtMost } from '@streambus/base/scheduling'
+import { type PeriodicTasks, sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { Socket } from '@streambus/raft/network'
 import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
 import {
@@ -47,6 +47,7 @@ export interface NetworkPeersOptions
   extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onConnection' | 'onPeerExited'>,
     Pick<MembershipOptions, 'nodeId' | 'sessionTimeoutMs' | 'balance' | 'onQuorumLost'>,
     Pick<ReplicationOptions, 'limits' | 'events'> {
+  readonly tasks: PeriodicTasks
   readonly pool: BufferPool
   readonly directoryId: string
   /** Whether the port in `listen` is the default. If that port is in use, a single broker runs without it. */
@@ -257,7 +258,7 @@ export class NetworkPeers implements Peers, LogReportSource {
       // Connect to all members if the metadata log has arrived, because `join` stays connected to only one seed.
       if (quorum.members.length > 0) this.network.follow(quorum.members)
     }
-    void lifecycle.rejoinWhenLeaderless(seeds)
+    lifecycle.rejoinWhenLeaderless(seeds)
     let hasLogged = false
     this.#beforeRetry = () => {
       checkCancelled()

@@ -1,7 +1,7 @@
 // Derives from the quorum's connections which brokers are alive, and when each was last in contact.
 
 import { type Clock, mark } from '@streambus/base'
-import { PauseDetector } from '@streambus/base/scheduling'
+import { PauseDetector, type PeriodicTasks } from '@streambus/base/scheduling'
 import { PeerCallFailed, type PeerId } from '../rpc/peer-calls.ts'
 import { sendRpc } from '../rpc/rpc.ts'
 import type { ReplicaBalancer } from './balance/balancer.ts'
@@ -33,6 +33,7 @@ export interface LocalMetadata {
 /** The state and services that a broker's membership components share. */
 export interface MemberContext extends LocalMetadata {
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly nodeId: number
   readonly memberId: PeerId
   readonly network: QuorumNetwork

@@ -1,5 +1,6 @@
 // Starts and ends the cleanup pauses of topics (see config/cleanup-pause.ts), on the active controller.
-import type { Clock, Timer } from '@streambus/base'
+import type { Clock } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import { CLEANUP_PAUSE, parsePause } from '../config/cleanup-pause.ts'
 import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
@@ -12,6 +13,7 @@ const CHANGES_PER_CHECK_MAX = 1_000
 
 export interface CleanupPausesOptions {
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly controller: Pick<Controller, 'image' | 'execute'>
   readonly isActiveController: () => boolean
   /** The time of RetentionClock, so that a jump of the wall clock does not end a pause. */
@@ -20,32 +22,30 @@ export interface CleanupPausesOptions {
 
 export class CleanupPauses {
   readonly #options: CleanupPausesOptions
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
 
   constructor(options: CleanupPausesOptions) {
     this.#options = options
   }
 
   start(): void {
-    this.#timer = this.#options.clock.after(CHECK_INTERVAL_MS, () => {
-      void this.#check().then(() => this.#timer !== null && this.start())
-    })
+    this.#task = this.#options.tasks.repeat(
+      { name: 'cleanup_pauses', isCritical: false, intervalMs: CHECK_INTERVAL_MS },
+      () => this.#check()
+    )
   }
 
   stop(): void {
-    this.#timer?.cancel()
-    this.#timer = null
+    this.#task?.stop()
   }
 
   async #check(): Promise<void> {
     const { controller, isActiveController } = this.#options
     if (!isActiveController() || this.#dueChanges().length === 0) return
     // The changes are computed again in the command queue, because an operator may have extended a pause meanwhile.
-    // After a failure, the topics stay paused and the next check retries.
+    // After a rejection, the topics stay paused and the next check retries.
     const ignore = (): void => {}
-    await controller
-      .execute('alter_configs', () => ({ records: this.#dueChanges(), respond: ignore }), ignore)
-      .catch(ignore)
+    await controller.execute('alter_configs', () => ({ records: this.#dueChanges(), respond: ignore }), ignore)
   }
 
   #dueChanges(): MetadataRecord[] {

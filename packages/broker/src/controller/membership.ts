@@ -1,6 +1,6 @@
 // The periodic membership check. The active controller fences failed brokers and maintains the quorum's members.
 
-import type { Timer } from '@streambus/base'
+import type { PeriodicTask } from '@streambus/base/scheduling'
 import { sendRpc } from '../rpc/rpc.ts'
 import type { BrokerLiveness, MemberContext } from './broker-liveness.ts'
 import { ClusterReconciler, type ReconcileRules } from './cluster-reconciler.ts'
@@ -38,8 +38,10 @@ export class Membership {
   readonly #reconciler: ClusterReconciler
   readonly #leaderRecovery: LeaderRecovery
   readonly #quorumLoss: QuorumLossDetector
-  #timer: Timer | null = null
-  #stallTimer: Timer | null = null
+  #tickTask: PeriodicTask | null = null
+  #stallTask: PeriodicTask | null = null
+  /** The applied index, and for how many consecutive checks it has stalled, and an fsync has blocked commits. */
+  #lastStallCheck = { appliedIndex: -1, checks: 0, syncChecks: 0 }
   #controllerIndex = -1
   #isPromoting = false
   #isStopped = false
@@ -85,30 +87,32 @@ export class Membership {
       if (this.#options.queue.isActive && !this.#isStopped) this.#promoteLearners().catch(ignoreProposalError)
       return null
     })
-    this.#scheduleTick()
-    this.#watchStall(-1, 0)
+    const { tasks } = this.#options
+    this.#tickTask = tasks.repeat({ name: 'membership', isCritical: true, intervalMs: TICK_MS }, () => this.#tick())
+    this.#stallTask = tasks.repeat({ name: 'metadata_stall', isCritical: true, intervalMs: STALL.checkMs }, () =>
+      this.#checkStall()
+    )
   }
 
   /**
    * Detects stalled metadata. If the other voters commit an entry that this broker cannot fsync, it cannot apply the
    * entry. It then serves stale metadata and, as the controller, blocks all commands. A single broker commits only what
-   * it has fsynced. The check has its own timer, because blocked commands also block `reconcile`.
+   * it has fsynced. The check is a separate task, because blocked commands also block `reconcile`.
    */
-  #watchStall(lastAppliedIndex: number, stalledChecks: number, lastSyncChecks = 0): void {
-    const { clock, quorum, onMetadataStalled } = this.#options
-    this.#stallTimer = clock.after(STALL.checkMs, () => {
-      const { role, appliedIndex, commitIndex } = quorum.status
-      const isStalled =
-        appliedIndex < Math.max(commitIndex, this.#pollControllerIndex()) && appliedIndex === lastAppliedIndex
-      const checks = isStalled ? stalledChecks + 1 : 0
-      const syncChecks = this.#blocksCommit() ? (appliedIndex === lastAppliedIndex ? lastSyncChecks : 0) + 1 : 0
-      this.#watchStall(appliedIndex, checks, syncChecks)
-      const blockedChecks = isStalled ? checks : syncChecks
-      if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0)
-        void quorum.transferLeadership()
-      if (checks === STALL.rejectChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
-      else if (!isStalled && stalledChecks >= STALL.rejectChecks) onMetadataStalled(false)
-    })
+  #checkStall(): void {
+    const { quorum, onMetadataStalled } = this.#options
+    const { appliedIndex: lastAppliedIndex, checks: stalledChecks, syncChecks: lastSyncChecks } = this.#lastStallCheck
+    const { role, appliedIndex, commitIndex } = quorum.status
+    const isStalled =
+      appliedIndex < Math.max(commitIndex, this.#pollControllerIndex()) && appliedIndex === lastAppliedIndex
+    const checks = isStalled ? stalledChecks + 1 : 0
+    const syncChecks = this.#blocksCommit() ? (appliedIndex === lastAppliedIndex ? lastSyncChecks : 0) + 1 : 0
+    this.#lastStallCheck = { appliedIndex, checks, syncChecks }
+    const blockedChecks = isStalled ? checks : syncChecks
+    if (role === 'leader' && blockedChecks > 0 && blockedChecks % STALL.transferChecks === 0)
+      void quorum.transferLeadership()
+    if (checks === STALL.rejectChecks && !this.#servesFromFullDisk()) onMetadataStalled(true)
+    else if (!isStalled && stalledChecks >= STALL.rejectChecks) onMetadataStalled(false)
   }
 
   /**
@@ -155,20 +159,16 @@ export class Membership {
     )
   }
 
-  #scheduleTick(): void {
-    this.#timer = this.#options.clock.after(TICK_MS, () => {
-      this.#options.liveness.pauses.tick()
-      this.#quorumLoss.tick()
-      void this.reconcile().then(() => {
-        if (!this.#isStopped) this.#scheduleTick()
-      })
-    })
+  #tick(): Promise<void> {
+    this.#options.liveness.pauses.tick()
+    this.#quorumLoss.tick()
+    return this.reconcile()
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#timer?.cancel()
-    this.#stallTimer?.cancel()
+    this.#tickTask?.stop()
+    this.#stallTask?.stop()
   }
 
   /** Does nothing unless this broker is the active controller. */

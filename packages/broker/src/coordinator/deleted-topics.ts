@@ -1,6 +1,6 @@
 // Lists, undeletes and purges deleted topics, with the help of all brokers, and purges them when they expire.
-import type { Clock, Timer } from '@streambus/base'
-import { sleep, waitAtMost } from '@streambus/base/scheduling'
+import type { Clock } from '@streambus/base'
+import { type PeriodicTask, type PeriodicTasks, sleep, waitAtMost } from '@streambus/base/scheduling'
 import { ZERO_UUID } from '@streambus/protocol'
 import { isAvailable } from '../controller/cluster-commands.ts'
 import { type ApiError, apiError, NO_ERROR } from '../controller/command-queue.ts'
@@ -32,6 +32,7 @@ type Report = NonNullable<RpcResponse<'describeRetained'>>
 export interface DeletedTopicsOptions {
   readonly nodeId: number
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly controller: Commands
   readonly metadata: { readonly knownIndex: number; reached(index: number): Promise<void> }
   readonly isActiveController: () => boolean
@@ -57,7 +58,7 @@ export const NOT_RETAINED = apiError('RESOURCE_NOT_FOUND', 'there is no such del
 
 export class DeletedTopics implements RpcHandlers<'describeRetained'> {
   readonly #options: DeletedTopicsOptions
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
   /** By topic name, the monotonic time since which no group coordinator has needed its offset owner. */
   readonly #settledMs = new Map<string, number>()
   #isRunning = false
@@ -77,7 +78,7 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
 
   stop(): void {
     this.#isRunning = false
-    this.#timer?.cancel()
+    this.#task?.stop()
   }
 
   async list(): Promise<DeletedTopicList> {
@@ -210,9 +211,11 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
   }
 
   #scheduleExpiry(): void {
-    const { clock, controller } = this.#options
-    if (!this.#isRunning || this.#timer !== null || controller.image.retained.offsetOwners.size === 0) return
-    this.#timer = clock.after(EXPIRY_CHECK_MS, () => void this.#purgeExpired())
+    const { tasks, controller } = this.#options
+    if (!this.#isRunning || this.#task !== null || controller.image.retained.offsetOwners.size === 0) return
+    this.#task = tasks.repeat({ name: 'deleted_topics', isCritical: true, intervalMs: EXPIRY_CHECK_MS }, () =>
+      this.#purgeExpired()
+    )
   }
 
   async #purgeExpired(): Promise<void> {
@@ -226,8 +229,9 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
     if (isActiveController() && purges().length > 0) await this.#commit('delete_topic', purges)
     if (this.#isRunning && isActiveController()) await this.#removeOffsetOwners()
     else this.#settledMs.clear()
-    this.#timer = null
-    this.#scheduleExpiry()
+    if (controller.image.retained.offsetOwners.size > 0) return
+    this.#task?.stop()
+    this.#task = null
   }
 
   /** Removes the offset owners of names without a retained topic, once no group coordinator needs them. */

@@ -1,5 +1,6 @@
 // Keeps the TLS configuration of one port current: applies changed files and settings while the broker runs.
-import type { Clock, Disk, Timer } from '@streambus/base'
+import type { Clock, Disk } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import { dynamicLayers } from '../config/dynamic.ts'
 import { type DynamicLayers, type ListenerValues, protocolOf, resolveListener } from '../config/listener-settings.ts'
 import type { Config } from '../config/load.ts'
@@ -21,6 +22,7 @@ export interface CertificateReloaderOptions {
   readonly image: () => MetadataImage | null
   readonly disk: Disk
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly reporter: TlsReporter
 }
 
@@ -33,7 +35,7 @@ export class CertificateReloader {
   #state: TlsState
   /** The error of the last reload, kept so that a repeated error is logged only once. */
   #problem: string | null = null
-  #timer: Timer | null = null
+  readonly #task: PeriodicTask
   #hasSeenMetadata = false
   #isProvisional: boolean
 
@@ -46,7 +48,10 @@ export class CertificateReloader {
     this.#isProvisional = options.image() === null
     this.acceptor = tls.createAcceptor(this.#state, this.#reporter)
     this.#reporter.certificates(this.#state.expiries)
-    this.#scheduleReload()
+    this.#task = options.tasks.repeat(
+      { name: 'certificate_reload', isCritical: false, intervalMs: RELOAD_INTERVAL_MS },
+      () => this.reload()
+    )
   }
 
   /** Loads the listener's TLS configuration. Rejects with a message for the operator. */
@@ -83,7 +88,7 @@ export class CertificateReloader {
   }
 
   stop(): void {
-    this.#timer?.cancel()
+    this.#task.stop()
   }
 
   /**
@@ -116,13 +121,6 @@ export class CertificateReloader {
     if (error.message === this.#problem) return
     this.#problem = error.message
     this.#reporter.reloadFailed(error.message)
-  }
-
-  #scheduleReload(): void {
-    this.#timer = this.#options.clock.after(RELOAD_INTERVAL_MS, () => {
-      this.reload()
-      this.#scheduleReload()
-    })
   }
 }
 

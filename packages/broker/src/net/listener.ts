@@ -2,8 +2,8 @@
 
 import net from 'node:net'
 import { hostname } from 'node:os'
-import type { Clock, Timer } from '@streambus/base'
-import { waitAtMost } from '@streambus/base/scheduling'
+import type { Clock } from '@streambus/base'
+import { type PeriodicTask, type PeriodicTasks, waitAtMost } from '@streambus/base/scheduling'
 import type { Authentication } from '../security/sasl/authentication.ts'
 import { ANONYMOUS, type ClientSoftware, type Session } from '../security/session.ts'
 import { Connection, type ConnectionEnd, type SharedConnectionOptions } from './connection.ts'
@@ -51,6 +51,7 @@ export interface ListenerOptions extends SharedConnectionOptions {
   readonly nextConnectionId: () => number
   readonly limits: ListenerLimits
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly requestClock: RequestClock
   readonly log: ConnectionLog
   /** Creates the SASL state of a connection. Null if the listener does not use SASL. */
@@ -80,7 +81,7 @@ export class Listener {
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES)
   #advertisedAddress: { readonly host: string; readonly port: number } = { host: '', port: 0 }
   #advertisesLocalAddress = false
-  #sweepTimer: Timer | null = null
+  #sweepTask: PeriodicTask | null = null
   #onEmpty: (() => void) | null = null
   #acceptsHandoffs = false
   #onlyBrokerIds: ReadonlySet<number> | null = null
@@ -137,7 +138,7 @@ export class Listener {
     if (port === null) {
       this.#acceptsHandoffs = true
       this.#advertisedAddress = advertised ?? { host, port: 0 }
-      this.#scheduleSweep()
+      this.#startSweeps()
       return Promise.resolve(this.#advertisedAddress)
     }
     return new Promise((resolve, reject) => {
@@ -153,7 +154,7 @@ export class Listener {
           port: configuredAddress.port || boundAddress.port
         }
         this.#advertisesLocalAddress = configuredAddress.host === ''
-        this.#scheduleSweep()
+        this.#startSweeps()
         resolve({ host: boundAddress.address, port: boundAddress.port })
       })
     })
@@ -167,7 +168,7 @@ export class Listener {
 
   /** Stops gracefully, sending pending responses. Resolves when all connections have closed, or after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
-    this.#sweepTimer?.cancel()
+    this.#sweepTask?.stop()
     this.#acceptsHandoffs = false
     const serverClosed = new Promise<void>(resolve => this.#server.close(() => resolve()))
     for (const connection of this.#connections) connection.finish()
@@ -271,11 +272,11 @@ export class Listener {
     if (this.#connections.size === 0) this.#onEmpty?.()
   }
 
-  #scheduleSweep(): void {
-    this.#sweepTimer = this.#options.clock.after(SWEEP_MS, () => {
-      this.#closeStalled()
-      this.#scheduleSweep()
-    })
+  #startSweeps(): void {
+    this.#sweepTask = this.#options.tasks.repeat(
+      { name: 'connection_timeouts', isCritical: false, intervalMs: SWEEP_MS },
+      () => this.#closeStalled()
+    )
   }
 
   #closeStalled(): void {

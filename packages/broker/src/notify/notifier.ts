@@ -1,7 +1,8 @@
 // Runs the rounds of notifications on one broker, and serves the status and the tests of all.
 import { type Diagnosis, finding, type Observation } from '@streambus/admin/diagnosis'
 import { CLUSTER } from '@streambus/admin/history'
-import type { Clock, Timer } from '@streambus/base'
+import type { Clock } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import { BrokerCalls } from '../cluster-view/broker-calls.ts'
 import type { EventHistory } from '../cluster-view/history/event-history.ts'
 import { type Destination, parseDestination, parseHeartbeat } from '../config/destinations.ts'
@@ -40,6 +41,7 @@ export interface NotifierOptions extends Pick<OutboxOptions, 'onAttempt'> {
   readonly nodeId: number
   /** The cluster's clock, which corrects this broker's clock skew. */
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly values: Pick<ConfigValues, 'notify.urls' | 'notify.heartbeat.url'>
   readonly events: Pick<EventHistory, 'table' | 'catchUp' | 'flush' | 'publicEvents'>
   readonly others: Pick<OtherBrokers, 'call'>
@@ -64,7 +66,7 @@ export class Notifier {
   readonly #calls: BrokerCalls<NotifierServices>
   /** Null unless the broker is running. */
   #running: Running | null = null
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
   #stableSinceMs: number | null = null
   #observedMs = Number.NEGATIVE_INFINITY
 
@@ -96,14 +98,17 @@ export class Notifier {
     }
     const outboxes = channelsOf(this.#options).map(channel => new Outbox(channel, options))
     this.#running = { clusterId, sightings, outboxes }
-    if (outboxes.length > 0) this.#schedule()
+    if (outboxes.length === 0) return
+    this.#task = this.#options.tasks.repeat({ name: 'notifier', isCritical: false, intervalMs: ROUND_MS }, () =>
+      this.#round()
+    )
   }
 
   /** Cancels the requests in flight. Another broker, or this one after its restart, sends them again. */
   stop(): void {
     for (const { channel } of this.#running?.outboxes ?? []) channel.close()
     this.#running = null
-    this.#timer?.cancel()
+    this.#task?.stop()
   }
 
   findings(): Observation[] {
@@ -153,15 +158,6 @@ export class Notifier {
   share(): Promise<number[]> {
     this.#options.events.flush()
     return this.#options.events.catchUp()
-  }
-
-  #schedule(): void {
-    const { clock, onError } = this.#options
-    const run = async (): Promise<void> => {
-      await this.#round().catch(onError)
-      if (this.#running !== null) this.#schedule()
-    }
-    this.#timer = clock.after(ROUND_MS, () => void run())
   }
 
   async #round(): Promise<void> {

@@ -1,5 +1,6 @@
 // Creates the subsystems' reporters: the callbacks through which they report events to the metrics.
 import type { BufferPool, Clock } from '@streambus/base'
+import type { PeriodicTasks } from '@streambus/base/scheduling'
 import { type BrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import { type LogReporter, type OpenFiles, SILENT_LOG_REPORTER } from '@streambus/storage-log'
 import type { LocalView } from '../cluster-view/local-view.ts'
@@ -28,6 +29,7 @@ export interface InstrumentOptions {
   readonly metrics: BrokerMetrics
   readonly view: LocalView
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   /** The effective settings. */
   readonly settings: () => ConfigValues
   readonly listeners: SocketSources['listeners']

@@ -1,6 +1,13 @@
 // Runs the periodic work of all partitions: request timeouts, flush.ms, retention, snapshots and checkpoints.
-import { type Clock, type Disk, DiskError, type DiskWork, type Timer } from '@streambus/base'
-import { BackgroundTasks, runInLockstep, Sleeper, type SteppedWork } from '@streambus/base/scheduling'
+import { type Clock, type Disk, DiskError, type DiskWork } from '@streambus/base'
+import {
+  BackgroundTasks,
+  type PeriodicTask,
+  type PeriodicTasks,
+  runInLockstep,
+  Sleeper,
+  type SteppedWork
+} from '@streambus/base/scheduling'
 import {
   BackgroundWriter,
   type CheckpointedLog,
@@ -28,6 +35,7 @@ const LOG_PAUSE_MS_MAX = 20
 
 export interface HousekeepingOptions {
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly disk: Disk
   readonly partitions: ReplicaManager
   readonly directories: readonly LogDirectory[]
@@ -49,7 +57,7 @@ export interface HousekeepingOptions {
  */
 export class Housekeeping {
   readonly #options: HousekeepingOptions
-  readonly #timers = new Map<string, Timer>()
+  readonly #tasks: PeriodicTask[] = []
   readonly #backgroundTasks: BackgroundTasks
   /** Replicas that have segments to delete before the next retention check. */
   readonly #retentionQueue = new Set<Replica>()
@@ -66,12 +74,12 @@ export class Housekeeping {
 
   start(): void {
     const { clock, partitions, retentionClock, retentionCheckMs, checkpointMs } = this.#options
-    this.#repeat(TIMEOUT_CHECK_MS, 'waits', () => partitions.expireWaits(clock.monotonicMs()))
-    this.#repeat(FLUSH_CHECK_MS, 'flush', () => partitions.flushIfDue())
-    this.#repeat(CLOCK_CHECK_MS, 'clock', () => void retentionClock.nowMs())
-    this.#repeat(RETRY_MS, 'offline', () => partitions.retryOffline())
+    this.#repeat(TIMEOUT_CHECK_MS, 'request_timeouts', () => partitions.expireWaits(clock.monotonicMs()))
+    this.#repeat(FLUSH_CHECK_MS, 'log_flush', () => partitions.flushIfDue())
+    this.#repeat(CLOCK_CHECK_MS, 'retention_clock', () => void retentionClock.nowMs())
+    this.#repeat(RETRY_MS, 'offline_replicas', () => partitions.retryOffline())
     this.#scheduleSliced(retentionCheckMs, 'retention', directory => this.#applyRetention(directory))
-    this.#scheduleSliced(SNAPSHOT_INTERVAL_MS, 'snapshot', directory =>
+    this.#scheduleSliced(SNAPSHOT_INTERVAL_MS, 'producer_snapshots', directory =>
       this.#saveLogs(directory, 'snapshotProducers', SNAPSHOT_INTERVAL_MS)
     )
     this.#scheduleSliced(checkpointMs, 'checkpoint', directory => this.#checkpoint(directory, checkpointMs()))
@@ -103,8 +111,7 @@ export class Housekeeping {
   }
 
   stop(): void {
-    for (const timer of this.#timers.values()) timer.cancel()
-    this.#timers.clear()
+    for (const task of this.#tasks.splice(0)) task.stop()
     this.#backgroundTasks.stop()
     this.#sleeper.stop()
   }
@@ -228,21 +235,14 @@ export class Housekeeping {
     })
   }
 
-  #repeat(periodMs: number | (() => number), name: string, run: () => void): void {
-    const schedule = (): void => {
-      const delayMs = typeof periodMs === 'number' ? periodMs : periodMs()
-      this.#timers.set(
-        name,
-        this.#options.clock.after(delayMs, () => {
-          try {
-            run()
-          } catch (error) {
-            this.#handleError(error)
-          }
-          schedule()
-        })
-      )
-    }
-    schedule()
+  #repeat(intervalMs: number | (() => number), name: string, run: () => void): void {
+    const task = this.#options.tasks.repeat({ name, isCritical: true, intervalMs }, () => {
+      try {
+        run()
+      } catch (error) {
+        this.#handleError(error)
+      }
+    })
+    this.#tasks.push(task)
   }
 }

@@ -1,7 +1,7 @@
 // Tracks whether any remote segment is unreadable. Fetches, copies and listings report suspect segments, which are read
 // again until they are intact or deleted. After a restore, one segment in each old store is read as well.
 import type { Clock } from '@streambus/base'
-import { Sleeper } from '@streambus/base/scheduling'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import {
   type PartitionId,
   parseSegmentKey,
@@ -24,6 +24,7 @@ export interface SegmentCheckOptions {
   readonly image: Pick<MetadataImage, 'remote' | 'topicById'>
   readonly stores: Pick<Stores, 'readFrom'>
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
 }
 
 interface LocatedSegment extends PartitionId {
@@ -36,14 +37,13 @@ interface Failure extends LocatedSegment {
 
 export class SegmentCheck {
   readonly #options: SegmentCheckOptions
-  readonly #sleeper: Sleeper
+  #task: PeriodicTask | null = null
   /** The keys of the suspect segments, each with whether its contents must be verified. */
   readonly #suspects = new Map<string, boolean>()
   #failure: Failure | null = null
 
   constructor(options: SegmentCheckOptions) {
     this.#options = options
-    this.#sleeper = new Sleeper(options.clock)
   }
 
   /** Describes an unreadable segment and its repair. Null if none is known. */
@@ -62,18 +62,17 @@ export class SegmentCheck {
   }
 
   start(): void {
-    void this.#run()
+    const intervalMs = (): number => (this.#failure?.error.kind === 'corrupt' ? CORRUPT_INTERVAL_MS : INTERVAL_MS)
+    this.#task = this.#options.tasks.repeat(
+      { name: 'remote_segment_check', isCritical: false, intervalMs, firstDelayMs: 'now' },
+      async () => {
+        this.#failure = (await this.#checkSuspects()) ?? (await this.#checkOrigins())
+      }
+    )
   }
 
   stop(): void {
-    this.#sleeper.stop()
-  }
-
-  async #run(): Promise<void> {
-    while (!this.#sleeper.isStopped) {
-      this.#failure = (await this.#checkSuspects()) ?? (await this.#checkOrigins())
-      await this.#sleeper.sleep(this.#failure?.error.kind === 'corrupt' ? CORRUPT_INTERVAL_MS : INTERVAL_MS)
-    }
+    this.#task?.stop()
   }
 
   /** Stops at the first unreadable segment, so that a check costs one request however many are lost. */

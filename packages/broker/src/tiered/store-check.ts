@@ -1,6 +1,6 @@
 // Checks at startup, and then periodically, that the object store belongs to this cluster and permits all operations.
 import type { Clock } from '@streambus/base'
-import { Sleeper } from '@streambus/base/scheduling'
+import { type PeriodicTask, type PeriodicTasks, Sleeper } from '@streambus/base/scheduling'
 import { probeStore, type StoreError, type StoreRequest, type Versioning } from '@streambus/tiered-storage'
 import { ConfigErrors } from '../config/errors.ts'
 import { ForeignStore, type Stores, UnclaimedStore } from './stores.ts'
@@ -27,6 +27,7 @@ export interface StoreCheckOptions {
   readonly stores: Pick<Stores, 'open' | 'own'>
   readonly nodeId: number
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   /** Receives the result of each check: null if the store is usable. */
   readonly report: (problem: StoreError | null) => void
 }
@@ -36,6 +37,7 @@ export class StoreCheck {
   versioning: Versioning | undefined
   readonly #options: StoreCheckOptions
   readonly #sleeper: Sleeper
+  #task: PeriodicTask | null = null
   #nextProbeMs = Number.NEGATIVE_INFINITY
   /** When the last probe succeeded; Infinity if the last check failed. */
   #lastSuccessMs = Number.POSITIVE_INFINITY
@@ -57,10 +59,22 @@ export class StoreCheck {
   }
 
   start(): void {
-    void this.#run()
+    const { clock, tasks, report } = this.#options
+    const graceEndMs = clock.monotonicMs() + CLAIM_GRACE_MS
+    let isClaiming = false
+    const intervalMs = (): number => (isClaiming ? CLAIM_INTERVAL_MS : INTERVAL_MS)
+    this.#task = tasks.repeat(
+      { name: 'remote_store_check', isCritical: true, intervalMs, firstDelayMs: 'now' },
+      async () => {
+        const problem = await this.#check()
+        isClaiming = problem instanceof UnclaimedStore && clock.monotonicMs() < graceEndMs
+        if (problem !== undefined && !isClaiming && !this.#sleeper.isStopped) report(problem)
+      }
+    )
   }
 
   stop(): void {
+    this.#task?.stop()
     this.#sleeper.stop()
   }
 
@@ -68,17 +82,6 @@ export class StoreCheck {
   requested({ outcome }: StoreRequest): void {
     if (FAILED_OUTCOMES.has(outcome))
       this.#nextProbeMs = Math.min(this.#nextProbeMs, this.#lastSuccessMs + SUSPECT_PROBE_INTERVAL_MS)
-  }
-
-  async #run(): Promise<void> {
-    const { clock, report } = this.#options
-    const graceEndMs = clock.monotonicMs() + CLAIM_GRACE_MS
-    while (!this.#sleeper.isStopped) {
-      const problem = await this.#check()
-      const isClaiming = problem instanceof UnclaimedStore && clock.monotonicMs() < graceEndMs
-      if (problem !== undefined && !isClaiming && !this.#sleeper.isStopped) report(problem)
-      await this.#sleeper.sleep(isClaiming ? CLAIM_INTERVAL_MS : INTERVAL_MS)
-    }
   }
 
   /** Probes the store once its owner is verified. Resolves with undefined if the last result still holds. */

@@ -1,7 +1,7 @@
 // Schedules the remote log work of the partitions that this broker leads: uploads, retention, and copying restored
 // segments from the old object store.
 import { BufferPool } from '@streambus/base'
-import { runSliced, Sleeper } from '@streambus/base/scheduling'
+import { type PeriodicTask, type PeriodicTasks, runSliced, Sleeper } from '@streambus/base/scheduling'
 import { type StoreError, segmentKey } from '@streambus/tiered-storage'
 import type { ConfigValues } from '../config/schema.ts'
 import type { Commands } from '../controller/controller.ts'
@@ -27,6 +27,7 @@ const COPIES_MAX = 2
 const IDLE_BYTES_MAX = 128 * 1024 * 1024
 
 export interface UploaderOptions extends TransferHost {
+  readonly tasks: PeriodicTasks
   readonly bulk: BulkUploads
   readonly controller: Pick<Commands, 'image' | 'execute' | 'applied'>
   readonly partitions: Pick<ReplicaManager, 'leaderships'>
@@ -53,6 +54,7 @@ export class Uploader {
   /** The monotonic time until which the rate limit blocks new transfers. */
   #throttledUntilMs = 0
   #rate = 0
+  #task: PeriodicTask | null = null
 
   constructor(options: UploaderOptions) {
     const { clock, reporter } = options
@@ -77,10 +79,15 @@ export class Uploader {
   }
 
   start(): void {
-    void this.#run()
+    const { tasks, settings } = this.#options
+    const intervalMs = (): number => Math.min(SCAN_MS, settings()['remote.log.manager.task.interval.ms'])
+    this.#task = tasks.repeat({ name: 'remote_uploads', isCritical: true, intervalMs, firstDelayMs: 'now' }, () =>
+      this.#scanPeriodically()
+    )
   }
 
   stop(): void {
+    this.#task?.stop()
     this.#sleeper.stop()
     this.#uploadQueue.stop()
     this.#copyQueue.stop()
@@ -94,18 +101,15 @@ export class Uploader {
     }
   }
 
-  async #run(): Promise<void> {
+  async #scanPeriodically(): Promise<void> {
     const { clock, settings } = this.#options
-    while (!this.#sleeper.isStopped) {
-      const intervalMs = settings()['remote.log.manager.task.interval.ms']
-      const isRetentionDue = clock.monotonicMs() - this.#lastRetentionCheckMs >= intervalMs
-      if (isRetentionDue) {
-        this.#lastRetentionCheckMs = clock.monotonicMs()
-        this.#buffers = new BufferPool(IDLE_BYTES_MAX)
-      }
-      await runSliced(clock, this.#scan(isRetentionDue), TURN_MS)
-      await this.#sleeper.sleep(Math.min(SCAN_MS, intervalMs))
+    const isRetentionDue =
+      clock.monotonicMs() - this.#lastRetentionCheckMs >= settings()['remote.log.manager.task.interval.ms']
+    if (isRetentionDue) {
+      this.#lastRetentionCheckMs = clock.monotonicMs()
+      this.#buffers = new BufferPool(IDLE_BYTES_MAX)
     }
+    await runSliced(clock, this.#scan(isRetentionDue), TURN_MS)
   }
 
   *#scan(isRetentionDue: boolean): Generator<void, void> {

@@ -1,6 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
 import { ClusterClock } from '../../src/cluster/cluster-clock.ts'
+import { strictTasks } from '../strict-tasks.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -12,6 +13,7 @@ async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
   const aheads = new Map(others.map((aheadMs, i) => [i + 2, aheadMs]))
   const own = { ahead: ownMs }
   const clock = new ClusterClock({
+    tasks: strictTasks(machine),
     clock: {
       monotonicMs: () => machine.monotonicMs(),
       after: (ms, run) => machine.after(ms, run),
@@ -89,6 +91,7 @@ test('a start does not wait for a broker that hangs', async () => {
   const machine = new ManualClock()
   const clock = new ClusterClock({
     clock: machine,
+    tasks: strictTasks(machine),
     others: () => [2],
     fetchWallClock: () => new Promise(() => {}),
     onClockSkew() {}
@@ -103,6 +106,12 @@ test("it defers work to the turn of the broker's clock, which a simulation contr
   const turns: (() => void)[] = []
   const clock = Object.assign(new ManualClock(), { nextTurn: (run: () => void) => void turns.push(run) })
   const run = (): void => {}
-  new ClusterClock({ clock, others: () => [], fetchWallClock: async () => null, onClockSkew() {} }).nextTurn(run)
+  new ClusterClock({
+    clock,
+    tasks: strictTasks(clock),
+    others: () => [],
+    fetchWallClock: async () => null,
+    onClockSkew() {}
+  }).nextTurn(run)
   expect(turns).toEqual([run])
 })

@@ -13,6 +13,7 @@ import type { MetadataLocation } from '../../src/controller/quorum/metadata-loca
 import { MetadataQuorum, type MetadataQuorumOptions } from '../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../src/controller/quorum/metadata-store.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
+import { strictTasks } from '../strict-tasks.ts'
 
 /** Each start generates different ids, as a real broker does. */
 let starts = 0
@@ -33,6 +34,7 @@ export function openQuorum(
   options: Partial<MetadataQuorumOptions> = {}
 ): MetadataQuorum {
   return new MetadataQuorum({
+    tasks: strictTasks(clock),
     disk,
     clock,
     prng: new SeededPrng(1),

@@ -12,6 +12,7 @@ import { MemoryBudget } from '../../src/net/memory-budget.ts'
 import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
 import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
+import { strictTasks } from '../strict-tasks.ts'
 
 const LIMITS: ListenerLimits = {
   connectionsMax: 100,
@@ -63,6 +64,7 @@ export async function listen(
   const { counts, reporter } = tally()
   const reasons: string[] = []
   const listener = new Listener({
+    tasks: strictTasks(overrides.clock ?? nodeClock),
     name: 'PLAINTEXT',
     ...ADDRESS,
     authenticate: null,

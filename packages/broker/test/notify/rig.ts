@@ -5,6 +5,7 @@ import { EventHistory } from '../../src/cluster-view/history/event-history.ts'
 import { Notifier } from '../../src/notify/notifier.ts'
 import type { HttpRequest, HttpResponse } from '../../src/notify/send-http.ts'
 import { NO_OTHER_BROKERS } from '../../src/rpc/other-brokers.ts'
+import { strictTasks } from '../strict-tasks.ts'
 
 export const SECRET = `whsec_${Buffer.alloc(32, 7).toString('base64')}`
 export const URLS = {
@@ -33,7 +34,7 @@ export class Rig {
 
   constructor(urls: readonly string[] = [URLS.webhook], heartbeatUrl = '') {
     const alone = { nodeId: 1, clock: this.clock, others: NO_OTHER_BROKERS, onError: rethrow }
-    this.events = new EventHistory({ ...alone, incarnation: 'i', brokers: () => [] })
+    this.events = new EventHistory({ ...alone, tasks: strictTasks(this.clock), incarnation: 'i', brokers: () => [] })
     this.restart(urls, heartbeatUrl)
   }
 
@@ -42,6 +43,7 @@ export class Rig {
     const { clock, events } = this
     this.notifier?.stop()
     this.notifier = new Notifier({
+      tasks: strictTasks(clock),
       nodeId: 1,
       clock,
       events,

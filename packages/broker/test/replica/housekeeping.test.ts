@@ -6,6 +6,7 @@ import { Housekeeping } from '../../src/replica/housekeeping.ts'
 import { Leadership } from '../../src/replica/leadership.ts'
 import { RetentionClock, readTrustedTime } from '../../src/replica/retention-clock.ts'
 import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
+import { strictTasks } from '../strict-tasks.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
@@ -26,6 +27,7 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
   const fatalErrors: string[] = []
   const seen = { isStalled: false, steps: 0 }
   const housekeeping: Housekeeping = new Housekeeping({
+    tasks: strictTasks(clock),
     clock,
     disk,
     partitions,

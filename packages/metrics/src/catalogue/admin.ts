@@ -56,5 +56,12 @@ export const adminMetrics = {
       labels: ['level']
     }),
     logSuppressed: counter('streambus_log_suppressed_total', 'Repeated log lines suppressed by the rate limit.')
+  }),
+  ...ownedBy('tasks', {
+    taskFailures: counter(
+      'streambus_task_failures_total',
+      'Runs of a periodic task that threw an exception, which is a bug. A task has no series until it fails.',
+      { labels: ['task'] }
+    )
   })
 }

@@ -176,6 +176,7 @@ const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
     'transactionMarkerErrors'
   ],
   'broker/test/observability/logs/repeated-lines.test.ts': ['logSuppressed'],
+  'broker/test/observability/metrics/tasks.test.ts': ['taskFailures'],
   'broker/test/observability/metrics/authentication.test.ts': [
     'authenticationAttempts',
     'authenticationFailures',

@@ -8,6 +8,7 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
     'what is left behind a request is known to a decoder alone, and the tally has none but ours',
   streambus_log_messages_total: 'log lines depend on timing; transactions-and-replication.test.ts checks the count',
   streambus_log_suppressed_total: 'follows a limit per time; repeated-lines.test.ts has a clock of its own',
+  streambus_task_failures_total: 'only a bug fails a periodic task; tasks.test.ts checks the count',
   streambus_log_dir_stalls_total: 'how long the disk of this machine takes for its syncs',
   streambus_retention_clock_steps_total: 'steps of the clock of this machine',
   process_cpu_user_seconds_total: 'a time that the kernel counts',

@@ -13,8 +13,7 @@ import {
   roundTripFindings,
   type UnhealthyPartition
 } from '@streambus/admin/diagnosis'
-import type { Timer } from '@streambus/base'
-import { SharedResult, waitAtMost } from '@streambus/base/scheduling'
+import { type PeriodicTask, type PeriodicTasks, SharedResult, waitAtMost } from '@streambus/base/scheduling'
 import { partitionFor } from '../../coordinator/runtime/coordinator-runtime.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { effectiveMinInSync } from '../../metadata/min-in-sync.ts'
@@ -51,6 +50,7 @@ export interface DiagnosisServices {
 }
 
 export interface DiagnosisOptions extends LocalFindingsOptions {
+  readonly tasks: PeriodicTasks
   readonly others: Pick<OtherBrokers, 'call'>
   /** The findings of the rules that need facts from all brokers. */
   readonly gatheredFindings: () => Promise<
@@ -69,10 +69,10 @@ export class DiagnosisService {
   #latest: Diagnosis | null = null
   /** The monotonic time at which `#latest` was computed. Null until the broker is ready. */
   #latestMs: number | null = null
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
 
   constructor(options: DiagnosisOptions) {
-    const { view, clock, others, onError } = options
+    const { view, clock, others } = options
     this.#options = options
     const localFindings = new LocalFindings(options)
     this.services = {
@@ -87,7 +87,7 @@ export class DiagnosisService {
     }
     const local = { ...this.services, wallClock: async () => clock.wallMs() }
     this.#brokers = new BrokerCalls({ nodeId: view.brokerId, clock, local, others, timeoutMs: RPC_TIMEOUT_MS })
-    this.#round = new SharedResult({ clock, ttlMs: 0, compute: () => this.#refresh().catch(onError) })
+    this.#round = new SharedResult({ clock, ttlMs: 0, compute: () => this.#refresh() })
   }
 
   /** The latest diagnosis, however old it is. */
@@ -102,21 +102,21 @@ export class DiagnosisService {
 
   /** Null if there is no recent diagnosis. */
   async current(): Promise<Diagnosis | null> {
-    await waitAtMost(this.#options.clock, WAIT_MS, this.#round.get())
+    await waitAtMost(this.#options.clock, WAIT_MS, this.#round.get().catch(this.#options.onError))
     return this.ageMs > STALE_MS ? null : this.#latest
   }
 
   /** Starts the periodic rounds. Without them, a round runs only on request. */
   start(): void {
     this.#latestMs ??= this.#options.clock.monotonicMs()
-    this.#timer = this.#options.clock.after(ROUND_MS, () => {
-      this.start()
-      void this.#round.get()
-    })
+    this.#task = this.#options.tasks.repeat(
+      { name: 'diagnosis', isCritical: false, intervalMs: ROUND_MS, isFixedRate: true },
+      () => this.#round.get()
+    )
   }
 
   stop(): void {
-    this.#timer?.cancel()
+    this.#task?.stop()
   }
 
   onMetadata({ brokers }: MetadataImage): void {

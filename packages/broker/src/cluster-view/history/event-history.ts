@@ -1,7 +1,7 @@
 // This broker's part in the cluster's history: schedules the exchanges with the other brokers, and serves queries.
 import type { EventList, HistoryEvent } from '@streambus/admin/history'
 import type { Clock, Timer } from '@streambus/base'
-import { waitAtMost } from '@streambus/base/scheduling'
+import { type PeriodicTask, type PeriodicTasks, waitAtMost } from '@streambus/base/scheduling'
 import type { OtherBrokers } from '../../rpc/other-brokers.ts'
 import { BrokerCalls } from '../broker-calls.ts'
 import { EventExchange, type ExchangeRequest, type ExchangeResponse } from './event-exchange.ts'
@@ -23,6 +23,7 @@ export interface HistoryServices {
 export interface EventHistoryOptions {
   readonly nodeId: number
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   /** Differs for each start of a broker. */
   readonly incarnation: string
   readonly others: Pick<OtherBrokers, 'call'>
@@ -39,7 +40,7 @@ export class EventHistory {
   readonly #exchange: EventExchange
   /** Null unless the history is started. */
   #store: (() => void) | null = null
-  #roundTimer: Timer | null = null
+  #rounds: PeriodicTask | null = null
   #flushTimer: Timer | null = null
 
   constructor(options: EventHistoryOptions) {
@@ -58,13 +59,15 @@ export class EventHistory {
   /** Until this call, the broker only records events and responds to other brokers. `store` persists the table. */
   start(store: () => void): void {
     this.#store = store
-    this.#scheduleRound()
+    this.#rounds = this.#options.tasks.repeat({ name: 'event_history', isCritical: false, intervalMs: ROUND_MS }, () =>
+      this.flush()
+    )
     this.#scheduleFlush()
   }
 
   stop(): void {
     this.#store = null
-    this.#roundTimer?.cancel()
+    this.#rounds?.stop()
     this.#flushTimer?.cancel()
   }
 
@@ -108,13 +111,6 @@ export class EventHistory {
 
   #otherBrokers(): ReturnType<EventHistoryOptions['brokers']> {
     return this.#options.brokers().filter(({ id }) => id !== this.#options.nodeId)
-  }
-
-  #scheduleRound(): void {
-    this.#roundTimer = this.#options.clock.after(ROUND_MS, () => {
-      this.#scheduleRound()
-      this.flush()
-    })
   }
 
   #scheduleFlush(): void {

@@ -1,6 +1,6 @@
 // Periodically samples the backlogs of the partitions led here, and the lag of the groups coordinated here.
 import type { RejectedRequest } from '@streambus/admin/lag'
-import type { Timer } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { Peers } from '../../cluster/peers.ts'
 import type { Groups } from '../../coordinator/group/groups.ts'
 import { GroupTimelines, TIMELINE_LIMITS } from '../../coordinator/group/timeline.ts'
@@ -13,6 +13,7 @@ import { GroupLag } from './group-lag.ts'
 const SAMPLE_MS = 10_000
 
 export interface LagOptions extends LocalBacklogsOptions, Pick<ClusterBacklogsOptions, 'nodeId' | 'image'> {
+  readonly tasks: PeriodicTasks
   /** Default: no request is known to be rejected. */
   readonly instruments?: { readonly clients: { groupFailure(groupId: string): RejectedRequest | null } | null }
   readonly others: Pick<Peers, 'call'>
@@ -46,16 +47,15 @@ export function createLag(options: LagOptions): LagMonitor {
     backlogs,
     clock
   })
-  let timer: Timer | null = null
+  let task: PeriodicTask | null = null
   const start = (): void => {
-    timer = clock.after(SAMPLE_MS, () => {
+    task = options.tasks.repeat({ name: 'consumer_lag', isCritical: false, intervalMs: SAMPLE_MS }, () => {
       local.sample()
       groups.sample()
-      start()
     })
   }
   const stop = (): void => {
-    timer?.cancel()
+    task?.stop()
     groups.stop()
     local.stop()
   }

@@ -1,7 +1,7 @@
 // This broker's member of the metadata quorum: its Raft log, vote and snapshots.
 
-import { type Clock, type Disk, DiskError, microtask, type Prng, type Timer } from '@streambus/base'
-import { sleep } from '@streambus/base/scheduling'
+import { type Clock, type Disk, DiskError, microtask, type Prng } from '@streambus/base'
+import { type PeriodicTask, type PeriodicTasks, sleep } from '@streambus/base/scheduling'
 import {
   type BootstrapState,
   changeMembers,
@@ -59,6 +59,7 @@ export interface MemberNetwork {
 export interface MetadataQuorumOptions {
   readonly disk: Disk
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly prng: Prng
   readonly home: MetadataLocation
   readonly nodeId: number
@@ -143,7 +144,7 @@ export class MetadataQuorum implements MetadataStream {
   readonly #options: MetadataQuorumOptions
   readonly #codec = new RecordCodec()
   #instance: RaftInstance | null = null
-  #tickTimer: Timer | null = null
+  #tickTask: PeriodicTask | null = null
   #pendingCount = 0
   #isClosed = false
   #hasRemovedLostVoters = false
@@ -202,7 +203,7 @@ export class MetadataQuorum implements MetadataStream {
     this.#instance = { storage: openedStorage.storage, driver }
     if (network === null) this.#throwIfHasPeers()
     network?.attach(driver)
-    if (network !== null) this.#tick(observer)
+    if (network !== null) this.#startTicks(observer)
     const isSoleLeader = isSoleMember(driver.raft.membership, openedStorage.identity.id) && !driver.raft.isRecovering
     if (network === null || isSoleLeader) await startup.promise
     isStarted = true
@@ -312,17 +313,16 @@ export class MetadataQuorum implements MetadataStream {
     this.#isClosed = true
     if (this.#instance === null) return
     const { driver, storage } = this.#instance
-    this.#tickTimer?.cancel()
+    this.#tickTask?.stop()
     driver.stop()
     if (isClean) await storage.close()
     else storage.closeUnclean()
   }
 
-  #tick(observer: QuorumObserver | null): void {
-    this.#tickTimer = this.#options.clock.after(TICK_MS, () => {
+  #startTicks(observer: QuorumObserver | null): void {
+    this.#tickTask = this.#options.tasks.repeat({ name: 'raft', isCritical: true, intervalMs: TICK_MS }, () => {
       this.#instance?.driver.tick()
       observer?.tick()
-      this.#tick(observer)
     })
   }
 

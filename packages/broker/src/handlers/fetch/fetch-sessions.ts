@@ -1,5 +1,6 @@
 // The bounded cache of consumers' fetch sessions: opens, finds, closes and evicts them.
-import type { Clock, Prng, Timer } from '@streambus/base'
+import type { Clock, Prng } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { FetchRequest } from '@streambus/protocol'
 import type { RequestContext } from '../handler.ts'
 import { usesTopicIds } from './fetch-partition.ts'
@@ -33,6 +34,7 @@ export interface FetchSessionReporter {
 
 export interface FetchSessionsOptions {
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly prng: Prng
   readonly reporter: FetchSessionReporter
   /** The maximum number of sessions (`max.incremental.fetch.session.cache.slots`). */
@@ -50,7 +52,7 @@ export class FetchSessions {
   readonly #partitionsMax: number
   readonly #sessions = new Map<number, FetchSession>()
   #partitionCount = 0
-  #expiryTimer: Timer | null = null
+  #expiryTask: PeriodicTask | null = null
   #isClosed = false
 
   constructor(options: FetchSessionsOptions) {
@@ -117,7 +119,10 @@ export class FetchSessions {
     this.#sessions.set(session.sessionId, session)
     // A full fetch request ignores forgotten topics.
     this.#update(session, { ...request, forgottenTopicsData: [] }, context)
-    this.#expiryTimer ??= clock.after(EXPIRY_CHECK_MS, () => this.#expire())
+    this.#expiryTask ??= this.#options.tasks.repeat(
+      { name: 'fetch_sessions', isCritical: false, intervalMs: EXPIRY_CHECK_MS },
+      () => this.#expire()
+    )
     return session
   }
 
@@ -160,7 +165,6 @@ export class FetchSessions {
   }
 
   #expire(): void {
-    this.#expiryTimer = this.#options.clock.after(EXPIRY_CHECK_MS, () => this.#expire())
     for (const session of this.#idlestFirst((each, nowMs) => each.idleMs(nowMs) >= EXPIRY_MS)) {
       this.#evict(session, 'expired')
     }
@@ -184,8 +188,8 @@ export class FetchSessions {
     this.#partitionCount -= session.partitionCount
     this.#options.reporter.resized(this.#sessions.size, this.#partitionCount)
     if (this.#sessions.size > 0) return
-    this.#expiryTimer?.cancel()
-    this.#expiryTimer = null
+    this.#expiryTask?.stop()
+    this.#expiryTask = null
   }
 
   /** Ids are random, so that an id from before a restart does not match another consumer's session. */

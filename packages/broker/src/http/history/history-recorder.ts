@@ -1,5 +1,6 @@
 // Samples the cluster every 10 s and the lag of all groups every minute. Keeps the samples in memory and on disk.
-import type { Clock, Timer } from '@streambus/base'
+import type { Clock } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import {
   GROUPS_SAMPLE_MS,
   type GroupSample,
@@ -12,13 +13,12 @@ import { buckets } from '@streambus/metrics'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { BrokerReport, Traffic } from '../../cluster-view/view-services.ts'
-import type { Log } from '../../observability/logs/log.ts'
 import type { HistoryArchive } from './history-archive.ts'
 
 /** Every broker records the whole cluster, so history does not depend on where a leader or a coordinator is. */
 export interface RecorderOptions {
   readonly clock: Clock
-  readonly log: Log
+  readonly tasks: PeriodicTasks
   readonly view: Pick<BrokerView, 'cluster'>
   readonly cluster: Pick<ClusterView, 'brokers' | 'groups'>
 }
@@ -28,9 +28,8 @@ export class HistoryRecorder {
   readonly #options: RecorderOptions
   readonly #sampler = new ClusterSampler()
   #archive: HistoryArchive | null = null
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
   #groupsMinute = Number.NaN
-  #hasFailed = false
   #isStopped = false
 
   constructor(options: RecorderOptions) {
@@ -44,24 +43,23 @@ export class HistoryRecorder {
   start(archive: HistoryArchive | null, onRestored: () => void = () => {}): void {
     this.#archive = archive
     this.history.archive = archive
-    void this.#run(() => this.#begin(onRestored))
+    if (this.#isStopped) return
+    let hasBegun = false
+    this.#task = this.#options.tasks.repeat(
+      { name: 'console_history', isCritical: false, intervalMs: SAMPLE_MS, firstDelayMs: 'now' },
+      () => {
+        if (hasBegun) return this.#sample()
+        hasBegun = true
+        return this.#begin(onRestored)
+      }
+    )
   }
 
   /** Stops sampling. If `isClean` is false, nothing more is written to disk, as in a crash. */
   async stop(isClean: boolean): Promise<void> {
     this.#isStopped = true
-    this.#timer?.cancel()
+    this.#task?.stop()
     await this.#archive?.close(isClean)
-  }
-
-  /** Runs `step` and schedules the next sample. Errors are logged, as an unhandled rejection would crash the broker. */
-  async #run(step: () => Promise<void>): Promise<void> {
-    const { clock, log } = this.#options
-    await step().catch((error: Error) => {
-      if (!this.#hasFailed) log.error('failed to sample the console history', { event: 'history_failed', err: error })
-      this.#hasFailed = true
-    })
-    if (!this.#isStopped) this.#timer = clock.after(SAMPLE_MS, () => void this.#run(() => this.#sample()))
   }
 
   async #begin(onRestored: () => void): Promise<void> {

@@ -1,5 +1,6 @@
 // The schema registry inside the broker: its topic, its worker threads, its REST API and its own port.
 import type { Prng } from '@streambus/base'
+import type { PeriodicTasks } from '@streambus/base/scheduling'
 import { isLoopback } from '../../config/listeners.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import type { Services } from '../../rpc/other-brokers.ts'
@@ -26,6 +27,7 @@ export interface SchemaServiceOptions extends TopicLocatorOptions, Omit<HttpAcce
   readonly hasSchemaThread: boolean
   readonly refreshMirrored: RefreshSchemas
   readonly prng: Prng
+  readonly tasks: PeriodicTasks
   readonly addEvent: SchemaChangeOptions['add']
   readonly version: string
   /** The `host:port` that the log suggests when a Kafka client connects to the registry's port by mistake. */

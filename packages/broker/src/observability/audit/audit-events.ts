@@ -1,5 +1,6 @@
 // Selects the audit events: denials, administrative changes and, optionally, allowed operations.
 import type { Clock } from '@streambus/base'
+import type { PeriodicTasks } from '@streambus/base/scheduling'
 import { errorByCode } from '@streambus/protocol'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { ConnectionEnd } from '../../net/connection.ts'
@@ -46,6 +47,7 @@ const OBJECTS_MAX = 1_000
 export interface AuditEventsOptions {
   readonly write: (event: string, outcome: string, fields: AuditFields) => void
   readonly clock: Pick<Clock, 'after'>
+  readonly tasks: PeriodicTasks
   /** Whether allowed operations are audited too. */
   readonly withAllowed: boolean
   /** Whether the value of a setting may be shown. */
@@ -101,10 +103,10 @@ export class AuditEvents implements AccessReporter {
 
   constructor(options: AuditEventsOptions) {
     this.#options = options
-    const { write, clock } = options
-    this.#anonymousEvents = new EventAggregator(write, clock, ANONYMOUS_LIMITS)
-    this.#authenticatedEvents = new EventAggregator(write, clock, AUTHENTICATED_LIMITS)
-    this.#allowedEvents = new EventAggregator(write, clock, ALLOWED_LIMITS)
+    const { write, tasks } = options
+    this.#anonymousEvents = new EventAggregator(write, tasks, ANONYMOUS_LIMITS)
+    this.#authenticatedEvents = new EventAggregator(write, tasks, AUTHENTICATED_LIMITS)
+    this.#allowedEvents = new EventAggregator(write, tasks, ALLOWED_LIMITS)
   }
 
   decided({ session, operation, type, name, decision }: AuthorizationResult): void {

@@ -1,5 +1,6 @@
 // Connects audit events to the audit log, if one is configured.
 import type { Disk } from '@streambus/base'
+import type { PeriodicTasks } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { isLoggableSetting } from '../../config/describe.ts'
 import type { ConfigValues } from '../../config/schema.ts'
@@ -10,6 +11,7 @@ import { combineReporters } from '../watch-requests.ts'
 import { AuditEvents } from './audit-events.ts'
 
 export interface AuditTrailOptions extends Telemetry {
+  readonly tasks: PeriodicTasks
   readonly values: ConfigValues
   readonly disk: Disk
 }
@@ -22,7 +24,7 @@ export class AuditTrail {
 
   constructor(options: AuditTrailOptions) {
     this.#options = options
-    const { values, clock, metrics } = options
+    const { values, clock, tasks, metrics } = options
     const withAllowed = values['audit.log.allowed']
     const write = (event: string, outcome: string, fields: object): void => {
       metrics.cells.auditEvents.child(event, outcome).add(1)
@@ -31,7 +33,7 @@ export class AuditTrail {
     this.events =
       values['audit.log.path'] === ''
         ? null
-        : new AuditEvents({ write, clock, withAllowed, isShown: isLoggableSetting })
+        : new AuditEvents({ write, clock, tasks, withAllowed, isShown: isLoggableSetting })
   }
 
   /** Adds the audit log's request hooks to `reporter`, if an audit log is configured. */

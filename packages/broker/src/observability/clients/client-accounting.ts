@@ -1,6 +1,6 @@
 // Client accounting on one broker: tracks the connections, ends each counting interval, and reports the results.
 import { type BrokerReach, CLIENT_INTERVAL_MS, type ClientIdentity, failing } from '@streambus/admin/diagnosis'
-import type { Timer } from '@streambus/base'
+import type { PeriodicTask } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { type ClientsReport, withinOneMessage } from '../../cluster-view/clients-view.ts'
 import type { ConfigValues } from '../../config/schema.ts'
@@ -52,7 +52,7 @@ export class ClientAccounting {
   #advertisedProblem: string | null = null
   /** When the current interval and the RATE_INTERVALS before it began, the newest first. */
   #startTimesMs: readonly number[] = []
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
   #isStopped = false
 
   constructor(options: ClientAccountingOptions) {
@@ -70,16 +70,16 @@ export class ClientAccounting {
     this.#commitWaits = new CommitWaits(options)
   }
 
-  /** Starts to track a new connection. The first connection starts the timer. */
+  /** Starts to track a new connection. The first connection starts the periodic task. */
   track(session: Session): ClientReporter | null {
     if (!this.#options.settings()['metrics.clients.enabled']) return null
-    if (this.#timer === null && !this.#isStopped) this.#startInterval()
+    if (this.#task === null && !this.#isStopped) this.#start()
     return new ClientConnection(session, this.#tables)
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#timer?.cancel()
+    this.#task?.stop()
     this.#commitWaits.stop()
   }
 
@@ -129,16 +129,23 @@ export class ClientAccounting {
     }
   }
 
+  #start(): void {
+    this.#startInterval()
+    this.#task = this.#options.tasks.repeat(
+      { name: 'client_accounting', isCritical: false, intervalMs: CLIENT_INTERVAL_MS },
+      () => {
+        this.#endInterval()
+        this.#startInterval()
+      }
+    )
+  }
+
   #startInterval(): void {
     const { clock, settings } = this.#options
     const write = SLO_FACTOR * settings()['slo.produce.latency.ms']
     // A threshold of 0 logs every request, but does not make it slow.
     this.#tables.floorsMs = { write, other: Math.max(write, settings()['slow.request.ms']) }
     this.#startTimesMs = [clock.monotonicMs(), ...this.#startTimesMs.slice(0, RATE_INTERVALS)]
-    this.#timer = clock.after(CLIENT_INTERVAL_MS, () => {
-      this.#endInterval()
-      this.#startInterval()
-    })
   }
 
   #endInterval(): void {

@@ -1,6 +1,7 @@
 // Samples for which replica the slow writes of this leader wait. It runs only while a client has slow requests.
 import type { BrokerReach, CommitWait } from '@streambus/admin/diagnosis'
-import type { Clock, Timer } from '@streambus/base'
+import type { Clock } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { LateCommit } from '../../replica/leadership.ts'
 
 const SAMPLE_MS = 130
@@ -10,6 +11,7 @@ const INTERVALS_KEPT = 6
 export interface CommitWaitOptions {
   readonly brokerId: number
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   /** The partitions that this broker leads, if they may have a batch that is not yet committed. */
   readonly waitingLeaders: () => Iterable<{ lateCommit(timeMs: number): LateCommit | null }>
 }
@@ -23,7 +25,7 @@ export class CommitWaits {
   readonly #options: CommitWaitOptions
   #intervals: readonly Interval[] = []
   #activeIntervals = 0
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
 
   constructor(options: CommitWaitOptions) {
     this.#options = options
@@ -35,11 +37,15 @@ export class CommitWaits {
     this.#activeIntervals = hasSlowRequests ? INTERVALS_KEPT : Math.max(0, this.#activeIntervals - 1)
     const interval: Interval = { samples: 0, waits: new Map() }
     this.#intervals = [interval, ...this.#intervals.slice(0, INTERVALS_KEPT)]
-    if (this.#activeIntervals > 0) this.#sample(interval, lateMs)
+    if (this.#activeIntervals === 0) return
+    this.#task = this.#options.tasks.repeat(
+      { name: 'commit_waits', isCritical: false, intervalMs: SAMPLE_MS, firstDelayMs: 'now' },
+      () => this.#sample(interval, lateMs)
+    )
   }
 
   stop(): void {
-    this.#timer?.cancel()
+    this.#task?.stop()
   }
 
   report(): Pick<BrokerReach, 'commitSamples' | 'commitWaits'> {
@@ -60,7 +66,6 @@ export class CommitWaits {
       for (const wait of suspects) addWait(interval, wait)
       if (suspects.length > 0 && ++interval.samples === samplesMax) break
     }
-    this.#timer = clock.after(SAMPLE_MS, () => this.#sample(interval, lateMs))
   }
 }
 

@@ -1,10 +1,13 @@
 // Probes every broker's advertised listener periodically, and records the results. Loaded only with `probe.enabled`.
 import type { ProbeFacts, ProbeResult } from '@streambus/admin/diagnosis'
-import type { Clock, Disk, Timer } from '@streambus/base'
+import type { Clock, Disk } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import { PROBE_TOPIC } from '@streambus/protocol'
 import { type Address, type ClientSecurity, Connection, type ConnectionOptions } from '@streambus/wire-client'
+import { onRejected } from '../../cluster/controller-client.ts'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
+import { ConfigErrors } from '../../config/errors.ts'
 import type { Config } from '../../config/load.ts'
 import { isAvailable } from '../../controller/cluster-commands.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
@@ -21,6 +24,7 @@ export interface ProbeOptions {
   readonly config: Config
   readonly disk: Disk
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly log: Pick<Log, 'warn'>
   readonly metrics: BrokerMetrics
   readonly view: Pick<BrokerView, 'brokerId' | 'listeners'>
@@ -38,7 +42,7 @@ interface Target {
 
 export class EndToEndProbe {
   readonly #options: ProbeOptions
-  readonly #timers = new Map<() => Promise<void>, Timer>()
+  #tasks: readonly PeriodicTask[] = []
   readonly #connections = new Set<ProbeConnection>()
   #security: ClientSecurity
   #results: readonly ProbeResult[] = []
@@ -57,30 +61,29 @@ export class EndToEndProbe {
   }
 
   start(commands: TopicCommands & { readonly isActiveController: () => boolean }): void {
-    this.#repeat(this.#options.config.values['probe.interval.ms'], () => this.#probeAll(commands.controller.image))
-    this.#repeat(MAINTENANCE_INTERVAL_MS, async () => {
-      if (commands.isActiveController()) await maintainProbeTopic(commands)
-    })
+    if (this.#isStopped) return
+    const { config, tasks } = this.#options
+    const schedule = { isCritical: false, isFixedRate: true }
+    this.#tasks = [
+      tasks.repeat({ ...schedule, name: 'probe', intervalMs: config.values['probe.interval.ms'] }, () =>
+        this.#probeAll(commands.controller.image)
+      ),
+      tasks.repeat({ ...schedule, name: 'probe_topic', intervalMs: MAINTENANCE_INTERVAL_MS }, async () => {
+        if (commands.isActiveController())
+          await maintainProbeTopic(commands).catch(onRejected(({ errorMessage }) => this.#warnOfRetry(errorMessage)))
+      })
+    ]
   }
 
   stop(): void {
     this.#isStopped = true
-    for (const timer of this.#timers.values()) timer.cancel()
+    for (const task of this.#tasks) task.stop()
     for (const connection of this.#connections) connection.destroy()
     this.#options.metrics.cells.probeUp.clear()
   }
 
-  /** Starts `task` every `intervalMs`, but never while it is still running. */
-  #repeat(intervalMs: number, task: () => Promise<void>, delayMs = intervalMs): void {
-    if (this.#isStopped) return
-    const { clock, log } = this.#options
-    const run = async (): Promise<void> => {
-      const nextMs = clock.monotonicMs() + intervalMs
-      await task().catch((error: Error) => log.warn(`the probe will retry: ${error.message}`, { event: 'probe_error' }))
-      this.#repeat(intervalMs, task, Math.max(nextMs - clock.monotonicMs(), 0))
-    }
-    const timer = clock.after(delayMs, () => void run())
-    this.#timers.set(task, timer)
+  #warnOfRetry(problem: string): void {
+    this.#options.log.warn(`the probe will retry: ${problem}`, { event: 'probe_error' })
   }
 
   async #probeAll(image: MetadataImage): Promise<void> {
@@ -97,8 +100,13 @@ export class EndToEndProbe {
     for (const family of [probes, probeDuration]) family.removeWhere(({ target }) => !targets.has(Number(target)))
     this.#results = trips.map(([id, trip]) => this.#record(id, trip))
     this.#previousTargets = targets
-    // If a TLS file is unreadable, this throws, and the previous certificates stay in use.
-    this.#security = probeSecurity(config, disk)
+    try {
+      this.#security = probeSecurity(config, disk)
+    } catch (error) {
+      if (!(error instanceof ConfigErrors)) throw error
+      // A TLS file is unreadable, so the previous certificates stay in use.
+      this.#warnOfRetry(error.message)
+    }
   }
 
   #checkNameConflict(image: MetadataImage): void {

@@ -1,6 +1,7 @@
 // Checks every log directory at least once a second for stalled fsyncs and low disk space.
 
-import { assert, type DiskError, type Timer } from '@streambus/base'
+import { assert, type DiskError } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { LogDirectory } from '@streambus/storage-log'
 import { type BallastReporter, BallastWatch } from './ballast-watch.ts'
 import { DirectoryState, type MonitorContext } from './directory-state.ts'
@@ -22,6 +23,7 @@ const QUOTA_EVICTION_BYTES = 64 * 1024 * 1024
 export interface DiskWatchReporter extends StallReporter, SpaceReporter, BallastReporter {}
 
 export interface DiskWatchOptions extends MonitorContext<DiskWatchReporter> {
+  readonly tasks: PeriodicTasks
   readonly directories: readonly LogDirectory[]
   /** The duration in ms of the oldest pending fsync in a directory; 0 if there is none. */
   readonly syncRunningMs: (directory: LogDirectory, nowMs: number) => number
@@ -44,8 +46,9 @@ export class DiskWatch {
   readonly #states: ReadonlyMap<LogDirectory, DirectoryState>
   readonly #monitors: readonly { readonly stalls: StallWatch; readonly space: SpaceWatch; state: DirectoryState }[]
   readonly #ballastWatch: BallastWatch
-  #stallTimer: Timer | null = null
-  #spaceTimer: Timer | null = null
+  #stallTask: PeriodicTask | null = null
+  #spaceTask: PeriodicTask | null = null
+  #spaceIntervalMs = CHECK_INTERVAL_MS
   #lastCheckMs: number
 
   constructor(options: DiskWatchOptions) {
@@ -107,31 +110,30 @@ export class DiskWatch {
 
   start(): void {
     this.#lastCheckMs = this.#options.clock.monotonicMs()
-    this.#scheduleStallCheck()
+    const { tasks } = this.#options
+    this.#stallTask = tasks.repeat({ name: 'disk_stalls', isCritical: true, intervalMs: CHECK_INTERVAL_MS }, () =>
+      this.#checkStalls()
+    )
     // Check immediately, so that a broker that starts on a full disk does not accept writes for a second.
-    this.#checkSpace()
+    this.#spaceTask = tasks.repeat(
+      { name: 'disk_space', isCritical: true, intervalMs: () => this.#spaceIntervalMs, firstDelayMs: 'now' },
+      () => this.#checkSpace()
+    )
   }
 
   /** Checks the free space without waiting for the next interval. */
   checkSpaceNow(): void {
-    if (this.#spaceTimer === null) return
-    this.#spaceTimer.cancel()
+    if (this.#spaceTask === null) return
     this.#checkSpace()
+    this.#spaceTask?.runAfter(this.#spaceIntervalMs)
   }
 
   stop(): void {
-    this.#stallTimer?.cancel()
-    this.#stallTimer = null
-    this.#spaceTimer?.cancel()
-    this.#spaceTimer = null
+    this.#stallTask?.stop()
+    this.#stallTask = null
+    this.#spaceTask?.stop()
+    this.#spaceTask = null
     this.#ballastWatch.stop()
-  }
-
-  #scheduleStallCheck(): void {
-    this.#stallTimer = this.#options.clock.after(CHECK_INTERVAL_MS, () => {
-      this.#scheduleStallCheck()
-      this.#checkStalls()
-    })
   }
 
   #checkSpace(): void {
@@ -142,8 +144,10 @@ export class DiskWatch {
       // statfs on an unresponsive device may block indefinitely.
       if (!state.isStalled) headroomBytes = Math.min(headroomBytes, space.check())
     }
-    const delayMs = Math.min(CHECK_INTERVAL_MS, Math.max(SPACE_CHECK_MS_MIN, headroomBytes / WRITE_BYTES_PER_MS))
-    this.#spaceTimer = this.#options.clock.after(delayMs, () => this.#checkSpace())
+    this.#spaceIntervalMs = Math.min(
+      CHECK_INTERVAL_MS,
+      Math.max(SPACE_CHECK_MS_MIN, headroomBytes / WRITE_BYTES_PER_MS)
+    )
   }
 
   /** Returns true if more replicas have to be evicted than one check may. */
@@ -180,7 +184,7 @@ export class DiskWatch {
   }
 
   #onStuck(error: DiskError): void {
-    if (this.#stallTimer === null) return
+    if (this.#stallTask === null) return
     this.stop()
     this.#options.onStuck(error)
   }

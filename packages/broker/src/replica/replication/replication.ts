@@ -1,7 +1,13 @@
 // Runs replication on one broker: its followers' fetchers, its leaders' fetch sessions, and replica repair.
 
-import type { Clock, Timer } from '@streambus/base'
-import { lockstepQueue, PauseDetector, type SteppedWork } from '@streambus/base/scheduling'
+import type { Clock } from '@streambus/base'
+import {
+  lockstepQueue,
+  PauseDetector,
+  type PeriodicTask,
+  type PeriodicTasks,
+  type SteppedWork
+} from '@streambus/base/scheduling'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { Socket } from '@streambus/raft/network'
 import type { LogReport } from '../../rpc/log-report.ts'
@@ -57,6 +63,7 @@ export interface ReplicationEvents extends FollowerEvents {
 export interface ReplicationOptions {
   readonly nodeId: number
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly cluster: ReplicationCluster
   readonly reporter: ReplicationReporter
   readonly events: ReplicationEvents
@@ -102,7 +109,7 @@ export class Replication implements ReplicationHost {
   readonly #pushConnections: PushConnections | undefined
   #sessions: FollowerSessions | null = null
   #scrub: Scrub | null = null
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
 
   constructor(options: ReplicationOptions) {
     this.#options = options
@@ -166,7 +173,7 @@ export class Replication implements ReplicationHost {
       },
       onYield: ({ replica }, reason) => this.#events.yielded?.(replica, reason)
     })
-    const tick = (): void => {
+    this.#task = this.#options.tasks.repeat({ name: 'replication', isCritical: true, intervalMs: TICK_MS }, () => {
       this.#pauseDetector.tick()
       fetchingByBroker.clear()
       for (const leadership of partitions.leaderships()) {
@@ -178,9 +185,7 @@ export class Replication implements ReplicationHost {
       repair.tick()
       diskFullReporter?.tick()
       this.#scrub?.tick()
-      this.#timer = clock.after(TICK_MS, tick)
-    }
-    this.#timer = clock.after(TICK_MS, tick)
+    })
   }
 
   #isFetching(brokerId: number): boolean {
@@ -190,7 +195,7 @@ export class Replication implements ReplicationHost {
 
   /** Stops fetching and serving followers. */
   stop(): void {
-    this.#timer?.cancel()
+    this.#task?.stop()
     this.#scrub?.stop()
     this.#sessions?.close()
     this.#sessions = null

@@ -1,6 +1,6 @@
 // Aggregates repeated events into one counted line per minute, so that they cannot flood the audit log.
 import { createHash } from 'node:crypto'
-import type { Clock, Timer } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { AuditFields } from './chain.ts'
 
 const PERIOD_MS = 60_000
@@ -41,7 +41,7 @@ type WriteEvent = (event: string, outcome: string, fields: AuditFields) => void
 
 export class EventAggregator {
   readonly #write: WriteEvent
-  readonly #clock: Pick<Clock, 'after'>
+  readonly #tasks: PeriodicTasks
   readonly #limits: RepetitionLimits
   readonly #loggedEvents = new Map<string, Entry>()
   /** The number of `#loggedEvents` entries in each group. */
@@ -49,11 +49,11 @@ export class EventAggregator {
   /** The events over the limits, counted by group, or by event name if there are too many groups. */
   readonly #overflowEvents = new Map<string, Entry>()
   readonly #loggedUsers = new Set<string>()
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
 
-  constructor(write: WriteEvent, clock: Pick<Clock, 'after'>, limits: RepetitionLimits) {
+  constructor(write: WriteEvent, tasks: PeriodicTasks, limits: RepetitionLimits) {
     this.#write = write
-    this.#clock = clock
+    this.#tasks = tasks
     this.#limits = limits
   }
 
@@ -70,7 +70,9 @@ export class EventAggregator {
       this.#loggedEvents.set(key, existingEntry)
       return
     }
-    this.#timer ??= this.#clock.after(PERIOD_MS, () => this.#endPeriod())
+    this.#task ??= this.#tasks.repeat({ name: 'audit_summaries', isCritical: true, intervalMs: PERIOD_MS }, () =>
+      this.#endPeriod()
+    )
     const groupSize = this.#groupSizes.get(group) ?? 0
     const fields = { ...common, ...own, ...id }
     if (this.#loggedEvents.size < this.#limits.distinctMax && groupSize < this.#limits.perGroupMax) {
@@ -83,10 +85,10 @@ export class EventAggregator {
     this.#countOverflow({ event, outcome, fields: common, group: null, repeatCount: 0, isIdle: false }, group)
   }
 
-  /** Writes the pending summaries and stops the timer. */
+  /** Writes the pending summaries and stops the periodic task. */
   flush(): void {
-    this.#timer?.cancel()
-    this.#timer = null
+    this.#task?.stop()
+    this.#task = null
     for (const entry of [...this.#loggedEvents.values(), ...this.#overflowEvents.values()]) this.#writeSummary(entry)
     for (const map of [this.#loggedEvents, this.#groupSizes, this.#overflowEvents, this.#loggedUsers]) map.clear()
   }
@@ -107,7 +109,6 @@ export class EventAggregator {
   }
 
   #endPeriod(): void {
-    this.#timer = null
     this.#loggedUsers.clear()
     for (const map of [this.#loggedEvents, this.#overflowEvents]) {
       for (const [key, entry] of map) {
@@ -116,8 +117,9 @@ export class EventAggregator {
         entry.isIdle = true
       }
     }
-    if (this.#loggedEvents.size + this.#overflowEvents.size > 0)
-      this.#timer = this.#clock.after(PERIOD_MS, () => this.#endPeriod())
+    if (this.#loggedEvents.size + this.#overflowEvents.size > 0) return
+    this.#task?.stop()
+    this.#task = null
   }
 
   #writeSummary(entry: Entry): boolean {

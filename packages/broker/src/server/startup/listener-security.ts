@@ -23,7 +23,7 @@ export class ListenerSecurity {
 
   /** Rejects with a message for the operator. The TLS and SASL code is loaded only if a listener needs it. */
   async open(): Promise<void> {
-    const { config, disk, clock, log, metrics, repeated, audit } = this.#context
+    const { config, disk, clock, tasks, log, metrics, repeated, audit } = this.#context
     const controller = this.#controller
     for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
       log.named('security').warn(warning, { event: 'client_auth_ignored' })
@@ -46,7 +46,7 @@ export class ListenerSecurity {
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
       const reporter = bindTls(metrics, log.named('net'), name)
-      const options = { config, disk, clock, reporter, image: () => controller.image }
+      const options = { config, disk, clock, tasks, reporter, image: () => controller.image }
       this.#certificateReloaders.set(name, await CertificateReloader.open(name, options))
     }
   }

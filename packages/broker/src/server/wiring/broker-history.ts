@@ -1,7 +1,7 @@
 // Starts and stops the cluster's history with the broker, and records the broker's restarts and its clients' versions.
 
 import { detail, newestFirst, subjectKey } from '@streambus/admin/history'
-import type { Timer } from '@streambus/base'
+import type { PeriodicTask } from '@streambus/base/scheduling'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import type { HistoryArchive } from '../../http/history/history-archive.ts'
 import type { HistoryRecorder } from '../../http/history/history-recorder.ts'
@@ -16,7 +16,7 @@ export class BrokerHistory {
   readonly #context: BrokerContext
   readonly #clients: Instruments['clients']
   readonly #versions: ClientVersions
-  #timer: Timer | null = null
+  #versionsTask: PeriodicTask | null = null
   #isRunning = false
 
   constructor(context: BrokerContext, clients: Instruments['clients']) {
@@ -32,20 +32,23 @@ export class BrokerHistory {
 
   /** A broker without an admin port has no `recorder`. It stores nothing, and the other brokers fetch its events. */
   start(recorder: HistoryRecorder | null, createArchive: () => HistoryArchive | null, isAfterCrash: boolean): void {
-    const { events, clock } = this.#context
+    const { events, clock, tasks } = this.#context
     const startedMs = clock.wallMs()
     this.#isRunning = true
     if (recorder === null) return this.#addStart(startedMs, isAfterCrash)
     const archive = createArchive()
     events.start(() => void archive?.saveEvents())
     recorder.start(archive, () => this.#addStart(startedMs, isAfterCrash))
-    this.#scheduleVersions()
+    this.#versionsTask = tasks.repeat(
+      { name: 'client_versions', isCritical: false, intervalMs: CLIENT_VERSIONS_MS },
+      () => this.#versions.update(this.#clients?.report(true)?.clients ?? [])
+    )
   }
 
   /** Called before the archive is closed. */
   stopping(isClean: boolean): void {
     const { events, addEvent, nodeId } = this.#context
-    this.#timer?.cancel()
+    this.#versionsTask?.stop()
     if (isClean && this.#isRunning) {
       addEvent({ kind: 'broker', subject: this.#subject, summary: `broker ${nodeId} is shutting down` })
       events.flush()
@@ -73,13 +76,5 @@ export class BrokerHistory {
     const oldValue = lastVersion === version ? null : (lastVersion ?? null)
     const summary = `broker ${nodeId} started${isAfterCrash ? ' after an unclean shutdown' : ''}`
     addEvent({ kind: 'broker', timeMs, subject, summary, details: [detail(VERSION, { oldValue, newValue: version })] })
-  }
-
-  #scheduleVersions(): void {
-    const { clock } = this.#context
-    this.#timer = clock.after(CLIENT_VERSIONS_MS, () => {
-      this.#scheduleVersions()
-      this.#versions.update(this.#clients?.report(true)?.clients ?? [])
-    })
   }
 }

@@ -65,7 +65,7 @@ interface PeersNeeds extends Needs<'claimed'>, MembershipEvents {
 
 /** Without an inter-broker listener, the network code is not loaded. */
 export async function createPeers(context: BrokerContext, needs: PeersNeeds): Promise<Peers> {
-  const { nodeId, config, settings, disk, clock, prng, pool, log, metrics, repeated, options } = context
+  const { nodeId, config, settings, disk, clock, prng, pool, log, metrics, repeated, options, tasks } = context
   const { image, onLeft, onSecondCluster } = needs
   const { home, directoryIds, clusterId, clusterCreatedMs = null } = needs.claimed
   const { listener, advertised, seeds, isJoining } = config.cluster
@@ -78,6 +78,7 @@ export async function createPeers(context: BrokerContext, needs: PeersNeeds): Pr
     clusterId,
     clusterCreatedMs,
     clock,
+    tasks,
     prng,
     pool,
     onLeft,
@@ -196,7 +197,7 @@ export function createMetadata(context: BrokerContext, needs: MetadataNeeds): Me
 }
 
 function createQuorum(context: BrokerContext, needs: MetadataNeeds, metadata: MetadataStore): MetadataQuorum {
-  const { nodeId, config, disk, clock, prng, log, metrics, openFiles, onFatal } = context
+  const { nodeId, config, disk, clock, prng, log, metrics, openFiles, onFatal, tasks } = context
   const { peers, instruments, logReporter, makeRoom } = needs
   const { home, clusterId, directoryIds } = needs.claimed
   return new MetadataQuorum({
@@ -205,6 +206,7 @@ function createQuorum(context: BrokerContext, needs: MetadataNeeds, metadata: Me
     home,
     disk,
     clock,
+    tasks,
     prng,
     openFiles,
     onFatal,

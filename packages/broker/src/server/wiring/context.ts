@@ -2,6 +2,7 @@
 // buffer pools. Also declares the broker's options and its monitoring services.
 
 import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
+import { PeriodicTasks } from '@streambus/base/scheduling'
 import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
 import { OpenFiles, TailCache } from '@streambus/storage-log'
@@ -30,6 +31,7 @@ import type { Log, LogControl } from '../../observability/logs/log.ts'
 import { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
 import { bindLogLines } from '../../observability/metrics/broker.ts'
 import { measuredDisk } from '../../observability/metrics/measured-disk.ts'
+import { bindTaskFailures } from '../../observability/metrics/tasks.ts'
 import type { CompactionRunner } from '../../replica/log-dirs/cleaner/runner.ts'
 import type { LogChecker } from '../../replica/log-dirs/recovery/worker-threads.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
@@ -102,6 +104,7 @@ export interface BrokerContext extends BrokerState, Pick<BrokerOptions, 'config'
   readonly nodeId: number
   readonly metrics: BrokerMetrics
   readonly repeated: RepeatedLines
+  readonly tasks: PeriodicTasks
   readonly events: EventHistory
   /** Adds an event to the cluster's history. */
   readonly addEvent: (draft: EventDraft) => void
@@ -131,12 +134,14 @@ export interface Monitoring {
 export function createContext(options: BrokerOptions, state: BrokerState): BrokerContext {
   const { config, clock, prng, onFatal } = options
   const { settings, running, parts, kafkaAddress } = state
-  const { events, addEvent, log } = createEventHistory(options, state)
   const metrics = options.metrics ?? createBrokerMetrics(clock, config.values['metrics.enabled'])
   const logLineReporter = bindLogLines(metrics)
   const repeated = new RepeatedLines(clock, () => logLineReporter.suppressed())
+  const onFailure = bindTaskFailures(metrics, options.log, repeated)
+  const tasks = new PeriodicTasks({ clock, onFailure })
+  const { events, addEvent, log } = createEventHistory(options, state, tasks)
   const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { clock, log, metrics, repeated })
-  const auditTrail = new AuditTrail({ disk, clock, log, values: config.values, metrics, repeated })
+  const auditTrail = new AuditTrail({ disk, clock, tasks, log, values: config.values, metrics, repeated })
   return {
     options,
     config,
@@ -154,6 +159,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
     disk,
     metrics,
     repeated,
+    tasks,
     auditTrail,
     audit: auditTrail.events,
     pool: new BufferPool(IDLE_BUFFER_BYTES_MAX),

@@ -67,7 +67,7 @@ export function createCoordinators(context: BrokerContext, needs: CoordinatorsNe
 }
 
 export function createDeletedTopics(
-  { nodeId, clock }: BrokerContext,
+  { nodeId, clock, tasks }: BrokerContext,
   needs: Needs<'controller' | 'metadata' | 'isActiveController' | 'partitions' | 'peers' | 'maintenance'>,
   coordinators: Coordinators
 ): DeletedTopics {
@@ -75,6 +75,7 @@ export function createDeletedTopics(
   const deletedTopics = new DeletedTopics({
     nodeId,
     clock,
+    tasks,
     controller,
     metadata,
     isActiveController,

@@ -13,12 +13,13 @@ export function createDiagnosis(
   { view, clusterView, diskProbe, notifier }: Pick<Monitoring, 'view' | 'clusterView' | 'diskProbe' | 'notifier'>,
   healthSources: Omit<HealthSources, 'heap'>
 ): DiagnosisService {
-  const { clock, metrics, repeated, running, settings } = context
+  const { clock, metrics, repeated, running, settings, tasks } = context
   const log = context.log.named('diagnosis')
   const incidentEvents = new IncidentEvents(context.events)
   const service = new DiagnosisService({
     view,
     clock,
+    tasks,
     running,
     metrics,
     settings,

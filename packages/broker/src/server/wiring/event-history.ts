@@ -1,6 +1,7 @@
 // Creates this broker's copy of the cluster's history, and the log that feeds it.
 import { randomBytes } from 'node:crypto'
 import type { Clock } from '@streambus/base'
+import type { PeriodicTasks } from '@streambus/base/scheduling'
 import { EventHistory } from '../../cluster-view/history/event-history.ts'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import type { Config } from '../../config/load.ts'
@@ -17,13 +18,15 @@ interface EventHistoryParts {
 
 export function createEventHistory(
   { config, clock, log }: { readonly config: Config; readonly clock: Clock; readonly log: Log },
-  { parts }: { readonly parts: () => RunningSubsystems | null }
+  { parts }: { readonly parts: () => RunningSubsystems | null },
+  tasks: PeriodicTasks
 ): EventHistoryParts {
   const nodeId = config.values['node.id']
   let hasFailed = false
   const events = new EventHistory({
     nodeId,
     clock,
+    tasks,
     // Not from the injected Prng: with a fixed seed, a restarted broker would reuse its event ids.
     incarnation: randomBytes(6).toString('hex'),
     others: otherBrokersOf(parts),

@@ -27,7 +27,7 @@ export async function createAdminServer(
   address: HttpAddress,
   needs: AdminNeeds
 ): Promise<AdminServer> {
-  const { config, disk, clock, prng, metrics, repeated, audit, running, kafkaAddress, addEvent } = context
+  const { config, disk, clock, prng, metrics, repeated, audit, running, kafkaAddress, addEvent, tasks } = context
   const { view, clusterView: cluster, health, notifier } = needs.monitoring
   const log = context.log.named('admin')
   const { tokens, users, accessOf } = httpSecurity('ADMIN', {
@@ -59,7 +59,7 @@ export async function createAdminServer(
   const isMetricsOpen = config.values['admin.metrics.open']
   const isOpen = (path: string): boolean => isOpenPath(path, isMetricsOpen)
   const tls = address.isTls
-    ? await httpsOf('ADMIN', { config, disk, clock, log: context.log, metrics, running, isOpen })
+    ? await httpsOf('ADMIN', { config, disk, clock, tasks, log: context.log, metrics, running, isOpen })
     : null
   const mounted = [needs.schemas.mounted, webConsole.mounted]
   return new AdminServer({
@@ -104,13 +104,15 @@ function createWebConsole(context: BrokerContext, { monitoring, history, schemas
 }
 
 export function createSchemaService(context: BrokerContext): SchemaService {
-  const { config, settings, disk, clock, prng, log, metrics, repeated, audit, addEvent, running, parts } = context
+  const { config, settings, disk, clock, prng, log, metrics, repeated, audit, addEvent, running, parts, tasks } =
+    context
   const { version, hasSchemaThread = false } = context.options
   return new SchemaService({
     config,
     settings,
     disk,
     clock,
+    tasks,
     prng,
     log,
     metrics,

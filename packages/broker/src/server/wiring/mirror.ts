@@ -44,22 +44,22 @@ export function startMirrors(context: BrokerContext, needs: MirrorNeeds, schemas
     registry: inProcessRegistry(request => schemas.route.handle(request))
   })
   const parts = [...mirrors.workers, sources]
+  let pauseMs = 0
   let earliestTickMs = 0
-  const tick = (): void => {
-    const pauseMs = Math.min(TICK_PAUSE.msMax, Math.floor(mirrors.copier.partitionCount * TICK_PAUSE.msPerPartition))
-    timer = clock.after(Math.max(TICK_MS, pauseMs), tick)
-    earliestTickMs = clock.monotonicMs() + pauseMs
-    for (const part of parts) part.tick()
-  }
-  let timer = clock.after(0, tick)
+  const intervalMs = (): number => Math.max(TICK_MS, pauseMs)
+  const task = context.tasks.repeat(
+    { name: 'mirror', isCritical: true, intervalMs, isFixedRate: true, firstDelayMs: 0 },
+    () => {
+      pauseMs = Math.min(TICK_PAUSE.msMax, Math.floor(mirrors.copier.partitionCount * TICK_PAUSE.msPerPartition))
+      earliestTickMs = clock.monotonicMs() + pauseMs
+      for (const part of parts) part.tick()
+    }
+  )
   return {
     mirrors,
-    tickSoon() {
-      timer.cancel()
-      timer = clock.after(Math.max(0, earliestTickMs - clock.monotonicMs()), tick)
-    },
+    tickSoon: () => task.runAfter(Math.max(0, earliestTickMs - clock.monotonicMs())),
     stop() {
-      timer.cancel()
+      task.stop()
       for (const part of [...parts, mirrors.promoter]) part.stop()
     }
   }

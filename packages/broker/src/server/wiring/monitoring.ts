@@ -42,7 +42,7 @@ interface Observed {
 }
 
 export function createMonitoring(context: BrokerContext, observed: Observed): Monitoring {
-  const { disk, clock, metrics, settings, parts, pool, fetchPool, openFiles } = context
+  const { disk, clock, metrics, settings, parts, pool, fetchPool, openFiles, tasks } = context
   const { isClientPeer } = context.options
   const runtime = new RuntimeMonitor(metrics, { clock, openDescriptors: countDescriptors })
   observeHost(metrics, nodeSystem)
@@ -57,6 +57,7 @@ export function createMonitoring(context: BrokerContext, observed: Observed): Mo
   const instruments = connectInstruments({
     metrics,
     clock,
+    tasks,
     settings,
     pool,
     fetchPool,
@@ -136,9 +137,9 @@ function serveKafkaExporter(context: BrokerContext, view: LocalView, cluster: Cl
 
 /** Rejects with ConfigErrors if the probe lacks a setting that its listener requires. */
 export async function createEndToEndProbe(context: BrokerContext, view: LocalView): Promise<EndToEndProbe> {
-  const { config, disk, clock, log, metrics } = context
+  const { config, disk, clock, log, metrics, tasks } = context
   const probeModule = await import('../../observability/probe/end-to-end-probe.ts')
-  return new probeModule.EndToEndProbe({ config, disk, clock, log, metrics, view })
+  return new probeModule.EndToEndProbe({ config, disk, clock, tasks, log, metrics, view })
 }
 
 function createLocalView(context: BrokerContext, { listeners, probe }: Observed): LocalView {

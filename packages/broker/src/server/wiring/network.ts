@@ -70,7 +70,7 @@ export function connectionsOf(listeners: readonly BrokerListener[]): Connections
 
 /** Creates the client listeners and the inter-broker listener, without starting them. */
 export function createListeners(context: BrokerContext, needs: ListenersNeeds): readonly BrokerListener[] {
-  const { config, clock, log, repeated, audit, pool } = context
+  const { config, clock, log, repeated, audit, pool, tasks } = context
   const { instruments, execute, security } = needs
   const clusterAddress = parseAddress(needs.clusterAddress)
   const { values } = config
@@ -94,6 +94,7 @@ export function createListeners(context: BrokerContext, needs: ListenersNeeds): 
     if (authenticate === null && port !== null) warnOfOpenListener(name, host, log)
     const connectionLog = bindConnectionLines(name, log.named('net'), repeated)
     const listener = new Listener({
+      tasks,
       name,
       host,
       port,

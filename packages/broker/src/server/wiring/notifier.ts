@@ -11,9 +11,10 @@ import type { BrokerContext } from './context.ts'
 import { otherBrokersOf } from './running.ts'
 
 export function createNotifier(context: BrokerContext, diagnosis: () => Promise<Diagnosis | null>): Notifier {
-  const { config, clock, nodeId, events, parts, running, repeated } = context
+  const { config, clock, nodeId, events, parts, running, repeated, tasks } = context
   const log = context.log.named('notify')
   return new Notifier({
+    tasks,
     nodeId,
     events,
     clock: {

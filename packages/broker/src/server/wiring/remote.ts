@@ -25,7 +25,7 @@ interface RemoteNeeds extends Needs<'peers' | 'partitions'> {
 }
 
 export function createRemoteStorage(context: BrokerContext, needs: RemoteNeeds): RemoteStorage {
-  const { config, clock, prng, nodeId, settings, log, repeated, metrics } = context
+  const { config, clock, prng, nodeId, settings, log, repeated, metrics, tasks } = context
   const { openStore: open = openStore, hasBulkThreads = false } = context.options
   const { partitions, retentionNowMs } = needs
   const { controller } = needs.metadata
@@ -36,7 +36,7 @@ export function createRemoteStorage(context: BrokerContext, needs: RemoteNeeds):
     storeCheck.requested(request)
   }
   const stores = createStores(context, needs, onRequest)
-  const segmentCheck = new SegmentCheck({ image: controller.image, stores, clock })
+  const segmentCheck = new SegmentCheck({ image: controller.image, stores, clock, tasks })
   const { suspect: suspectSegment } = segmentCheck
   const reader = createReader(context, { stores, reporter, suspectSegment })
   // A thread cannot reach an injected store.
@@ -44,6 +44,7 @@ export function createRemoteStorage(context: BrokerContext, needs: RemoteNeeds):
   const bulk = hasThread ? workerUploads(onRequest, clock) : inlineUploads(context.disk, clock, stores)
   const uploader = new Uploader({
     clock,
+    tasks,
     prng,
     settings,
     controller,
@@ -54,7 +55,7 @@ export function createRemoteStorage(context: BrokerContext, needs: RemoteNeeds):
     reporter,
     suspectSegment
   })
-  const storeCheck = new StoreCheck({ stores, nodeId, clock, report: problem => reporter.storeChecked(problem) })
+  const storeCheck = new StoreCheck({ stores, nodeId, clock, tasks, report: problem => reporter.storeChecked(problem) })
   const backup = createBackup(context, needs, { bulk, stores, reporter, suspectSegment })
   needs.peers.serve(backup.services())
   return {
@@ -131,7 +132,7 @@ function createReader({ config, clock, settings }: BrokerContext, access: StoreA
 }
 
 function createBackup(
-  { nodeId, config, settings, clock, prng }: BrokerContext,
+  { nodeId, config, settings, clock, prng, tasks }: BrokerContext,
   { metadata, peers, partitions, transactions }: RemoteNeeds,
   { bulk, stores, reporter, suspectSegment }: StoreAccess & { readonly bulk: BulkUploads }
 ): ContinuousBackup {
@@ -141,6 +142,7 @@ function createBackup(
     config,
     settings,
     clock,
+    tasks,
     prng,
     controller,
     isActiveController,

@@ -34,12 +34,13 @@ interface DiskWatchNeeds extends Needs<'claimed' | 'directories' | 'quorum'> {
 }
 
 export function createDiskWatch(context: BrokerContext, needs: DiskWatchNeeds): DiskWatch {
-  const { disk, clock, log, metrics, repeated } = context
+  const { disk, clock, log, metrics, repeated, tasks } = context
   const { directories, claimed, quorum, diskProbe, partitions } = needs
   const paths = directories.map(({ path }) => path)
   return new DiskWatch({
     disk,
     clock,
+    tasks,
     directories,
     syncRunningMs: (directory, nowMs) =>
       Math.max(
@@ -129,7 +130,7 @@ type MaintenanceNeeds = Needs<
 >
 
 export function createLogMaintenance(context: BrokerContext, needs: MaintenanceNeeds): LogMaintenance {
-  const { clock } = context
+  const { clock, tasks } = context
   const { controller, isActiveController } = needs
   const retentionClock = openRetentionClock(context, needs)
   const housekeeping = openHousekeeping(context, needs, retentionClock)
@@ -137,6 +138,7 @@ export function createLogMaintenance(context: BrokerContext, needs: MaintenanceN
   bindPurgeHolds(context.metrics, () => needs.partitions.leaderships())
   const pauses = new CleanupPauses({
     clock,
+    tasks,
     controller,
     isActiveController,
     retentionNowMs: () => retentionClock.nowMs()
@@ -166,11 +168,12 @@ function openHousekeeping(
   needs: MaintenanceNeeds,
   retentionClock: RetentionClock
 ): Housekeeping {
-  const { disk, clock, log, repeated, settings, onFatal } = context
+  const { disk, clock, log, repeated, settings, onFatal, tasks } = context
   const { directories, partitions, diskWatch } = needs
   return new Housekeeping({
     disk,
     clock,
+    tasks,
     onFatal,
     directories,
     partitions,
@@ -187,10 +190,11 @@ function openHousekeeping(
 }
 
 function openCleaner(context: BrokerContext, needs: MaintenanceNeeds, retentionClock: RetentionClock): LogCleaner {
-  const { clock, prng, log, metrics, settings, onFatal } = context
+  const { clock, prng, log, metrics, settings, onFatal, tasks } = context
   const { directories, partitions, diskWatch } = needs
   return new LogCleaner({
     clock,
+    tasks,
     prng,
     onFatal,
     directories,

@@ -52,6 +52,7 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
   const lag = createLag({
     nodeId: context.nodeId,
     clock: peers.clock,
+    tasks: context.tasks,
     image,
     partitions,
     instruments: monitoring.instruments,
@@ -169,7 +170,7 @@ function createJobIds({ prng, settings, metrics }: BrokerContext, clock: Clock):
   return jobIds
 }
 
-function createFetchSessions({ config, clock, prng, metrics }: BrokerContext): FetchSessions {
+function createFetchSessions({ config, clock, prng, metrics, tasks }: BrokerContext): FetchSessions {
   const slots = config.values['max.incremental.fetch.session.cache.slots']
-  return new FetchSessions({ clock, prng, slots, reporter: bindFetchSessions(metrics) })
+  return new FetchSessions({ clock, tasks, prng, slots, reporter: bindFetchSessions(metrics) })
 }

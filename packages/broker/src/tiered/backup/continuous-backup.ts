@@ -2,7 +2,7 @@
 // garbage-collects the object store. Every broker serves the controller's backup RPCs.
 
 import type { Clock } from '@streambus/base'
-import { backoffMs, Sleeper } from '@streambus/base/scheduling'
+import { backoffMs, type PeriodicTask, type PeriodicTasks, Sleeper } from '@streambus/base/scheduling'
 import { listCuts } from '@streambus/tiered-storage'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
@@ -26,6 +26,7 @@ const REPORT_AFTER_MS = 5_000
 export interface ContinuousBackupOptions
   extends BackupSourceOptions,
     Pick<ControllerTerm, 'prng' | 'reporter' | 'suspectSegment' | 'config' | 'settings' | 'settingsOf' | 'controller'> {
+  readonly tasks: PeriodicTasks
   readonly nodeId: number
   readonly peers: Pick<OtherBrokers, 'call'> & { readonly clock: Clock }
   readonly quorum: Pick<MetadataQuorum, 'confirm' | 'status'>
@@ -36,6 +37,7 @@ export class ContinuousBackup {
   readonly #options: ContinuousBackupOptions
   readonly #rpcs: BackupRpcs
   readonly #sleeper: Sleeper
+  #task: PeriodicTask | null = null
 
   constructor(options: ContinuousBackupOptions) {
     this.#options = options
@@ -48,43 +50,54 @@ export class ContinuousBackup {
   }
 
   start(): void {
-    void this.#run()
+    const { tasks, isActiveController, stores, reporter, settings } = this.#options
+    let failures = 0
+    this.#task = tasks.repeat(
+      { name: 'continuous_backup', isCritical: false, intervalMs: () => retryMs(failures), firstDelayMs: 'now' },
+      async () => {
+        try {
+          if (isActiveController()) await this.#runTerm(this.#termOf(await stores.own()))
+          failures = 0
+        } catch (error) {
+          if (retryMs(++failures) <= REPORT_AFTER_MS || this.#sleeper.isStopped) return
+          if (settings()['remote.backup.interval.ms'] > 0) reporter.cutFailed(error as Error)
+          else reporter.collectFailed(error as Error)
+        }
+      }
+    )
   }
 
   stop(): void {
+    this.#task?.stop()
     this.#sleeper.stop()
   }
 
-  async #run(): Promise<void> {
-    const { isActiveController, stores, reporter, settings } = this.#options
-    for (let failures = 0; !this.#sleeper.isStopped; await this.#sleeper.sleep(retryMs(failures))) {
-      try {
-        if (isActiveController()) await this.#runTerm(this.#termOf(await stores.own()))
-        failures = 0
-      } catch (error) {
-        if (retryMs(++failures) <= REPORT_AFTER_MS || this.#sleeper.isStopped) continue
-        if (settings()['remote.backup.interval.ms'] > 0) reporter.cutFailed(error as Error)
-        else reporter.collectFailed(error as Error)
-      }
-    }
-  }
-
-  /** Starts the backup and garbage collection loops. Resolves when the term ends, without waiting for the loops. */
+  /** Runs the backup and garbage collection tasks. Resolves when the term ends, without waiting for their runs. */
   async #runTerm(term: ControllerTerm): Promise<void> {
     const catalog = new CutCatalog(term, await listCuts(term.store))
     const cutter = new Cutter(term, catalog)
-    void this.#takeRestorePoints(term, cutter)
-    void this.#collectGarbage(term, new StoreGarbageCollector(term, catalog, cutter))
-    await this.#waitUntil(term, () => false)
+    const termTasks = [
+      this.#takeRestorePoints(term, cutter),
+      this.#collectGarbage(term, new StoreGarbageCollector(term, catalog, cutter))
+    ]
+    while (term.isCurrent()) await this.#sleeper.sleep(TICK_MS)
+    for (const task of termTasks) task.stop()
   }
 
-  async #takeRestorePoints(term: ControllerTerm, cutter: Cutter): Promise<void> {
-    const { clock, reporter, settings, stores } = this.#options
-    const intervalMs = (): number => settings()['remote.backup.interval.ms']
+  #takeRestorePoints(term: ControllerTerm, cutter: Cutter): PeriodicTask {
+    const { clock, tasks, reporter, settings, stores } = this.#options
     let lastCutMs = Number.NEGATIVE_INFINITY
     let failingSinceMs = Number.POSITIVE_INFINITY
     let failures = 0
-    while (await this.#waitUntil(term, () => intervalMs() > 0 && clock.monotonicMs() >= lastCutMs + intervalMs())) {
+    let backoffDelayMs: number | null = null
+    const isDue = (): boolean => {
+      const cutIntervalMs = settings()['remote.backup.interval.ms']
+      return term.isCurrent() && cutIntervalMs > 0 && clock.monotonicMs() >= lastCutMs + cutIntervalMs
+    }
+    const intervalMs = (): number => backoffDelayMs ?? (isDue() ? 0 : TICK_MS)
+    return tasks.repeat({ name: 'restore_points', isCritical: false, intervalMs, firstDelayMs: 'now' }, async () => {
+      backoffDelayMs = null
+      if (!isDue()) return
       let isChecked = false
       failingSinceMs = Math.min(failingSinceMs, clock.monotonicMs())
       try {
@@ -97,17 +110,18 @@ export class ContinuousBackup {
       } catch (error) {
         if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= REPORT_AFTER_MS)
           reporter.cutFailed(error as Error)
-        if (!(error instanceof UploadsBehindError)) await this.#sleeper.sleep(retryMs(isChecked ? failures++ : 1))
+        if (!(error instanceof UploadsBehindError)) backoffDelayMs = retryMs(isChecked ? failures++ : 1)
       }
-    }
+    })
   }
 
-  async #collectGarbage(term: ControllerTerm, collector: StoreGarbageCollector): Promise<void> {
-    const { clock, reporter, stores, settings } = this.#options
+  #collectGarbage(term: ControllerTerm, collector: StoreGarbageCollector): PeriodicTask {
+    const { clock, tasks, reporter, stores, settings } = this.#options
     const timeAfterIntervals = (count: number): number =>
       clock.monotonicMs() + count * settings()['remote.log.manager.task.interval.ms']
-    for (let dueMs = timeAfterIntervals(1); ; dueMs = timeAfterIntervals(2)) {
-      if (!(await this.#waitUntil(term, () => clock.monotonicMs() >= dueMs))) return
+    let dueMs = timeAfterIntervals(1)
+    return tasks.repeat({ name: 'remote_garbage_collection', isCritical: false, intervalMs: TICK_MS }, async () => {
+      if (!term.isCurrent() || clock.monotonicMs() < dueMs) return
       try {
         // Verify the object store's owner again: its key prefix may have been emptied and then claimed by another
         // cluster.
@@ -116,13 +130,8 @@ export class ContinuousBackup {
       } catch (error) {
         if (term.isCurrent()) reporter.collectFailed(error as Error)
       }
-    }
-  }
-
-  /** Polls until `isDue`. Returns false if the controller's term has ended. */
-  async #waitUntil(term: ControllerTerm, isDue: () => boolean): Promise<boolean> {
-    while (term.isCurrent() && !isDue()) await this.#sleeper.sleep(TICK_MS)
-    return term.isCurrent()
+      dueMs = timeAfterIntervals(2)
+    })
   }
 
   #termOf({ store, storeId }: VerifiedStore): ControllerTerm {

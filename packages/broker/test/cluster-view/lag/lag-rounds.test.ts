@@ -13,6 +13,7 @@ import { NO_OTHER_BROKERS } from '../../../src/rpc/other-brokers.ts'
 import { BusyClock } from '../../busy-clock.ts'
 import { type DataPlane, openDataPlane } from '../../data-plane.ts'
 import { GroupClient } from '../../handlers/group-client.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 
 const PARTITIONS = 3
 
@@ -42,7 +43,7 @@ afterEach(() => {
 function lagBy(clock: Clock): LagMonitor {
   const { groups, partitions, controller } = plane
   const on = { nodeId: 1, image: controller.image, others: NO_OTHER_BROKERS, groups: () => groups, partitions }
-  return createLag({ ...on, clock, retentionNowMs: () => plane.clock.wallMs() })
+  return createLag({ ...on, clock, tasks: strictTasks(clock), retentionNowMs: () => plane.clock.wallMs() })
 }
 
 async function produce(topic: string, index: number, count: number): Promise<void> {

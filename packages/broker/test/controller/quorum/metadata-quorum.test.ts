@@ -9,6 +9,7 @@ import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
 import { ProposalRefused } from '../../../src/controller/quorum/metadata-stream.ts'
 import { type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
 import { withSyncsCompleted, yieldToEventLoop } from '../../completed.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 import { dump } from '../harness.ts'
 import { writeLegacyLog } from '../legacy-log.ts'
 
@@ -31,6 +32,7 @@ async function open(disk: MemoryDisk, options: Partial<MetadataQuorumOptions> = 
   const clock = new ManualClock()
   const directory = LogDirectory.open(disk, '/data')
   const quorum = new MetadataQuorum({
+    tasks: strictTasks(clock),
     disk,
     clock,
     prng: new SeededPrng(1),

@@ -8,6 +8,7 @@ import { AUDITED_APIS } from '../../../src/observability/audit/audited-changes.t
 import type { AuditFields } from '../../../src/security/audit/chain.ts'
 import type { Authentication } from '../../../src/security/sasl/authentication.ts'
 import { ANONYMOUS, type Session } from '../../../src/security/session.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 import { ManualClock } from '../manual-clock.ts'
 
 const ALL = Object.values(apis)
@@ -23,7 +24,13 @@ function setup(principal = 'User:ann') {
   const image = new MetadataState()
   const write = (event: string, outcome: string, fields: AuditFields): void =>
     void lines.push({ event, outcome, ...fields })
-  const events = new AuditEvents({ write, clock, withAllowed: false, isShown: isLoggableSetting })
+  const events = new AuditEvents({
+    write,
+    clock,
+    tasks: strictTasks(clock),
+    withAllowed: false,
+    isShown: isLoggableSetting
+  })
   const reporter = events.requests(SERVED, image)
   const session = { principal, host: '10.0.0.9', connectionId: 3 } as Session
   const change = (name: string, request: object, response: object): AuditFields | undefined => {

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { AuditTrail, bindAudit } from '../../../src/observability/audit/audit-trail.ts'
 import { RepeatedLines } from '../../../src/observability/logs/repeated-lines.ts'
 import { BROKER_DEFAULTS } from '../../bare-broker.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 import { capturedLog } from '../captured-log.ts'
 import { ManualClock } from '../manual-clock.ts'
 
@@ -34,7 +35,7 @@ test('events reach the file and the metrics, including those that are pending at
   const { log, ...options } = setup()
   const disk = new MemoryDisk()
   const values = { ...BROKER_DEFAULTS, 'audit.log.path': '/audit.log' }
-  const audit = new AuditTrail({ ...options, log, disk, values })
+  const audit = new AuditTrail({ ...options, tasks: strictTasks(options.clock), log, disk, values })
   audit.start()
   const failure = {
     listener: 'L',

@@ -8,6 +8,7 @@ import { mergeClients } from '../../../src/cluster-view/clients-view.ts'
 import { ClientAccounting } from '../../../src/observability/clients/client-accounting.ts'
 import type { LateCommit } from '../../../src/replica/leadership.ts'
 import type { ClientReporter, RequestTimes } from '../../../src/security/client-reporter.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 
 export class AccountedCluster {
   readonly clock = new ManualClock()
@@ -24,6 +25,7 @@ export class AccountedCluster {
   readonly brokers = [0, 1, 2].map(
     brokerId =>
       new ClientAccounting({
+        tasks: strictTasks(this.clock),
         brokerId,
         clock: this.clock,
         metrics: brokerId === 0 ? this.metrics : createBrokerMetrics(),

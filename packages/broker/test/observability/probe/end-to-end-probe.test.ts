@@ -7,6 +7,7 @@ import { loadConfig } from '../../../src/config/load.ts'
 import { MetadataState } from '../../../src/metadata/image.ts'
 import { EndToEndProbe, type ProbeOptions } from '../../../src/observability/probe/end-to-end-probe.ts'
 import { maintainProbeTopic, TOPIC_CONFIGS } from '../../../src/observability/probe/probe-topic.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 
 /** Brokers 1 and 2, and a probe topic with one partition on broker 2. */
 function imageWith(
@@ -51,7 +52,14 @@ test.each([
 ])('three probes with %s', async (...[, connect, outcome, count, up]) => {
   const [clock, metrics, image] = [new ManualClock(), createBrokerMetrics(), imageWith()]
   const options = { config: await loadConfig({}), disk: new MemoryDisk(), log: { warn() {} } }
-  const probe = new EndToEndProbe({ ...options, clock, metrics, connect, view: { brokerId: 1, listeners: () => [] } })
+  const probe = new EndToEndProbe({
+    ...options,
+    clock,
+    metrics,
+    tasks: strictTasks(clock),
+    connect,
+    view: { brokerId: 1, listeners: () => [] }
+  })
   probe.start(commandsFor(image))
   for (let round = 0; round < 3; round++) {
     clock.advance(10_000)
@@ -90,7 +98,13 @@ test.each([2, -1])("a user's topic with the same name and leader %i is not writt
     metrics: createBrokerMetrics()
   }
   const connect: Connect = async () => ({ send, destroy() {} })
-  const probe = new EndToEndProbe({ ...options, clock, connect, view: { brokerId: 1, listeners: () => [] } })
+  const probe = new EndToEndProbe({
+    ...options,
+    clock,
+    connect,
+    tasks: strictTasks(clock),
+    view: { brokerId: 1, listeners: () => [] }
+  })
   probe.start({ ...commands, isActiveController: () => true })
   for (let round = 0; round < 3; round++) {
     clock.advance(10_000)

@@ -4,6 +4,7 @@ import { ManualClock, MemoryDisk } from '@streambus/testkit'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { DiskWatch, type DiskWatchReporter } from '../../../src/replica/log-dirs/disk-watch.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 
 const GIB = 2 ** 30
 const LIMITS = { warnMs: 5_000, refuseMs: 30_000, exitMs: 60_000, warnBytes: 5 * GIB, refuseBytes: GIB }
@@ -55,6 +56,7 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
     writesFailing: (path, failing) => events.push(`${path} writes ${failing === null ? 'work' : 'fail'}`)
   }
   const watch = new DiskWatch({
+    tasks: strictTasks(clock),
     clock,
     disk,
     directories,

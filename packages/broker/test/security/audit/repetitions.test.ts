@@ -3,13 +3,18 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { AuditFields } from '../../../src/security/audit/chain.ts'
 import { EventAggregator } from '../../../src/security/audit/repetitions.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 
 const MINUTE_MS = 60_000
 
 function setup(limits = { distinctMax: 20, perGroupMax: 5 }) {
   const clock = new ManualClock()
   const lines: AuditFields[] = []
-  const repetitions = new EventAggregator((event, _outcome, fields) => lines.push({ event, ...fields }), clock, limits)
+  const repetitions = new EventAggregator(
+    (event, _outcome, fields) => lines.push({ event, ...fields }),
+    strictTasks(clock),
+    limits
+  )
   const attempt = (host: string, name: string, user: string | null = null): void =>
     repetitions.record('login', 'denied', { common: { host }, own: { name }, id: { id: 1 }, user })
   return { clock, lines, repetitions, attempt }

@@ -1,6 +1,6 @@
 // Chooses which log to compact next, and replaces old segments with the compacted ones.
-import { type Clock, DiskError, type Prng, type Timer } from '@streambus/base'
-import { nextBackoffMs, runInLockstep } from '@streambus/base/scheduling'
+import { type Clock, DiskError, type Prng } from '@streambus/base'
+import { nextBackoffMs, type PeriodicTask, type PeriodicTasks, runInLockstep } from '@streambus/base/scheduling'
 import {
   type CleanedGroup,
   type CompactionInput,
@@ -42,6 +42,7 @@ export interface CleanableReplica extends CleanedPartition {
 
 export interface LogCleanerOptions {
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly prng: Prng
   readonly partitions: { in(directory: LogDirectory): Iterable<CleanableReplica> }
   readonly directories: readonly LogDirectory[]
@@ -81,7 +82,7 @@ export class LogCleaner {
   readonly #skippedReplicas = new Set<CleanableReplica>()
   /** The earliest tombstone delete horizon after each partition's last compaction, or −1 if there is none. */
   readonly #deleteHorizons = new WeakMap<CleanableReplica, number>()
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
   #currentRun: Promise<void> = Promise.resolve()
   #isStopped = false
 
@@ -96,11 +97,10 @@ export class LogCleaner {
   }
 
   start(): void {
-    this.#timer = this.#options.clock.after(this.#options.settings().backoffMs, () => {
-      this.#currentRun = this.#currentRun.then(async () => {
-        await this.#cleanAll()
-        if (!this.#isStopped) this.start()
-      })
+    const { tasks, settings } = this.#options
+    this.#task = tasks.repeat({ name: 'log_cleaner', isCritical: true, intervalMs: () => settings().backoffMs }, () => {
+      this.#currentRun = this.#currentRun.then(() => this.#cleanAll())
+      return this.#currentRun
     })
   }
 
@@ -121,7 +121,7 @@ export class LogCleaner {
   /** Resolves when the running round has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    this.#timer?.cancel()
+    this.#task?.stop()
     this.#options.runner.stop()
     await this.#currentRun
   }

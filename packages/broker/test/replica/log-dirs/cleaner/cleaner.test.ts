@@ -15,6 +15,7 @@ import { WorkerRunner } from '../../../../src/replica/log-dirs/cleaner/worker-ru
 import { spareBytesIn } from '../../../../src/replica/log-dirs/space-watch.ts'
 import { TOPIC_DEFAULTS } from '../../../bare-broker.ts'
 import { type DataPlane, openDataPlane } from '../../../data-plane.ts'
+import { strictTasks } from '../../../strict-tasks.ts'
 
 const COMPACTED = {
   ...TOPIC_DEFAULTS,
@@ -83,6 +84,7 @@ function cleanerOf(plane: DataPlane, options: Partial<LogCleanerOptions> = {}) {
     ended: () => {}
   }
   const cleaner = new LogCleaner({
+    tasks: strictTasks(plane.clock),
     clock: plane.clock,
     prng: new SeededPrng(1),
     partitions: plane.partitions,
