@@ -95,8 +95,9 @@ export function unwantedText(source: SourceFile): string[] {
   return found
 }
 
-const WIRING = /^packages\/broker\/src\/(broker\.ts$|server\/)/
-const CONTEXT_SPREAD = /\.\.\.(this\.#)?(\w*[cC]ontext|options|needs|running|subsystems|monitoring|services)\b(?![.(])/
+const WIRING = /^packages\/broker\/src\/(broker\.ts$|(server|cluster|mirror)\/)/
+const CONTEXT_SPREAD =
+  /\.\.\.(this\.#)?(\w*[cC]ontext|options|needs|running|subsystems|monitoring|services|pass)\b(?![.(])/
 
 /** A spread context hides what a subsystem depends on, and the compiler does not check it for excess properties. */
 export function contextSpreads({ path: file, text }: Text): string[] {

@@ -20,13 +20,14 @@ const PEER_CONNECTION_POLL_MS = 2
 const REJOIN_INTERVAL_MS = 2_000
 const DECOMMISSION_POLL_MS = 100
 
-export interface BrokerLifecycleOptions extends MemberContext {
+export interface BrokerLifecycleOptions {
   readonly routed: Pick<RoutedCluster, 'changeBrokerState'>
   /** Called when this broker has been decommissioned, and the quorum no longer needs its vote. */
   readonly onLeft: () => void
 }
 
 export class BrokerLifecycle {
+  readonly #context: MemberContext
   readonly #options: BrokerLifecycleOptions
   readonly #sleeper: Sleeper
   /** The member that accepted this broker's join request. */
@@ -35,9 +36,10 @@ export class BrokerLifecycle {
   #hasLeft = false
   #isRegistered = false
 
-  constructor(options: BrokerLifecycleOptions) {
+  constructor(context: MemberContext, options: BrokerLifecycleOptions) {
+    this.#context = context
     this.#options = options
-    this.#sleeper = new Sleeper(options.clock)
+    this.#sleeper = new Sleeper(context.clock)
   }
 
   /**
@@ -45,7 +47,7 @@ export class BrokerLifecycle {
    * broker. With neither, waits until the quorum leader has sent the metadata log. Also resolves at shutdown.
    */
   async join(configuredSeeds: readonly string[]): Promise<void> {
-    const { network, quorum } = this.#options
+    const { network, quorum } = this.#context
     let rejectedMs = 0
     for (let attempt = 0; !this.#sleeper.isStopped; attempt++) {
       const seeds = [...configuredSeeds, ...network.callers]
@@ -80,14 +82,14 @@ export class BrokerLifecycle {
    */
   rejoinWhenLeaderless(seeds: readonly string[]): void {
     if (this.#sleeper.isStopped) return
-    this.#rejoinTask = this.#options.tasks.repeat(
+    this.#rejoinTask = this.#context.tasks.repeat(
       { name: 'quorum_rejoin', isCritical: true, intervalMs: REJOIN_INTERVAL_MS },
       () => this.#rejoin(seeds)
     )
   }
 
   async #rejoin(seeds: readonly string[]): Promise<void> {
-    const { quorum, network, memberId } = this.#options
+    const { quorum, network, memberId } = this.#context
     if (this.#hasLeft) return this.#rejoinTask?.stop()
     if (quorum.status.leader !== null) return
     for (const address of new Set([...seeds, ...network.callers])) {
@@ -104,7 +106,7 @@ export class BrokerLifecycle {
 
   /** Unfences this broker, and from then on watches its registration. */
   async ready(): Promise<void> {
-    const { store, nodeId } = this.#options
+    const { store, nodeId } = this.#context
     this.#isRegistered = true
     await this.#unfence()
     const checkRegistration = (): null => {
@@ -123,7 +125,8 @@ export class BrokerLifecycle {
 
   /** Resolves when other brokers lead this broker's partitions and the quorum. */
   async controlledShutdown(): Promise<void> {
-    const { nodeId, store, quorum, routed } = this.#options
+    const { nodeId, store, quorum } = this.#context
+    const { routed } = this.#options
     const { isFenced = true, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
     await routed.changeBrokerState({ nodeId, isFenced, isStopping: true, brokerEpoch })
     await quorum.transferLeadership()
@@ -134,7 +137,8 @@ export class BrokerLifecycle {
    * is unfenced again as soon as it applies this change.
    */
   fence(): void {
-    const { nodeId, store, routed } = this.#options
+    const { nodeId, store } = this.#context
+    const { routed } = this.#options
     const { isStopping = false, epoch: brokerEpoch = -1 } = store.image.brokers.get(nodeId) ?? {}
     // Send no broker epoch until this process has registered. Until then the controller has the previous process's
     // registration, which stays live while this process is connected, and whose epoch this process may not know.
@@ -150,7 +154,7 @@ export class BrokerLifecycle {
 
   /** Waits, for one backoff at most, until both the request and the response connection to the peer are open. */
   async #untilConnected(id: PeerId): Promise<void> {
-    const { clock, network } = this.#options
+    const { clock, network } = this.#context
     const deadlineMs = clock.monotonicMs() + RETRY_BACKOFF_MS
     const isConnected = (): boolean => typeof network.lastContactOf(id) === 'number' && network.addressOf(id) !== null
     do await sleep(clock, PEER_CONNECTION_POLL_MS)
@@ -158,12 +162,13 @@ export class BrokerLifecycle {
   }
 
   #sendJoin(peerId: PeerId, timeoutMs: number): Promise<unknown> {
-    const { network, memberId } = this.#options
+    const { network, memberId } = this.#context
     return sendRpc(network.calls, peerId, { name: 'join', args: [memberId, network.address] }, timeoutMs)
   }
 
   async #unfence(): Promise<void> {
-    const { nodeId, store, routed } = this.#options
+    const { nodeId, store } = this.#context
+    const { routed } = this.#options
     while (!this.#sleeper.isStopped && store.image.brokers.get(nodeId)?.isFenced === true) {
       const brokerEpoch = store.image.brokers.get(nodeId)?.epoch ?? -1
       const state = { nodeId, isFenced: false, isStopping: false, brokerEpoch }
@@ -173,7 +178,8 @@ export class BrokerLifecycle {
 
   /** Waits until this broker's demotion is committed. Exiting as a voter could cost the quorum its majority. */
   async #leave(): Promise<void> {
-    const { quorum, memberId, onLeft } = this.#options
+    const { quorum, memberId } = this.#context
+    const { onLeft } = this.#options
     const isDemoted = (): boolean => {
       const { voters, commitIndex, lastIndex } = quorum.status
       return commitIndex === lastIndex && !voters.some(voter => peerIdOf(voter) === memberId)
@@ -188,7 +194,7 @@ export class BrokerLifecycle {
 
   /** Asks the controller through the known members, because it sends nothing more to a member that it has removed. */
   async #isRemovedElsewhere(): Promise<boolean> {
-    const { quorum, network, memberId } = this.#options
+    const { quorum, network, memberId } = this.#context
     const ask = async (id: PeerId): Promise<boolean> => {
       const call = sendRpc(network.calls, id, { name: 'describeQuorum', args: [] }, REJOIN_INTERVAL_MS)
       const view = (await call.catch(() => null))?.answer

@@ -33,7 +33,7 @@ const RETRY_BACKOFF_MS = 250
  */
 const CONFLICT_RETRY = { attemptsPerBackoff: 8, backoffMsMax: 50 }
 
-export interface ControllerClientOptions extends MemberContext {
+export interface ControllerClientOptions {
   readonly liveness: BrokerLiveness
   readonly quorumAdmin: QuorumAdmin
   readonly apis: MemberCommands
@@ -47,13 +47,16 @@ export class ControllerClient {
   readonly member: ForwardedCommands
   /** For request handlers: failures are returned as errors in the response, as by a local controller. */
   readonly routed: RoutedCommands
+  readonly #context: MemberContext
   readonly #options: ControllerClientOptions
   readonly #readCommands: Pick<MemberCommands, 'catchUp'>
   readonly #routes: readonly CommandRoute[]
   readonly #sleeper: Sleeper
 
-  constructor(options: ControllerClientOptions) {
-    const { clock, network, store, queue, liveness, quorumAdmin, apis } = options
+  constructor(context: MemberContext, options: ControllerClientOptions) {
+    const { clock, network, store, queue } = context
+    const { liveness, quorumAdmin, apis } = options
+    this.#context = context
     this.#options = options
     const routeFor = (timeoutMs: number): CommandRoute =>
       new CommandRoute({
@@ -71,8 +74,8 @@ export class ControllerClient {
     this.#sleeper = new Sleeper(clock)
     this.#readCommands = readRoute.wrap(apis, ['catchUp'])
     this.cluster = {
-      ...commandRoute.wrap(options.cluster, CLUSTER_COMMANDS),
-      ...isrRoute.wrap(options.cluster, ['alterPartition'])
+      ...commandRoute.wrap(context.cluster, CLUSTER_COMMANDS),
+      ...isrRoute.wrap(context.cluster, ['alterPartition'])
     }
     const { describeQuorum } = readRoute.wrap(quorumAdmin, ['describeQuorum'])
     this.member = { ...commandRoute.wrap(apis, MEMBER_COMMANDS), describeQuorum }
@@ -107,26 +110,26 @@ export class ControllerClient {
 
   /** Resolves with true once this broker has caught up with the active controller. See Peers.isUpToDate. */
   async isUpToDate(): Promise<boolean> {
-    const { store } = this.#options
+    const { store } = this.#context
     // Wait for `index` too: CommandRoute waits only for the entries that the controller has already applied.
     const confirmation = this.#readCommands.catchUp().then(
       index => store.reached(index).then(() => true),
       onRejected(() => false)
     )
     // Add a timeout, because a local controller would wait for its quorum indefinitely.
-    return waitAtMost(this.#options.clock, READ_TIMEOUT_MS, confirmation, () => false)
+    return waitAtMost(this.#context.clock, READ_TIMEOUT_MS, confirmation, () => false)
   }
 
   /** Retries `isUpToDate` until it succeeds. */
   async catchUp(): Promise<void> {
     while (!(await this.isUpToDate())) {
       this.#options.beforeRetry()
-      await sleep(this.#options.clock, RETRY_BACKOFF_MS)
+      await sleep(this.#context.clock, RETRY_BACKOFF_MS)
     }
   }
 
   #controllerCommands(route: CommandRoute): Commands {
-    const { controller } = this.#options
+    const { controller } = this.#context
     const routedCommands = route.wrap(controller, CONTROLLER_COMMANDS)
     const commands: Commands = {
       ...routedCommands,
@@ -174,7 +177,7 @@ export class ControllerClient {
     decide: ControllerOperation<T>,
     onTimeout: (error: ApiError) => T
   ): Promise<T> {
-    const { clock, queue, store } = this.#options
+    const { clock, queue, store } = this.#context
     const { attemptsPerBackoff, backoffMsMax } = CONFLICT_RETRY
     const deadlineMs = clock.monotonicMs() + COMMAND_TIMEOUT_MS
     for (let attempt = 1; ; attempt++) {

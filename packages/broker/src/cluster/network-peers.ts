@@ -1,9 +1,9 @@
 // Connects a broker to its peers over the inter-broker listener: quorum traffic, RPCs, membership and replication.
 
 import { type BufferPool, type Clock, microtask, type ReadInto } from '@streambus/base'
-import { type PeriodicTasks, sleep, waitAtMost } from '@streambus/base/scheduling'
+import { sleep, waitAtMost } from '@streambus/base/scheduling'
 import type { Socket } from '@streambus/raft/network'
-import { BrokerLiveness, type LocalMetadata } from '../controller/broker-liveness.ts'
+import { BrokerLiveness, type LocalMetadata, type MemberContext } from '../controller/broker-liveness.ts'
 import {
   isAvailable,
   type LogReportSource,
@@ -45,9 +45,9 @@ import { StartupWaits } from './startup-waits.ts'
 
 export interface NetworkPeersOptions
   extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onConnection' | 'onPeerExited'>,
-    Pick<MembershipOptions, 'nodeId' | 'sessionTimeoutMs' | 'balance' | 'onQuorumLost'>,
+    Pick<MembershipOptions, 'balance' | 'onQuorumLost'>,
+    Pick<MemberContext, 'nodeId' | 'tasks' | 'sessionTimeoutMs'>,
     Pick<ReplicationOptions, 'limits' | 'events'> {
-  readonly tasks: PeriodicTasks
   readonly pool: BufferPool
   readonly directoryId: string
   /** Whether the port in `listen` is the default. If that port is in use, a single broker runs without it. */
@@ -115,7 +115,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   /** This field and the next are null until `connect`. */
   #localMetadata: LocalMetadata | null = null
   #components: Components | null = null
-  #services: Services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
+  readonly #services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
     ['wallClock', async () => this.#options.clock.wallMs()],
     ['describeLogs', this.#describeLogs.bind(this)]
   ])
@@ -129,7 +129,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   #connections: Connections = { take: socket => void socket.destroy(), disconnectClients() {} }
 
   constructor(options: NetworkPeersOptions) {
-    const { clock, prng, nodeId, directoryId } = options
+    const { clock, tasks, prng, pool, nodeId, directoryId, reporter, events, limits, onClockSkew } = options
     this.#options = options
     this.#memberId = peerIdOf({ nodeId, directoryId })
     this.#isrChanges = new AlterPartitionBatcher(clock, changes =>
@@ -138,30 +138,28 @@ export class NetworkPeers implements Peers, LogReportSource {
     this.#proposalFences = new AlterPartitionBatcher(clock, changes =>
       fenceProposals(this.#connected.client.routed.controller, changes)
     )
-    this.network = new QuorumNetwork({
-      ...options,
-      id: this.#memberId,
-      onHandshake: request =>
-        request === RELEASE_PORT_REQUEST ? this.#releasePort() : (this.#components?.apis.handshake(request) ?? ''),
-      handle: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
-      onConnection: (brokerId, socket, service) => this.#onConnection(brokerId, socket, service),
-      onPeerExited: () => void this.#components?.membership.reconcile(),
-      onSecondCluster: problem => this.#onSecondCluster(problem)
-    })
+    this.network = this.#createNetwork()
     this.clock = new ClusterClock({
-      ...options,
+      clock,
+      tasks,
+      onClockSkew,
       others: () => [...(this.#localMetadata?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
       fetchWallClock: id => this.#fetchWallClock(id)
     })
     const broker = (brokerId: number) => this.#localMetadata?.store.image.brokers.get(brokerId)
     this.replication = new Replication({
-      ...options,
+      nodeId,
+      clock,
+      tasks,
+      reporter,
+      events,
+      limits,
       firstSessionId: (prng.u32() >>> 1) + 1,
       cluster: {
         brokerEpoch: () => broker(nodeId)?.epoch ?? -1,
-        link: brokerId => new TcpLeaderLink({ ...options, dial: into => this.#connectToLeader(brokerId, into) }),
+        link: brokerId => new TcpLeaderLink({ clock, pool, dial: into => this.#connectToLeader(brokerId, into) }),
         push: {
-          pool: options.pool,
+          pool,
           readInto: options.readAllInto,
           dial: async brokerId => this.network.connect(this.#memberOf(brokerId), PUSH_SERVICE)
         },
@@ -178,6 +176,30 @@ export class NetworkPeers implements Peers, LogReportSource {
           report: isFull => this.#reportDiskFull(isFull)
         }
       }
+    })
+  }
+
+  #createNetwork(): QuorumNetwork {
+    const { clusterId, clusterCreatedMs = null, clock, prng, sockets, reporter } = this.#options
+    const { listen, advertised, lostVoters, onForeignCaller } = this.#options
+    return new QuorumNetwork({
+      clusterId,
+      clusterCreatedMs,
+      clock,
+      prng,
+      sockets,
+      reporter,
+      listen,
+      advertised,
+      lostVoters,
+      ...(onForeignCaller && { onForeignCaller }),
+      id: this.#memberId,
+      onHandshake: request =>
+        request === RELEASE_PORT_REQUEST ? this.#releasePort() : (this.#components?.apis.handshake(request) ?? ''),
+      handle: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
+      onConnection: (brokerId, socket, service) => this.#onConnection(brokerId, socket, service),
+      onPeerExited: () => void this.#components?.membership.reconcile(),
+      onSecondCluster: problem => this.#onSecondCluster(problem)
     })
   }
 
@@ -199,18 +221,31 @@ export class NetworkPeers implements Peers, LogReportSource {
 
   connect(local: LocalMetadata): RoutedCommands {
     this.#localMetadata = local
-    const context = { ...this.#options, ...local, memberId: this.#memberId, network: this.network }
+    const { clock, tasks, nodeId, sessionTimeoutMs, balance, onLeft } = this.#options
+    const { quorum, queue, store, controller, cluster, balancer, rules } = local
+    const { network } = this
+    const memberId = this.#memberId
+    const context: MemberContext = {
+      clock,
+      tasks,
+      nodeId,
+      memberId,
+      network,
+      sessionTimeoutMs,
+      quorum,
+      queue,
+      store,
+      controller,
+      cluster,
+      balancer,
+      rules
+    }
     const liveness = new BrokerLiveness(context)
-    const quorumAdmin = new QuorumAdmin({ ...context, lastContactMs: member => liveness.lastContactMs(member) })
+    const quorumAdmin = new QuorumAdmin({ quorum, clock, lastContactMs: member => liveness.lastContactMs(member) })
     const apis = new ControllerApis(context, liveness, quorumAdmin)
-    const client = new ControllerClient({
-      ...context,
-      liveness,
-      quorumAdmin,
-      apis,
-      beforeRetry: () => this.#beforeRetry()
-    })
-    const lifecycle = new BrokerLifecycle({ ...context, routed: client.cluster })
+    const beforeRetry = (): void => this.#beforeRetry()
+    const client = new ControllerClient(context, { liveness, quorumAdmin, apis, beforeRetry })
+    const lifecycle = new BrokerLifecycle(context, { routed: client.cluster, onLeft })
     const onQuorumLost = (): void => {
       this.#options.onQuorumLost()
       this.#connections.disconnectClients()
@@ -224,7 +259,7 @@ export class NetworkPeers implements Peers, LogReportSource {
       // and get stale metadata.
       this.#connections.restrictTo?.(isStalled ? new Set(local.store.image.brokers.keys()) : null)
     }
-    const membership = new Membership({ ...context, liveness, quorumAdmin, onQuorumLost, onMetadataStalled })
+    const membership = new Membership(context, { balance, liveness, quorumAdmin, onQuorumLost, onMetadataStalled })
     this.#components = { liveness, apis, client, lifecycle, membership }
     const { routed } = client
     const register: RoutedCluster['register'] = registration =>
@@ -384,7 +419,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   }
 
   serve(services: Services): void {
-    this.#services = new Map([...this.#services, ...services])
+    for (const [name, handler] of services) this.#services.set(name, handler)
   }
 
   async #handle(call: RpcCall, peerVersion: number): Promise<RpcEnvelope> {

@@ -20,7 +20,7 @@ const STALL = { checkMs: 500, transferChecks: 4, rejectChecks: 6 }
 /** Without contact for this long, a member is down even if its connection is open. */
 const MEMBER_TIMEOUT_MS = 30_000
 
-export interface MembershipOptions extends MemberContext {
+export interface MembershipOptions {
   readonly liveness: BrokerLiveness
   readonly quorumAdmin: QuorumAdmin
   readonly balance: Pick<ReconcileRules, 'isRebalanceEnabled' | 'rebalanceIntervalMs'>
@@ -34,6 +34,7 @@ export interface MembershipOptions extends MemberContext {
 }
 
 export class Membership {
+  readonly #context: MemberContext
   readonly #options: MembershipOptions
   readonly #reconciler: ClusterReconciler
   readonly #leaderRecovery: LeaderRecovery
@@ -46,36 +47,41 @@ export class Membership {
   #isPromoting = false
   #isStopped = false
 
-  constructor(options: MembershipOptions) {
-    const { clock, network, store, liveness } = options
+  constructor(context: MemberContext, options: MembershipOptions) {
+    const { clock, network, store, quorum, cluster, controller, memberId, sessionTimeoutMs } = context
+    const { liveness, quorumAdmin, onQuorumLost } = options
+    this.#context = context
     this.#options = options
     this.#reconciler = new ClusterReconciler({
-      ...options,
-      ...options.rules,
+      clock,
+      quorum,
+      quorumAdmin,
+      cluster,
+      controller,
+      ...context.rules,
       ...options.balance,
       image: store.image,
       knownIndex: () => store.knownIndex,
-      canVote: member =>
-        this.#isInContact(member) && options.quorum.lastIndexOf(member) >= options.quorum.status.commitIndex,
+      canVote: member => this.#isInContact(member) && quorum.lastIndexOf(member) >= quorum.status.commitIndex,
       isAlive: member =>
         clock.monotonicMs() - (liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY) < MEMBER_TIMEOUT_MS
     })
-    this.#leaderRecovery = new LeaderRecovery(options)
+    this.#leaderRecovery = new LeaderRecovery(context)
     this.#quorumLoss = new QuorumLossDetector({
-      ...options,
+      clock,
+      sessionTimeoutMs,
+      onQuorumLost,
       pauses: liveness.pauses,
       lastContactMs: () => liveness.lastControllerContactMs(),
       mayHaveOthers: () =>
-        options.quorum.members.some(
-          ({ id }) => id !== options.memberId && typeof network.lastContactOf(id) === 'number'
-        )
+        quorum.members.some(({ id }) => id !== memberId && typeof network.lastContactOf(id) === 'number')
     })
   }
 
   /** Whether this broker has lost contact with the controller, so that its partitions may have failed over. */
   get mayBeFenced(): boolean {
     if (!this.#quorumLoss.isLost) return false
-    const { quorum, network, memberId } = this.#options
+    const { quorum, network, memberId } = this.#context
     const { voters } = quorum.status
     const otherVoters = voters.map(peerIdOf).filter(id => id !== memberId && network.lastContactOf(id) !== 'gone')
     return otherVoters.length > voters.length / 2
@@ -83,11 +89,11 @@ export class Membership {
 
   start(): void {
     // Promote learners as soon as the metadata changes, because a new cluster tolerates no failure until they vote.
-    this.#options.store.onImage(() => {
-      if (this.#options.queue.isActive && !this.#isStopped) this.#promoteLearners().catch(ignoreProposalError)
+    this.#context.store.onImage(() => {
+      if (this.#context.queue.isActive && !this.#isStopped) this.#promoteLearners().catch(ignoreProposalError)
       return null
     })
-    const { tasks } = this.#options
+    const { tasks } = this.#context
     this.#tickTask = tasks.repeat({ name: 'membership', isCritical: true, intervalMs: TICK_MS }, () => this.#tick())
     this.#stallTask = tasks.repeat({ name: 'metadata_stall', isCritical: true, intervalMs: STALL.checkMs }, () =>
       this.#checkStall()
@@ -100,7 +106,8 @@ export class Membership {
    * it has fsynced. The check is a separate task, because blocked commands also block `reconcile`.
    */
   #checkStall(): void {
-    const { quorum, onMetadataStalled } = this.#options
+    const { quorum } = this.#context
+    const { onMetadataStalled } = this.#options
     const { appliedIndex: lastAppliedIndex, checks: stalledChecks, syncChecks: lastSyncChecks } = this.#lastStallCheck
     const { role, appliedIndex, commitIndex } = quorum.status
     const isStalled =
@@ -120,7 +127,8 @@ export class Membership {
    * needed because a Raft follower learns of commits only after it has acknowledged an entry from that leader.
    */
   #pollControllerIndex(): number {
-    const { network, liveness } = this.#options
+    const { network } = this.#context
+    const { liveness } = this.#options
     if (this.#syncRunningMs < STALL.checkMs) return -1
     const leader = liveness.remoteLeader()
     if (leader !== null) {
@@ -139,20 +147,20 @@ export class Membership {
    */
   #blocksCommit(): boolean {
     if (this.#syncRunningMs < STALL.checkMs) return false
-    const { quorum } = this.#options
+    const { quorum } = this.#context
     const { voters, commitIndex } = quorum.status
     // The leader's own index includes the entries that it has not fsynced.
     return voters.filter(voter => quorum.lastIndexOf(voter) > commitIndex).length > voters.length / 2
   }
 
   get #syncRunningMs(): number {
-    const { clock, quorum } = this.#options
+    const { clock, quorum } = this.#context
     return quorum.files?.syncRunningMs(clock.monotonicMs()) ?? 0
   }
 
   /** Whether this broker's disk is full and it leads a single-replica partition, which consumers can still read. */
   #servesFromFullDisk(): boolean {
-    const { quorum, store, nodeId } = this.#options
+    const { quorum, store, nodeId } = this.#context
     if (!quorum.isOutOfSpace) return false
     return [...store.image.topics()].some(({ partitions }) =>
       partitions.some(({ leader, replicas }) => leader === nodeId && replicas.length === 1)
@@ -173,7 +181,8 @@ export class Membership {
 
   /** Does nothing unless this broker is the active controller. */
   async reconcile(): Promise<void> {
-    const { queue, store, clock, cluster, nodeId, liveness } = this.#options
+    const { queue, store, clock, cluster, nodeId } = this.#context
+    const { liveness } = this.#options
     const nowMs = clock.monotonicMs()
     if (!queue.isActive) {
       liveness.resetSessions(nowMs)
@@ -190,7 +199,7 @@ export class Membership {
       this.#leaderRecovery.tick()
       await this.#recordAddresses()
       await this.#reconciler.tick()
-      this.#options.balancer.tick()
+      this.#context.balancer.tick()
       // Not awaited: a learner that does not respond must not delay the next check.
       this.#promoteLearners().catch(ignoreProposalError)
     } catch (error) {
@@ -200,7 +209,7 @@ export class Membership {
 
   /** Writes members' changed addresses to the Raft membership, so that they find each other after all restart. */
   async #recordAddresses(): Promise<void> {
-    const { quorum, network } = this.#options
+    const { quorum, network } = this.#context
     if (quorum.members.length < 2) return
     for (const { id, address } of quorum.members) {
       const currentAddress = network.addressOf(id)
@@ -212,7 +221,8 @@ export class Membership {
   /** Promotes learners to voters one at a time, because each choice depends on the previous one. */
   async #promoteLearners(): Promise<void> {
     if (this.#isPromoting) return
-    const { quorum, liveness } = this.#options
+    const { quorum } = this.#context
+    const { liveness } = this.#options
     this.#isPromoting = true
     try {
       for (let next = this.#nextVoter(); next !== null; next = this.#nextVoter()) {
@@ -227,7 +237,7 @@ export class Membership {
   }
 
   #nextVoter(): QuorumMember | null {
-    const { quorum, store } = this.#options
+    const { quorum, store } = this.#context
     const { voters, learners } = quorum.status
     const isRegistered = ({ nodeId }: QuorumMember): boolean => store.image.brokers.has(nodeId)
     const rackOf = ({ nodeId }: QuorumMember): string | null => store.image.brokers.get(nodeId)?.rack ?? null
@@ -238,11 +248,12 @@ export class Membership {
 
   /** A fenced learner is not promoted, because its startup may still fail. */
   #isPromotable(learner: QuorumMember): boolean {
-    return this.#isInContact(learner) && this.#options.store.image.brokers.get(learner.nodeId)?.isFenced === false
+    return this.#isInContact(learner) && this.#context.store.image.brokers.get(learner.nodeId)?.isFenced === false
   }
 
   #isInContact(member: QuorumMember): boolean {
-    const { nodeId, clock, sessionTimeoutMs, liveness } = this.#options
+    const { nodeId, clock, sessionTimeoutMs } = this.#context
+    const { liveness } = this.#options
     const contactMs = liveness.lastContactMs(member) ?? Number.NEGATIVE_INFINITY
     return member.nodeId === nodeId || contactMs >= clock.monotonicMs() - sessionTimeoutMs()
   }

@@ -24,12 +24,12 @@ export type Mirrors = {
 export function createMirrors(context: MirrorContext): Mirrors {
   const copier = new Copier(context)
   const links = new Links(context)
-  const groups = new Groups({ ...context, copier })
-  const standby = new Standby({ ...context, copier, links, groups })
-  const promoter = new Promoter({ ...context, copier, links, groups, standby })
-  const reverser = new Reverser({ ...context, copier, links })
+  const groups = new Groups(context, copier)
+  const standby = new Standby(context, { copier, links, groups })
+  const promoter = new Promoter(context, { copier, links, groups, standby })
+  const reverser = new Reverser(context, { copier, links })
   const workers = [copier, links, groups, standby, promoter].map(part => part.workers)
   workers.push(userWorkers(context))
-  const status = new Status({ ...context, copier, standby, promoter, workers })
+  const status = new Status(context, { copier, standby, promoter, workers })
   return { copier, links, groups, standby, promoter, reverser, status, workers: [...workers, status.workers] }
 }

@@ -3,6 +3,7 @@ import { errorByCode } from '@streambus/protocol'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { ControllerClient, type ControllerClientOptions } from '../../src/cluster/controller-client.ts'
+import type { MemberContext } from '../../src/controller/broker-liveness.ts'
 import { ProposalRefused } from '../../src/controller/quorum/metadata-stream.ts'
 import { yieldToEventLoop } from '../completed.ts'
 
@@ -14,7 +15,10 @@ async function register(beforeRetry: () => void): Promise<{ outcome: unknown; at
   const lost = new ProposalRefused('NOT_CONTROLLER', 'the response was lost')
   const cluster = { register: vi.fn().mockRejectedValueOnce(lost).mockResolvedValue(undefined) }
   const options = { clock, queue: { isActive: true }, cluster, controller: {}, apis: {}, quorumAdmin: {}, beforeRetry }
-  const outcome = new ControllerClient(options as unknown as ControllerClientOptions).routed.cluster
+  const outcome = new ControllerClient(
+    options as unknown as MemberContext,
+    options as unknown as ControllerClientOptions
+  ).routed.cluster
     .register(REGISTRATION)
     .then(
       () => 'registered',
@@ -40,7 +44,7 @@ test('a cancelled startup does not retry its registration', async () => {
 function clientWith(parts: object): ControllerClient {
   const unused = { cluster: {}, controller: {}, apis: {}, quorumAdmin: {} }
   const options = { clock: new ManualClock(), queue: { isActive: true }, ...unused, ...parts }
-  return new ControllerClient(options as unknown as ControllerClientOptions)
+  return new ControllerClient(options as unknown as MemberContext, options as unknown as ControllerClientOptions)
 }
 
 test('a broker is up to date only once it has applied the index that the controller knows', async () => {

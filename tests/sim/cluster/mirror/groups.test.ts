@@ -13,7 +13,7 @@ import {
 import { controlMirrorApi, promoteMirrorApi, shareGroupHeartbeatApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { errorName } from '../../../faults/safety/session.ts'
-import { type GroupsContext, Importer } from '../parts.ts'
+import { Importer, type MirrorContext } from '../parts.ts'
 import { Group, IMPORT_MS, WAIT, withGroup } from './group-script.ts'
 import { promote } from './promotion-script.ts'
 import type { SimMirror } from './sim-mirror.ts'
@@ -106,12 +106,12 @@ test('a slow read of the source overwrites neither a later import nor a moved gr
     assert(running !== null && link !== undefined, 'the mirror runs')
     const context = {
       ...running,
-      ...running.mirrors.loaded,
       image: running.controller.image,
       settings: () => ({ 'offsets.retention.minutes': 60 }),
       source: () => atSource.client
     }
-    const importer = new Importer(context as unknown as GroupsContext)
+    const { copier } = running.mirrors.loaded ?? expect.fail('the mirror is not loaded')
+    const importer = new Importer(context as unknown as MirrorContext, copier)
     const readAfter = async (offset: number): Promise<() => Promise<unknown>> => {
       await atSource.commit(offset)
       const snapshot = await importer.read(link, { includes: () => true, known: [] })

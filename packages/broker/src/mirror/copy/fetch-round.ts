@@ -47,8 +47,8 @@ export async function fetchFrom(
     }
     return { ...topic, partitions: [partition] }
   })
-  const options = { maxWaitMs, minBytes: 1, maxBytes, includePurgedOffset: true }
-  const result = await connection.send(fetchApi, { ...options, topics, forgottenTopicsData: [] })
+  const fields = { maxWaitMs, minBytes: 1, maxBytes, includePurgedOffset: true }
+  const result = await connection.send(fetchApi, { ...fields, topics, forgottenTopicsData: [] })
   check('the source', result)
   if (version < TOPIC_ID_SINCE) await checkTopicIds(connection, copies)
   return result.responses.flatMap(topic =>

@@ -1,12 +1,15 @@
 // Keeps the groups that this broker coordinates up to date with the source of one mirror.
+
 import type { ImportRequest, MovedGroup } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import type { MirrorContext } from '../context.ts'
+import type { Copier } from '../copy/copier.ts'
 import { errorText } from '../link/copy-result.ts'
 import { repeating, type Task } from '../workers.ts'
 import { denial, scheduleBlockers } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
-import { type GroupsContext, Importer, type Snapshot } from './importer.ts'
+import { Importer, type Snapshot } from './importer.ts'
 import { isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
 import { Mover, moveRecorder, offsetSum, sourceState } from './mover.ts'
 import { followsGroups, selectorOf } from './selection.ts'
@@ -19,13 +22,13 @@ const UNUSED_MOVE_MS = 120_000
 
 export class GroupSync {
   readonly mover: Mover
-  readonly #context: GroupsContext
+  readonly #context: MirrorContext
   readonly #importer: Importer
   readonly #tasks: ReturnType<typeof repeating>
 
-  constructor(context: GroupsContext) {
+  constructor(context: MirrorContext, copier: Pick<Copier, 'progress'>) {
     this.#context = context
-    this.#importer = new Importer(context)
+    this.#importer = new Importer(context, copier)
     this.mover = new Mover(context, this.#importer)
     const task = (intervalMs: number, run: Task['run']): Task => ({
       intervalMs,
@@ -159,7 +162,7 @@ export class GroupSync {
   }
 }
 
-export async function ensureCoordinators({ coordinators }: GroupsContext): Promise<void> {
+export async function ensureCoordinators({ coordinators }: MirrorContext): Promise<void> {
   const { topic } = coordinators.groups
   const error = await topic.ensure()
   if (error !== 'NONE') throw new Error(`${topic.name} cannot be created in this cluster: ${error}`)

@@ -1,4 +1,5 @@
 // Imports the offsets of the source's groups until they move to this cluster. Routes that work to their coordinators.
+
 import { sleep } from '@streambus/base/scheduling'
 import type { Input, MoveMirrorGroupRequest, MoveMirrorGroupResponse } from '@streambus/protocol'
 import { apiError, NO_ERROR } from '../../controller/command-queue.ts'
@@ -11,11 +12,12 @@ import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { servicesOf } from '../../rpc/other-brokers.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
+import type { MirrorContext } from '../context.ts'
 import { type MirroredTopic, topicsOf } from '../context.ts'
+import type { Copier } from '../copy/copier.ts'
 import { unknownMirror } from '../link/definition.ts'
 import { Workers } from '../workers.ts'
 import { ensureCoordinators, GroupSync, unknownGroups } from './group-sync.ts'
-import type { GroupsContext } from './importer.ts'
 import { isImported } from './local-groups.ts'
 import { followsGroups, selectorOf } from './selection.ts'
 import { readGroups } from './source-groups.ts'
@@ -28,11 +30,11 @@ const CATCH_UP_RETRY_MS = 200
 export class Groups {
   readonly services: Partial<RpcHandlers> = { importMirrorOffsets: request => this.#handle(request) }
   readonly workers: Workers<GroupSync>
-  readonly #context: GroupsContext
+  readonly #context: MirrorContext
 
-  constructor(context: GroupsContext) {
+  constructor(context: MirrorContext, copier: Pick<Copier, 'progress'>) {
     this.#context = context
-    this.workers = new Workers(context, () => new GroupSync(context))
+    this.workers = new Workers(context, () => new GroupSync(context, copier))
   }
 
   /** See `GroupGate.admit`. */

@@ -19,8 +19,6 @@ const OFFSETS_PER_BATCH = 200
 /** An unchanged offset is committed again after this fraction of its retention, so that it does not expire here. */
 const REFRESH_FRACTION = 0.1
 
-export type GroupsContext = MirrorContext & { readonly copier: Pick<Copier, 'progress'> }
-
 /** One read of the source's groups. */
 export interface Snapshot {
   readonly link: MirrorLink
@@ -42,22 +40,24 @@ interface LastImport {
 
 /** Serves one mirror. */
 export class Importer {
-  readonly #context: GroupsContext
+  readonly #context: MirrorContext
+  readonly #copier: Pick<Copier, 'progress'>
   readonly #lastImports = new WeakMap<GroupShard, Map<string, LastImport>>()
   #sequence = 0
 
-  constructor(context: GroupsContext) {
+  constructor(context: MirrorContext, copier: Pick<Copier, 'progress'>) {
     this.#context = context
+    this.#copier = copier
   }
 
   async read(link: MirrorLink, query: SourceQuery): Promise<Snapshot> {
-    const { source, copier, coordinators, image } = this.#context
+    const { source, coordinators, image } = this.#context
     const start = { link, sequence: ++this.#sequence, shards: new Set(coordinators.groups.runtime.shards()) }
     const groups = await readGroups(source(link), query)
     const allNames = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
     const names = link.isStandby ? [] : [...allNames].filter(name => isImported(link, image.topicByName(name)))
     if (names.length === 0) return { ...start, groups, ends: new Map(), sourceTopicIds: new Map() }
-    const [{ topics }, progress] = await Promise.all([source(link).metadata(names), copier.progress(link.name)])
+    const [{ topics }, progress] = await Promise.all([source(link).metadata(names), this.#copier.progress(link.name)])
     const ends = new Map(progress.map(each => [keyOf(each.topicId, each.index), each.highWatermark]))
     return { ...start, groups, ends, sourceTopicIds: new Map(topics.map(({ name, topicId }) => [name, topicId])) }
   }

@@ -1,4 +1,5 @@
 // Moves a group to this cluster, on its coordinator: imports its final offsets, and then records the move.
+
 import { mark } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
 import { apiError } from '../../controller/command-queue.ts'
@@ -10,12 +11,13 @@ import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import type { MovedGroup } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import type { MirrorContext } from '../context.ts'
 import { changeMetadata, topicsOf } from '../context.ts'
 import { errorText } from '../link/copy-result.ts'
 import { avoidStaleBroker } from '../stale-brokers.ts'
 import { blocker, topicDenial } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
-import type { GroupsContext, Importer } from './importer.ts'
+import type { Importer } from './importer.ts'
 import { isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
 import { followsGroups, isAwaited } from './selection.ts'
 import type { SourceGroup } from './source-groups.ts'
@@ -37,12 +39,12 @@ interface Wait {
 
 /** Serves one mirror. */
 export class Mover {
-  readonly #context: GroupsContext
+  readonly #context: MirrorContext
   readonly #importer: Importer
   readonly #attempts = new Map<string, Promise<unknown>>()
   readonly #waits = new Map<string, Wait>()
 
-  constructor(context: GroupsContext, importer: Importer) {
+  constructor(context: MirrorContext, importer: Importer) {
     this.#context = context
     this.#importer = importer
   }
@@ -209,7 +211,7 @@ export function offsetSum(
  * With `expected`, it skips a group whose move is no longer that one.
  */
 export function moveRecorder(
-  context: GroupsContext,
+  context: MirrorContext,
   link: MirrorLink
 ): (
   groups: ReadonlyMap<string, MovedGroup | null>,

@@ -20,10 +20,11 @@ interface Entry {
 }
 
 export async function copyAcls(pass: Pass): Promise<CopyResult[]> {
-  const { link, image } = pass
+  const { link } = pass
+  const { image } = pass.context
   if (!link.copiesAcls) return []
-  const isEnforced = pass.settings()['authorizer.class.name'] !== ''
-  const rules = await readAcls(viaAnyBroker(pass.source(link))).catch(asDenied)
+  const isEnforced = pass.context.settings()['authorizer.class.name'] !== ''
+  const rules = await readAcls(viaAnyBroker(pass.context.source(link))).catch(asDenied)
   if (rules === null) return [copyResult('acl', '', 'skipped', 'the source has no authorizer')]
   if (!isEnforced)
     return [
@@ -69,7 +70,8 @@ export async function copyAcls(pass: Pass): Promise<CopyResult[]> {
 
 /** Selects the ACLs that can apply to the mirror's topics, groups and schemas, or to their clients. */
 async function relevanceFilter(pass: Pass, rules: readonly AclRule[]): Promise<(rule: AclRule) => boolean> {
-  const { link, image } = pass
+  const { link } = pass
+  const { image } = pass.context
   const isSelected = topicSelector(link)
   const groups = patternOfSetting(link.groups)
   const selected = (await readSourceTopics(pass)).filter(({ name }) => isSelected(name))
@@ -92,7 +94,8 @@ async function relevanceFilter(pass: Pass, rules: readonly AclRule[]): Promise<(
 }
 
 /** Selects the ACLs that apply only to promoted topics. Fencing the old topics must not lock clients out here. */
-function promotedFilter({ image, link }: Pass): (rule: AclRule) => boolean {
+function promotedFilter({ context, link }: Pass): (rule: AclRule) => boolean {
+  const { image } = context
   const { promoted = [], other = [] } = Object.groupBy(topicsOf(image, link.name), ({ mirror }) =>
     mirror.state === 'promoted' ? 'promoted' : 'other'
   )
@@ -101,7 +104,8 @@ function promotedFilter({ image, link }: Pass): (rule: AclRule) => boolean {
 }
 
 /** Returns a function that finds a topic which lacks the source's ACLs, and to which a new ACL would grant access. */
-function exposureFinder({ image, link }: Pass): (rule: AclRule) => string | undefined {
+function exposureFinder({ context, link }: Pass): (rule: AclRule) => string | undefined {
+  const { image } = context
   const hasSourceAcls = (mirror = ''): boolean => {
     const other = image.mirrors.links.get(mirror)
     return mirror === link.name || (other?.sourceClusterId === link.sourceClusterId && other.copiesAcls)
@@ -129,9 +133,10 @@ function isPattern({ patternType, resourceName }: AclRule): boolean {
 }
 
 export async function copyQuotas(pass: Pass): Promise<CopyResult[]> {
-  const { link, image } = pass
+  const { link } = pass
+  const { image } = pass.context
   if (!link.copiesQuotas) return []
-  const quotas = await readQuotas(viaAnyBroker(pass.source(link))).catch(asDenied)
+  const quotas = await readQuotas(viaAnyBroker(pass.context.source(link))).catch(asDenied)
   if (quotas === 'denied')
     return [copyResult('quota', '', 'denied', `${missingAcl('DescribeConfigs', 'the cluster')}; or use --no-quotas`)]
   const local = (): Entry[] =>
@@ -170,7 +175,7 @@ function reconcile(
   readLocal: () => readonly (Entry & { readonly isKept?: boolean })[]
 ): Promise<void> {
   return commit(pass, () => {
-    const link = pass.image.mirrors.links.get(pass.link.name) ?? pass.link
+    const link = pass.context.image.mirrors.links.get(pass.link.name) ?? pass.link
     if (!(field === 'aclDigests' ? link.copiesAcls : link.copiesQuotas)) return []
     const local = new Map(readLocal().map(entry => [entry.digest, entry]))
     const earlierCopies = new Set(link[field])

@@ -7,7 +7,8 @@ import { deniedGroups } from '../groups/source-groups.ts'
 import { type CopyResult, copyResult, isDenied, missingAcl, type Pass } from './copy-result.ts'
 import { copyTopics, hiddenTopic, topicSelector } from './topics.ts'
 
-export async function checkGroups({ source, link }: Pass): Promise<CopyResult[]> {
+export async function checkGroups({ context, link }: Pass): Promise<CopyResult[]> {
+  const { source } = context
   const pattern = patternOfSetting(link.groups)
   const sender = viaAnyBroker(source(link))
   const groupIds = (await listGroups(source(link))).map(({ groupId }) => groupId).filter(id => pattern.matches(id))
@@ -39,7 +40,7 @@ export async function checkCuts(pass: Pass): Promise<CopyResult[]> {
       copyResult('cut', '', 'denied', `${missingAcl('ClusterAction', 'the cluster')}, or must be in its super.users`)
     ]
   if (missing.length === 0) return []
-  const source = pass.source(pass.link)
+  const source = pass.context.source(pass.link)
   const { topics } = await source.retry(() => source.metadata(missing))
   return topics
     .filter(({ errorCode }) => errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code)
@@ -58,7 +59,8 @@ export async function copyAllTopics(pass: Pass): Promise<CopyResult[]> {
 }
 
 /** The selected topics that a standby lacks, whatever their ACLs. Null if its user lacks ClusterAction. */
-async function missingTopics({ source, link, image }: Pass): Promise<string[] | null> {
+async function missingTopics({ context, link }: Pass): Promise<string[] | null> {
+  const { source, image } = context
   if (!link.isStandby) return []
   const response = await source(link).sendToAny(exportMetadataApi, { includeRecords: false })
   if (response.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED.code) return null

@@ -18,7 +18,8 @@ export interface CopyResult {
 }
 
 /** One comparison of a mirror's source with this cluster. */
-export interface Pass extends MirrorContext {
+export interface Pass {
+  readonly context: MirrorContext
   readonly link: MirrorLink
   readonly isDryRun: boolean
 }
@@ -53,8 +54,8 @@ export function problemsOf(findings: readonly CopyResult[]): MirrorProblem[] {
 /** Commits the records of `decide`, unless the pass is a dry run or its mirror has stopped. Rejects on an error. */
 export async function commit(pass: Pass, decide: Parameters<typeof changeMetadata>[1]): Promise<void> {
   if (pass.isDryRun) return
-  const { errorCode, errorMessage } = await changeMetadata(pass, () => {
-    const current = pass.image.mirrors.links.get(pass.link.name)
+  const { errorCode, errorMessage } = await changeMetadata(pass.context, () => {
+    const current = pass.context.image.mirrors.links.get(pass.link.name)
     return isActive(current) && current?.sourceClusterId === pass.link.sourceClusterId ? decide() : []
   })
   if (errorCode !== 0) throw new Error(errorMessage)

@@ -68,7 +68,7 @@ export class Links {
     this.#context = context
     const tasks = this.#tasks.map(({ resource, intervalMs, run }) => ({
       intervalMs,
-      run: (link: MirrorLink) => run({ ...context, link, isDryRun: false }).then(problemsOf),
+      run: (link: MirrorLink) => run({ context, link, isDryRun: false }).then(problemsOf),
       failure: (error: unknown) => problemsOf([failureOf(resource, error)])
     }))
     const isNeeded = (link: MirrorLink): boolean => context.isActiveController() && isActive(link)
@@ -144,17 +144,17 @@ export class Links {
   /** Copies topics, partitions, settings, ACLs, quotas and schemas now, on any broker. Resolves with what failed. */
   async synchronize(link: MirrorLink, isDryRun = false): Promise<readonly MirrorProblem[]> {
     const steps = this.#tasks.map(task => (task === TOPICS ? { ...task, run: copyAllTopics } : task))
-    return problemsOf(await runSteps({ ...this.#context, link, isDryRun }, steps))
+    return problemsOf(await runSteps({ context: this.#context, link, isDryRun }, steps))
   }
 
   /** Like `synchronize`, but only for new topics and partitions. */
   async discover(link: MirrorLink): Promise<readonly MirrorProblem[]> {
-    return problemsOf(await runSteps({ ...this.#context, link, isDryRun: false }, [TOPICS]))
+    return problemsOf(await runSteps({ context: this.#context, link, isDryRun: false }, [TOPICS]))
   }
 
   /** Like `synchronize`, but only for schemas. */
   async copySchemas(link: MirrorLink): Promise<readonly MirrorProblem[]> {
-    return problemsOf(await runSteps({ ...this.#context, link, isDryRun: false }, [this.#schemas]))
+    return problemsOf(await runSteps({ context: this.#context, link, isDryRun: false }, [this.#schemas]))
   }
 
   /** For a client that looks up an unknown schema id. Resolves with whether all of the source's schemas are here. */
@@ -169,7 +169,7 @@ export class Links {
     await this.#context.peers.isUpToDate()
     const link = this.#context.image.mirrors.links.get(name)
     if (link === undefined) return unknownMirror(name)
-    const result = await saveCopies({ ...this.#context, link, isDryRun: false }, request).catch(sourceError)
+    const result = await saveCopies({ context: this.#context, link, isDryRun: false }, request).catch(sourceError)
     if (result.errorCode === 0) await this.discover(link)
     return result
   }
@@ -178,7 +178,7 @@ export class Links {
   async #survey(link: MirrorLink, timeoutMs: number | null): Promise<CopyResult[]> {
     const message = 'not checked, because the source is slow or unreachable: see `streambus mirror status`'
     const results = [...this.#tasks, ...CHECKS].map(async step => {
-      const run = runSteps({ ...this.#context, link, isDryRun: true }, [step])
+      const run = runSteps({ context: this.#context, link, isDryRun: true }, [step])
       const findings = await (timeoutMs === null ? run : waitAtMost(this.#context.clock, timeoutMs, run))
       return findings ?? [copyResult(step.resource, '', 'skipped', message)]
     })

@@ -15,14 +15,15 @@ const COORDINATOR_TIMEOUT_MS = 5_000
 
 /** Renames no copy unless all can be copied again. */
 export async function saveCopies(pass: Pass, { topics, isForced }: ControlMirrorRequest): Promise<ApiError> {
-  const { image, link } = pass
+  const { link } = pass
+  const { image } = pass.context
   const names = new Set(topics)
   if (names.size === 0) return rejection('no topic is named')
   const sourceTopics = (await readSourceTopics(pass)).filter(({ name }) => names.has(name))
   const findings: CopyResult[] = []
   const copyable = new Set((await readCopyable(pass, sourceTopics, findings)).map(({ name }) => name))
   const groupIds = isForced ? [] : await movedReaders(pass, names)
-  return changeMetadata(pass, () => {
+  return changeMetadata(pass.context, () => {
     const current = image.mirrors.links.get(link.name)
     if (current === undefined) return unknownMirror(link.name)
     if (!isActive(current)) return rejection(`mirror ${link.name} is ${current.isPromoted ? 'promoted' : 'paused'}`)
@@ -36,7 +37,7 @@ export async function saveCopies(pass: Pass, { topics, isForced }: ControlMirror
       if (!isSelected(name)) return rejection(`the mirror's patterns no longer select ${name}`)
       if (!copyable.has(name))
         return rejection(findings.find(each => each.name === name)?.message ?? `the source has no topic ${name}`)
-      const plan = protectionError(topic) ?? savedTopicRecords(pass, topic)
+      const plan = protectionError(topic) ?? savedTopicRecords(pass.context, topic)
       if ('errorCode' in plan) return plan
       records.push(...plan)
     }
@@ -47,7 +48,8 @@ export async function saveCopies(pass: Pass, { topics, isForced }: ControlMirror
 }
 
 /** The moved groups that may read the topics: all but those that have committed offsets only in other topics. */
-async function movedReaders({ image, link, data, coordinators }: Pass, names: ReadonlySet<string>): Promise<string[]> {
+async function movedReaders({ context, link }: Pass, names: ReadonlySet<string>): Promise<string[]> {
+  const { image, data, coordinators } = context
   const { topic, runtime } = coordinators.groups
   const readers = Array.from(image.mirrors.movedGroups.get(link.name)?.keys() ?? [], async groupId => {
     const offsets = await data.router

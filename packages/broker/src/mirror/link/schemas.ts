@@ -29,13 +29,14 @@ export class SchemaCopier {
 
   /** Imports run one at a time, because each reads before it writes. A caller gets one that starts after its call. */
   copy(pass: Pass): Promise<CopyResult[]> {
-    if (pass.isDryRun) return this.#copy(pass)
-    const { name } = pass.link
+    const { context, link, isDryRun } = pass
+    if (isDryRun) return this.#copy(pass)
+    const { name } = link
     const next =
       this.#waitingImports.get(name) ??
       Promise.allSettled([this.#lastImports.get(name)]).then(() => {
         this.#waitingImports.delete(name)
-        return this.#copy({ ...pass, link: pass.image.mirrors.links.get(name) ?? pass.link })
+        return this.#copy({ context, link: context.image.mirrors.links.get(name) ?? link, isDryRun })
       })
     this.#waitingImports.set(name, next)
     this.#lastImports.set(name, next)
@@ -43,28 +44,30 @@ export class SchemaCopier {
   }
 
   async #copy(pass: Pass): Promise<CopyResult[]> {
-    const { link, image, clock, isDryRun } = pass
+    const { link, isDryRun } = pass
+    const { image, clock } = pass.context
     if (link.schemaRegistry === 'none') return []
     // A result without failures would tell a lookup or a cut that all schemas are here.
     if (!isDryRun && !isActive(image.mirrors.links.get(link.name))) throw new Error('the mirror is not running')
     const last = this.#comparisons.get(link)
     const isFullDue = last === undefined || clock.monotonicMs() - last.atMs >= FULL_COMPARISON_MS
     const compare = async (source: Registry, position: string, isFull: boolean): Promise<CopyResult[]> => {
-      const findings = await importSchemas({ source, target: pass.registry, isDryRun, isFull })
+      const findings = await importSchemas({ source, target: pass.context.registry, isDryRun, isFull })
       if (isFull && !isDryRun) this.#comparisons.set(link, { atMs: clock.monotonicMs(), position, findings })
       return findings
     }
     const hasFailed = last?.findings.some(({ outcome }) => outcome === 'failed') === true
-    if (link.schemaRegistry !== null) return compare(await pass.sourceRegistry(link), '', isFullDue || hasFailed)
+    if (link.schemaRegistry !== null)
+      return compare(await pass.context.sourceRegistry(link), '', isFullDue || hasFailed)
     const remedy = 'name its registry with --schema-registry-from URL'
     try {
-      const position = await positionOf(pass.source(link))
+      const position = await positionOf(pass.context.source(link))
       if (position === null)
         return [
           copyResult('schema', '', 'skipped', `the source has no topic ${SCHEMAS_TOPIC}; if it has schemas, ${remedy}`)
         ]
       if (!isFullDue && !hasFailed && position === last.position) return last.findings
-      return await compare(await registryOfTopic(pass.source(link)), position, true)
+      return await compare(await registryOfTopic(pass.context.source(link)), position, true)
     } catch (error) {
       if (!isDenied(error)) throw error
       // Without Describe, it is unknown whether the topic exists.

@@ -26,7 +26,8 @@ export function topicSelector(
 }
 
 /** The source's topics that the mirror's user may describe, without internal ones. */
-export async function readSourceTopics({ source, link }: Pass): Promise<SourceTopic[]> {
+export async function readSourceTopics({ context, link }: Pass): Promise<SourceTopic[]> {
+  const { source } = context
   const request = { topics: null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }
   const { topics } = await source(link).sendToAny(metadataApi, request)
   return topics.filter(
@@ -36,7 +37,8 @@ export async function readSourceTopics({ source, link }: Pass): Promise<SourceTo
 
 /** Returns a finding for each topic of the source that is selected or already mirrored. */
 export async function copyTopics(pass: Pass): Promise<CopyResult[]> {
-  const { image, link } = pass
+  const { link } = pass
+  const { image } = pass.context
   const isSelected = topicSelector(link)
   const findings: CopyResult[] = []
   const missing: SourceTopic[] = []
@@ -61,8 +63,10 @@ async function createTopics(pass: Pass, topics: readonly SourceTopic[]): Promise
   for (let start = 0; start < configured.length; start += TOPICS_PER_COMMAND) {
     const batch = configured.slice(start, start + TOPICS_PER_COMMAND)
     const newTopics = batch.map(topic => newTopicOf(pass, topic))
-    const results = await pass.controller.createTopics(newTopics, { validateOnly: pass.isDryRun })
-    const isStillSelected = topicSelector((!pass.isDryRun && pass.image.mirrors.links.get(pass.link.name)) || pass.link)
+    const results = await pass.context.controller.createTopics(newTopics, { validateOnly: pass.isDryRun })
+    const isStillSelected = topicSelector(
+      (!pass.isDryRun && pass.context.image.mirrors.links.get(pass.link.name)) || pass.link
+    )
     for (const [i, result] of results.entries()) {
       const topic = batch[i] as SourceTopic
       // A concurrent pass may have created the topic.
@@ -107,7 +111,7 @@ async function followTopic(pass: Pass, topic: SourceTopic, { mirror, partitions 
   if (partitionCount <= partitions.length) return obstacleOf(topic) ?? copied(topic)
   return commit(pass, () => {
     if (partitionCount <= (copyOf(pass, topic)?.partitions.length ?? partitionCount)) return []
-    const plan = pass.controller.planPartitions({ name, partitionCount, assignments: null })
+    const plan = pass.context.controller.planPartitions({ name, partitionCount, assignments: null })
     return 'records' in plan ? plan.records : plan
   }).then(
     () => copied(topic),
@@ -121,7 +125,7 @@ export async function copySettings(pass: Pass): Promise<CopyResult[]> {
   const mirrored = (await readSourceTopics(pass)).filter(topic => copyOf(pass, topic) !== undefined)
   const plan = (topic: ConfiguredTopic): MetadataRecord[] | string => {
     const local = copyOf(pass, topic)
-    return local === undefined ? [] : settingRecords(local, topic.configs, pass.settings())
+    return local === undefined ? [] : settingRecords(local, topic.configs, pass.context.settings())
   }
   const changed: ConfiguredTopic[] = []
   for (const topic of await readSettings(pass, mirrored, findings)) {
@@ -162,7 +166,7 @@ async function readSettings(
   if (topics.length === 0) return []
   const errors = new Map<string, Error>()
   const names = topics.map(({ name }) => name)
-  const settings = await readConfigs(viaAnyBroker(pass.source(pass.link)), 'topic', names, (name, error) =>
+  const settings = await readConfigs(viaAnyBroker(pass.context.source(pass.link)), 'topic', names, (name, error) =>
     errors.set(name, error)
   )
   // DescribeConfigs has no topic ids. The retention of a re-created topic must not apply to the copy of the former one.
@@ -179,7 +183,7 @@ async function readSettings(
         else findings.push(copyResult('setting', name, 'failed', errorText(error)))
         return []
       }
-      const { configs, skipped } = copiedSettings(source, pass.settings())
+      const { configs, skipped } = copiedSettings(source, pass.context.settings())
       for (const reason of skipped) findings.push(copyResult('setting', name, 'skipped', reason))
       return [{ ...topic, configs }]
     })
@@ -187,8 +191,8 @@ async function readSettings(
 
 /** Returns a finding for each of the source's named topics that the mirror's user lacks an ACL to copy. */
 export async function deniedTopics(source: ClusterClient, names: readonly string[]): Promise<CopyResult[]> {
-  const options = { allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }
-  const { topics } = await source.sendToAny(metadataApi, { ...options, topics: names.map(name => ({ name })) })
+  const fields = { allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true }
+  const { topics } = await source.sendToAny(metadataApi, { ...fields, topics: names.map(name => ({ name })) })
   return topics.flatMap(topic => {
     const name = topic.name ?? ''
     if (topic.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED.code) return hiddenTopic(name)
@@ -219,7 +223,8 @@ function obstacleOf({ name, topicId, topicAuthorizedOperations: operations }: So
 }
 
 /** The topic into which the mirror is copying the source's topic. */
-function copyOf({ image, link }: Pass, { name, topicId }: SourceTopic): TopicImage | undefined {
+function copyOf({ context, link }: Pass, { name, topicId }: SourceTopic): TopicImage | undefined {
+  const { image } = context
   const local = image.topicByName(name)
   const mirror = local?.mirror
   return mirror?.link === link.name && mirror.sourceTopicId === topicId && mirror.state === 'mirroring'

@@ -17,7 +17,10 @@ export function isWarning({ isStandby }: MirrorLink, { kind }: MirrorProblem): b
 }
 
 export async function checkUsers(pass: Pass): Promise<CopyResult[]> {
-  const problems = await readSourceUsers(pass, pass.link).then(users => missingUsers(pass, users), unknownUsers)
+  const problems = await readSourceUsers(pass.context, pass.link).then(
+    users => missingUsers(pass.context, users),
+    unknownUsers
+  )
   return problems.map(({ subject, message }) => copyResult('user', subject, 'skipped', message))
 }
 

@@ -5,6 +5,7 @@ import { pauseMs, type RetryPolicy, sleep } from '@streambus/wire-client'
 import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import type { MirrorContext } from '../context.ts'
 import { errorText } from '../link/copy-result.ts'
 import { unknownMirror } from '../link/definition.ts'
 import { repeating, type Task, Workers } from '../workers.ts'
@@ -14,7 +15,7 @@ import {
   beginChecked,
   beginForced,
   check,
-  type PromotionContext,
+  type PromotionParts,
   type Selection,
   selectedTopics
 } from './steps.ts'
@@ -29,11 +30,13 @@ type Outcome = ApiError & { readonly blockers?: readonly MirrorProblem[] }
 
 export class Promoter {
   readonly workers: Workers
-  readonly #context: PromotionContext
+  readonly #context: MirrorContext
+  readonly #parts: PromotionParts
   #isStopped = false
 
-  constructor(context: PromotionContext) {
+  constructor(context: MirrorContext, parts: PromotionParts) {
     this.#context = context
+    this.#parts = parts
     this.workers = new Workers(context, () => repeating(context.clock, this.#createTasks()), context.isActiveController)
   }
 
@@ -53,7 +56,7 @@ export class Promoter {
 
   /** What prevents a promotion of all topics now. Changes nothing. */
   async blockers({ name }: MirrorLink): Promise<readonly MirrorProblem[]> {
-    return (await check(this.#context, { name, topics: null }, true)).blockers
+    return (await check(this.#context, this.#parts, { name, topics: null }, true)).blockers
   }
 
   async #validate({ name, topics }: Selection): Promise<ApiError | null> {
@@ -73,17 +76,19 @@ export class Promoter {
     if (request.validateOnly) {
       // A failover must not wait for a source that is down.
       const blockers = request.isForced
-        ? await context.standby.failoverWarnings(request.name, request.topics)
-        : (await check(context, request, true)).blockers
+        ? await this.#parts.standby.failoverWarnings(request.name, request.topics)
+        : (await check(context, this.#parts, request, true)).blockers
       return { ...NO_ERROR, blockers }
     }
-    const checked = request.isForced ? null : await check(context, request, false)
+    const checked = request.isForced ? null : await check(context, this.#parts, request, false)
     const [blocker] = checked?.blockers ?? []
     if (checked !== null && blocker !== undefined) {
       const message = ['the promotion is blocked', blocker.subject, blocker.message].filter(Boolean).join(': ')
       return { ...apiError('POLICY_VIOLATION', message), blockers: checked.blockers }
     }
-    const result = await (checked === null ? beginForced(context, request) : beginChecked(context, request, checked))
+    const result = await (checked === null
+      ? beginForced(context, this.#parts, request)
+      : beginChecked(context, request, checked))
     return result.errorCode === Errors.NONE.code ? this.#complete(request) : result
   }
 
@@ -91,7 +96,7 @@ export class Promoter {
     const { clock } = this.#context
     const deadlineMs = clock.monotonicMs() + COMPLETION.totalMs
     for (let attempt = 0; ; attempt++) {
-      const blockers = await advance(this.#context, selection.name)
+      const blockers = await advance(this.#context, this.#parts, selection.name)
       const remaining = selectedTopics(this.#context, selection).filter(({ mirror }) => mirror.state !== 'promoted')
       if (remaining.length === 0) return NO_ERROR
       if (!remaining.some(isPromoting)) {
@@ -119,7 +124,7 @@ export class Promoter {
   }
 
   async #resume({ name }: MirrorLink): Promise<readonly MirrorProblem[]> {
-    const problems = await advance(this.#context, name)
+    const problems = await advance(this.#context, this.#parts, name)
     const stalledBeforeMs = this.#context.clock.wallMs() - COMPLETION.totalMs
     const topics = selectedTopics(this.#context, { name, topics: null }).filter(isPromoting)
     return topics.some(({ mirror }) => mirror.promotion.atMs < stalledBeforeMs) ? problems : []

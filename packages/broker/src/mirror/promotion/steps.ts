@@ -26,7 +26,7 @@ const QUIET_MS = 500
 const CONFIRMATION_MS_MAX = 2_000
 const POLL_MS = 100
 
-export interface PromotionContext extends MirrorContext {
+export interface PromotionParts {
   readonly copier: Copier
   readonly links: Links
   readonly groups: Groups
@@ -58,8 +58,14 @@ function waitingTopics(context: MirrorContext, selection: Selection): MirroredTo
 }
 
 /** Compares the topics with the source. Unless `isDryRun`, also brings groups, schemas and settings up to date. */
-export async function check(context: PromotionContext, selection: Selection, isDryRun: boolean): Promise<CheckResult> {
-  const { image, clock, source, links, groups } = context
+export async function check(
+  context: MirrorContext,
+  parts: PromotionParts,
+  selection: Selection,
+  isDryRun: boolean
+): Promise<CheckResult> {
+  const { image, clock, source } = context
+  const { copier, links, groups } = parts
   const link = image.mirrors.links.get(selection.name)
   const topics = waitingTopics(context, selection)
   const result: CheckResult = { link, topics, blockers: [], ends: new Map() }
@@ -76,7 +82,7 @@ export async function check(context: PromotionContext, selection: Selection, isD
   const earlierEnds = await readSourceEnds(source(link), topics)
   if (typeof earlierEnds === 'string') return blockedBy('source-unreachable', earlierEnds)
   const [linkProblems] = await Promise.all([links.synchronize(link, isDryRun), sleep(clock, QUIET_MS)])
-  const progressOf = await progressAt(context, link, topics, earlierEnds)
+  const progressOf = await progressAt({ copier, clock }, link, topics, earlierEnds)
   const groupProblems = await groups.synchronize(link, topics, isDryRun)
   const ends = await readSourceEnds(source(link), topics)
   if (typeof ends === 'string') return blockedBy('source-unreachable', ends)
@@ -90,7 +96,7 @@ export async function check(context: PromotionContext, selection: Selection, isD
 
 /** Reads the progress, and waits briefly for leaders that have all records but no fetch response to confirm it. */
 async function progressAt(
-  { copier, clock }: PromotionContext,
+  { copier, clock }: Pick<PromotionParts, 'copier'> & Pick<MirrorContext, 'clock'>,
   link: MirrorLink,
   topics: readonly MirroredTopic[],
   ends: SourceEnds
@@ -106,7 +112,7 @@ async function progressAt(
 }
 
 /** Stops copying the topics that have passed `check`. */
-export function beginChecked(context: PromotionContext, selection: Selection, checked: CheckResult): Promise<ApiError> {
+export function beginChecked(context: MirrorContext, selection: Selection, checked: CheckResult): Promise<ApiError> {
   const promotion = { atMs: context.clock.wallMs(), isForced: false, endsMirror: selection.topics === null }
   const checkedIds = new Set(checked.topics.map(({ id }) => id))
   return changeMetadata(context, () => {
@@ -126,8 +132,9 @@ export function beginChecked(context: PromotionContext, selection: Selection, ch
 }
 
 /** Stops copying, and returns a standby's topics to their cut. Replaces a checked promotion that is in progress. */
-export function beginForced(context: PromotionContext, selection: Selection): Promise<ApiError> {
-  const { image, clock, standby } = context
+export function beginForced(context: MirrorContext, parts: PromotionParts, selection: Selection): Promise<ApiError> {
+  const { image, clock } = context
+  const { standby } = parts
   const promotion = { atMs: clock.wallMs(), isForced: true, endsMirror: selection.topics === null, endOffsets: [] }
   return changeMetadata(context, () => {
     const topics = selectedTopics(context, selection).filter(topic =>
@@ -146,12 +153,17 @@ export function beginForced(context: PromotionContext, selection: Selection): Pr
 }
 
 /** Tries once to end the mirror's promotions that are in progress. Resolves with what they are waiting for. */
-export async function advance(context: PromotionContext, name: string): Promise<readonly MirrorProblem[]> {
-  const { image, copier, standby } = context
+export async function advance(
+  context: MirrorContext,
+  parts: PromotionParts,
+  name: string
+): Promise<readonly MirrorProblem[]> {
+  const { image } = context
+  const { copier, standby } = parts
   const all = { name, topics: null }
   // The mirror may have discovered a topic since the promotion began.
   const hasLateTopic = (): boolean => isEndingByForce(image, name) && waitingTopics(context, all).length > 0
-  if (hasLateTopic()) await beginForced(context, all)
+  if (hasLateTopic()) await beginForced(context, parts, all)
   const topics = topicsOf(image, name).filter(isPromoting)
   if (topics.length === 0) return []
   const link = image.mirrors.links.get(name)

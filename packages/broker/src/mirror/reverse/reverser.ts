@@ -18,7 +18,10 @@ import { demotedTopics, demotionRecords, isReversed, isReversing, releaseRecord,
 import { groupOffsetHandlers, lowerGroupOffsets } from './group-offsets.ts'
 import { describeTopics, type StandbyTopic } from './standby-topics.ts'
 
-type ReverserContext = MirrorContext & { readonly copier: Copier; readonly links: Links }
+interface ReverserParts {
+  readonly copier: Copier
+  readonly links: Links
+}
 type Outcome = ApiError & Partial<Pick<ReverseMirrorResponse, 'waitsFor' | 'topics' | 'changes'>>
 
 const PRIMARY_ACTIONS: ReadonlySet<string> = new Set(['check', 'demote', 'switch', 'rejoin'])
@@ -31,10 +34,12 @@ const PRIMARY_ACTIONS: ReadonlySet<string> = new Set(['check', 'demote', 'switch
  */
 export class Reverser {
   readonly services: Partial<RpcHandlers>
-  readonly #context: ReverserContext
+  readonly #context: MirrorContext
+  readonly #parts: ReverserParts
 
-  constructor(context: ReverserContext) {
+  constructor(context: MirrorContext, parts: ReverserParts) {
     this.#context = context
+    this.#parts = parts
     this.services = groupOffsetHandlers(context)
   }
 
@@ -56,7 +61,8 @@ export class Reverser {
   }
 
   async #runOnPrimary({ name, action, definition, standbyClusterId, topics }: ReverseMirrorRequest): Promise<Outcome> {
-    const { image, links, copier } = this.#context
+    const { image } = this.#context
+    const { links, copier } = this.#parts
     if (definition === null) return apiError('INVALID_REQUEST', 'the definition of the reverse mirror is missing')
     const isPromoted = topics.every(({ state }) => state === 'promoted' || state === '')
     if (isPromoted && isReversed(image, name, standbyClusterId, topics)) return NO_ERROR

@@ -29,10 +29,15 @@ const PENDING_CUTS_MAX = 8
 /** The time without a stored cut after which the reason is reported. */
 const STALL_MS = 60_000
 
-export type StandbyContext = MirrorContext & { readonly copier: Copier; readonly links: Links; readonly groups: Groups }
+export interface StandbyParts {
+  readonly copier: Copier
+  readonly links: Links
+  readonly groups: Groups
+}
 
 export class CutPipeline {
-  readonly #context: StandbyContext
+  readonly #context: MirrorContext
+  readonly #parts: StandbyParts
   readonly #prerequisites: Prerequisites
   readonly #sources = new WeakMap<ClusterClient, WireSource>()
   /** The cuts that are not copied completely yet, oldest first. */
@@ -46,9 +51,10 @@ export class CutPipeline {
   #lastProgressMs: number
   #stallReason: string | null = null
 
-  constructor(context: StandbyContext) {
+  constructor(context: MirrorContext, parts: StandbyParts) {
     this.#context = context
-    this.#prerequisites = new Prerequisites(context.links)
+    this.#parts = parts
+    this.#prerequisites = new Prerequisites(parts.links)
     this.#lastProgressMs = context.clock.monotonicMs()
   }
 
@@ -76,7 +82,8 @@ export class CutPipeline {
   }
 
   async #take(link: MirrorLink): Promise<void> {
-    const { clock, image, copier, groups, prng } = this.#context
+    const { clock, image, prng } = this.#context
+    const { copier, groups } = this.#parts
     this.#nextCutMs = Infinity
     let heldMs = 0
     let intervalMs = CUT_INTERVAL_MS * (1 + this.#pending.length)
@@ -128,7 +135,8 @@ export class CutPipeline {
 
   /** Writes the cut to the metadata, and its group offsets to their coordinators. */
   async #commit(link: MirrorLink, cut: SourceCut): Promise<void> {
-    const { image, clock, groups, isActiveController } = this.#context
+    const { image, clock, isActiveController } = this.#context
+    const { groups } = this.#parts
     let records: MetadataRecord[] = []
     const { errorCode, errorMessage } = await changeMetadata(this.#context, () => {
       // A former controller must not overwrite its successor's cut.
@@ -152,7 +160,8 @@ export class CutPipeline {
   }
 
   async #newestCopiedCut(link: MirrorLink): Promise<SourceCut | undefined> {
-    const { image, copier, clock } = this.#context
+    const { image, clock } = this.#context
+    const { copier } = this.#parts
     const requestedMs = clock.monotonicMs()
     const progressOf = indexProgress(await copier.progress(link.name))
     for (const cut of this.#pending.toReversed()) {

@@ -3,21 +3,24 @@
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import type { MirrorContext } from '../context.ts'
 import { type MirroredTopic, topicsOf } from '../context.ts'
 import { indexProgress } from '../promotion/checks.ts'
 import { rewindRecords } from '../reverse/rewind.ts'
 import { Workers } from '../workers.ts'
-import { CutPipeline, type StandbyContext } from './cut-pipeline.ts'
+import { CutPipeline, type StandbyParts } from './cut-pipeline.ts'
 import { isInCut } from './cut-rules.ts'
 
 export class Standby {
   readonly workers: Workers<CutPipeline>
-  readonly #context: StandbyContext
+  readonly #context: MirrorContext
+  readonly #parts: StandbyParts
 
-  constructor(context: StandbyContext) {
+  constructor(context: MirrorContext, parts: StandbyParts) {
     this.#context = context
+    this.#parts = parts
     const isNeeded = (link: MirrorLink): boolean => link.isStandby && !link.isPromoted && context.isActiveController()
-    this.workers = new Workers(context, () => new CutPipeline(context), isNeeded)
+    this.workers = new Workers(context, () => new CutPipeline(context, parts), isNeeded)
   }
 
   /** The time since the stored cut was taken. Null unless this broker has stored it, as the active controller. */
@@ -29,7 +32,7 @@ export class Standby {
   async failoverWarnings(link: string, names: readonly string[] | null): Promise<MirrorProblem[]> {
     const topics = topicsOf(this.#context.image, link).filter(({ cut }) => cut !== undefined)
     if (topics.length === 0) return []
-    const progressOf = indexProgress(await this.#context.copier.progress(link))
+    const progressOf = indexProgress(await this.#parts.copier.progress(link))
     // A restore fails all topics at the same cut.
     const isOneCut = topics.length === 1 || topics.every(({ mirror }) => mirror.failure?.reason === 'restored')
     return topics.flatMap(topic => {
@@ -56,6 +59,6 @@ export class Standby {
 
   /** Imports the stored cut's group offsets. A forced promotion repeats this until no problem remains. */
   importCutOffsets(link: MirrorLink): Promise<readonly MirrorProblem[]> {
-    return this.#context.groups.importCut(link)
+    return this.#parts.groups.importCut(link)
   }
 }

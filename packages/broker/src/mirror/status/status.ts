@@ -19,7 +19,7 @@ import { summarize } from './summary.ts'
 /** The status is needed most while the source is down, so it does not wait for the source's client to give up. */
 const BLOCKERS_TIMEOUT_MS = 6_000
 
-interface StatusContext extends MirrorContext {
+interface StatusParts {
   readonly copier: Copier
   readonly standby: Standby
   readonly promoter: Promoter
@@ -32,14 +32,20 @@ type Problems = readonly MirrorProblem[]
 export class Status {
   readonly services: Partial<RpcHandlers> = { mirrorReport: async link => this.#localReport(link) }
   readonly workers: Workers<Monitor>
-  readonly #context: StatusContext
+  readonly #context: MirrorContext
+  readonly #parts: StatusParts
   /** The promotion checks in progress. Concurrent requests share one, so that polling cannot overload the source. */
   readonly #checks = new Map<string, Promise<Problems>>()
 
-  constructor(context: StatusContext) {
+  constructor(context: MirrorContext, parts: StatusParts) {
     this.#context = context
+    this.#parts = parts
     const create = ({ name }: MirrorLink): Monitor =>
-      new Monitor({ ...context, read: includesBlockers => this.#read(name, includesBlockers) })
+      new Monitor({
+        clock: context.clock,
+        log: context.log,
+        read: includesBlockers => this.#read(name, includesBlockers)
+      })
     this.workers = new Workers(context, create, context.isActiveController)
   }
 
@@ -69,7 +75,8 @@ export class Status {
   }
 
   async #read(name: string, includesBlockers: boolean): Promise<MirrorStatus | null> {
-    const { image, copier } = this.#context
+    const { image } = this.#context
+    const { copier } = this.#parts
     const checkedLink = includesBlockers ? image.mirrors.links.get(name) : undefined
     // The checks can take seconds, so they come first. Otherwise the lag and the age of the cut would be too low.
     const blockers = checkedLink === undefined ? null : await this.#blockers(checkedLink)
@@ -99,7 +106,8 @@ export class Status {
   }
 
   #localReport(name: string): MirrorReport {
-    const { image, workers, standby } = this.#context
+    const { image } = this.#context
+    const { workers, standby } = this.#parts
     const link = image.mirrors.links.get(name)
     return {
       problems: link === undefined ? [] : workers.flatMap(({ byName }) => byName.get(name)?.problems?.(link) ?? []),
@@ -109,7 +117,8 @@ export class Status {
   }
 
   async #blockers(link: MirrorLink): Promise<Problems> {
-    const { clock, promoter } = this.#context
+    const { clock } = this.#context
+    const { promoter } = this.#parts
     const unchecked = (cause: string): Problems => [
       { kind: 'unchecked', subject: '', message: `the checks did not complete: ${cause}` }
     ]
