@@ -135,8 +135,8 @@ export class Connection implements OutboxOwner {
   }
 
   /** How long unsent responses have kept deleted segment files open. Must be polled. */
-  deletedFilesPinnedMs(nowMs: number): number {
-    return this.#outbox.deletedFilesPinnedMs(nowMs)
+  deletedFilesOpenMs(nowMs: number): number {
+    return this.#outbox.deletedFilesOpenMs(nowMs)
   }
 
   /** The response bytes in the socket's write buffer. */

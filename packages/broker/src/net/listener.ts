@@ -18,7 +18,7 @@ const SWEEP_MS = 1_000
 const SCRATCH_BYTES = 256 * 1024
 const LISTEN_BACKLOG = 1_024
 /** How long a slow consumer may keep a deleted segment file open, and thereby its disk space in use. */
-const DELETED_FILE_PIN_MS_MAX = 60_000
+const DELETED_FILE_OPEN_MS_MAX = 60_000
 
 export interface ListenerLimits {
   readonly connectionsMax: number
@@ -293,10 +293,10 @@ export class Listener {
         connection.close('timeout', `the client did not authenticate within ${limits.authenticationTimeoutMs} ms`)
       } else if (connection.isMidFrame && isReading && inactiveMs > stallMs) {
         connection.close('timeout', `a request stayed incomplete for ${Math.round(inactiveMs)} ms`)
-      } else if (connection.deletedFilesPinnedMs(nowMs) > DELETED_FILE_PIN_MS_MAX) {
+      } else if (connection.deletedFilesOpenMs(nowMs) > DELETED_FILE_OPEN_MS_MAX) {
         connection.close(
           'timeout',
-          `a response from a deleted segment was not read within ${DELETED_FILE_PIN_MS_MAX} ms`
+          `a response from a deleted segment was not read within ${DELETED_FILE_OPEN_MS_MAX} ms`
         )
       } else if (!connection.isHandlingRequest && inactiveMs > limits.idleMs) {
         connection.close('idle', `idle for ${Math.round(inactiveMs)} ms`)

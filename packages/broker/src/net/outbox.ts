@@ -146,7 +146,7 @@ export class Outbox implements Evictable {
   }
 
   /** How long unsent responses have kept deleted segment files open, or 0. Timed from the first call that sees this. */
-  deletedFilesPinnedMs(nowMs: number): number {
+  deletedFilesOpenMs(nowMs: number): number {
     const isPinning = this.#responses.some(response => response.isStreamed && response.parts?.some(isLastUser))
     if (!isPinning) this.#pinnedSinceMs = -1
     else if (this.#pinnedSinceMs < 0) this.#pinnedSinceMs = nowMs
