@@ -1,6 +1,6 @@
 export { afterTurn } from './after-turn.ts'
 export { PauseDetector } from './pause-detector.ts'
-export { type PeriodicTask, PeriodicTasks, type TaskFailure } from './periodic-tasks.ts'
+export { type PacedTask, type PeriodicTask, PeriodicTasks, type TaskFailure } from './periodic-tasks.ts'
 export { SharedResult } from './shared-result.ts'
 export { Sleeper } from './sleeper.ts'
 export {

@@ -23,6 +23,8 @@ export interface PeriodicTask {
   stop(): void
 }
 
+export type PacedTask = (run: () => Promise<unknown>) => void
+
 export interface TaskFailure {
   readonly task: string
   readonly error: unknown
@@ -48,6 +50,33 @@ export class PeriodicTasks {
   repeat(schedule: TaskSchedule, run: Run): PeriodicTask {
     return new ScheduledTask(this.#options, schedule, run)
   }
+
+  /**
+   * For work that another task offers whenever there is some. The returned function starts its argument, unless an
+   * earlier one is running or has ended within `intervalMs`.
+   */
+  paced(schedule: Pick<TaskSchedule, 'name' | 'isCritical'> & { readonly intervalMs: number }): PacedTask {
+    const { clock } = this.#options
+    let dueMs = Number.NEGATIVE_INFINITY
+    return run => {
+      if (clock.monotonicMs() < dueMs) return
+      dueMs = Number.POSITIVE_INFINITY
+      void run()
+        .finally(() => (dueMs = clock.monotonicMs() + schedule.intervalMs))
+        .catch((error: unknown) => reportFailure(this.#options, schedule, error))
+    }
+  }
+}
+
+/** Rethrows a fatal error. */
+function reportFailure(
+  { onFailure }: PeriodicTasksOptions,
+  { name, isCritical }: Pick<TaskSchedule, 'name' | 'isCritical'>,
+  error: unknown
+): void {
+  const isFatal = isCritical || error instanceof AssertionError
+  onFailure({ task: name, error, isFatal })
+  if (isFatal) throw error
 }
 
 class ScheduledTask implements PeriodicTask {
@@ -106,10 +135,7 @@ class ScheduledTask implements PeriodicTask {
   }
 
   #onError(error: unknown): void {
-    const { name, isCritical } = this.#schedule
-    const isFatal = isCritical || error instanceof AssertionError
-    this.#options.onFailure({ task: name, error, isFatal })
-    if (isFatal) throw error
+    reportFailure(this.#options, this.#schedule, error)
     this.#endRun()
   }
 

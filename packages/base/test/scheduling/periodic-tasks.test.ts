@@ -101,3 +101,18 @@ describe('a failure', () => {
     expect([failures, clock.timerCount]).toEqual([[{ task: 'sweep', error: BUG, isFatal: false }], 0])
   })
 })
+
+test('paced work does not overlap, waits for its interval, and has the same policy for failures', async () => {
+  const clock = new ManualClock()
+  const failures: TaskFailure[] = []
+  const tasks = new PeriodicTasks({ clock, onFailure: failure => void failures.push(failure) })
+  const offer = tasks.paced({ name: 'sweep', isCritical: false, intervalMs: 10 })
+  const startsMs: number[] = []
+  for (let ms = 0; ms < 30; ms++) {
+    offer(() => (startsMs.push(ms), sleep(clock, 5).then(() => Promise.reject(BUG))))
+    clock.advance(1)
+    await new Promise(resolve => setImmediate(resolve))
+  }
+  expect(startsMs).toEqual([0, 15])
+  expect(failures).toEqual(startsMs.map(() => ({ task: 'sweep', error: BUG, isFatal: false })))
+})

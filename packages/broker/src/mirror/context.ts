@@ -1,6 +1,7 @@
 // What the parts of the mirror share on one broker.
 import type { Registry } from '@streambus/admin'
 import type { Clock, Prng } from '@streambus/base'
+import type { PeriodicTasks } from '@streambus/base/scheduling'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { ConfigValues } from '../config/schema.ts'
 import type { TopicSettings } from '../config/topic.ts'
@@ -17,6 +18,7 @@ import type { OtherBrokers } from '../rpc/other-brokers.ts'
 export interface MirrorContext {
   readonly nodeId: number
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly prng: Prng
   readonly log: Record<
     'info' | 'warn' | 'error',

@@ -1,5 +1,6 @@
 // Runs the periodic work of each mirror, and collects its problems.
-import type { Clock } from '@streambus/base'
+import { AssertionError } from '@streambus/base'
+import type { PacedTask } from '@streambus/base/scheduling'
 import type { MirrorLink } from '../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../rpc/mirror/status-shapes.ts'
 import type { MirrorContext } from './context.ts'
@@ -54,14 +55,9 @@ export class Workers<W extends Worker = Worker> {
   }
 }
 
-/** Returns a function that starts its argument, unless an earlier one is running or ended within `intervalMs`. */
-export function paced(clock: Clock, intervalMs: number): (run: () => Promise<unknown>) => void {
-  let dueMs = 0
-  return run => {
-    if (clock.monotonicMs() < dueMs) return
-    dueMs = Number.POSITIVE_INFINITY
-    void run().finally(() => (dueMs = clock.monotonicMs() + intervalMs))
-  }
+/** The mirror's periodic task offers this work on each of its ticks. */
+export function paced({ tasks }: Pick<MirrorContext, 'tasks'>, intervalMs: number): PacedTask {
+  return tasks.paced({ name: 'mirror', isCritical: true, intervalMs })
 }
 
 export interface Task {
@@ -72,11 +68,15 @@ export interface Task {
   readonly failure: (error: unknown) => readonly MirrorProblem[]
 }
 
-/** A worker that repeats each task independently of the others. */
-export function repeating(clock: Clock, tasks: readonly Task[]): Required<Omit<Worker, 'stop'>> {
+/** A worker that repeats each task independently. The source can cause any error but a failed assertion. */
+export function repeating(
+  context: Pick<MirrorContext, 'clock' | 'tasks'>,
+  tasks: readonly Task[]
+): Required<Omit<Worker, 'stop'>> {
+  const { clock } = context
   const problems = tasks.map((): readonly MirrorProblem[] => [])
   const ticks = tasks.map(({ intervalMs, run, failure }, index) => {
-    const startIfDue = paced(clock, intervalMs)
+    const startIfDue = paced(context, intervalMs)
     let failingSinceMs: number | null = null
     return (link: MirrorLink): void =>
       startIfDue(async () => {
@@ -86,6 +86,7 @@ export function repeating(clock: Clock, tasks: readonly Task[]): Required<Omit<W
           problems[index] = await run(link)
           failingSinceMs = null
         } catch (error) {
+          if (error instanceof AssertionError) throw error
           if (clock.monotonicMs() >= reportAtMs) problems[index] = failure(error)
         }
       })

@@ -43,7 +43,7 @@ export class LinkCopy {
   constructor(context: MirrorContext, link: MirrorLink) {
     this.#context = context
     this.#link = link
-    const task = (intervalMs = TASK_INTERVAL_MS): ReturnType<typeof paced> => paced(context.clock, intervalMs)
+    const task = (intervalMs = TASK_INTERVAL_MS): ReturnType<typeof paced> => paced(context, intervalMs)
     this.#startIfDue = {
       route: task(),
       refresh: task(REFRESH_INTERVAL_MS),

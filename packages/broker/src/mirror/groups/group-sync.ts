@@ -36,7 +36,7 @@ export class GroupSync {
       failure: error => [unknownGroups(error)]
     })
     // Separate tasks, so that an unreachable source does not delay the import of a cut.
-    this.#tasks = repeating(context.clock, [
+    this.#tasks = repeating(context, [
       task(SOURCE_INTERVAL_MS, link => this.#followSource(link)),
       task(CUT_INTERVAL_MS, link => this.#importer.importCut(link, id => this.#coordinates(link, id)))
     ])

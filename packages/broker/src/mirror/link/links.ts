@@ -72,7 +72,7 @@ export class Links {
       failure: (error: unknown) => problemsOf([failureOf(resource, error)])
     }))
     const isNeeded = (link: MirrorLink): boolean => context.isActiveController() && isActive(link)
-    this.workers = new Workers(context, () => repeating(context.clock, tasks), isNeeded)
+    this.workers = new Workers(context, () => repeating(context, tasks), isNeeded)
   }
 
   /** Creates a mirror or replaces its definition. The findings are those of a dry run before the change. */

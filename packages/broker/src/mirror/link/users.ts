@@ -36,7 +36,7 @@ export function userWorkers(context: MirrorContext): Workers {
       }
       return missingUsers(context, users)
     }
-    return repeating(context.clock, [{ intervalMs: INTERVAL_MS, run, failure: unknownUsers }])
+    return repeating(context, [{ intervalMs: INTERVAL_MS, run, failure: unknownUsers }])
   }
   return new Workers(context, create, link => context.isActiveController() && !link.isPromoted)
 }

@@ -37,7 +37,7 @@ export class Promoter {
   constructor(context: MirrorContext, parts: PromotionParts) {
     this.#context = context
     this.#parts = parts
-    this.workers = new Workers(context, () => repeating(context.clock, this.#createTasks()), context.isActiveController)
+    this.workers = new Workers(context, () => repeating(context, this.#createTasks()), context.isActiveController)
   }
 
   stop(): void {

@@ -9,7 +9,7 @@ const BLOCKERS_INTERVAL_MS = 60_000
 /** The catch-up rate is measured over this many samples. */
 const RATE_SAMPLES = 7
 
-interface MonitorOptions extends Pick<MirrorContext, 'clock' | 'log'> {
+interface MonitorOptions extends Pick<MirrorContext, 'clock' | 'tasks' | 'log'> {
   readonly read: (includesBlockers: boolean) => Promise<MirrorStatus | null>
 }
 
@@ -23,7 +23,7 @@ export class Monitor {
 
   constructor(options: MonitorOptions) {
     this.#options = options
-    this.#startIfDue = paced(options.clock, SAMPLE_INTERVAL_MS)
+    this.#startIfDue = paced(options, SAMPLE_INTERVAL_MS)
     // The first sample does not wait for the source, so that a controller failover leaves no gap in the metrics.
     this.#blockersDueMs = options.clock.monotonicMs() + SAMPLE_INTERVAL_MS
   }

@@ -43,6 +43,7 @@ export class Status {
     const create = ({ name }: MirrorLink): Monitor =>
       new Monitor({
         clock: context.clock,
+        tasks: context.tasks,
         log: context.log,
         read: includesBlockers => this.#read(name, includesBlockers)
       })

@@ -36,6 +36,7 @@ export function startMirrors(context: BrokerContext, needs: MirrorNeeds, schemas
     data,
     peers,
     clock,
+    tasks: context.tasks,
     log,
     image,
     source: link => sources.clientOf(link),
