@@ -99,14 +99,14 @@ class AddJobsCall implements Appender {
   }
 
   #appendIfNew(leader: Leadership, batch: JobBatch, index: IdIndex | null, idPartitionCount: number): AppendedBatch {
-    const { log, settings, index: partition } = leader.replica
+    const { log, index: partition } = leader.replica
     // Another attempt of this batch may have been appended meanwhile. The log returns its offsets.
     if (log.hasBatch(batch.summary)) return leader.appendJobs(batch.bytes)
     if (this.#services.clock.monotonicMs() > this.#deadlineMs) {
       throw new CoordinatorError('REQUEST_TIMED_OUT', 'the request timed out before its jobs were appended')
     }
     const nowMs = this.#services.jobIds.clock.wallMs()
-    batch.check(settings, nowMs)
+    batch.check(leader.replica, nowMs)
     if (!batch.belongsTo(partition, idPartitionCount)) return this.#decline({ idPartitionCount })
     if (index !== null) {
       const offsets = index.offsetsOf(batch.ids)

@@ -20,7 +20,9 @@ import {
   readCodec
 } from '@streambus/protocol/records'
 import type { TopicSettings } from '../config/topic.ts'
+import { expectedRetention, type PartitionLimits } from '../replica/bounds/limits.ts'
 import type { Leadership } from '../replica/leadership.ts'
+import type { Replica } from '../replica/replica.ts'
 import { firstWhere } from '../share/binary-search.ts'
 import { recordTimes } from '../share/record-times.ts'
 
@@ -72,7 +74,7 @@ export class JobBatch {
     )
   }
 
-  check(settings: TopicSettings, nowMs: number): void {
+  check({ settings, limits }: Pick<Replica, 'settings' | 'limits'>, nowMs: number): void {
     const seenIds = new Set<string>()
     this.#rejectAny('INVALID_RECORD', ({ id }) => {
       if (id === null) return null
@@ -80,7 +82,7 @@ export class JobBatch {
       const seenCount = seenIds.size
       return seenIds.add(id.toString('latin1')).size > seenCount ? null : 'the job id appears twice in the batch'
     })
-    const problem = windowProblem(settings)
+    const problem = windowProblem(settings, limits)
     this.#rejectAny('POLICY_VIOLATION', ({ id }) => (id === null ? null : problem))
     this.#rejectAny('INVALID_TIMESTAMP', record => {
       if (record.hasDueTime) return dueTimeProblem(record, nowMs, settings)
@@ -120,8 +122,12 @@ export class JobBatch {
 }
 
 /** The log is the only store of ids, so it must keep its records for the whole window. */
-function windowProblem({ log, isCompacted, jobIds: { windowMs } }: TopicSettings): string | null {
-  const isDeletedEarly = log.retentionMs >= 0 && log.retentionMs < windowMs
+function windowProblem(
+  { log, isCompacted, jobIds: { windowMs } }: TopicSettings,
+  limits: PartitionLimits
+): string | null {
+  const { retentionMs } = expectedRetention(limits, { log })
+  const isDeletedEarly = retentionMs >= 0 && retentionMs < windowMs
   if (!isDeletedEarly && !(isCompacted && log.minCompactionLagMs < windowMs)) return null
   const setting = isDeletedEarly ? 'retention.ms' : 'min.compaction.lag.ms'
   const reason = `the topic may delete a job id within the deduplication window of ${windowMs} ms`

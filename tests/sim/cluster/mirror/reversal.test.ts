@@ -4,6 +4,7 @@ import { createAcls, viaAnyBroker } from '@streambus/admin'
 import { alterShareOffsets, commitOffsets, coordinatorOf, fetchCommitted, fetchShareOffsets } from '@streambus/client'
 import {
   alterMirrorApi,
+  CLEANUP_PAUSE,
   DELETION_PROTECTION,
   offsetCommitApi,
   offsetFetchApi,
@@ -374,16 +375,19 @@ test('a rejoin copies a topic again if the old primary has deleted records that 
     const { source, target } = sim
     const expired = await createPartition(source, 'expired', [1, 2], { 'retention.ms': '1000' })
     const bounded = await createPartition(source, 'bounded', [1, 2], { 'retention.bytes': '1000000' })
-    for (const partition of [expired, bounded]) await source.produce(partition, ['a', 'b'])
+    const paused = await createPartition(source, 'paused', [1, 2], { 'retention.ms': '1000' })
+    for (const partition of [expired, bounded, paused]) await source.produce(partition, ['a', 'b'])
     const { from } = await mirrorOrders(sim, STANDBY)
     await untilCut(sim, target)
     await failOver(sim)
-    for (const partition of [from, expired, bounded]) await source.admin.deleteRecords(partition, 2)
+    await target.admin.setConfig(partitionOf(target, 'paused').topic, CLEANUP_PAUSE, '3d')
+    for (const partition of [from, expired, bounded, paused]) await source.admin.deleteRecords(partition, 2)
     const output = await run(target, mirrorRejoin)
     await untilCut(sim, source)
     expect(await run(source, mirrorSwitch)).toContain(DONE)
     expect(await contents(source, partitionOf(source, 'orders'))).toBe('0:a 1:b')
     expect(output).toContain('bounded: needs a new copy')
+    expect(output).toContain('paused: needs a new copy')
     expect(output).not.toContain('expired')
   }))
 

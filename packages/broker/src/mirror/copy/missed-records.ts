@@ -1,6 +1,7 @@
 // Tracks and reports the records that the source deleted before they were copied.
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
+import { expectedRetention, limitsOf } from '../../replica/bounds/limits.ts'
 import type { SourceLog } from '../../rpc/mirror/copy-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { type MirrorContext, topicsOf } from '../context.ts'
@@ -22,7 +23,7 @@ export function missedRecordProblems({ image, settingsOf }: MirrorContext, link:
     const [first, ...others] = affectedPartitions(image, id).toSorted((a, b) => a.index - b.index)
     if (first === undefined) return []
     // Kafka Streams deletes these records as soon as it has processed them, so no consumer misses them.
-    const { retentionMs, retentionBytes } = settingsOf(topic).log
+    const { retentionMs, retentionBytes } = expectedRetention(limitsOf(topic, first.index), settingsOf(topic))
     if (subject.endsWith('-repartition') && retentionMs < 0 && retentionBytes < 0) return []
     const suffix = others.length === 0 ? '' : ` (${others.length + 1} partitions are affected)`
     const message =

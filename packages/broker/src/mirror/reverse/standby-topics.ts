@@ -3,7 +3,7 @@ import type { ReverseMirrorRequest } from '@streambus/protocol'
 import { HEADER_BYTES, LEADER_EPOCH_AT, readBaseOffset } from '@streambus/protocol/records'
 import type { TopicImage } from '../../metadata/records.ts'
 import { unwrap } from '../../partition-access/partition-access.ts'
-import { followsLogStart, limitsOf } from '../../replica/bounds/limits.ts'
+import { expectedRetention, followsLogStart, limitsOf } from '../../replica/bounds/limits.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorContext } from '../context.ts'
 import { sourceEpochAt } from '../copy/source-epochs.ts'
@@ -50,7 +50,7 @@ async function firstRetained(
   topic: TopicImage,
   index: number
 ): Promise<number> {
-  const { retentionMs } = settingsOf(topic).log
+  const { retentionMs } = expectedRetention(limitsOf(topic, index), settingsOf(topic))
   const nowMs = Math.floor(clock.wallMs())
   const promotion = topic.mirror?.promotion
   // A switch has just applied the primary's log start, so it needs no search by time, which may read the object store.

@@ -1,6 +1,6 @@
 // The rule that decides which records of a partition may be read, and which may or must be deleted. See README.md.
 import type { RemoteLog } from '../../metadata/remote-table.ts'
-import { followsLogStart, type PartitionLimits } from './limits.ts'
+import { followsLogStart, isRetentionStopped, type PartitionLimits } from './limits.ts'
 
 /** A start is inclusive, and an end is exclusive. Infinity means that there is no limit. */
 export interface Bounds {
@@ -97,17 +97,16 @@ function limitToCut(input: BoundsInput, offset: number, cutOffset: number | unde
  * stale, so it keeps what its source has. If it follows the source's log start, it needs no retention at all.
  */
 function retentionEndOf(limits: PartitionLimits, sourceLogStart: number): number {
-  if (limits.isPaused) return 0
+  if (isRetentionStopped(limits)) return 0
   if (!limits.isMirrored) return Infinity
   return followsLogStart(limits) ? 0 : (limits.cut?.startOffset ?? sourceLogStart)
 }
 
-/**
- * Whether forecasts may assume that the retention settings will delete the record at `offset`. They may for a mirrored
- * partition, because its source has the same settings.
- */
+/** Whether forecasts may assume that the retention settings will delete the record at `offset`. */
 export function isExpirable({ limits, holds }: BoundsInput, offset: number): boolean {
-  return !limits.isPaused && Object.values(holds).every(({ retentionEnd = Infinity }) => offset < retentionEnd)
+  return (
+    !isRetentionStopped(limits) && Object.values(holds).every(({ retentionEnd = Infinity }) => offset < retentionEnd)
+  )
 }
 
 /** A partition stays tiered after tiering is turned off, for as long as it has remote segments. */

@@ -1,4 +1,5 @@
 // What the metadata says about a partition's bounds. It needs no replica, so the controller and backups use it too.
+import type { RetentionLimits } from '@streambus/storage-log'
 import { CLEANUP_PAUSE } from '../../config/cleanup-pause.ts'
 import { hasDeletionProtection, type MetadataImage, type TopicImage } from '../../metadata/image.ts'
 import { isReadOnly, type MirrorFields } from '../../metadata/mirror-table.ts'
@@ -29,7 +30,7 @@ export function limitsOf(topic: TopicImage | undefined, index: number): Partitio
   return {
     isMirrored: isReadOnly(topic),
     isProtected: hasDeletionProtection(topic.configs),
-    isPaused: topic.configs.has(CLEANUP_PAUSE),
+    isPaused: (topic.configs.get(CLEANUP_PAUSE) ?? '') !== '',
     cut: partitionCut(topic, index)
   }
 }
@@ -42,6 +43,19 @@ export function partitionCut({ mirror, cut }: MirrorFields, index: number): Part
     stableOffset: cut.stableOffsets[index] ?? 0,
     endOffset: cut.endOffsets[index] ?? 0
   }
+}
+
+/** Whether the metadata keeps every record from retention. */
+export function isRetentionStopped({ isPaused }: PartitionLimits): boolean {
+  return isPaused
+}
+
+/**
+ * The retention limits by which other features may judge that a record has expired, or when it will. −1 is no limit.
+ * They apply to a mirrored partition too, because its source has the same settings.
+ */
+export function expectedRetention(limits: PartitionLimits, { log }: { log: RetentionLimits }): RetentionLimits {
+  return isRetentionStopped(limits) ? { retentionMs: -1, retentionBytes: -1 } : log
 }
 
 /** Whether a client's DeleteRecords request may move the log start. */
