@@ -9,7 +9,7 @@ type ResourceRequest = AlterConfigsRequest['resources'][number]
 
 export function alterConfigsHandler(services: AlterConfigsServices): HandlerOf<typeof alterConfigsApi> {
   return handler(alterConfigsApi, async (request, { access }) => {
-    return { responses: await alterResources({ ...services, access }, request, replacementOf) }
+    return { responses: await alterResources(services, access, request, replacementOf) }
   })
 }
 

@@ -18,7 +18,7 @@ export function incrementalAlterConfigsHandler(
   services: AlterConfigsServices
 ): HandlerOf<typeof incrementalAlterConfigsApi> {
   return handler(incrementalAlterConfigsApi, async (request, { access }) => {
-    return { responses: await alterResources({ ...services, access }, request, changeOf) }
+    return { responses: await alterResources(services, access, request, changeOf) }
   })
 }
 

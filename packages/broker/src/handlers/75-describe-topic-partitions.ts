@@ -18,14 +18,16 @@ type DescribeTopicPartitionsServices = Services<'image' | 'partitions' | 'nodeId
 
 type DescribeContext = DescribeTopicPartitionsServices & Pick<RequestContext, 'access'>
 
-export function describeTopicPartitionsHandler(
-  services: DescribeTopicPartitionsServices
-): HandlerOf<typeof describeTopicPartitionsApi> {
+export function describeTopicPartitionsHandler({
+  image,
+  partitions,
+  nodeId
+}: DescribeTopicPartitionsServices): HandlerOf<typeof describeTopicPartitionsApi> {
   return handler(describeTopicPartitionsApi, (request, { access }) => {
     const requestedNames = new Set(request.topics.map(({ name }) => name))
     const { cursor } = request
     if (cursor !== null && !isValidCursor(cursor, requestedNames)) return invalidCursorResponse(cursor, requestedNames)
-    return buildPage({ ...services, access }, requestedNames, request)
+    return buildPage({ image, partitions, nodeId, access }, requestedNames, request)
   })
 }
 

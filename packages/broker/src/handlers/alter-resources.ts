@@ -19,11 +19,12 @@ type AlteredResource = NamedResource & ErrorFields
 
 /** Alters the resources in order and independently: a rejected one does not affect the others. */
 export async function alterResources<R extends NamedResource>(
-  services: AlterConfigsServices & Pick<RequestContext, 'access'>,
+  services: AlterConfigsServices,
+  access: RequestContext['access'],
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   parse: (request: R) => Pick<ConfigAlteration, 'operations' | 'isReplacement'> | ApiError
 ): Promise<AlteredResource[]> {
-  const { controller, nodeId, clock, access } = services
+  const { controller, nodeId, clock } = services
   const resolveOptions = { image: controller.image, nodeId, access, operation: 'ALTER_CONFIGS' } as const
   const duplicateKeys = repeatedResources(resources)
   const alterBatch = async (requests: readonly R[]): Promise<AlteredResource[]> => {

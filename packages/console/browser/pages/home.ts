@@ -44,7 +44,7 @@ export function HomePage(): VNode {
     <section aria-label="Groups">
       <div class="head">
         <h2>Consumer groups</h2>
-        <a href="#/groups">All ${isPartial || home.counts.groups < 2 ? '' : formatInteger(home.counts.groups)} groups</a>
+        <a href="#/groups">All ${!isPartial && home.counts.groups > 1 && formatInteger(home.counts.groups)} groups</a>
       </div>
       <${GroupTable} groups=${home.groups} total=${home.counts.groups} isPartial=${isPartial} />
     </section>

@@ -126,7 +126,7 @@ function likenessOf({ kind, summary, clients, details, brokers, topics }: Writte
   return EventWriter.sharedId(JSON.stringify([summary, clients, isAlike ? [] : [details, brokers, topics]]))
 }
 
-/** Two changes of a value share a line only if the second continues the first. Others would read as one large change. */
+/** Two changes of a value share a line only if the second continues the first. Others would read as one change. */
 function merged(earlier: Written, later: Written, isPart: boolean): Written {
   const details = [...earlier.details]
   const lastIndexes = new Map(details.map(({ text }, index) => [text, index]))

@@ -1,12 +1,13 @@
 // Adds the initial SCRAM users to the cluster. Each entry is applied at most once, so a deleted user stays deleted.
 
 import { type Disk, DiskError, decodeText, readWhole, TextError } from '@streambus/base'
-import { Errors } from '@streambus/protocol'
-import type { ApiError } from '../../controller/command-queue.ts'
+import { type ApiError, apiError } from '../../controller/command-queue.ts'
 import type { Commands } from '../../controller/controller.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { type InitialUser, parseInitialUsers, SEEDED_USERS_RESOURCE } from '../../security/sasl/first-users.ts'
 import type { BrokerContext } from '../wiring/context.ts'
+
+const TIMED_OUT = apiError('REQUEST_TIMED_OUT', '').errorCode
 
 /** Rejects with a message for the operator. */
 export async function seedUsers({
@@ -53,8 +54,7 @@ export async function seedUsers({
     )
   let skippedUsers = await addUsers()
   // Other metadata changes may delay the startup, but must not fail it.
-  while ('errorCode' in skippedUsers && skippedUsers.errorCode === Errors.REQUEST_TIMED_OUT.code)
-    skippedUsers = await addUsers()
+  while ('errorCode' in skippedUsers && skippedUsers.errorCode === TIMED_OUT) skippedUsers = await addUsers()
   if ('errorCode' in skippedUsers) throw new Error(`${source}: the users cannot be added: ${skippedUsers.errorMessage}`)
   for (const user of isMerged ? new Set(skippedUsers.map(each => each.user)) : []) {
     log.warn(`user ${user} exists and keeps its password: the one in ${hasFile ? path : source} does not work`, {
