@@ -56,8 +56,10 @@ export const PUSH_VERSION = 5
 export const BALANCING_VERSION = 5
 /** Version 6: mirrors of another cluster's topics. */
 export const MIRROR_VERSION = 6
+/** Version 7: additions to the state of job queues, which an older broker would drop or not honor. */
+export const QUEUE_STATE_VERSION = 7
 /** The highest version that this release supports. Version 0 is what releases without a version send. */
-export const LATEST_VERSION = 6
+export const LATEST_VERSION = 7
 
 /** Marks the handshake of a push connection. Other application connections carry Kafka requests. */
 export const PUSH_SERVICE = 'push'
