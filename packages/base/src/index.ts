@@ -21,6 +21,7 @@ export {
   syncedFile,
   withFile
 } from './disk.ts'
+export { durationAmbiguity, durationOf } from './duration-text.ts'
 export { directoryFsync, type Fsync, type FsyncWork, fileFsync, fsyncOf, runBlocking } from './fsync-work.ts'
 export { loadOnce } from './load-once.ts'
 export { numberAmbiguity } from './number-text.ts'

@@ -4,7 +4,7 @@ import { UsageError } from './usage-error.ts'
 
 const DAY_MS = 86_400_000
 const AGO = /^-|\s+ago$/i
-const DURATION_EXPECTED = 'expected a duration of at least 1 ms, such as 90m, 2h30m, 7d or PT1H (ISO 8601)'
+const DURATION_EXPECTED = 'expected a duration such as 90m, 2h30m, 7d or PT1H (ISO 8601)'
 const TIME_EXPECTED =
   'expected a time in 1970 or later: 2026-11-01, 2026-11-01T12:00Z or 2026-11-01T12:00:00+01:00 (UTC without a zone), 2h for two hours ago, or Unix time in seconds or milliseconds'
 

@@ -103,6 +103,10 @@ describe('a duration', () => {
     ['1w', 604_800_000],
     ['1.5s', 1500],
     ['250ms', 250],
+    ['0s', 0],
+    ['PT0S', 0],
+    ['1h 30min', 5_400_000],
+    ['5 seconds', 5000],
     ['PT1H', 3_600_000],
     ['P1DT2H', 93_600_000],
     ['pt0.25s', 250],
@@ -111,7 +115,7 @@ describe('a duration', () => {
     expect(parseDuration(text, '--by-duration')).toBe(expected)
   })
 
-  it.each(['', '90', '-5m', '0s', 'P', 'PT', 'P1DT', 'P1Y', 'P1M', '1h 30m', 'm', '9999999999999w'])(
+  it.each(['', '90', '-5m', '0.1ms', 'P', 'PT', 'P1DT', 'P1Y', 'P1M', '1 5d', 'm', '9999999999999w'])(
     '%j is rejected',
     text => {
       expect(() => parseDuration(text, '--by-duration')).toThrow(`--by-duration is '${text}'; expected a duration`)

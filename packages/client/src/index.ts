@@ -1,3 +1,4 @@
+export { durationAmbiguity, durationOf, durationOf as spelledDurationOf } from '@streambus/base'
 export {
   commitOffsets,
   fetchCommitted,
@@ -24,7 +25,7 @@ export {
   type ShareOffset
 } from './admin/share-groups.ts'
 export { createTopic, createTopics, deleteTopic, type NewTopic } from './admin/topics.ts'
-export { byteRateOf, durationAmbiguity, durationOf, settingInBaseUnit, spelledDurationOf } from './admin/units.ts'
+export { byteRateOf, settingInBaseUnit } from './admin/units.ts'
 export { check } from './check.ts'
 export { type ClientOptions, createClient, withClient } from './connect.ts'
 export { Consumer, CorruptPartitionsError } from './consumer/consumer.ts'

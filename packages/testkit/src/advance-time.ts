@@ -2,9 +2,9 @@
 // Each simulated jump forward in time is called a time skip.
 
 import { inspect, isDeepStrictEqual } from 'node:util'
+import { durationAmbiguity, durationOf } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
-import { durationAmbiguity, spelledDurationOf } from '@streambus/client'
 import type { AgentCommands } from './agent/agent.ts'
 import type { ExpiringJobs } from './agent/queue-retention.ts'
 import type { PendingWork } from './agent/time-commands.ts'
@@ -52,7 +52,7 @@ function runSerially(rig: Rig, work: () => Promise<void>): Promise<void> {
 }
 
 function millisecondsOf(duration: unknown): number {
-  const ms = typeof duration === 'string' ? spelledDurationOf(duration) : duration
+  const ms = typeof duration === 'string' ? durationOf(duration) : duration
   if (typeof ms === 'number' && Number.isSafeInteger(ms) && ms > 0) return ms
   const expectedFormat =
     "a positive duration such as '90s', '2h30m', '7 days' or 'P1D', or a whole number of milliseconds"

@@ -1,8 +1,8 @@
 // The errors of `streambus/queue`.
 import { types } from 'node:util'
 import { DUE_AHEAD_MS_MAX } from '@streambus/protocol'
-import { checkNames, invalidOption } from '../check-options.ts'
-import { millisecondsOf } from './options.ts'
+import { checkNames } from '../check-options.ts'
+import { epochMsOf, millisecondsOf } from './options.ts'
 import type { Duration } from './types.ts'
 
 /** Marks the errors that control a job. `instanceof` fails if an application has loaded two copies of this module. */
@@ -40,10 +40,8 @@ export class RetryError extends Error {
     checkNames('RetryError', options, ['runAt', 'delay'])
     const { runAt, delay } = options
     if ((runAt === undefined) === (delay === undefined)) throw new TypeError('RetryError takes either runAt or delay')
-    this.runAt = types.isDate(runAt) ? runAt.getTime() : (runAt ?? null)
+    this.runAt = runAt === undefined ? null : epochMsOf('runAt', runAt)
     this.delay = delay === undefined ? null : millisecondsOf('delay', delay, DUE_AHEAD_MS_MAX)
-    if (runAt !== undefined && !Number.isFinite(this.runAt))
-      throw invalidOption('runAt', runAt, 'a Date, or milliseconds since the Unix epoch')
   }
 }
 

@@ -1,19 +1,34 @@
 // Validates the options of `streambus/queue`, which often come from plain JavaScript or environment variables.
 import { inspect, types } from 'node:util'
+import { durationAmbiguity, durationOf } from '@streambus/base'
 import { ADDED_HEADER, JOB_ID_HEADER } from '@streambus/protocol'
 import { DELAY_HEADER, ORIGIN_HEADER } from '@streambus/protocol/records'
-import { durationAmbiguity, spelledDurationOf } from '../admin/units.ts'
 import { invalidOption } from '../check-options.ts'
 import type { AddOptions, Codec, Duration, QueueOptions } from './types.ts'
 
 export function millisecondsOf(name: string, duration: Duration, maxMs: number): number {
   const ambiguity = typeof duration === 'string' ? durationAmbiguity(duration) : null
   if (ambiguity !== null) throw new TypeError(`${name} is ${inspect(duration)}; ${ambiguity}`)
-  const ms = typeof duration === 'string' ? spelledDurationOf(duration) : duration
+  const ms = typeof duration === 'string' ? durationOf(duration) : duration
   if (typeof ms !== 'number' || !(ms >= 0))
     throw invalidOption(name, duration, "milliseconds, or a duration such as '30s'")
   if (ms > maxMs) throw new RangeError(`${name} is ${inspect(duration)}; the maximum is ${maxMs} ms`)
   return Math.ceil(ms)
+}
+
+/** Unix times in seconds from 2001 to 2286. As milliseconds, they are in the first four months of 1970. */
+const UNIX_SECONDS = { min: 1e9, max: 1e10 }
+
+/** Rejects Unix time in seconds, also inside a Date, which would make a job due at once. */
+export function epochMsOf(name: string, time: Date | number): number {
+  const ms = types.isDate(time) ? time.getTime() : time
+  if (!Number.isFinite(ms)) throw invalidOption(name, time, 'a Date, or milliseconds since the Unix epoch')
+  if (ms < UNIX_SECONDS.min || ms >= UNIX_SECONDS.max) return ms
+  const [asMs, asSeconds] = [ms, ms * 1000].map(each => new Date(each).toISOString())
+  throw new RangeError(
+    `${name} is ${ms} ms since the Unix epoch, which is ${asMs}, but in seconds it is ${asSeconds}: ` +
+      'multiply seconds by 1000, or pass 0 to run the job at once'
+  )
 }
 
 export function integerOf(name: string, value: number, min: number): number {

@@ -1,5 +1,5 @@
 // A job that `add` has not confirmed yet: its record, and whether a broker may have it.
-import { inspect, types } from 'node:util'
+import { inspect } from 'node:util'
 import {
   ADDED_HEADER,
   DELAY_HEADER,
@@ -11,7 +11,7 @@ import {
 import { invalidOption } from '../check-options.ts'
 import type { Header, RecordExtras } from '../producer/batch-writer.ts'
 import { QueueError } from './errors.ts'
-import { headersOf, millisecondsOf, textOf } from './options.ts'
+import { epochMsOf, headersOf, millisecondsOf, textOf } from './options.ts'
 import type { AddOptions, AddResult } from './types.ts'
 
 export class PendingJob implements RecordExtras {
@@ -78,8 +78,7 @@ function checkedId(id: string): string {
 function delayOf({ delay, runAt }: AddOptions, nowMs: number): number {
   if (runAt === undefined) return delay === undefined ? 0 : millisecondsOf('delay', delay, DUE_AHEAD_MS_MAX)
   if (delay !== undefined) throw new TypeError('add takes either delay or runAt, not both')
-  const dueMs = types.isDate(runAt) ? runAt.getTime() : runAt
-  if (!Number.isFinite(dueMs)) throw invalidOption('runAt', runAt, 'a Date, or milliseconds since the Unix epoch')
+  const dueMs = epochMsOf('runAt', runAt)
   if (dueMs - nowMs > DUE_AHEAD_MS_MAX)
     throw new RangeError(`runAt is ${inspect(runAt)}; the maximum is 400 days ahead`)
   return Math.max(0, Math.ceil(dueMs - nowMs))

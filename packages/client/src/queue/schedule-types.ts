@@ -2,7 +2,7 @@
 import type { AddOptions } from './types.ts'
 
 export interface ScheduleOptions<Data = unknown> extends Pick<AddOptions, 'key' | 'headers'> {
-  /** A cron expression with five fields, or with six if the first is the second. */
+  /** A cron expression with five fields, with six if the first is the second, or EventBridge's `cron(…)`. */
   readonly cron: string
   /** An IANA time zone, such as `Europe/Berlin`. Default: `UTC`. */
   readonly timeZone?: string | undefined

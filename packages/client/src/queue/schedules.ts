@@ -2,6 +2,7 @@
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { alterSchedule, listSchedules, type ScheduleQueue } from '../admin/schedules.ts'
 import { checkNames } from '../check-options.ts'
+import { cronAmbiguity, nativeCron } from './cron-dialects.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf, toQueueError } from './explain.ts'
 import { headersOf, textOf } from './options.ts'
@@ -9,6 +10,7 @@ import type { QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { DeclaredSchedule, Schedule, ScheduleOptions } from './schedule-types.ts'
 import type { Codec } from './types.ts'
+import { zoneAmbiguity } from './zone-names.ts'
 
 const OPTION_NAMES: readonly (keyof ScheduleOptions)[] = ['cron', 'timeZone', 'data', 'key', 'headers']
 
@@ -27,16 +29,39 @@ export async function declareSchedule<Data>(
   checkNames('schedule', options, OPTION_NAMES)
   const { cron, timeZone = 'UTC', data = null, key = null, headers } = options
   const definition = {
-    cron: textOf('cron', cron),
+    cron: nativeCron(textOf('cron', cron)),
     timeZone: textOf('timeZone', timeZone),
     key: key === null ? null : Buffer.from(textOf('key', key)),
     value: Buffer.from(context.codec.encode(data as Data)),
     headers: headersOf(headers)
   }
+  // A translated expression names its dialect, so only the typed text can be ambiguous.
+  const ambiguity = cronAmbiguity(cron) ?? zoneAmbiguity(timeZone)
   // The CLI and the alerts find a queue's topic through the group's offsets, which a producer's setup may not create.
   const setup = context.setup.runWithGroup()
-  const { nextMs } = await request(context, cluster => alterSchedule(cluster, context, name, definition), setup)
+  const declare = async (cluster: ClusterClient): Promise<{ readonly nextMs: number }> => {
+    if (ambiguity !== null && !(await mayBeStored(cluster, context, { name, ...definition })))
+      throw new QueueError('INVALID_REQUEST', ambiguity)
+    return alterSchedule(cluster, context, name, definition)
+  }
+  const { nextMs } = await request(context, declare, setup)
+  if (ambiguity !== null) process.emitWarning(`schedule ${name} has the first of two readings: ${ambiguity}`)
   return { name, nextRunAt: new Date(nextMs) }
+}
+
+/** A stored timing stays valid, so that its application still starts. True also if the user may not list schedules. */
+async function mayBeStored(
+  cluster: ClusterClient,
+  queue: ScheduleQueue,
+  { name, cron, timeZone }: Pick<Schedule, 'name' | 'cron' | 'timeZone'>
+): Promise<boolean> {
+  try {
+    const stored = (await listSchedules(cluster, queue)).find(each => each.name === name)
+    return stored?.cron === cron && stored.timeZone === timeZone
+  } catch (error) {
+    if (isDenied(error)) return true
+    throw error
+  }
 }
 
 export async function removeSchedule<Data>(context: ScheduleContext<Data>, name: string): Promise<boolean> {

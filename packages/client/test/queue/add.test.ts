@@ -203,6 +203,8 @@ describe('an invalid job fails alone', () => {
     [{ id: 'é'.repeat(129) }, 'the maximum is 256'],
     [{ runAt: new Date('never') }, 'a Date'],
     [{ runAt: 2 ** 50 }, '400 days'],
+    [{ runAt: 1_800_000_000 }, 'in seconds it is 2027-01-15T08:00:00.000Z'],
+    [{ runAt: new Date(1_800_000_000) }, 'multiply seconds by 1000'],
     [{ runAt: 0, delay: 0 }, 'not both'],
     [{ signal: {} }, 'an AbortSignal']
   ])('for invalid options (%#)', async (options, message) => {

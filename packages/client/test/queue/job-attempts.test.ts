@@ -287,7 +287,7 @@ test.each([
   expect(await events()).toEqual(expected)
 })
 
-test.each([{}, { delay: 1, runAt: 1 }, { runAt: new Date('x') }, { delay: '401 days' }])(
+test.each([{}, { delay: 1, runAt: 1 }, { runAt: new Date('x') }, { runAt: 1_800_000_000 }, { delay: '401 days' }])(
   'RetryError rejects %o',
   options => {
     expect(() => new errors.RetryError(options as errors.RetryOptions)).toThrow(/runAt|delay/)

@@ -1,7 +1,8 @@
 import { nodeClock } from '@streambus/base/node'
 import { JOB_ID_HEADER } from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
-import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { alterSchedule } from '../../src/admin/schedules.ts'
 import { fetchShareOffsets, readPartition, withClient } from '../../src/index.ts'
 import type { QueueOptions } from '../../src/queue/index.ts'
 import { configure, openQueue, range } from './fixtures.ts'
@@ -123,4 +124,29 @@ test('an occurrence that becomes due during reset() leaves no job in a topic of 
     await seeded.reset()
     expect(await addedIds(seeded)).toEqual([])
   }
+})
+
+test.each([
+  ['cron(0 12 ? * 2 *)', 'UTC', /^Mon.* 12:00:00/],
+  ['0 15 10 ? * 6L *', '+01:00', /^Fri, [23].* 09:15:00/],
+  ['0 0 9 1-7 * +MON', '-05:00', /^Mon, 0[1-7].* 14:00:00/]
+])('%s in %s occurs as its dialect defines', async (expression, timeZone, expected) => {
+  expect((await open().schedule('report', { cron: expression, timeZone })).nextRunAt.toUTCString()).toMatch(expected)
+})
+
+test.each([
+  { cron: '0 0 9 ? * 2', timeZone: 'UTC' },
+  { cron: '0 9 * * *', timeZone: 'EST' }
+])('%j is rejected as ambiguous, unless the schedule already has it', async timing => {
+  const queue = open()
+  await queue.schedule('report', { cron })
+  await expect(queue.schedule('report', timing)).rejects.toMatchObject({ code: 'INVALID_REQUEST' })
+  const definition = { ...timing, key: null, value: Buffer.from('null'), headers: [] }
+  const { nextMs } = await withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, cluster =>
+    alterSchedule(cluster, { groupId: 'jobs', topic: 'jobs' }, 'report', definition)
+  )
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  expect((await queue.schedule('report', { ...timing, data: 1 })).nextRunAt.getTime()).toBe(nextMs)
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('the first of two readings'))
 })
