@@ -2,6 +2,7 @@
 // the events that handlers and applications record.
 import type { AddResult } from '@streambus/client/queue'
 import {
+  type AcquireJobPermitsRequest,
   type ApiSchema,
   acquireJobPermitsApi,
   type ErrorName,
@@ -72,6 +73,9 @@ interface Permits {
   readonly sentMs: number
   readonly receivedMs: number
   readonly count: number
+  /** The rate limit in the request. */
+  readonly limit: number
+  readonly windowMs: number
 }
 
 /** An application's call of a `Queue` method, including its retries. */
@@ -127,10 +131,10 @@ export function recordShareRequests(wallMs: () => number, record: Recorder): Dis
   ) {
     const sending = (): Promise<Res> => Reflect.apply(send, this, [api, body, options])
     if (api.key === acquireJobPermitsApi.key) {
-      const [{ groupId }, sentMs] = [body as { groupId: string }, wallMs()]
+      const [{ groupId, limit, windowMs }, sentMs] = [body as AcquireJobPermitsRequest, wallMs()]
       const response = await sending()
       const { errorCode, count } = response as { errorCode: number; count: number }
-      if (errorCode === 0) record({ kind: 'permits', groupId, sentMs, receivedMs: wallMs(), count })
+      if (errorCode === 0) record({ kind: 'permits', groupId, sentMs, receivedMs: wallMs(), count, limit, windowMs })
       return response
     }
     if (api.key !== shareFetchApi.key && api.key !== shareAcknowledgeApi.key) return sending()

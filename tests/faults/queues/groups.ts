@@ -34,6 +34,12 @@ export interface JobTopic extends TopicRef {
   readonly windowMs: number
 }
 
+/** At most `max` jobs start in any period of `per` milliseconds. */
+export interface RateLimit {
+  readonly max: number
+  readonly per: number
+}
+
 export interface GroupSettings {
   readonly lockMs: number
   /** The longest time that a worker takes for an ordinary job. */
@@ -45,8 +51,9 @@ export interface GroupSettings {
   readonly backoffMs: number
   readonly keepsLocks: boolean
   readonly usesRetryError: boolean
-  /** At most `max` jobs start in any period of `per` milliseconds. */
-  readonly rateLimit: { readonly max: number; readonly per: number } | null
+  readonly rateLimit: RateLimit | null
+  /** In a group with a rate limit, some workers pass this one instead, as in a rolling deploy. */
+  readonly otherRateLimit?: RateLimit | undefined
 }
 
 export interface Group extends GroupSettings {

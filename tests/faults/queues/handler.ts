@@ -44,5 +44,7 @@ export function work(queue: Queue<JobData>, context: WorkerContext, concurrency:
     const delay = random.between(0, RETRY_DELAY_MS_MAX)
     throw new RetryError(random.chance(0.5) ? { delay } : { runAt: clock.wallMs() + delay })
   }
-  return queue.work(handle, { concurrency, rateLimit: group.rateLimit ?? undefined, onFailed() {} })
+  const rateLimit =
+    group.rateLimit && (group.otherRateLimit && random.chance(0.5) ? group.otherRateLimit : group.rateLimit)
+  return queue.work(handle, { concurrency, rateLimit: rateLimit ?? undefined, onFailed() {} })
 }

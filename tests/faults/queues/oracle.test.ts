@@ -167,10 +167,14 @@ test('with keepLocks a lock is exclusive without key order', () => {
 })
 
 test('each start needs a permit, and no window has more permits than the rate limit', () => {
-  const permits = (count: number, atMs: number): QueueEvent[] => [{ kind: 'permits', ...exchange('a', atMs), count }]
+  const permits = (count: number, atMs: number, limit = 2, windowMs = 100): QueueEvent[] => [
+    { kind: 'permits', ...exchange('a', atMs), count, limit, windowMs }
+  ]
   const limited = (...events: QueueEvent[][]): string =>
     verdict([FIRST, SECOND, ...events], {}, [], { rateLimit: { max: 2, per: 100 } })
   expect(limited(permits(2, 10), started(12), permits(1, 108))).toBe('passes')
   expect(limited(permits(2, 10), started(12), permits(1, 107))).toBe('RATE_LIMIT')
+  expect(limited(permits(2, 10), permits(5, 50, 5, 20))).toBe('passes')
+  expect(limited(permits(2, 10), permits(5, 50, 5, 20), permits(1, 80))).toBe('RATE_LIMIT')
   expect(limited(permits(1, 10), started(12), started(13))).toBe('RATE_LIMIT')
 })

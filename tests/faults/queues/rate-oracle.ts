@@ -8,10 +8,17 @@ export function checkRateLimit({ id, rateLimit }: Group, events: readonly QueueE
   if (rateLimit === null) return {}
   const responses = events.filter(event => event.kind === 'permits')
   const grants = responses.filter(({ count }) => count > 0).toSorted((a, b) => a.receivedMs - b.receivedMs)
-  for (const { sentMs: fromMs } of grants) {
-    const inWindow = grants.filter(({ sentMs, receivedMs }) => sentMs >= fromMs && receivedMs < fromMs + rateLimit.per)
+  for (const { sentMs: fromMs, limit, windowMs } of grants) {
+    // The last of these permits was granted under a limit that is at least as strict, and counted all the others.
+    const inWindow = grants.filter(
+      each =>
+        each.limit <= limit &&
+        each.windowMs === windowMs &&
+        each.sentMs >= fromMs &&
+        each.receivedMs < fromMs + windowMs
+    )
     const total = inWindow.reduce((sum, { count }) => sum + count, 0)
-    holds(total <= rateLimit.max, 'RATE_LIMIT', () => `group ${id} got ${total} permits in the window from ${fromMs}`)
+    holds(total <= limit, 'RATE_LIMIT', () => `group ${id} got ${total} permits in the ${windowMs} ms from ${fromMs}`)
   }
   const permitTimes = grants.flatMap(({ count, receivedMs }) => Array.from({ length: count }, () => receivedMs))
   const starts = events.flatMap(event => (event.kind === 'started' ? event.atMs : [])).toSorted((a, b) => a - b)
@@ -19,5 +26,9 @@ export function checkRateLimit({ id, rateLimit }: Group, events: readonly QueueE
     const hasPermit = (permitTimes[index] ?? Infinity) <= atMs
     holds(hasPermit, 'RATE_LIMIT', () => `group ${id} started a job without a permit at ${atMs}`)
   }
-  return { 'rate-limited starts': starts.length, 'permit requests at the limit': responses.length - grants.length }
+  return {
+    'rate-limited starts': starts.length,
+    'permits under a second rate limit': grants.filter(({ windowMs }) => windowMs !== rateLimit.per).length,
+    'permit requests at the limit': responses.length - grants.length
+  }
 }

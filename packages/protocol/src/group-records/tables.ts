@@ -158,7 +158,7 @@ export const shareGroupValue = message({
     int32('epoch'),
     int64('metadataHash', { clamped: true }),
     // The state of the rate limit, which Kafka and older releases skip.
-    array('permitGrants', [int64('atMs'), int32('count')], { tag: 10_001 })
+    array('permitGrants', [int64('atMs'), int32('count'), int64('windowMs', { tag: 0 })], { tag: 10_001 })
   ]
 })
 export type ShareGroupValue = Message<typeof shareGroupValue>

@@ -5,6 +5,7 @@ import { RESULT } from './result-fields.ts'
 
 /**
  * Requests up to `count` permits, such that the group gets at most `limit` permits in any period of `windowMs`.
+ * Permits that were requested with a shorter window count only for that window.
  * A count of 0 only checks that the cluster supports rate limits; the group need not exist.
  */
 const request = message({

@@ -46,7 +46,8 @@ export function drawQueuePlan(random: Random, hasJobControl: boolean): QueuePlan
     backoffMs: random.pick([0, 0, 50, 400]),
     keepsLocks: random.chance(0.7),
     usesRetryError: true,
-    rateLimit: random.pick([null, null, { max: 5, per: 100 }, { max: 150, per: 5_000 }])
+    rateLimit: random.pick([null, null, { max: 5, per: 100 }, { max: 150, per: 5_000 }]),
+    otherRateLimit: random.pick([undefined, { max: 2, per: 50 }, { max: 30, per: 1_000 }])
   }))
   const pauseMsMax = random.pick([500, 1_500])
   return { pauseMsMax, features, topics, groups: groups.map(group => limitedTo(features, group)) }

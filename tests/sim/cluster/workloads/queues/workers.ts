@@ -82,7 +82,11 @@ function dataOf(value: string | Buffer | null): JobData {
 }
 
 /** A `streambus/queue` on the clock and network of a simulated process. */
-export function queueOf({ ids, trace }: SimCluster, process: ClientProcess, { id, topic }: Group): Queue<JobData> {
+export function queueOf(
+  { ids, trace }: SimCluster,
+  process: ClientProcess,
+  { id, topic }: { readonly id: string; readonly topic: { readonly name: string } }
+): Queue<JobData> {
   const options = {
     bootstrap: ids.map(nodeId => addressOf(nodeId)),
     group: id,

@@ -4,7 +4,7 @@ import type { AcquireJobPermitsRequest } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
-import { JOB_CONTROL_VERSION, metadataLevelOf, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
+import { JOB_CONTROL_VERSION, metadataLevelOf, QUEUE_STATE_VERSION, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
 import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
 import { respondIfLeader } from '../../runtime/shard.ts'
 import { type HeartbeatResponse, JOIN_EPOCH } from '../consumer/heartbeat.ts'
@@ -48,7 +48,8 @@ export class ShareCoordinator {
     return this.#execute(request.groupId, (shard, nowMs) => {
       if (this.#image.protocolVersion < JOB_CONTROL_VERSION)
         throw new CoordinatorError('UNSUPPORTED_VERSION', versionTooLow('Rate limits', JOB_CONTROL_VERSION))
-      return request.count === 0 ? respondIfLeader({ count: 0, waitMs: 0 }) : shard.acquirePermits(request, nowMs)
+      if (request.count === 0) return respondIfLeader({ count: 0, waitMs: 0 })
+      return shard.acquirePermits(request, nowMs, this.#image.protocolVersion >= QUEUE_STATE_VERSION)
     })
   }
 

@@ -95,10 +95,10 @@ export class ShareShard {
   }
 
   /** Permits are committed before the response, so that a failover does not reset the rate limit. */
-  acquirePermits(request: AcquireJobPermitsRequest, nowMs: number): GroupResult<Permits> {
+  acquirePermits(request: AcquireJobPermitsRequest, nowMs: number, storesWindows: boolean): GroupResult<Permits> {
     const { groupId, epoch, permitGrants } = this.existing(request.groupId)
     const ageOf = (atMs: number): number => this.#options.timers.ageMs(atMs, nowMs)
-    const { grants, ...response } = grantPermits(permitGrants, request, { nowMs, ageOf })
+    const { grants, ...response } = grantPermits(permitGrants, request, { nowMs, ageOf, storesWindows })
     return { records: grants === null ? [] : [groupRecord(groupId, epoch, grants)], response }
   }
 
