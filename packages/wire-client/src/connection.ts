@@ -9,6 +9,7 @@ import {
   type ApiVersionsResponse,
   apiVersionsApi,
   decodeResponse,
+  Errors,
   encodeRequestFrame,
   Framer,
   type Input
@@ -16,6 +17,7 @@ import {
 import { type Address, formatAddress } from './address.ts'
 import { authenticate } from './authenticate.ts'
 import {
+  BrokerError,
   closedEarlyError,
   connectError,
   connectTimeoutError,
@@ -76,6 +78,8 @@ const SOFTWARE = { clientSoftwareName: 'streambus', clientSoftwareVersion: '0.2.
 const CONNECT_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000
 const FRAME_BYTES_MAX = 128 * 1024 * 1024
+/** The length prefix of a frame, which does not count toward its size limit. */
+const LENGTH_BYTES = 4
 /** Further requests are rejected while this many are in flight. */
 const IN_FLIGHT_MAX = 4096
 /** How long `close` waits for the peer to close its side. */
@@ -89,8 +93,8 @@ const TLS_ALERT = 0x15
 const TLS_MAJOR_VERSION = 0x03
 
 /**
- * Responses are matched by correlation id. All failures are WireErrors. A failed or closed connection is never
- * reopened.
+ * Responses are matched by correlation id. All failures of the connection are WireErrors. A failed or closed
+ * connection is never reopened.
  */
 export class Connection {
   readonly address: Address
@@ -100,6 +104,8 @@ export class Connection {
   readonly #framer: Framer
   readonly #inFlight = new InFlight()
   #versions: PeerVersions | null = null
+  /** Infinite if the broker does not report its limit. */
+  #requestBytesMax = Number.POSITIVE_INFINITY
   #hasReceived = false
   #responseCount = 0
   #isClosing = false
@@ -193,7 +199,8 @@ export class Connection {
 
   /**
    * Sends one request. Responses arrive in request order, so a long poll delays later ones. On a timeout the promise
-   * rejects and the late response is dropped. Throws EncodeError for an invalid body.
+   * rejects and the late response is dropped. Throws EncodeError for an invalid body, and the BrokerError
+   * MESSAGE_TOO_LARGE, without sending, for a request above the limit that the broker has reported.
    */
   async send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>, options: SendOptions = {}): Promise<Res> {
     this.#throwUnlessOpen()
@@ -201,6 +208,7 @@ export class Connection {
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS
     const correlationId = this.#inFlight.nextCorrelationId()
     const chunks = encodeRequestFrame({ api, version, correlationId, clientId: this.#options.clientId, body })
+    this.#checkSize(api.name, chunks)
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()
     const timer = new IoTimeout(this.#clock, timeoutMs, () => this.#timeOutRequest(correlationId, timeoutMs))
     this.#inFlight.add(correlationId, { api, version, resolve, reject, timer })
@@ -214,6 +222,7 @@ export class Connection {
     const version = options.version ?? this.requireVersion(api)
     const correlationId = this.#inFlight.nextCorrelationId()
     const chunks = encodeRequestFrame({ api, version, correlationId, clientId: this.#options.clientId, body })
+    this.#checkSize(api.name, chunks)
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     this.#write(chunks, error => (error ? reject(this.#failure ?? this.#closedError(error)) : resolve()))
     return promise
@@ -240,9 +249,19 @@ export class Connection {
   }
 
   async #negotiate(timeoutMs: number): Promise<void> {
-    this.#versions = await negotiate(this.address, version =>
-      this.send(apiVersionsApi, version >= 3 ? SOFTWARE : {}, { version, timeoutMs })
-    )
+    this.#versions = await negotiate(this.address, async version => {
+      const response = await this.send(apiVersionsApi, version >= 3 ? SOFTWARE : {}, { version, timeoutMs })
+      if (response.requestBytesMax > 0) this.#requestBytesMax = response.requestBytesMax
+      return response
+    })
+  }
+
+  /** The broker would close the connection for a request above its limit, which would fail the other requests too. */
+  #checkSize(apiName: string, chunks: readonly Buffer[]): void {
+    const bytes = chunks.reduce((sum, { length }) => sum + length, -LENGTH_BYTES)
+    if (bytes <= this.#requestBytesMax) return
+    const limit = `socket.request.max.bytes of the broker at ${formatAddress(this.address)} is ${this.#requestBytesMax}`
+    throw new BrokerError(Errors.MESSAGE_TOO_LARGE, `the ${apiName} request`, `it has ${bytes} bytes, and ${limit}`)
   }
 
   /** Instead of re-authenticating, the connection closes gracefully before the session expires. */

@@ -17,15 +17,19 @@ const MINIMUM_ZERO_VERSION = 4
 
 const NO_NODE_ID = -1
 
+/** Other clients get no tagged field that Kafka lacks, because some may fail on it in their first response. */
+const OWN_SOFTWARE = 'streambus'
+
 export interface ApiVersionsServices extends Services<'nodeId' | 'image' | 'versions'> {
   /** The version ranges of the registered handlers. */
   readonly ranges: () => readonly AdvertisedRange[]
   /** Increases with every change of features. Clients use the features with the highest epoch that they have seen. */
   readonly featuresEpoch: () => number
+  readonly requestBytesMax: () => number
 }
 
 export function apiVersionsHandler(services: ApiVersionsServices): HandlerOf<typeof apiVersionsApi> {
-  const { nodeId, image, ranges, versions, featuresEpoch } = services
+  const { nodeId, image, ranges, versions, featuresEpoch, requestBytesMax } = services
   return handler(apiVersionsApi, (request, context) => {
     if (context.apiVersion >= 3 && !isValid(request)) return { errorCode: Errors.INVALID_REQUEST.code, apiKeys: [] }
     if (context.apiVersion >= 3) {
@@ -44,6 +48,7 @@ export function apiVersionsHandler(services: ApiVersionsServices): HandlerOf<typ
       errorCode: Errors.NONE.code,
       apiKeys,
       supportedFeatures: supportsLevelZero ? FEATURES : FEATURES.filter(({ minVersion }) => minVersion > 0),
+      requestBytesMax: request.clientSoftwareName === OWN_SOFTWARE ? requestBytesMax() : 0,
       finalizedFeaturesEpoch: featuresEpoch(),
       finalizedFeatures: levels
         .filter(({ level }) => level > 0)

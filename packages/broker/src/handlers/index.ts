@@ -100,7 +100,8 @@ export function createRegistry(
       image,
       versions: services.versions,
       ranges: () => registry.ranges(),
-      featuresEpoch: () => controller.appliedIndex
+      featuresEpoch: () => controller.appliedIndex,
+      requestBytesMax: () => settings()['socket.request.max.bytes']
     }),
     saslHandshakeHandler,
     saslAuthenticateHandler,

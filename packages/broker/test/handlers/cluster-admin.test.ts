@@ -115,6 +115,7 @@ test.each([3, 4, 5])(
         nodeId: 1,
         image: { clusterId: 'cluster' } as never,
         ranges: () => [],
+        requestBytesMax: () => 1024,
         versions: () => ({ transactionVersion: 2, protocolVersion: 0 }),
         featuresEpoch: () => 7
       }),

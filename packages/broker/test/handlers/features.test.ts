@@ -39,6 +39,7 @@ test.each([0, 1, 2])('v%d: the level can be lowered and raised, and is advertise
     nodeId: 1,
     image: admin.image,
     ranges: () => [],
+    requestBytesMax: () => 1024,
     versions,
     featuresEpoch: () => admin.controller.appliedIndex
   })
@@ -117,6 +118,7 @@ test.each([1, 2])('share.version follows metadata.version, and a request may nam
     nodeId: 1,
     image: admin.image,
     ranges: () => [],
+    requestBytesMax: () => 1024,
     versions,
     featuresEpoch: () => 0
   })

@@ -96,7 +96,7 @@ export class PartitionWriter {
         const batch = this.#batch.splice(0)
         this.#producer = null
         for (const { job } of batch) job.reject(failure)
-        // A broker closes the connection for a request above its size limit, which only looks like an outage.
+        // A broker that does not report its request limit closes the connection, which only looks like an outage.
         const isOutage = isTransient(error) && !batch.some(({ job }) => job.value.length > BATCH_BYTES)
         if (isOutage || batch.length === 0) this.abort(failure)
       }
@@ -188,7 +188,8 @@ export class PartitionWriter {
     return this.#client.retry(async () => {
       const connection = attempts++ === 0 ? firstConnection : await this.#leader()
       if (needsAddJobs && connection.versionOf(addJobsApi) === null) return unsupportedResult(connection)
-      const result = await (needsAddJobs ? connection.send(addJobsApi, request) : produce(connection))
+      const sending = needsAddJobs ? connection.send(addJobsApi, request) : produce(connection)
+      const result = await (attempts === 1 ? sending.catch(tooLargeResult) : sending)
       if (result === undefined || errorByCode(result.errorCode).retriable) check(this.#subject, result)
       // An error such as a revoked ACL does not show whether an earlier attempt was appended.
       if (attempts > 1 && !isAboutJobs(result) && !EXPIRED_PRODUCER_ERRORS.has(errorByCode(result.errorCode).name))
@@ -251,7 +252,18 @@ function isAboutJobs({ errorCode }: BatchResult): boolean {
 /** No earlier attempt was appended either, because a cluster enables AddJobs only once all its brokers support it. */
 function unsupportedResult({ address }: Connection): BatchResult {
   const reason = `the broker at ${formatAddress(address)} supports neither job ids nor delays above 7 days`
-  const errorMessage = `${reason}; remove the option, or use a current StreamBus broker`
-  const errorCode = Errors.UNSUPPORTED_VERSION.code
+  return failedResult(
+    Errors.UNSUPPORTED_VERSION.code,
+    `${reason}; remove the option, or use a current StreamBus broker`
+  )
+}
+
+/** A request above the broker's limit was not sent, so its batch fails like one above the topic's limit. */
+function tooLargeResult(error: unknown): BatchResult {
+  if (!(error instanceof BrokerError) || error.code !== Errors.MESSAGE_TOO_LARGE.code) throw error
+  return failedResult(error.code, error.message.replace(` (${error.errorName})`, ''))
+}
+
+function failedResult(errorCode: number, errorMessage: string): BatchResult {
   return { errorCode, errorMessage, recordErrors: [], baseOffset: -1, duplicates: [], idPartitionCount: 0 }
 }

@@ -91,7 +91,7 @@ export class Queue<Data = unknown> {
   /** Connects and sets the queue up now, instead of on first use. */
   async ready(): Promise<void> {
     if (this.#closing !== null) throw this.#closedError()
-    await this.#context.setup.run().catch(error => Promise.reject(toQueueError(error)))
+    await this.#call(() => this.#context.setup.run().catch(error => Promise.reject(toQueueError(error))))
   }
 
   /** Resolves once the job is durable. Concurrent calls share batches, and keep their order per key. */

@@ -34,7 +34,9 @@ export const apiVersionsResponse = responseTo(apiVersionsRequest, [
     tag: 2,
     ignorable: true
   }),
-  boolean('zkMigrationReady', { since: 3, tag: 3, fallback: false, ignorable: true })
+  boolean('zkMigrationReady', { since: 3, tag: 3, fallback: false, ignorable: true }),
+  // Not in Kafka: socket.request.max.bytes, or 0. Only a client whose software name is `streambus` gets it.
+  int32('requestBytesMax', { since: 3, tag: 10_000, fallback: 0, ignorable: true })
 ])
 export type ApiVersionsResponse = Message<typeof apiVersionsResponse>
 
