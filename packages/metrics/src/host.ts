@@ -15,11 +15,17 @@ export function observeHost(metrics: BrokerMetrics, host: HostSources): void {
   metrics.beforeRender(() => {
     collectProcess(metrics.cells, host.read)
     collectPressure(metrics.cells, host.read)
-    const { memoryBytesMax, cores, throttledSeconds } = readControlGroup(host.read)
-    metrics.cells.memoryLimit.set(Math.min(memoryBytesMax ?? Number.POSITIVE_INFINITY, host.memoryBytes))
+    const group = readControlGroup(host.read)
+    const { cores, throttledSeconds } = group
+    metrics.cells.memoryLimit.set(usableMemoryBytes(host, group))
     metrics.cells.cpuLimit.set(Math.min(cores ?? Number.POSITIVE_INFINITY, host.processors))
     metrics.cells.cpuThrottled.value = throttledSeconds ?? 0
   })
+}
+
+/** The memory of the machine, or the limit of the process's cgroup if that is lower. */
+export function usableMemoryBytes(host: HostSources, group: ControlGroup = readControlGroup(host.read)): number {
+  return Math.min(group.memoryBytesMax ?? Number.POSITIVE_INFINITY, host.memoryBytes)
 }
 
 function collectProcess(cells: Cells, read: ReadFile): void {

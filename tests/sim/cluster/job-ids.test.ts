@@ -90,7 +90,7 @@ test("the leader rejects malformed batches, and ignores the producer's clock", (
     expect((await send(cluster, batchOf(['b', 'a']))).duplicates).toEqual([{ batchIndex: 1, offset: 0 }])
   }))
 
-test('a lookup finds the latest committed record with the id, from any producer', () =>
+test('deduplication knows the latest committed record with the id, from any producer', () =>
   withSimCluster({ brokers: 1 }, async cluster => {
     const topic = await cluster.admin.createTopic({ name, assignment: [[1]] })
     const { client } = cluster.session()
@@ -98,7 +98,8 @@ test('a lookup finds the latest committed record with the id, from any producer'
     const find = async (...ids: string[]) => {
       await cluster.sleep(100)
       const leader = partitions.leader(name, 0)
-      return typeof leader === 'string' ? leader : Promise.all(ids.map(id => jobIds.find(leader, id)))
+      if (typeof leader === 'string') return leader
+      return jobIds.withIndex(leader, index => index.offsetsOf(ids.map(id => Buffer.from(id))))
     }
     const producer = await TransactionalProducer.open(client, 'outbox')
     const produce = (id: string) => producer.send(name, 0, [recordOf(id, client.clock.wallMs())])
@@ -190,3 +191,14 @@ test('below metadata.version 29, only the jobs that need it fail', () => {
     expect(await admin.setConfig(topic, JOB_ID_WINDOW_SETTING, '5000')).toBe('INVALID_CONFIG')
   })
 })
+
+test("the diagnosis warns before a partition's limit of ids is reached", () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    await cluster.admin.createTopic({ name, assignment: [[2]], configs: { 'streambus.job.id.count.max': '10' } })
+    const add = producerOf(cluster)
+    for (const id of 'abcdefghi') await add({ id })
+    const { clusterView } = cluster.machine(1).running!
+    for (let poll = 0; poll < 3; poll++) await Promise.all([clusterView.diagnosis(), cluster.sleep(5_000)])
+    const diagnosis = await clusterView.diagnosis()
+    expect(diagnosis?.incidents).toMatchObject([{ cause: 'job-id-limit', severity: 'warning', subject: { name } }])
+  }))

@@ -155,7 +155,7 @@ export const TOPIC_SETTINGS = {
   ),
   'streambus.job.id.count.max': topicOnly(
     long({
-      default: 5_000_000,
+      default: 50_000_000,
       min: 1,
       doc: 'The most job ids that a partition may have within streambus.job.id.window.ms. Each takes up to 64 bytes of memory on the leader.'
     })

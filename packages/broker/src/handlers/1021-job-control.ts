@@ -80,7 +80,7 @@ function requestedPartitions(
   return Array.from(new Set(partitions), partition => ({ groupId, topicId: topic.id, partition }))
 }
 
-/** Empty if the partition has no job with the requested id. */
+/** Empty if the partition has no unfinished job with the requested id. */
 async function locate(
   { shares, jobIds }: ControlServices,
   request: ControlJobRequest,
@@ -88,8 +88,8 @@ async function locate(
 ): Promise<JobLocation[]> {
   const queue = shares.open(id)
   if (typeof queue === 'string') throw leaderError(queue)
-  const offset = request.jobId === null ? request.offset : await jobIds.find(queue.leadership, request.jobId)
-  return offset === null ? [] : [{ queue, partition: id.partition, offset }]
+  const offsets = request.jobId === null ? [request.offset] : await jobIds.findUnfinished(queue, request.jobId)
+  return offsets.map(offset => ({ queue, partition: id.partition, offset }))
 }
 
 /** Empty unless there is an unfinished job at the location. */

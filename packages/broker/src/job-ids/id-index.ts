@@ -1,38 +1,24 @@
-// The job ids of one partition, which its leader reads from the log.
+// The job ids within the deduplication window of one partition, which its leader reads from the log.
 import { ageMs, type Clock, skippedMs } from '@streambus/base'
-import { waitAtMost } from '@streambus/base/scheduling'
 import { ADDED_HEADER, JOB_ID_HEADER } from '@streambus/protocol'
 import { forEachRecord, isTransactional, readMaxTimestamp } from '@streambus/protocol/records'
-import { isUnreadable, type KeyHash } from '@streambus/storage-log'
-import { offsetForTimestamp, whenLoaded } from '../replica/across-tiers.ts'
+import { offsetForTimestamp } from '../replica/across-tiers.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { firstWhere } from '../share/binary-search.ts'
 import { ShareLogReader, WindowCache } from '../share/share-log-reader.ts'
 import { IdTable } from './id-table.ts'
-import type { SharedSlicer } from './shared-slicer.ts'
+import { IndexLoader, type IndexOptions } from './index-loader.ts'
 
-/** A request waits only this long for the index, because it delays the later responses on its connection. */
-const LOAD_WAIT_MS = 1000
-/** How long one read may wait for the object store. */
-const DOWNLOAD_WAIT_MS = 10_000
 /** Expired ids are freed this many times per deduplication window. Until then they count toward the limit. */
 const EXPIRIES_PER_WINDOW = 16
-
-export interface IdIndexOptions {
-  readonly clock: Clock
-  readonly hash: KeyHash
-  readonly slicer: SharedSlicer
-  /** Why the index must not grow any further, or null if it may. */
-  readonly overloadProblem: () => string | null
-}
 
 /** A leader never truncates its log, so an index is valid for one leadership. It includes uncommitted records. */
 export class IdIndex {
   readonly windowMs: number
   readonly #leader: Leadership
   readonly #clock: Clock
-  readonly #options: IdIndexOptions
+  readonly #loader: IndexLoader
   readonly #table: IdTable
   readonly #reader: ShareLogReader
   /** The offset up to which the log has been read; −1 before the first read. */
@@ -43,14 +29,16 @@ export class IdIndex {
   #lastExpiryOffset = 0
   /** The latest time at which the index has skipped or freed expired ids. */
   #latestMs = 0
-  #update: Promise<void> | null = null
-  #isClosed = false
 
-  constructor(leader: Leadership, options: IdIndexOptions) {
+  constructor(leader: Leadership, options: IndexOptions) {
     this.windowMs = leader.replica.settings.jobIds.windowMs
     this.#leader = leader
     this.#clock = options.clock
-    this.#options = options
+    this.#loader = new IndexLoader(options, {
+      isBehind: () => this.#isBehind(),
+      readNext: () => this.#readNext(),
+      clear: () => this.#reader.clear()
+    })
     this.#table = new IdTable(options.hash)
     this.#reader = new ShareLogReader(leader.replica, new WindowCache())
     this.#lastExpiryMs = this.#nowMs()
@@ -68,7 +56,7 @@ export class IdIndex {
 
   /** Stops a running read. Requests that wait for it fail with a retriable error. */
   close(): void {
-    this.#isClosed = true
+    this.#loader.close()
   }
 
   /** Frees the ids that have expired or whose records are deleted, if that is due. Yields between steps. */
@@ -96,47 +84,19 @@ export class IdIndex {
    * Calls `action` at a moment when the index covers the whole log, so that a lookup and an append in it are atomic.
    * Rejects with CoordinatorError.
    */
-  async whenCurrent<T>(action: () => T): Promise<T> {
-    while (this.#isBehind()) {
-      this.#update ??= this.#startUpdate()
-      await this.#update
-    }
-    return action()
+  whenCurrent<T>(action: () => T): Promise<T> {
+    return this.#loader.whenCurrent(action)
   }
 
-  /** Rejects after LOAD_WAIT_MS. The read then continues, and further requests fail at once until it ends. */
-  #startUpdate(): Promise<void> {
-    const update = this.#catchUp().finally(() => (this.#update = null))
-    return waitAtMost(this.#clock, LOAD_WAIT_MS, update, () => {
-      throw loadingError()
-    })
-  }
-
-  /** Throws if the index is closed. */
   #isBehind(): boolean {
     const { endedBy, replica } = this.#leader
     if (endedBy !== null) throw new CoordinatorError(endedBy, 'this broker no longer leads the partition')
-    if (this.#isClosed) throw loadingError()
     return this.#nextOffset < replica.log.logEndOffset || this.#unstableOffset < replica.lastStableOffset
   }
 
-  async #catchUp(): Promise<void> {
-    try {
-      while (await whenLoaded(this.#clock, DOWNLOAD_WAIT_MS, () => this.#readNext())) await this.#options.slicer.pause()
-    } catch (error) {
-      if (!isUnreadable(error)) throw error
-      throw new CoordinatorError('KAFKA_STORAGE_ERROR', `the job ids cannot be read: ${error.message}`)
-    } finally {
-      this.#reader.clear()
-    }
-  }
-
-  /** Reads one batch, or skips one segment. Returns whether there is more to read. */
-  #readNext(): boolean {
-    if (!this.#isBehind()) return false
+  /** Reads one batch, or skips one segment. */
+  #readNext(): void {
     const { replica } = this.#leader
-    const problem = this.#options.overloadProblem()
-    if (problem !== null) throw new CoordinatorError('POLICY_VIOLATION', `the job ids cannot be indexed: ${problem}`)
     this.#latestMs = Math.max(this.#latestMs, this.#nowMs())
     const oldestTimestamp = Math.max(0, this.#clock.wallMs() - this.windowMs)
     if (this.#nextOffset < 0) {
@@ -145,7 +105,6 @@ export class IdIndex {
       const offset = this.#readAt(this.#unstableOffset, oldestTimestamp)
       this.#unstableOffset = offset < this.#nextOffset ? offset : Number.POSITIVE_INFINITY
     } else this.#nextOffset = this.#readAt(this.#nextOffset, oldestTimestamp)
-    return this.#isBehind()
   }
 
   /** Returns the offset at which to continue. */
@@ -187,10 +146,6 @@ export class IdIndex {
   #nowMs(): number {
     return ageMs(this.#clock.skips, 0, this.#clock.wallMs())
   }
-}
-
-function loadingError(): CoordinatorError {
-  return new CoordinatorError('LEADER_NOT_AVAILABLE', 'the leader is still reading the job ids from its log')
 }
 
 interface SegmentSpan {

@@ -198,6 +198,25 @@ export class SharePartition {
     return this.#runCommitted(() => this.#control.cancel(offset))
   }
 
+  /** Call only after loading. An upper bound, because not every unread offset has a record. */
+  get unfinishedCountMax(): number {
+    const { table, nextOffset } = this.#delivery
+    return table.size + Math.max(0, this.leadership.replica.log.logEndOffset - nextOffset)
+  }
+
+  /**
+   * Call only after loading. The first offset from `offset` on that is in flight or unread. That the offsets before it
+   * are finished must not be reported before `commit` has succeeded.
+   */
+  firstUnfinished(offset: number): number {
+    const { table, nextOffset, now } = this.#delivery
+    this.#lastUsedMs = now.monotonicMs
+    if (offset >= nextOffset) return offset
+    const [first] = table.pageFrom(offset)
+    table.trim()
+    return first?.offset ?? nextOffset
+  }
+
   releaseAll(memberHash: number, isDisconnect: boolean): void {
     if (!this.#advance() || (isDisconnect && keepsLocks(this.#settings))) return
     this.#delivery.releaseAll(memberHash)

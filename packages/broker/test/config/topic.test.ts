@@ -49,7 +49,7 @@ describe('effective settings', () => {
       messageTimestampType: 'CreateTime',
       messageTimestampBeforeMaxMs: Number.MAX_SAFE_INTEGER,
       messageTimestampAfterMaxMs: HOUR_MS,
-      jobIds: { windowMs: 86_400_000, countMax: 5_000_000 },
+      jobIds: { windowMs: 86_400_000, countMax: 50_000_000 },
       minInsyncReplicas: 1,
       retentionDeletes: true,
       tiering: null,

@@ -34,7 +34,7 @@ export class JobControl {
     this.#options = { retry: run => options.cluster.retry(run), ...options }
   }
 
-  /** The unfinished jobs that match, in partition order. An id has several if it was added to several partitions. */
+  /** The unfinished jobs that match, by partition and then latest first. An id has several if it was added again. */
   async find(job: JobReference): Promise<FoundJob[]> {
     const { topic, groupId } = this.#options
     const { partition: selectedPartition, jobId, offset } = selectorOf(job)

@@ -1,8 +1,8 @@
 import { createPartitionsApi } from '@streambus/protocol'
 import { createTopics, startBroker, type TestBroker } from '@streambus/testkit'
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { withClient } from '../../src/connect.ts'
-import type { JobReference, QueueOptions } from '../../src/queue/index.ts'
+import { type JobReference, type QueueOptions, RetryError } from '../../src/queue/index.ts'
 import { JobControl } from '../../src/queue/job-control.ts'
 import { configure, openQueue, range, uniqueName, untilAborted } from './fixtures.ts'
 
@@ -35,6 +35,50 @@ test('a waiting job is found by its id or position, and does not run once it is 
   expect(await queue.counts()).toEqual(NO_JOBS)
   await queue.add('kept', { key: 'k' })
   expect(await new Promise(resolve => queue.work(({ data }) => resolve(data)))).toBe('kept')
+})
+
+test('a job that is postponed, backs off or is unread is found by its id after the window', async () => {
+  const queue = open({ partitions: 1, deduplicationWindow: '1m', backoff: '1d' })
+  for (const id of ['postponed', 'done', 'failed']) await queue.add(id, { id })
+  const worker = queue.work(({ id }) => {
+    if (id !== 'done') throw id === 'failed' ? new Error('no') : new RetryError({ delay: '1d' })
+  })
+  await expect.poll(() => queue.counts()).toEqual({ ...NO_JOBS, delayed: 1, backingOff: 1 })
+  await worker.close()
+  await queue.add(0, { id: 'unread' })
+  await broker.advanceTime('1h')
+  const ids = ['postponed', 'done', 'failed', 'unread']
+  const states = await Promise.all(ids.map(async id => (await queue.getJob(id))?.state))
+  expect(states).toEqual(['delayed', undefined, 'backingOff', 'ready'])
+  expect(await Promise.all(ids.map(id => queue.cancel(id)))).toEqual([true, false, true, true])
+  expect(await queue.counts()).toEqual(NO_JOBS)
+})
+
+test('an id is added again after its window, and then stands for all its unfinished jobs', async () => {
+  const queue = open({ partitions: 1, deduplicationWindow: '1m' })
+  for (const offset of range(4)) {
+    expect(await queue.add(offset, { id: 'a' })).toMatchObject({ offset, isDuplicate: false })
+    expect(await queue.getJob('a')).toMatchObject({ offset })
+    await broker.advanceTime('2m')
+  }
+  await queue.cancel('0:3')
+  expect(await queue.getJob('a')).toMatchObject({ offset: 2 })
+  expect([await queue.cancel('a'), await queue.counts()]).toEqual([true, NO_JOBS])
+})
+
+test('a lookup that cannot index all unfinished jobs fails, and works again once they are finished', async () => {
+  const limited = await startBroker({ memory: true, config: { 'job.id.count.max': 600 } })
+  onTestFinished(() => limited.stop())
+  const queue = open({ ...limited.clients.queue, partitions: 1, deduplicationWindow: '1m' })
+  for (const round of range(4)) {
+    await Promise.all(range(600).map(n => queue.add(n, { id: `${round}-${n}` })))
+    await limited.advanceTime('2m')
+  }
+  await expect(queue.getJob('3-0')).rejects.toMatchObject({ code: 'POLICY_VIOLATION' })
+  await queue.add(0, { id: 'later', delay: '1d' })
+  queue.work(() => {}, { concurrency: 500 })
+  await expect.poll(() => queue.counts()).toEqual({ ...NO_JOBS, delayed: 1 })
+  expect([await queue.getJob('3-0'), await queue.cancel('later')]).toEqual([null, true])
 })
 
 test('a running job cannot be cancelled, but a blocked one and one that backs off can', async () => {

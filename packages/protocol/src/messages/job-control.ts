@@ -22,7 +22,7 @@ const VERSIONS = { versions: '0', flexible: '0+' } as const
  */
 const QUEUE = fields(string('groupId'), string('topic'), array('partitions', 'int32'))
 
-/** Looks up or cancels the job with `jobId` in each partition, or the job at `offset` if `jobId` is null. */
+/** Looks up or cancels the unfinished jobs with `jobId`, latest first, or the job at `offset` if `jobId` is null. */
 const controlJobRequest = message({
   name: 'ControlJobRequest',
   ...VERSIONS,

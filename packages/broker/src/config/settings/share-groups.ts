@@ -1,5 +1,5 @@
 // Definitions of the broker settings for share groups and their dead-letter topics.
-import { boolean, boundSetting, dynamicSettings, int, string } from '../setting.ts'
+import { boolean, boundSetting, dynamicSettings, int, optional, string } from '../setting.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -94,11 +94,13 @@ export const SHARE_GROUP_SETTINGS = dynamicSettings({
     min: 1,
     doc: 'Maximum number of share sessions on a broker. A member has one with each broker that it fetches from.'
   }),
-  'job.id.count.max': int({
-    default: 10_000_000,
-    min: 1,
-    doc: 'Maximum number of job ids in all partitions that a broker leads. Each takes up to 64 bytes of memory. A partition with at most a thousandth of this number is exempt.'
-  }),
+  'job.id.count.max': optional(
+    int({
+      default: 1,
+      min: 1,
+      doc: "Maximum number of job ids in all partitions that a broker leads. Each takes up to 64 bytes of memory. Unset: as many as fit into a third of the machine's or container's memory. A partition with at most a thousandth of this number is exempt."
+    })
+  ),
   'errors.deadletterqueue.topic.name.prefix': string({
     default: 'dlq.',
     pattern: /^[\w.-]*$/,

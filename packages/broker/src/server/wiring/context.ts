@@ -129,6 +129,8 @@ export interface Monitoring {
   readonly diskProbe: DiskProbe
   readonly health: Health
   readonly instruments: Instruments
+  /** The memory of the machine, or the container's limit. */
+  readonly memoryBytes: number
 }
 
 export function createContext(options: BrokerOptions, state: BrokerState): BrokerContext {

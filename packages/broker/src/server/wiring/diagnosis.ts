@@ -1,6 +1,6 @@
 // Creates the diagnosis service, and connects it to the health checks, the metrics and the log.
 
-import { clientFindings, groupFindings, probeFindings } from '@streambus/admin/diagnosis'
+import { clientFindings, groupFindings, jobIdFindings, probeFindings } from '@streambus/admin/diagnosis'
 import { DiagnosisService } from '../../cluster-view/diagnosis/diagnosis-service.ts'
 import { type HealthSources, passiveChecks } from '../../http/health-checks.ts'
 import { IncidentEvents } from '../../observability/history/incident-events.ts'
@@ -27,7 +27,7 @@ export function createDiagnosis(
     checks: () => passiveChecks(healthSources),
     writeError: path => diskProbe.lastError(path)?.message ?? null,
     groupFindings,
-    otherFindings: () => notifier.findings(),
+    otherFindings: () => [...notifier.findings(), ...jobIdFindings(context.nodeId, running()?.jobIds.usage() ?? [])],
     async gatheredFindings() {
       const isProbing = settings()['probe.enabled']
       const [clients, reports] = await Promise.all([

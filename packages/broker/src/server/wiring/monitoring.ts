@@ -4,7 +4,7 @@
 import type { ProbeFacts } from '@streambus/admin/diagnosis'
 import { nodeDisk, nodeSystem } from '@streambus/base/node'
 import { SharedResult } from '@streambus/base/scheduling'
-import { observeHost, RuntimeMonitor } from '@streambus/metrics'
+import { observeHost, RuntimeMonitor, usableMemoryBytes } from '@streambus/metrics'
 import { HISTORY_DIRECTORY } from '@streambus/storage-log'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
@@ -92,7 +92,18 @@ export function createMonitoring(context: BrokerContext, observed: Observed): Mo
     healthSources
   )
   serveKafkaExporter(context, view, clusterView)
-  return { runtime, view, clusterView, viewServices: services, diskProbe, health, instruments, diagnosis, notifier }
+  return {
+    runtime,
+    view,
+    clusterView,
+    viewServices: services,
+    diskProbe,
+    health,
+    instruments,
+    diagnosis,
+    notifier,
+    memoryBytes: usableMemoryBytes(nodeSystem)
+  }
 }
 
 function healthSourcesOf(

@@ -11,7 +11,7 @@ import { configChanges } from '../../handlers/config-changes.ts'
 import { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
 import { settingsServices } from '../../http/console/broker-settings.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
-import { JobIds } from '../../job-ids/job-ids.ts'
+import { countMaxFor, JobIds } from '../../job-ids/job-ids.ts'
 import { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import { bindJobIds } from '../../observability/metrics/queues.ts'
 import { bindFetchSessions } from '../../observability/metrics/traffic.ts'
@@ -87,7 +87,7 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
     fetchSessions: createFetchSessions(context),
     connector: new LocalConnector(),
     ...createQueues(context, { controller, partitions, peers, coordinators, data, configs, lag }),
-    jobIds: createJobIds(context, peers.clock),
+    jobIds: createJobIds(context, peers.clock, monitoring.memoryBytes),
     timelines: lag.timelines,
     clusterView: monitoring.clusterView
   }
@@ -164,8 +164,9 @@ function serveMonitoring(
   peers.serve(servicesOf(fetchServices({ partitions, lag })))
 }
 
-function createJobIds({ prng, settings, metrics }: BrokerContext, clock: Clock): JobIds {
-  const jobIds = new JobIds(clock, prng, () => settings()['job.id.count.max'])
+function createJobIds({ prng, settings, metrics }: BrokerContext, clock: Clock, memoryBytes: number): JobIds {
+  const defaultCountMax = countMaxFor(memoryBytes)
+  const jobIds = new JobIds(clock, prng, () => settings()['job.id.count.max'] ?? defaultCountMax)
   bindJobIds(metrics, () => jobIds.usageRatio())
   return jobIds
 }
