@@ -43,8 +43,16 @@ A value with two plausible readings is rejected, and the error names both.
   with the same value.
 * **A repeated setting.** In \`start --set\`, \`-X\` and properties files, the last value wins, with a warning.
   Elsewhere it is an error.
-* **Durations.** \`ms\`, \`s\`, \`m\` (minutes), \`h\`, \`d\`, \`w\`, or ISO 8601 such as \`PT1H\`. Write months and
-  years in days.
+* **Durations.** \`ms\`, \`s\`, \`m\` (minutes), \`h\`, \`d\`, \`w\`, words such as \`1 hour 30 min\`, or ISO 8601
+  such as \`PT1H\`. Write months and years in days. An option marked \`<ms>\` also takes a duration.
+* **Times.** \`2026-11-01T12:00Z\`, \`2026-11-01 13:00+01:00\`, Unix time, \`now\`, or an age such as \`2h\` or
+  \`5 seconds ago\`. A command prints the time with its zone on stderr before it acts. A time without a zone,
+  \`today\` and \`yesterday\` are accepted only if local time is UTC; set \`TZ=UTC\` to read them so. In the records
+  of \`produce\`, a time without a zone is always UTC. \`--at\`, and the \`--since\` of a verification, reject a time
+  more than a minute in the future.
+* **Patterns** of a mirror's topics and groups are regular expressions that match whole names. For topics, commas or
+  spaces separate several. A group's name may contain both, so separate groups with \`|\`. A glob such as \`orders*\`
+  is rejected: write \`orders.*\`. Each alternative that matches nothing causes a warning.
 * **Sizes and rates.** Bytes, never bits. \`kB\`, \`MB\` and \`GB\` are powers of 1000; \`KiB\`, \`MiB\` and \`GiB\`
   are powers of 1024.
 * **Numbers.** A point is the decimal separator: \`1.500GB\` is 1.5 GB. Do not group thousands.

@@ -70,6 +70,13 @@ test.each([
   expect(() => specOf(`mirrors: { old: { ${keys} } }`)).toThrow(message)
 })
 
+test('reads a list of topics, rejects a glob, and warns of an item that matches nothing', async () => {
+  const plan = await planChanges(specOf(mirror("excludeTopics: 'payments, salaries'")), target, { prune: false })
+  expect(plan.changes.flatMap(changeLines).join('\n')).toMatch(/payments\|salaries[^]*'salaries' in the pattern/)
+  const { errors } = await planChanges(specOf(mirror("groups: 'app*'")), target, { prune: false })
+  expect(errors).toMatchObject([{ message: expect.stringContaining("write 'app.*'") }])
+})
+
 test('creates and changes a mirror, which creates the declared topic that it selects', async () => {
   const yaml = `${mirror()}topics: { orders: {}, payroll: {} }`
   expect((await apply(yaml)).changes.match(/^\+.*/gm)).toEqual(['+ topic payroll', '+ mirror old'])

@@ -12,6 +12,8 @@ export interface Io {
   readonly stderr: Sink
   readonly env: Readonly<Record<string, string | undefined>>
   readonly clock: Clock
+  /** The minutes by which the local time zone is ahead of UTC at a time. Default: 0. */
+  readonly utcOffsetMinutes?: (atMs: number) => number
   /** Changes the whole process, so it is absent if the command runs inside another program. */
   readonly tuneGcForDownloads?: () => void
   /** Opens a connection to a broker. Default: TCP. */

@@ -13,6 +13,7 @@ export function processIo(): Io {
     stderr: new Sink(withCompleteWrites(process.stderr), process.env['TERM']),
     env: process.env,
     clock: nodeClock,
+    utcOffsetMinutes: atMs => -new Date(atMs).getTimezoneOffset(),
     tuneGcForDownloads,
     onInterrupt: run => onInterrupt(run, { source: process, clock: nodeClock })
   }

@@ -1,37 +1,97 @@
 // Parses times and durations in the same formats for every command.
-import { durationAmbiguity, durationOf } from '@streambus/client'
+import { formatDurationSetting } from '@streambus/admin/format'
+import { durationAmbiguity, durationOf } from '@streambus/base'
+import type { Io } from './io.ts'
 import { UsageError } from './usage-error.ts'
 
+/** What a command needs to read a time and to echo it. */
+export type TimeIo = Pick<Io, 'utcOffsetMinutes'> & {
+  readonly clock: Pick<Io['clock'], 'wallMs'>
+  readonly stderr: { line(text: string): unknown }
+}
+
+const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
+/** A time that another machine's clock has produced may be this far ahead. */
+const CLOCK_SKEW_MS_MAX = MINUTE_MS
 const AGO = /^-|\s+ago$/i
 const DURATION_EXPECTED = 'expected a duration such as 90m, 2h30m, 7d or PT1H (ISO 8601)'
 const TIME_EXPECTED =
-  'expected a time in 1970 or later: 2026-11-01, 2026-11-01T12:00Z or 2026-11-01T12:00:00+01:00 (UTC without a zone), 2h for two hours ago, or Unix time in seconds or milliseconds'
+  'expected a time in 1970 or later: 2026-11-01T12:00Z, 2026-11-01T12:00:00+01:00, 2h for two hours ago, or Unix time in seconds or milliseconds'
 
 /**
- * Parses ISO 8601, Unix time, or a duration before `nowMs` into epoch milliseconds. A time without a zone is UTC, as in
- * Kafka's tools. Throws UsageError, also for invalid and ambiguous dates.
+ * Parses ISO 8601, Unix time, or a duration before now into epoch milliseconds, and echoes the result on stderr. Throws
+ * UsageError, also for an ambiguous time.
  */
-export function parseTime(text: string, option: string, nowMs: number): number {
-  const input = text.trim()
-  const ambiguity = durationAmbiguity(input.replace(AGO, '')) ?? compactTimeAmbiguity(input, nowMs)
+export function parseTime(text: string, option: string, io: TimeIo): number {
+  return echoTime(timeOf(text, option, io), option, io)
+}
+
+/** Like `parseTime`, for an option to which a time in the future means nothing. */
+export function parsePastTime(text: string, option: string, io: TimeIo): number {
+  const timestampMs = timeOf(text, option, io)
+  if (timestampMs <= io.clock.wallMs() + CLOCK_SKEW_MS_MAX) return echoTime(timestampMs, option, io)
+  const now = zonedText(io.clock.wallMs(), 0)
+  throw new UsageError(
+    `${option} is '${text}', which is ${describeTime(timestampMs, io)}; it is now ${now}: check the date and the time zone`
+  )
+}
+
+/** Prints the time that an option stands for, and returns it. */
+export function echoTime(timestampMs: number, option: string, io: TimeIo): number {
+  io.stderr.line(`streambus: ${option} means ${describeTime(timestampMs, io)}`)
+  return timestampMs
+}
+
+function describeTime(timestampMs: number, { clock, utcOffsetMinutes }: TimeIo): string {
+  const offset = utcOffsetMinutes?.(timestampMs) ?? 0
+  const ageMs = clock.wallMs() - timestampMs
+  const age = `${formatDurationSetting(Math.abs(ageMs))} ${ageMs < 0 ? 'in the future' : 'ago'}`
+  return `${zonedText(timestampMs, 0)} (${offset === 0 ? '' : `local time ${zonedText(timestampMs, offset)}, `}${age})`
+}
+
+function zonedText(timestampMs: number, offsetMinutes: number): string {
+  const isoText = (ms: number): string => new Date(ms).toISOString()
+  const offset = `${offsetMinutes < 0 ? '-' : '+'}${isoText(Math.abs(offsetMinutes) * MINUTE_MS).slice(11, 16)}`
+  const localText = isoText(timestampMs + offsetMinutes * MINUTE_MS).replace(/(?:\.000)?Z$/, '')
+  return `${localText}${offsetMinutes === 0 ? 'Z' : offset}`
+}
+
+function timeOf(text: string, option: string, io: TimeIo): number {
+  const [input, nowMs] = [text.trim(), io.clock.wallMs()]
+  const ambiguity =
+    durationAmbiguity(input.replace(AGO, '')) ?? compactTimeAmbiguity(input, nowMs) ?? zoneAmbiguity(input, io)
   if (ambiguity !== null) throw new UsageError(`${option} is '${text}'; ${ambiguity}`)
-  const timestampMs = keywordTimeMs(input, nowMs) ?? epochMs(input) ?? agoMs(input, nowMs) ?? dateTimeMs(input)
+  const keywordMs = input.toLowerCase() === 'now' ? nowMs : dayStartMs(input, nowMs)
+  const timestampMs = keywordMs ?? epochMs(input) ?? agoMs(input, nowMs) ?? dateTimeMs(input)
   if (timestampMs !== null && timestampMs >= 0) return timestampMs
   throw new UsageError(`${option} is '${text}'; ${dateFormatHint(input) ?? TIME_EXPECTED}`)
 }
 
-/** Parses an absolute timestamp into epoch milliseconds; null for words, durations and invalid text. */
+/** Describes both readings of a time without a zone: UTC, as in Kafka's tools, and local. Null if they are equal. */
+function zoneAmbiguity(text: string, { clock, utcOffsetMinutes = () => 0 }: TimeIo): string | null {
+  const nowMs = clock.wallMs()
+  const writtenMs = DATE_TIME.exec(text)?.[6] === undefined ? dateTimeMs(text) : null
+  const utcMs = writtenMs ?? dayStartMs(text, nowMs)
+  if (utcMs === null) return null
+  const wallMs = writtenMs ?? dayStartMs(text, nowMs + utcOffsetMinutes(nowMs) * MINUTE_MS) ?? utcMs
+  // Near a change to or from daylight saving time, the first offset may be that of the other side.
+  const offset = utcOffsetMinutes(wallMs - utcOffsetMinutes(wallMs) * MINUTE_MS)
+  const localMs = wallMs - offset * MINUTE_MS
+  if (localMs === utcMs) return null
+  return `it has no time zone: write ${zonedText(localMs, offset)} for local time, or ${zonedText(utcMs, 0)} for UTC`
+}
+
+/** Parses a record's timestamp into epoch milliseconds, as UTC if it has no zone; null for any relative time. */
 export function parseTimestamp(text: string): number | null {
   if (compactTimeAmbiguity(text.trim()) !== null) return null
   const timestampMs = epochMs(text.trim()) ?? dateTimeMs(text.trim())
   return timestampMs !== null && timestampMs >= 0 ? timestampMs : null
 }
 
-function keywordTimeMs(text: string, nowMs: number): number | null {
-  const todayMs = nowMs - (nowMs % DAY_MS)
-  const timesByKeyword: Readonly<Record<string, number>> = { now: nowMs, today: todayMs, yesterday: todayMs - DAY_MS }
-  return Object.hasOwn(timesByKeyword, text.toLowerCase()) ? (timesByKeyword[text.toLowerCase()] as number) : null
+function dayStartMs(text: string, nowMs: number): number | null {
+  const daysAgo = ['today', 'yesterday'].indexOf(text.toLowerCase())
+  return daysAgo === -1 ? null : nowMs - (nowMs % DAY_MS) - daysAgo * DAY_MS
 }
 
 /** The digit count gives the unit: current Unix time has 10 digits in seconds, and 3 more for each finer unit. */
@@ -84,8 +144,10 @@ function dateTimeMs(text: string): number | null {
   return isValidDate ? timestampMs : null
 }
 
-/** Suggests ISO forms for a date that is compact or does not start with the year. */
+/** Suggests ISO forms for a date that is compact, does not start with the year, or ends with the name of a zone. */
 function dateFormatHint(text: string): string | null {
+  const [, dateTime = '', zone] = /^(.*\d) ?(?!(?:UTC|GMT|[AP]M)$)([a-z]{2}[\w/+-]*)$/i.exec(text) ?? []
+  if (dateTimeMs(dateTime) !== null) return `write the time zone ${zone} as an offset, such as +01:00, or Z for UTC`
   const compactMatch = /^(\d{4})(\d\d)(\d\d)$/.exec(text)
   if (compactMatch !== null) return `write a date with dashes: ${compactMatch.slice(1).join('-')}`
   const [match, first = '', second = '', year = ''] = /^(\d{1,2})[-/.](\d{1,2})[-/.](\d{4})(?!\d)/.exec(text) ?? []
@@ -105,4 +167,9 @@ export function parseDuration(text: string, option: string): number {
   const durationMs = durationOf(text)
   if (durationMs !== null) return durationMs
   throw new UsageError(`${option} is '${text}'; ${durationAmbiguity(text) ?? DURATION_EXPECTED}`)
+}
+
+/** Parses a duration, optionally followed by `ago`, into the time that long ago. Throws UsageError. */
+export function parseAge(text: string, option: string, { clock }: TimeIo): number {
+  return clock.wallMs() - parseDuration(text.replace(/\s+ago\s*$/i, ''), option)
 }

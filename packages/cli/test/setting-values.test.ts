@@ -1,4 +1,6 @@
+import { CLEANUP_PAUSE } from '@streambus/protocol'
 import { expect, it } from 'vitest'
+import { milliseconds } from '../src/definitions/define.ts'
 import { parseByteRate, settingValue } from '../src/options/settings.ts'
 
 it.each([
@@ -24,6 +26,12 @@ it.each([
   ['segment.bytes', '1g', '1000000000'],
   ['segment.bytes', '1Gi', '1073741824'],
   ['max.message.bytes', '1.5 MB', '1500000'],
+  ['retention.ms', '0s', '0'],
+  [CLEANUP_PAUSE, '2h30m', '150m'],
+  [CLEANUP_PAUSE, '1 week', '7d'],
+  [CLEANUP_PAUSE, '24h', '24h'],
+  [CLEANUP_PAUSE, '0s', '1s'],
+  [CLEANUP_PAUSE, '2030-01-31T18:00Z', '2030-01-31T18:00Z'],
   ['cleanup.policy', 'delete', 'delete'],
   ['num.partitions', '3d', '3d'],
   ['retention.ms', '', '']
@@ -53,4 +61,19 @@ it.each([
 it("minutes before seconds, and Kafka's largest quota, have only one reading", () => {
   expect(settingValue('retention.ms', '5M30S')).toBe('330000')
   expect(parseByteRate('9223372036854775807', '--produce')).toBe(2 ** 63)
+})
+
+it.each([
+  ['250', 250],
+  ['0s', 0],
+  ['5 seconds', 5000]
+])('an option in milliseconds reads %s', (text, expected) => {
+  expect(milliseconds('--linger', 0, 60_000)(text)).toBe(expected)
+})
+
+it.each([
+  ['2m', '0 … 60000'],
+  ['1M', 'minutes or months']
+])('an option in milliseconds rejects %s', (text, message) => {
+  expect(() => milliseconds('--linger', 0, 60_000)(text)).toThrow(message)
 })

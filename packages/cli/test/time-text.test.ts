@@ -1,12 +1,48 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { parseDuration, parseTime } from '../src/time-text.ts'
+import { parseAge, parseDuration, parsePastTime, parseTime, type TimeIo } from '../src/time-text.ts'
 import { UsageError } from '../src/usage-error.ts'
 
 describe('a time', () => {
   const NOON = Date.UTC(2026, 10, 1, 12)
   const NOW = NOON + 3_600_000
-  const parse = (text: string): number => parseTime(text, '--to-datetime', NOW)
+  const parse = (text: string): number =>
+    parseTime(
+      text,
+      '--to-datetime',
+      ioIn(() => 0)
+    )
+  const ioIn = (utcOffsetMinutes: (atMs: number) => number, lines: string[] = []): TimeIo => ({
+    clock: { wallMs: () => NOW },
+    stderr: { line: text => lines.push(text) },
+    utcOffsetMinutes
+  })
+  const berlin = (atMs: number): number => (atMs < Date.UTC(2026, 9, 25, 1) ? 120 : 60)
+
+  it.each([
+    ['2026-11-01 12:00', berlin, '2026-11-01T12:00:00+01:00 for local time, or 2026-11-01T12:00:00Z for UTC'],
+    ['2026-10-25 01:30', berlin, '2026-10-25T01:30:00+02:00 for local time'],
+    ['2026-11-01', () => -210, '2026-11-01T00:00:00-03:30 for local time'],
+    ['today', () => 780, '2026-11-02T00:00:00+13:00 for local time, or 2026-11-01T00:00:00Z for UTC']
+  ])('%s is ambiguous where local time is not UTC', (text, zone, readings) => {
+    expect(() => parseTime(text, '--at', ioIn(zone))).toThrow(readings)
+  })
+
+  it.each(['2026-11-01T12:00Z', '2026-11-01 13:00+01', String(NOON), '1 hour ago'])('%s is echoed', text => {
+    const lines: string[] = []
+    expect(parsePastTime(text, '--at', ioIn(berlin, lines))).toBe(NOON)
+    expect(lines).toEqual(['streambus: --at means 2026-11-01T12:00:00Z (local time 2026-11-01T13:00:00+01:00, 1h ago)'])
+  })
+
+  it('is rejected in the future where only the past has a meaning, but clock skew is not', () => {
+    const io = ioIn(() => 0)
+    expect(() => parsePastTime('2026-11-01 14:00', '--at', io)).toThrow('(1h in the future); it is now 2026-11-01T13')
+    expect(parsePastTime('2026-11-01 13:01', '--at', io)).toBe(NOW + 60_000)
+  })
+
+  it.each(['5s', '5 seconds ago'])('%s is an age', text => {
+    expect(parseAge(text, '--by-duration', ioIn(berlin))).toBe(NOW - 5000)
+  })
 
   it.each([
     ['2026-11-01T12:00', NOON],
@@ -24,7 +60,7 @@ describe('a time', () => {
     ['2026-11-01', NOON - 12 * 3_600_000],
     [' 2026-11-01T12:00Z\r\n', NOON],
     ['1970-01-01T00:00Z', 0]
-  ])('%j is UTC unless it has a zone', (text, expected) => {
+  ])('%j is UTC on a UTC machine, unless it has a zone', (text, expected) => {
     expect(parse(text)).toBe(expected)
   })
 
@@ -45,6 +81,8 @@ describe('a time', () => {
     ['-2h', NOW - 7_200_000],
     ['1h30m ago', NOW - 5_400_000],
     ['PT2H', NOW - 7_200_000],
+    ['5 seconds ago', NOW - 5000],
+    ['0s', NOW],
     ['now', NOW],
     ['today', NOON - 12 * 3_600_000],
     ['yesterday', NOON - 36 * 3_600_000]
@@ -74,6 +112,7 @@ describe('a time', () => {
     ['01/02/2026', '2026-02-01 or 2026-01-02'],
     ['1.2.2026 12:00', '2026-02-01 or 2026-01-02'],
     ['31-12-2026', 'write the year first: 2026-12-31'],
+    ['2026-11-01 12:00 CET', 'write the time zone CET as an offset'],
     ['6M ago', 'minutes or months'],
     ['2026110112', '2026-11-01T12:00:00Z or 2034-'],
     ['202611011230', '2026-11-01T12:30:00Z or 1976-'],

@@ -1,4 +1,5 @@
 // Parses and writes the `mirrors` section. Its keys are the options of `streambus mirror create`.
+import { listAsPattern } from '@streambus/base'
 import { byteRateOf } from '@streambus/client'
 import { formatAddress, parseBootstrap } from '@streambus/wire-client'
 import type { MirrorSpec } from '../spec.ts'
@@ -29,8 +30,8 @@ export function parseMirrors(mirrors: YamlValue): MirrorSpec[] {
     const definition = {
       bootstrap: fields.from?.oneOrMore().flatMap(parseAddresses) ?? [],
       credentials: fields.credentials?.text() ?? null,
-      topics: parsePattern(fields.topics) ?? '',
-      excludedTopics: parsePattern(fields.excludeTopics) ?? null,
+      topics: parsePattern(fields.topics, listAsPattern) ?? '',
+      excludedTopics: parsePattern(fields.excludeTopics, listAsPattern) ?? null,
       groups: parsePattern(fields.groups) ?? ALL_GROUPS,
       schemaRegistry: fields.schemaRegistryFrom?.text() ?? null,
       replicationFactor: fields.replicationFactor?.integer(1, INT16_MAX) ?? NOT_SET,
@@ -62,12 +63,12 @@ export function mirrorEntry(definition: MirrorSpec['definition']): Record<(typeo
 }
 
 /** The items of a list are alternatives. */
-function parsePattern(value: YamlValue | undefined): string | undefined {
+function parsePattern(value: YamlValue | undefined, read = (text: string): string => text): string | undefined {
   const alternatives = value?.oneOrMore().map(item => {
     // A block scalar ends with a line break.
     const text = item.text().replace(/\n+$/, '')
     if (/^[\u2018-\u201e]/.test(text)) item.fail("typographic quotes would be part of the pattern; use ' instead")
-    return text
+    return read(text)
   })
   return alternatives?.join('|')
 }

@@ -1,5 +1,6 @@
 // Plans the creation, change and deletion of mirrors, and leaves to a mirror the topics that it copies.
 import type { MirrorInventory, ResourceResult, Topic } from '@streambus/admin'
+import { patternAmbiguity } from '@streambus/base'
 import { type AlterMirrorResponse, alterMirrorApi, controlMirrorApi, Errors } from '@streambus/protocol'
 import { mirrorEntry } from '../file/mirror-entries.ts'
 import type { MirrorSpec, TopicSpec } from '../spec.ts'
@@ -43,6 +44,9 @@ async function planMirror(plan: Plan, { name, at, definition }: MirrorSpec, inve
     plan.notes.add(`mirror ${name} is skipped: it has been promoted, so remove it from the file`)
     return
   }
+  const ambiguities = ambiguitiesOf(current?.definition, definition)
+  plan.errors.push(...ambiguities.map(message => ({ at, message })))
+  if (ambiguities.length > 0) return
   const warnings: string[] = []
   const send = async (_items: unknown, validateOnly: boolean): Promise<ResourceResult[]> => {
     const response = await plan.target.send(alterMirrorApi, { ...definition, name, isNew, validateOnly })
@@ -54,9 +58,21 @@ async function planMirror(plan: Plan, { name, at, definition }: MirrorSpec, inve
   await plan.addValidated([{ at, change: planned }], send)
 }
 
-/** Records the topics that the mirror selects, and returns a warning for each resource that it cannot copy. */
+/** A pattern that the mirror already has is not checked, so that an existing file still applies. */
+function ambiguitiesOf(current: MirrorSpec['definition'] | undefined, desired: MirrorSpec['definition']): string[] {
+  const [before, after] = [current && mirrorEntry(current), mirrorEntry(desired)]
+  return (['topics', 'excludeTopics', 'groups'] as const).flatMap(key => {
+    const text = after[key]
+    if (typeof text !== 'string' || text === before?.[key]) return []
+    const ambiguity = patternAmbiguity(text)
+    return ambiguity === null ? [] : [`${key} is '${text}'; ${ambiguity}`]
+  })
+}
+
+/** Records the topics that the mirror selects, and returns warnings about its patterns and what it cannot copy. */
 function readFindings(plan: Plan, { findings }: AlterMirrorResponse): string[] {
   return findings.flatMap(({ resource, name, outcome, message }) => {
+    if (resource === 'pattern') return [message]
     const text = `not copied: ${`${resource} ${name}`.trim()}: ${message}`
     if (resource === 'topic' || resource === 'setting') plan.sourceTopics.add(name)
     if (outcome === 'skipped') plan.notes.add(text)

@@ -1,4 +1,5 @@
 // Defines the types of settings, such as number or list, and how each is parsed, checked and formatted.
+import { globsAsPattern, listAsPattern } from '@streambus/base'
 import { PatternError, patternOfSetting } from './name-pattern.ts'
 
 /** The types that DescribeConfigs reports. It reports `enum` as a string. */
@@ -96,15 +97,15 @@ export function string(
   return redact === undefined ? base : { ...base, redact }
 }
 
-/** A regular expression setting. Its value is the pattern's text, which must compile. */
+/** A pattern of topics, which must compile. A glob is translated, because an error could stop a broker's upgrade. */
 export function pattern(options: SettingOptions<string>): Setting<string> {
-  const allowed = 'a regular expression in RE2 syntax'
+  const allowed = 'regular expressions in RE2 syntax or globs, separated by commas'
   const base = setting('string', options, { allowed, read: text => text, format: value => value })
   return {
     ...base,
     parse(text) {
       try {
-        return { value: patternOfSetting(text.trim()).text }
+        return { value: patternOfSetting(globsAsPattern(listAsPattern(text))).text }
       } catch (error) {
         if (error instanceof PatternError) return { problem: `${allowed}: ${error.message}` }
         throw error

@@ -8,7 +8,7 @@ import { brokerSource, cutSource, directorySource, latestCutWith, type TopicSour
 import { nodeClock, nodeDisk, nodePrng } from '@streambus/base/node'
 import { recordsOfCopy, topicCatalog } from '@streambus/broker/copied-metadata'
 import type { Call } from '../io.ts'
-import { parseTime } from '../time-text.ts'
+import { parsePastTime } from '../time-text.ts'
 import { UsageError } from '../usage-error.ts'
 import { copiedMetadata } from './broker-metadata.ts'
 import { checkOptions } from './restore-options.ts'
@@ -31,13 +31,12 @@ export async function withTopicSource(
   const { io, options, args: names } = call
   if (!options.from.includes('://')) return use(await openDirectory(call, host))
   checkOptions(call, 'bucket')
-  const { clock } = io
   const resumedCut = isCutName(resumedPoint ?? '') ? resumedPoint : undefined
   await withStore(options.from, async store => {
     const cutOptions = {
       ...host,
       store,
-      parseTime: (text: string) => parseTime(text, '--at', clock.wallMs()),
+      parseTime: (text: string) => parsePastTime(text, '--at', io),
       onWarning: (message: string) => printNotice(call, message)
     }
     const at = options.at ?? resumedCut ?? (await latestCutWith(names, cutOptions))

@@ -18,7 +18,7 @@ import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 import { jsonPrinter, OutputBuffer, type Printer, rawPrinter } from '../output/records.ts'
 import type { SchemaRecordDecoder } from '../schema/record-schemas.ts'
-import { parseTime } from '../time-text.ts'
+import { parseTime, type TimeIo } from '../time-text.ts'
 import { parseInteger, UsageError, unescape } from '../usage-error.ts'
 
 export interface ConsumeOptions extends AdminOption {
@@ -108,7 +108,7 @@ async function read(call: Call<ConsumeOptions>, cluster: ClusterClient, control:
   const { io, args, options } = call
   const { state, isDone, interrupted } = control
   const topic = args[0] as string
-  const start = parseStart(options.offset, options.timestamp, io.clock.wallMs())
+  const start = parseStart(options.offset, options.timestamp, io)
   if (start.kind === 'end' && options.follow !== true && options.group === undefined) {
     io.stderr.line('streambus: --offset end reads nothing without --follow')
   }
@@ -231,9 +231,9 @@ function choosePartitions({ name, partitions }: TopicMetadata, partitionArgs: re
   return [...new Set(selected)]
 }
 
-/** --timestamp replaces the default of --offset, and may be relative to `nowMs`. Throws UsageError. */
-export function parseStart(offset: string, timestamp: string | undefined, nowMs: number): Start {
-  if (timestamp !== undefined) return { kind: 'time', timestampMs: parseTime(timestamp, '--timestamp', nowMs) }
+/** --timestamp replaces the default of --offset. Throws UsageError. */
+export function parseStart(offset: string, timestamp: string | undefined, io: TimeIo): Start {
+  if (timestamp !== undefined) return { kind: 'time', timestampMs: parseTime(timestamp, '--timestamp', io) }
   if (offset === 'beginning' || offset === 'earliest') return { kind: 'beginning' }
   if (offset === 'end' || offset === 'latest') return { kind: 'end' }
   if (!/^-?\d+$/.test(offset)) {

@@ -60,7 +60,7 @@ async function parseRequest({ io, args, options }: ResetCall): Promise<ResetRequ
   if (options.export && options.json) {
     throw new UsageError('--export (CSV) and --json are mutually exclusive')
   }
-  const target = parseTarget(options, io.clock.wallMs())
+  const target = parseTarget(options, io)
   if (target.kind === 'current' && options.execute) {
     throw new UsageError('--execute requires a target, such as --to-earliest; --export alone changes nothing')
   }

@@ -4,7 +4,8 @@ import type { MirrorDefinition } from '@streambus/admin/requests'
 import { type ClusterClient, formatAddress, parseBootstrap } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import type { Call } from '../io.ts'
+import { type Call, warn } from '../io.ts'
+import { parsePattern, parseTopicPattern } from '../options/patterns.ts'
 import { parseByteRate } from '../options/settings.ts'
 import { printResult, printTable } from '../output/table.ts'
 import { UsageError } from '../usage-error.ts'
@@ -47,7 +48,9 @@ async function define(call: Call<DefinitionOptions>, cluster: ClusterClient, cha
   const { dryRun: isDryRun = false, json } = call.options
   const { name, isNew } = change
   const { sourceClusterId, findings } = await alterMirror(cluster, { ...change, validateOnly: isDryRun })
-  const rows = OUTCOMES.slice(isNew || isDryRun ? 0 : 2).flatMap(each => findings.filter(row => row.outcome === each))
+  for (const { resource, message } of findings) if (resource === 'pattern') warn(call.io, message)
+  const resources = findings.filter(({ resource }) => resource !== 'pattern')
+  const rows = OUTCOMES.slice(isNew || isDryRun ? 0 : 2).flatMap(each => resources.filter(row => row.outcome === each))
   if (!json && rows.length > 0) {
     printTable(call.io.stdout, rows, [
       { title: 'RESOURCE', value: row => row.resource },
@@ -72,9 +75,9 @@ function givenFields(options: DefinitionOptions): Partial<MirrorDefinition> {
   const fields: { [Key in keyof MirrorDefinition]: MirrorDefinition[Key] | undefined } = {
     bootstrap: options.from === undefined ? undefined : parseSource(options.from),
     credentials: orNull(options.credentials),
-    topics: options.topics,
-    excludedTopics: orNull(options.excludeTopics),
-    groups: options.groups,
+    topics: options.topics && parseTopicPattern(options.topics, '--topics'),
+    excludedTopics: orNull(options.excludeTopics && parseTopicPattern(options.excludeTopics, '--exclude-topics')),
+    groups: options.groups && parsePattern(options.groups, '--groups'),
     schemaRegistry: orNull(options.schemaRegistryFrom),
     replicationFactor: orNull(options.replicationFactor),
     bytesPerSecond: options.throttle === undefined ? undefined : parseThrottle(options.throttle),

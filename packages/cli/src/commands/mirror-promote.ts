@@ -3,18 +3,20 @@
 import { counted, formatDuration } from '@streambus/admin/format'
 import { describeMirror, describeMirrors, promoteMirror } from '@streambus/admin/mirror'
 import { type MirrorProblem, type MirrorStatus, nameList } from '@streambus/admin/requests'
+import { patternAlternatives } from '@streambus/base'
 import { check } from '@streambus/client'
 import type { PromoteMirrorResponse } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import type { Call } from '../io.ts'
+import { type Call, type Io, warn } from '../io.ts'
+import { parseTopicPattern } from '../options/patterns.ts'
 import { clientWarnings, printProblems } from '../output/mirror-problems.ts'
 import { printJson } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
 
-const TOPIC_NAMES = /^[\w.-]+(,[\w.-]+)*$/
+const TOPIC_NAME = /^[\w.-]+$/
 /** The problems that leave a promoted topic incomplete. */
 const LOSS_KINDS: ReadonlySet<string> = new Set(['records-missed', 'cut-incomplete', 'topic-failed'])
 
@@ -29,7 +31,7 @@ export function mirrorPromote(call: Call<PromoteOptions>): Promise<number> {
   const { topics: selection, force: isForced = false, dryRun, yes } = call.options
   const name = call.args[0] as string
   return withCluster(call, async cluster => {
-    const topics = selection === undefined ? null : await selectTopics(cluster, name, selection)
+    const topics = selection === undefined ? null : await selectTopics(call.io, cluster, name, selection)
     const request = { name, topics, isForced }
     const isPreviewed = dryRun || !yes
     // With --force and --yes, nothing waits for the source, which may be down.
@@ -76,18 +78,26 @@ function forcedLossText(status: MirrorStatus | undefined, { blockers }: PromoteM
 }
 
 /** Plain names are not read as a regular expression, in which a dot could select another topic. */
-export async function selectTopics(cluster: ClusterClient, mirror: string, selection: string): Promise<string[]> {
-  if (TOPIC_NAMES.test(selection)) return selection.split(',')
-  let pattern: RegExp
-  try {
-    pattern = new RegExp(`^(?:${new RegExp(selection).source})$`)
-  } catch (error) {
-    throw new UsageError(`--topics: ${(error as Error).message}`)
-  }
-  const { topics } = await describeMirror(cluster, mirror)
-  const names = topics.map(({ name }) => name).filter(name => pattern.test(name))
-  if (names.length === 0) throw new UsageError(`--topics matches no topic of mirror ${mirror}`)
-  return names
+export async function selectTopics(
+  io: Io,
+  cluster: ClusterClient,
+  mirror: string,
+  selection: string
+): Promise<string[]> {
+  const items = patternAlternatives(parseTopicPattern(selection, '--topics'))
+  if (!selection.includes('|') && items.every(item => TOPIC_NAME.test(item))) return items
+  const patterns = items.map(item => {
+    try {
+      return { item, pattern: new RegExp(`^(?:${new RegExp(item).source})$`) }
+    } catch (error) {
+      throw new UsageError(`--topics: ${(error as Error).message}`)
+    }
+  })
+  const names = (await describeMirror(cluster, mirror)).topics.map(({ name }) => name)
+  const unmatched = patterns.filter(({ pattern }) => !names.some(name => pattern.test(name)))
+  if (unmatched.length === patterns.length) throw new UsageError(`--topics matches no topic of mirror ${mirror}`)
+  for (const { item } of unmatched) warn(io, `'${item}' in --topics matches no topic of mirror ${mirror}`)
+  return names.filter(name => patterns.some(({ pattern }) => pattern.test(name)))
 }
 
 function report({ io, args: [name], options }: Call<PromoteOptions>, response: PromoteMirrorResponse): number {

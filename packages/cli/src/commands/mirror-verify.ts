@@ -36,7 +36,7 @@ export async function mirrorVerify(call: Call<VerifyOptions>): Promise<number> {
   })
   const report = await withCluster(call, async target => {
     const mirror = await describeMirror(target, name)
-    const names = options.topics === undefined ? null : await selectTopics(target, name, options.topics)
+    const names = options.topics === undefined ? null : await selectTopics(call.io, target, name, options.topics)
     const waitMs = options.wait ?? (mirror.state === 'paused' ? 0 : WAIT_MS)
     return withSource(call, mirror, source => verify({ source, target, waitMs, onFetch }, mirror, names))
   }).finally(() => progress.stop())

@@ -57,7 +57,7 @@ export async function redrive(call: Call<RedriveOptions>): Promise<number> {
 
 function requestOf({ io, args: [topic = ''], options }: Call<RedriveOptions>): DeadLetterRedrive {
   const timeBound = (text: string | undefined, option: string): DeadLetterRedrive['until'] =>
-    text === undefined ? null : { kind: 'time', timeMs: Math.floor(parseTime(text, option, io.clock.wallMs())) }
+    text === undefined ? null : { kind: 'time', timeMs: Math.floor(parseTime(text, option, io)) }
   const { start, until } = offsetRange(options) ?? {
     start: timeBound(options.since, '--since'),
     until: timeBound(options.until, '--until')

@@ -21,6 +21,7 @@ import {
   verifyLogDirs
 } from '@streambus/backup'
 import { nodeDisk } from '@streambus/base/node'
+import { CLEANUP_PAUSE } from '@streambus/protocol'
 import { copiedMetadata, detachCopy, restorePlanner } from '../backup/broker-metadata.ts'
 import { printExcludedTopics } from '../backup/excluded-topics.ts'
 import { checkOptions, type RestoreOptions } from '../backup/restore-options.ts'
@@ -33,24 +34,26 @@ import {
 import { exitCodeFor, printNotice, rethrowAsCliError, taskHost } from '../backup/run-task.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
+import { settingValue } from '../options/settings.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { parseTime } from '../time-text.ts'
+import { parsePastTime } from '../time-text.ts'
 import { UsageError } from '../usage-error.ts'
 
 const URL_SCHEME = /^[a-z][a-z\d]+:\/\//i
 
 /** Copies a backup into empty log directories and verifies them. Does not start a broker. */
-export function restore(call: Call<RestoreOptions>): Promise<number> {
+export async function restore(call: Call<RestoreOptions>): Promise<number> {
   const location = call.args[0] as string
   const run = URL_SCHEME.test(location) ? restoreFromBucket : restoreFromDirectory
-  return run(call, location).catch(rethrowAsCliError)
+  const { cleanupPause } = call.options
+  const pause = cleanupPause === undefined ? {} : { cleanupPause: settingValue(CLEANUP_PAUSE, cleanupPause) }
+  return run({ ...call, options: { ...call.options, ...pause } }, location).catch(rethrowAsCliError)
 }
 
 async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promise<number> {
   checkOptions(call, 'bucket')
   const { list, nodeId } = call.options
   const host = taskHost(call)
-  const { clock } = call.io
   const bucket = await import('@streambus/backup/bucket')
   return bucket.withStore(url, async store => {
     if (list === true) {
@@ -61,7 +64,7 @@ async function restoreFromBucket(call: Call<RestoreOptions>, url: string): Promi
     const { source } = unfinishedIn(call.options.logDirs) ?? {}
     const isResumed = source?.location === store.url && [undefined, source.at].includes(call.options.at)
     const at = isResumed ? source.cut : call.options.at
-    const choice = { at, parseTime: (text: string) => parseTime(text, '--at', clock.wallMs()) }
+    const choice = { at, parseTime: (text: string) => parsePastTime(text, '--at', call.io) }
     const onWarning = (message: string): void => printNotice(call, message)
     let isCutFound = false
     return bucket

@@ -16,7 +16,7 @@ import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { Progress } from '../output/progress.ts'
 import { printJson, printTable } from '../output/table.ts'
-import { parseTime } from '../time-text.ts'
+import { parsePastTime } from '../time-text.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface VerifyMirrorOptions {
@@ -39,7 +39,7 @@ const NOT_MIRRORED = /^(__.*|_schemas|mm2-.*\.internal|.*\.checkpoints\.internal
 /** Compares the source cluster with its mirror, which is the cluster that --bootstrap names. */
 export async function verifyMirror(call: Call<VerifyMirrorOptions>): Promise<number> {
   const { io, options } = call
-  const sinceMs = options.since === undefined ? null : parseTime(options.since, '--since', io.clock.wallMs())
+  const sinceMs = options.since === undefined ? null : parsePastTime(options.since, '--since', io)
   const settings = await readClientSettings(options.sourceConfig, [])
   const bootstrap = options.source ?? settings.bootstrap
   if (bootstrap === null) {

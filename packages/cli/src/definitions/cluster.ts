@@ -1,6 +1,6 @@
 // Arguments and help of the `streambus cluster`, `quorum` and `feature` commands.
 import type { Command } from 'commander'
-import { type Definition, examples, INTERNAL_OPTION, integerOption, lazy, withWatch } from './define.ts'
+import { type Definition, examples, INTERNAL_OPTION, integerOption, lazy, milliseconds, withWatch } from './define.ts'
 
 export function defineCluster(definition: Definition): void {
   const cluster = definition.program
@@ -140,7 +140,7 @@ function defineLeave(definition: Definition, cluster: Command): void {
     .option(
       '--restart-wait <ms>',
       'how long to wait for a broker that stops while it is leaving (default: 300000)',
-      integerOption('--restart-wait', 0)
+      milliseconds('--restart-wait', 0, Number.MAX_SAFE_INTEGER)
     )
     .option('--cancel', 'keep a broker that is still being drained')
     .option('--dry-run', 'print the plan without executing it')

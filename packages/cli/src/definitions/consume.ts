@@ -56,6 +56,6 @@ Offsets of records written to stdout are committed every five seconds, on exit a
 shared with its other members.
 Records are ordered within a partition; partitions are interleaved.
 In JSON, a key, value or header that is not valid UTF-8 appears as keyBase64 or valueBase64.
-A time without a zone is UTC. After Ctrl-C the exit code is 0 with --follow and 130 without it.`
+After Ctrl-C the exit code is 0 with --follow and 130 without it.`
     )
 }

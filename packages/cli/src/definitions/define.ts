@@ -1,4 +1,5 @@
 // Helpers to define commands: load a command's code only when it runs, and parse the values of options.
+import { durationAmbiguity, durationOf } from '@streambus/base'
 import { type Command, InvalidArgumentError } from 'commander'
 import { type Body, type Call, type GlobalOptions, type Io, warn } from '../io.ts'
 
@@ -90,9 +91,15 @@ export function integerOption(option: string, min: number, max: number = Number.
   }
 }
 
-/** Parser for durations from 1 ms to 24 days, the longest timer that Node supports. */
-export function milliseconds(option: string) {
-  return integerOption(option, 1, 2 ** 31 - 1)
+/** Parser for milliseconds or a duration with a unit. The default maximum is the longest timer that Node supports. */
+export function milliseconds(option: string, min: number = 1, max: number = 2 ** 31 - 1) {
+  return (text: string): number => {
+    const value = /^[+-]?\d+$/.test(text) ? Number(text) : durationOf(text)
+    if (value !== null && value >= min && value <= max) return value
+    const ambiguity = durationAmbiguity(text)
+    const expected = `must be an integer, ${min} … ${max}, in milliseconds, or a duration such as 5s in that range`
+    throw new InvalidArgumentError(ambiguity === null ? `${option} ${expected}.` : `${option}: ${ambiguity}.`)
+  }
 }
 
 /** Adds --watch and --interval. */
@@ -102,7 +109,7 @@ export function withWatch(command: Command): Command {
     .option(
       '--interval <ms>',
       'with --watch: refresh interval (default: 2000)',
-      integerOption('--interval', INTERVAL_MS_MIN, INTERVAL_MS_MAX)
+      milliseconds('--interval', INTERVAL_MS_MIN, INTERVAL_MS_MAX)
     )
 }
 

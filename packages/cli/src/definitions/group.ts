@@ -83,7 +83,7 @@ export function withResetOptions(command: Command): Command {
     .option('--shift-by <n>', 'forward by this many offsets, or backward if negative')
     .option(
       '--to-datetime <time>',
-      'to the first record at or after this time: 2026-11-01T12:00Z (UTC without a zone), 2h (ago), or Unix time in seconds or ms'
+      'to the first record at or after this time: 2026-11-01T12:00Z, 2h (ago), or Unix time in seconds or ms'
     )
     .option(
       '--by-duration <duration>',

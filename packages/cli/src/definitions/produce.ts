@@ -1,6 +1,6 @@
 // Arguments and help of `streambus produce`.
 import { Option } from 'commander'
-import { collect, type Definition, examples, integerOption, lazy } from './define.ts'
+import { collect, type Definition, examples, integerOption, lazy, milliseconds } from './define.ts'
 
 const NOTES = `
 
@@ -53,7 +53,7 @@ export function defineProduce(definition: Definition): void {
     .option(
       '--linger <ms>',
       'how long to wait for more records before a batch is sent',
-      integerOption('--linger', 0, 60_000),
+      milliseconds('--linger', 0, 60_000),
       5
     )
     .option(

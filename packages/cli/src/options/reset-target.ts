@@ -1,6 +1,6 @@
 // Parses the options of `group reset-offsets` that choose the new offsets (the target).
 import type { ResetTarget } from '@streambus/admin'
-import { parseDuration, parseTime } from '../time-text.ts'
+import { echoTime, parseAge, parseTime, type TimeIo } from '../time-text.ts'
 import { parseInteger, UsageError } from '../usage-error.ts'
 
 export interface TargetOptions {
@@ -25,7 +25,7 @@ const TARGET_OPTIONS_TEXT = [
 ].join(', ')
 
 /** Exactly one target must be given, except with --export, which defaults to `current`. Throws UsageError. */
-export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget {
+export function parseTarget(options: TargetOptions, io: TimeIo): ResetTarget {
   const { toOffset, shiftBy, toDatetime, byDuration, fromFile } = options
   const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number
   const targets: [option: string, target: () => ResetTarget][] = []
@@ -41,13 +41,10 @@ export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget 
     targets.push(['--shift-by', () => ({ kind: 'shift', by: parseInteger(shiftBy, '--shift-by', { min, max }) })])
   }
   if (toDatetime !== undefined) {
-    targets.push([
-      '--to-datetime',
-      () => ({ kind: 'time', timestampMs: parseTime(toDatetime, '--to-datetime', nowMs) })
-    ])
+    targets.push(['--to-datetime', () => ({ kind: 'time', timestampMs: parseTime(toDatetime, '--to-datetime', io) })])
   }
   if (byDuration !== undefined) {
-    targets.push(['--by-duration', () => ({ kind: 'time', timestampMs: timestampAgo(byDuration, nowMs) })])
+    targets.push(['--by-duration', () => ({ kind: 'time', timestampMs: timestampAgo(byDuration, io) })])
   }
   if (fromFile !== undefined) targets.push(['--from-file', () => ({ kind: 'file', path: fromFile })])
   const [first, second] = targets
@@ -57,8 +54,8 @@ export function parseTarget(options: TargetOptions, nowMs: number): ResetTarget 
   return first[1]()
 }
 
-function timestampAgo(text: string, nowMs: number): number {
-  const timestampMs = nowMs - parseDuration(text, '--by-duration')
-  if (timestampMs >= 0) return timestampMs
+function timestampAgo(text: string, io: TimeIo): number {
+  const timestampMs = parseAge(text, '--by-duration', io)
+  if (timestampMs >= 0) return echoTime(timestampMs, '--by-duration', io)
   throw new UsageError(`--by-duration is '${text}', which reaches before 1970; use --to-earliest`)
 }

@@ -171,6 +171,8 @@ test('pages through all events, and selects by time', async () => {
   const selected = await send(`/api/v1/history?kind=change&from=${time}&to=${Date.parse(time)}`)
   expect(selected['events']).toEqual(events.filter(event => event.time === time))
   expect(await history('--since 2d --until 1d')).toEqual([
+    expect.stringMatching(/--since means \S+Z \(2d ago\)$/),
+    expect.stringMatching(/--until means \S+Z \(1d ago\)$/),
     'no events match',
     expect.stringMatching(/^the history starts at /)
   ])

@@ -62,6 +62,14 @@ test('topic describe and produce with acks=0 say that a mirrored topic is read-o
   expect(await cli(target, 'produce a.b --acks 0', { stdin: Buffer.from('a\n') })).toEqual(outcome(1, 'is read-only'))
 })
 
+test('a list excludes each of its topics, and an item that matches nothing is reported', async () => {
+  const { exitCode, text } = await mirror('alter old --exclude-topics taken,takne --dry-run')
+  expect(exitCode).toBe(0)
+  expect(text.match(/warning: '.*?' in the pattern of the [a-z]+/g)).toEqual([
+    "warning: 'takne' in the pattern of the excluded"
+  ])
+})
+
 test('alter changes only what the command line names', async () => {
   const { definition } = await status()
   await mirror('alter old --throttle 5MB --replication-factor 1')
@@ -74,6 +82,9 @@ test.each([
   ['create new --topics a', 2, '--from'],
   ['alter old', 2, 'specify what to change'],
   ['alter old --throttle 0', 2, 'positive rate'],
+  ['alter old --topics a*', 2, "write 'a.*' for any text"],
+  ['alter old --groups a,b', 2, "write 'a|b' for the list"],
+  ['promote old --topics a* -y', 2, 'could be a glob'],
   ['status new', 1, 'mirror new does not exist'],
   ['promote old --topics a)|(b -y', 2, 'Invalid regular expression'],
   ['promote old --topics z.* -y', 2, 'matches no topic'],

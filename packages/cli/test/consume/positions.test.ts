@@ -5,6 +5,7 @@ import { UsageError } from '../../src/usage-error.ts'
 
 const LOG = { first: 10, end: 30 }
 const NOW = Date.UTC(2026, 10, 2)
+const IO = { clock: { wallMs: () => NOW }, stderr: { line() {} } }
 
 it.each([
   ['beginning', 10],
@@ -16,7 +17,7 @@ it.each([
   ['-0', 30],
   ['-500', 10]
 ])('--offset %s begins at %i', (text, offset) => {
-  expect(startOffset(parseStart(text, undefined, NOW) as Parameters<typeof startOffset>[0], LOG)).toBe(offset)
+  expect(startOffset(parseStart(text, undefined, IO) as Parameters<typeof startOffset>[0], LOG)).toBe(offset)
 })
 
 it.each([
@@ -26,7 +27,7 @@ it.each([
   ['1700000000', 1_700_000_000_000],
   ['24h', Date.UTC(2026, 10, 1)]
 ])('--timestamp %s is %i ms, and wins over --offset', (text, timestampMs) => {
-  expect(parseStart('end', text, NOW)).toEqual({ kind: 'time', timestampMs })
+  expect(parseStart('end', text, IO)).toEqual({ kind: 'time', timestampMs })
 })
 
 it.each([
@@ -37,5 +38,5 @@ it.each([
   ['0', '2026-99-99'],
   ['0', '-1']
 ])('rejects --offset %s --timestamp %s', (offset, timestamp) => {
-  expect(() => parseStart(offset, timestamp, NOW)).toThrow(UsageError)
+  expect(() => parseStart(offset, timestamp, IO)).toThrow(UsageError)
 })

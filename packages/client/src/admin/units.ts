@@ -1,5 +1,6 @@
 // Converts durations and sizes with units, such as 3d or 5GB, into the numbers that brokers expect.
 import { durationAmbiguity, durationOf, numberAmbiguity } from '@streambus/base'
+import { CLEANUP_PAUSE } from '@streambus/protocol'
 
 /** A setting's time unit in milliseconds, by the suffix of its name. */
 const TIME_SUFFIXES: readonly (readonly [ending: RegExp, unitMs: number, unit: string])[] = [
@@ -15,6 +16,7 @@ const RETENTION_SETTING = /(^|\.)retention\.(?:ms|bytes)$/
 
 /** Converts a time or size with a unit to the setting's own unit. Other values are unchanged. Throws RangeError. */
 export function settingInBaseUnit(name: string, text: string): string {
+  if (name === CLEANUP_PAUSE) return pauseText(text)
   const value = text.trim()
   const time = TIME_SUFFIXES.find(([ending]) => ending.test(name))
   if ((time === undefined && !SIZE_SUFFIX.test(name)) || value === '' || /^[+-]?\d+$/.test(value)) return text
@@ -23,6 +25,17 @@ export function settingInBaseUnit(name: string, text: string): string {
   const ambiguity = numberAmbiguity(value.replace(/(ms|b|bytes?)$/i, '')) ?? (time && durationAmbiguity(value))
   if (ambiguity) throw new RangeError(`${name} is '${text}'; ${ambiguity}`)
   return String(time === undefined ? bytesOf(name, value) : timeOf(name, value, time))
+}
+
+/** Brokers store a pause with one unit, so `2h30m` becomes `150m`. Zero is the shortest pause. */
+function pauseText(text: string): string {
+  const ambiguity = durationAmbiguity(text)
+  if (ambiguity !== null) throw new RangeError(`${CLEANUP_PAUSE} is '${text}'; ${ambiguity}`)
+  const ms = durationOf(text)
+  if (ms === null || /^[1-9]\d*[smhd]$/.test(text)) return text
+  const seconds = Math.max(1, Math.ceil(ms / 1000))
+  const [unit, size] = Object.entries({ d: 86_400, h: 3600, m: 60 }).find(each => seconds % each[1] === 0) ?? ['s', 1]
+  return `${seconds / size}${unit}`
 }
 
 function timeOf(name: string, text: string, [, unitMs, unit]: (typeof TIME_SUFFIXES)[number]): number {

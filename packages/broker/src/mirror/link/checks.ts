@@ -1,11 +1,42 @@
-// Checks the ACLs that the mirror needs at the source to see every topic, to copy groups and to take cuts.
+// Checks the mirror's patterns, and the ACLs that it needs at the source to see topics, copy groups and take cuts.
 import { readConfigs, viaAnyBroker } from '@streambus/admin'
+import { patternAlternatives } from '@streambus/base'
+import { timeSlicer } from '@streambus/base/scheduling'
 import { check, listGroups } from '@streambus/client'
 import { Errors, exportMetadataApi } from '@streambus/protocol'
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { deniedGroups } from '../groups/source-groups.ts'
 import { type CopyResult, copyResult, isDenied, missingAcl, type Pass } from './copy-result.ts'
-import { copyTopics, hiddenTopic, topicSelector } from './topics.ts'
+import { copyTopics, hiddenTopic, readSourceTopics, topicSelector } from './topics.ts'
+
+const SLICE_MS = 5
+
+/** Reports each alternative of the patterns that matches no name at the source, such as a misspelled exclusion. */
+export async function checkPatterns(pass: Pass): Promise<CopyResult[]> {
+  const { context, link } = pass
+  // The steps that copy topics and groups report a failed request.
+  const listed = await Promise.all([readSourceTopics(pass), listGroups(context.source(link))]).catch(() => null)
+  if (listed === null) return []
+  const [topics, groups] = [listed[0].map(({ name }) => name), listed[1].map(({ groupId }) => groupId)]
+  const fields = [
+    ['topics to copy', link.topics, topics],
+    ['excluded topics', link.excludedTopics ?? '', topics],
+    ['groups', link.groups, groups]
+  ] as const
+  const pause = timeSlicer(context.clock, SLICE_MS)
+  const findings: CopyResult[] = []
+  for (const [field, text, names] of fields) {
+    // A flag such as (?i) also applies to the later alternatives.
+    for (const item of /\(\?[\w-]+\)/.test(text) ? [text] : patternAlternatives(text)) {
+      await pause()
+      const pattern = patternOfSetting(item)
+      if (item === '' || item === '.*' || names.includes(item) || names.some(name => pattern.matches(name))) continue
+      const problem = "matches nothing at the source that the mirror's user may describe"
+      findings.push(copyResult('pattern', item, 'skipped', `'${item}' in the pattern of the ${field} ${problem}`))
+    }
+  }
+  return findings
+}
 
 export async function checkGroups({ context, link }: Pass): Promise<CopyResult[]> {
   const { source } = context

@@ -7,7 +7,7 @@ import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext } from '../context.ts'
 
 export interface CopyResult {
-  readonly resource: 'topic' | 'setting' | 'group' | 'acl' | 'quota' | 'schema' | 'user' | 'cut'
+  readonly resource: 'topic' | 'setting' | 'group' | 'acl' | 'quota' | 'schema' | 'user' | 'cut' | 'pattern'
   /** A topic, also for its settings, or '' for all resources of the type. */
   readonly name: string
   /** `skipped` is by design. `denied`, a missing ACL at the source, and `failed` need an operator. */

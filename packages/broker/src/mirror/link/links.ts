@@ -16,7 +16,7 @@ import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { changeMetadata, type MirrorContext } from '../context.ts'
 import { repeating, Workers } from '../workers.ts'
 import { copyAcls, copyQuotas } from './access.ts'
-import { checkCuts, checkGroups, copyAllTopics } from './checks.ts'
+import { checkCuts, checkGroups, checkPatterns, copyAllTopics } from './checks.ts'
 import { controlRecords } from './control.ts'
 import { type CopyResult, copyResult, errorText, type Pass, problemsOf } from './copy-result.ts'
 import { type Definition, definitionRecords, parseDefinition, unknownMirror } from './definition.ts'
@@ -48,7 +48,8 @@ const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
 const CHECKS: readonly Step[] = [
   { resource: 'group', run: checkGroups },
   { resource: 'user', run: checkUsers },
-  { resource: 'cut', run: checkCuts }
+  { resource: 'cut', run: checkCuts },
+  { resource: 'pattern', run: checkPatterns }
 ]
 
 export class Links {
