@@ -224,7 +224,13 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     shares,
     fetchSessions,
     jobIds: new JobIds(clock, new SeededPrng(4), () => 1_000_000),
-    leaderQueues: new LeaderQueues({ clock, shares, backlogs: lag.local, totals: () => NO_TOTALS }),
+    leaderQueues: new LeaderQueues({
+      clock,
+      shares,
+      backlogs: lag.local,
+      totals: () => NO_TOTALS,
+      recentlyDeleted: () => 0
+    }),
     fetchPositions: lag.local.fetchPositions,
     nodeId: 1,
     controller,

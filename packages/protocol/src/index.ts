@@ -21,6 +21,7 @@ export {
   type ResponseFrame
 } from './frame/response-frame.ts'
 export { OFFSETS_TOPIC, PROBE_TOPIC, TRANSACTIONS_TOPIC } from './internal-topics.ts'
+export { KEEP_JOBS_SETTING, keepsJobs } from './keep-jobs.ts'
 export * from './messages/index.ts'
 export { DecodeError, EncodeError } from './primitives/codec-error.ts'
 export { readInt64, writeInt64 } from './primitives/int64.ts'

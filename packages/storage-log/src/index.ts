@@ -93,6 +93,7 @@ export type { LostRange } from './lost-ranges.ts'
 export type { ProducerEntry } from './producer/producer-state.ts'
 export { findLastBatch, type LastBatch } from './recovery/find-last-batch.ts'
 export {
+  countExpired,
   maxRetained,
   type RetainedSegment,
   type RetentionLimits,

@@ -26,6 +26,8 @@ export class JobGuard {
   readonly #options: JobGuardOptions
   readonly #deadlineMs = nodeClock.monotonicMs() + CALL_MS_MAX
   readonly #warnings = new Set<string>()
+  /** Topics that keep their jobs and whose workers are stalled. The call no longer waits for them. */
+  readonly #ignoredTopics = new Set<string>()
   /** A worker that the test has just started may not have joined its group yet. The call waits for that once. */
   #joinPollsLeft = STALL_POLLS
 
@@ -40,15 +42,17 @@ export class JobGuard {
   async settle(remainingMs: number): Promise<number> {
     const atRisk = await this.#waitForWorkers(remainingMs)
     const isLate = this.#isLate
-    const stalled = atRisk.filter(({ hasWorkers, hasDueJobs }) => hasWorkers && (hasDueJobs || isLate))
+    const allStalled = atRisk.filter(({ hasWorkers, hasDueJobs }) => hasWorkers && (hasDueJobs || isLate))
+    const { kept = [], stalled = [] } = Object.groupBy(allStalled, ({ areKept }) => (areKept ? 'kept' : 'stalled'))
+    for (const { topic } of kept) this.#ignoredTopics.add(topic)
     const pausedTopics = [...new Set(stalled.map(({ topic }) => topic))]
     if (stalled.length > 0) await this.#options.pauseCleanup(pausedTopics, remainingMs + PAUSE_MS)
     for (const { topic, group } of stalled)
       this.#warn(`paused retention of topic ${topic}, because the workers of group ${group} have unfinished jobs`)
     let stepMs = Number.POSITIVE_INFINITY
-    for (const { topic, group, hasWorkers, headroomMs, retentionMs } of atRisk) {
-      if (pausedTopics.includes(topic)) continue
-      if (headroomMs < MARGIN_MS) {
+    for (const { topic, group, hasWorkers, headroomMs, retentionMs, areKept } of atRisk) {
+      if (pausedTopics.includes(topic) || this.#ignoredTopics.has(topic)) continue
+      if (headroomMs < MARGIN_MS && !areKept) {
         const reason = hasWorkers ? 'they cannot run yet; raise the retention' : 'it has no worker; start one first'
         this.#warn(`lets retention delete unfinished jobs of group ${group} in topic ${topic}: ${reason}`)
       }
@@ -66,7 +70,9 @@ export class JobGuard {
   /** Returns the jobs at risk once none of them is due, or their workers are stalled. */
   async #waitForWorkers(remainingMs: number): Promise<ExpiringJobs[]> {
     for (let idlePolls = 0, previousProgress = -1; ; await sleep(nodeClock, POLL_MS)) {
-      const atRisk = (await this.#options.measure()).filter(({ headroomMs }) => headroomMs < remainingMs + MARGIN_MS)
+      const atRisk = (await this.#options.measure()).filter(
+        ({ topic, headroomMs }) => headroomMs < remainingMs + MARGIN_MS && !this.#ignoredTopics.has(topic)
+      )
       const progress = atRisk.reduce((sum, jobs) => sum + jobs.progress, 0)
       idlePolls = progress === previousProgress ? idlePolls + 1 : 0
       previousProgress = progress

@@ -5,6 +5,9 @@ import { SpawnedBroker, startBroker, startCluster, type TestSetup } from '../src
 
 const LONG = { timeout: 120_000 }
 const inMemory = (): Promise<TestSetup> => startBroker({ memory: true })
+/** The queue's topic exists already, so its retention deletes unfinished jobs. */
+const withPlainTopic = (): Promise<TestSetup> =>
+  startBroker({ memory: true, topics: { jobs: { partitions: 1, config: { 'retention.ms': 14 * 86_400_000 } } } })
 
 async function open(start: () => Promise<TestSetup>, options: QueueOptions<number> = {}) {
   const target = await start()
@@ -54,7 +57,7 @@ test('a worker that is still joining runs its jobs, and those that they add', LO
 })
 
 test('a handler that waits for the test keeps the jobs behind it', LONG, async () => {
-  const { target, queue, warnings } = await open(inMemory, { partitions: 1 })
+  const { target, queue, warnings } = await open(withPlainTopic)
   const gate = Promise.withResolvers<void>()
   const done: number[] = []
   await queue.work(({ data }) => gate.promise.then(() => done.push(data))).ready()
@@ -73,12 +76,26 @@ test('a handler that waits for the test keeps the jobs behind it', LONG, async (
 })
 
 test('the jobs of a group without a worker are deleted with a warning', LONG, async () => {
-  const { target, queue, warnings } = await open(inMemory)
+  const { target, queue, warnings } = await open(withPlainTopic)
   await queue.add(1)
   await target.advanceTime('13 days')
   expect(warnings()).toEqual([])
   await target.advanceTime('2 days')
   expect([await target.records('jobs'), warnings()]).toEqual([[], [expect.stringContaining('it has no worker')]])
+})
+
+test('a new queue keeps the jobs that have no worker or a waiting one, without a warning', LONG, async () => {
+  const { target, queue, warnings } = await open(inMemory)
+  await queue.add(1)
+  await target.advanceTime('30 days')
+  const gate = Promise.withResolvers<void>()
+  await queue.work(() => gate.promise).ready()
+  await target.advanceTime('30 days')
+  expect([(await target.records('jobs')).length, warnings()]).toEqual([1, []])
+  gate.resolve()
+  await target.waitForLag('jobs', { timeoutMs: 60_000 })
+  await target.advanceTime('1s')
+  expect(await target.records('jobs')).toEqual([])
 })
 
 test('a job whose backoff outlasts the retention is deleted with a warning', LONG, async () => {

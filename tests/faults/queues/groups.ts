@@ -155,12 +155,17 @@ export async function backlogProblem({ client }: Session, { id, topic }: Group):
   }
 }
 
-/** All transactions must have ended. */
-export async function readJobs(session: Session, topic: JobTopic): Promise<LoggedJob[]> {
+/** The jobs of open transactions count as aborted. `fromOffsets` are by partition. */
+export async function readJobs(
+  session: Session,
+  topic: JobTopic,
+  fromOffsets: readonly number[] = []
+): Promise<LoggedJob[]> {
   const jobs: LoggedJob[] = []
   for (let partition = 0; partition < topic.partitionCount; partition++) {
-    const committed = new Set((await readAll(session, topic.name, partition, true)).map(({ offset }) => offset))
-    for (const record of await readAll(session, topic.name, partition, false)) {
+    const from = { topic: topic.name, partition, offset: fromOffsets[partition] ?? 0 }
+    const committed = new Set((await readAll(session, { ...from, isCommitted: true })).map(({ offset }) => offset))
+    for (const record of await readAll(session, { ...from, isCommitted: false })) {
       const { offset, timestamp } = record
       const id = headerOf(record, JOB_ID_HEADER) ?? null
       const delay = headerOf(record, ADDED_HEADER) === undefined ? headerOf(record, DELAY_HEADER) : '0'
@@ -172,7 +177,9 @@ export async function readJobs(session: Session, topic: JobTopic): Promise<Logge
 }
 
 export async function readDeadLetters(session: Session, group: Group): Promise<DeadLetter[]> {
-  const records = group.hasDeadLetters ? await readAll(session, deadLetterTopicOf(group), 0, false) : []
+  const records = group.hasDeadLetters
+    ? await readAll(session, { topic: deadLetterTopicOf(group), partition: 0, offset: 0, isCommitted: false })
+    : []
   return records.map(record => ({
     partition: Number(headerOf(record, '__dlq.errors.partition')),
     offset: Number(headerOf(record, '__dlq.errors.offset')),
@@ -184,8 +191,8 @@ export async function readDeadLetters(session: Session, group: Group): Promise<D
   }))
 }
 
-function readAll(session: Session, topic: string, partition: number, isCommitted: boolean): Promise<BatchRecord[]> {
-  return retrying(session, () => readPartition(session.client, { topic, partition, offset: 0, isCommitted }))
+function readAll(session: Session, from: Parameters<typeof readPartition>[1]): Promise<BatchRecord[]> {
+  return retrying(session, () => readPartition(session.client, from))
 }
 
 function textOf({ key, value }: BatchRecord): { readonly key: string | null; readonly value: string } {

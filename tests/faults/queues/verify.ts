@@ -3,7 +3,7 @@ import { sleep } from '@streambus/wire-client'
 import { holds } from '../../sim/kit/violation.ts'
 import type { Session } from '../safety/session.ts'
 import type { QueueEvent } from './events.ts'
-import { backlogProblem, type Group, readDeadLetters, readJobs } from './groups.ts'
+import { backlogProblem, type Group, type LoggedJob, readDeadLetters, readJobs } from './groups.ts'
 import { checkIds } from './id-oracle.ts'
 import type { JobSource } from './jobs.ts'
 import { checkGroup } from './oracle.ts'
@@ -17,6 +17,8 @@ export interface Recording {
   readonly events: readonly QueueEvent[]
   /** The most by which a broker's clock differs from that of the clients. */
   readonly clockSkewMs?: number
+  /** By name, the whole log of each topic from which retention deletes finished jobs. */
+  readonly archives?: ReadonlyMap<string, { read(): Promise<LoggedJob[]> }>
 }
 
 /** The producers must have stopped, and the workers must be running. */
@@ -38,7 +40,7 @@ export async function verify(
   session: Session,
   groups: readonly Group[],
   sources: readonly JobSource[],
-  { events: recorded, clockSkewMs = 0 }: Recording
+  { events: recorded, clockSkewMs = 0, archives }: Recording
 ): Promise<Map<string, number>> {
   const events = recorded.map(event => widened(event, clockSkewMs))
   const totals = new Map<string, number>()
@@ -46,7 +48,7 @@ export async function verify(
     for (const [name, times] of Object.entries(counts)) totals.set(name, (totals.get(name) ?? 0) + times)
   }
   for (const { topic, added } of sources) {
-    const log = await readJobs(session, topic)
+    const log = await (archives?.get(topic.name)?.read() ?? readJobs(session, topic))
     const topicGroups = groups.filter(group => group.topic === topic)
     const topicEvents = events.filter(({ groupId }) => topicGroups.some(({ id }) => id === groupId))
     const adds = topicEvents.filter(event => event.kind === 'add')

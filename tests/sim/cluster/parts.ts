@@ -79,6 +79,7 @@ export {
   JOB_CONTROL_VERSION,
   LATEST_VERSION,
   metadataLevelOf,
+  QUEUE_STATE_VERSION,
   SHARE_GROUP_VERSION,
   TOPIC_RECOVERY_VERSION
 } from '../../../packages/broker/src/rpc/table.ts'

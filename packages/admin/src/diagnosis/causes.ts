@@ -102,6 +102,7 @@ export const EXPLANATIONS: readonly Explanation[] = [
   [['queue-jobs-failing'], 'subject', ['queue-stalled', ...RETENTION]],
   [[...UNSTABLE_GROUP, ...BACKLOG, 'lag-unknown'], 'subject', RETENTION],
   [['records-lost'], 'subject', ['retention-risk']],
+  [['queue-jobs-evicted'], 'topic', ['queue-jobs-deleted', 'queue-retention-held']],
   [['records-lost'], 'consumer', ['requests-rejected']]
 ]
 

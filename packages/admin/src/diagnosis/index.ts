@@ -27,6 +27,7 @@ export {
 export { groupFindings } from './groups.ts'
 export { hasEnded, IncidentTracker, isInfrastructure, limitPerCause } from './incidents.ts'
 export { type JobIdUsage, jobIdFindings } from './job-ids.ts'
+export { deletedJobsFindings, evictedJobsFinding, keptJobsFindings } from './kept-jobs.ts'
 export { type ProbeFacts, type ProbeOutcome, type ProbeResult, probeFindings } from './probe.ts'
 export { queueFindings, queueProblem } from './queues.ts'
 export { roundTripFindings } from './slow-requests.ts'

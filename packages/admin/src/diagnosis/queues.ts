@@ -1,7 +1,9 @@
 // Findings about job queues (share groups).
+
 import { counted, formatDuration } from '../format.ts'
 import type { JobCounts, JobFacts, JobTotals } from '../lag/index.ts'
 import { finding, type Observation } from './finding.ts'
+import { KEEP_JOBS_SETTING } from './kept-jobs.ts'
 
 const OLD_JOB_SECONDS = 900
 const HEADROOM_SECONDS = 3_600
@@ -53,7 +55,8 @@ function retentionProblem({ headroomSeconds, oldestAgeSeconds, jobs }: Queue): Q
   if (isFresh && jobs?.delayed === 0) return null
   const whenText = headroomSeconds < 1 ? 'at any moment' : `in ${formatDuration(headroomSeconds * 1000)}`
   const text = `Retention may delete unfinished jobs ${whenText}.`
-  return { cause: 'queue-retention-risk', label: 'retention at risk', text, next: 'Raise the retention of the topic.' }
+  const next = `Raise the retention of the topic, or set ${KEEP_JOBS_SETTING}=true on it.`
+  return { cause: 'queue-retention-risk', label: 'retention at risk', text, next }
 }
 
 function backlogProblem({ jobs, workerCount, oldestAgeSeconds }: Queue): QueueProblem | null {

@@ -1,6 +1,6 @@
 // Compares a config with its desired value, and decides whether the edit can delete records.
 
-import { DELETION_PROTECTION } from '@streambus/protocol'
+import { DELETION_PROTECTION, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import type { ConfigChange, Configs } from '../requests/configs.ts'
 
 export interface ConfigEdit extends ConfigChange {
@@ -34,6 +34,8 @@ export function dataLossWarnings({ name, before, value: after }: ConfigEdit): st
   }
   if (name === 'remote.storage.enable' && before === 'true' && normalizeValue(after ?? '') !== 'true')
     return [`disabling ${name} deletes the records that are only in the object store`]
+  if (name === KEEP_JOBS_SETTING && before === 'true' && normalizeValue(after ?? '') !== 'true')
+    return ['retention deletes unfinished jobs again, and the expired ones at once']
   if (name === DELETION_PROTECTION && before === 'true' && normalizeValue(after ?? '') !== 'true')
     return ['clients can delete the topic and its records again']
   if (!/^(log\.)?cleanup\.policy$/.test(name)) return []

@@ -20,7 +20,7 @@ import {
   TOPIC_SETTINGS,
   UNTIL_REMOVED
 } from '@streambus/broker/config'
-import { DELETION_PROTECTION, JOB_ID_PARTITIONS_SETTING } from '@streambus/protocol'
+import { DELETION_PROTECTION, JOB_ID_PARTITIONS_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 
@@ -96,6 +96,7 @@ export function editsOf(
       !(name === DELETION_PROTECTION && value === 'true') &&
       name !== CLEANUP_PAUSE &&
       name !== JOB_ID_PARTITIONS_SETTING &&
+      name !== KEEP_JOBS_SETTING &&
       !THROTTLE_CONFIG.test(name)
   )
   return [

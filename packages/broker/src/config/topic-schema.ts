@@ -180,6 +180,12 @@ export const TOPIC_SETTINGS = {
       doc: 'Schema validation of record keys against the subject TOPIC-key, with the modes of streambus.value.schema.validation.'
     })
   ),
+  'streambus.retention.keep.unfinished.jobs': topicOnly(
+    boolean({
+      default: false,
+      doc: 'Retention, by time or size, deletes only records that every share group of the topic has finished, and none while it has no share group, unless the disk is almost full.'
+    })
+  ),
   'streambus.value.schema.validation': topicOnly(
     oneOf({
       ...SCHEMA_VALIDATION_OPTIONS,

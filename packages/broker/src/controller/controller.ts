@@ -27,6 +27,7 @@ import { isAvailable } from './cluster-commands.ts'
 import { type ApiError, apiError, type CommandQueue, type ControllerOperation, NO_ERROR } from './command-queue.ts'
 import type { ControllerEvent } from './controller-reporter.ts'
 import { checkProtection, protectionError } from './deletion-protection.ts'
+import { checkKeepJobs } from './keep-jobs.ts'
 import type { MinInSyncPolicy } from './min-in-sync-policy.ts'
 import { placeReplicas } from './placement.ts'
 import type { ImageListener, MetadataStore } from './quorum/metadata-store.ts'
@@ -350,7 +351,8 @@ export class Controller {
     // become overrides only when a user sets them.
     const currentConfigs = topic === null ? this.#state.configsOf(resource, name) : explicitConfigs(topic)
     const requested = this.#options.configChanges(alteration, currentConfigs)
-    const changes = 'errorCode' in requested ? requested : checkProtection(this.#state, alteration, requested)
+    const supported = checkKeepJobs(this.#state, requested)
+    const changes = 'errorCode' in supported ? supported : checkProtection(this.#state, alteration, supported)
     if ('errorCode' in changes) return changes
     const unsupported = retentionSettingError(this.#state, changes) ?? balanceSettingError(this.#state, changes)
     if (unsupported !== null) return unsupported
@@ -380,7 +382,7 @@ export class Controller {
       return apiError('INVALID_TOPIC_EXCEPTION', `${topic.name} collides with another topic of this request`)
     const problem = this.#options.configProblem(topic.configs, topic.name)
     if (problem !== null) return apiError('INVALID_CONFIG', problem)
-    const configs = checkProtection(this.#state, topic, topic.configs)
+    const configs = checkKeepJobs(this.#state, checkProtection(this.#state, topic, topic.configs))
     if ('errorCode' in configs) return configs
     const replicas = this.#replicasOf(topic, plannedTotals)
     if ('errorCode' in replicas) return replicas

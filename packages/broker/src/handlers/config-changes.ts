@@ -1,6 +1,6 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
 
-import { JOB_ID_PARTITIONS_SETTING } from '@streambus/protocol'
+import { JOB_ID_PARTITIONS_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { canonicalValue } from '../config/canonical.ts'
 import type { DescribedSetting } from '../config/describe.ts'
 import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
@@ -27,8 +27,9 @@ export function configChanges(
     if (value !== null && typeof value !== 'string') return value
     changes.set(name, value)
   }
-  // The broker stores the partition count for job ids itself, so a tool that omits it must not remove it.
-  const isOmitted = (key: string): boolean => !changes.has(key) && key !== JOB_ID_PARTITIONS_SETTING
+  // The broker or a queue stores these two settings itself, so a tool that omits them must not remove them.
+  const isOmitted = (key: string): boolean =>
+    !changes.has(key) && key !== JOB_ID_PARTITIONS_SETTING && key !== KEEP_JOBS_SETTING
   if (isReplacement) for (const key of overrides.keys()) if (isOmitted(key)) changes.set(key, null)
   return validateChanges({ configs, resource }, overrides, changes)
 }

@@ -25,7 +25,7 @@ import { RemoteTable } from './remote-table.ts'
 import { RetainedTopics } from './retained-topics.ts'
 import { collisionKey } from './topic-names.ts'
 
-export { hasDeletionProtection } from '@streambus/protocol'
+export { hasDeletionProtection, keepsJobs } from '@streambus/protocol'
 
 export type { BrokerInfo, BrokerState, Endpoint, PartitionImage, TopicImage }
 

@@ -43,6 +43,8 @@ export abstract class ReplicaState {
   #readOnlyMirror: TopicMirror | null = null
   #promotedAtMs: number | null = null
   #sourceLogStart = 0
+  #leaderEpoch = -1
+  #releasedEnd = 0
 
   abstract get log(): { readonly logEndOffset: number }
 
@@ -138,6 +140,16 @@ export abstract class ReplicaState {
     return this.#sourceLogStart
   }
 
+  /** The partition's leader epoch in the metadata that this replica has applied. */
+  get leaderEpoch(): number {
+    return this.#leaderEpoch
+  }
+
+  /** If the topic keeps unfinished jobs, retention may delete only the records below this offset. */
+  get releasedEnd(): number {
+    return this.#releasedEnd
+  }
+
   /** The mirror state that makes the topic read-only, or null if clients can write to it. */
   get readOnlyMirror(): TopicMirror | null {
     return this.#readOnlyMirror
@@ -156,6 +168,8 @@ export abstract class ReplicaState {
 
   /** Applies the partition's metadata to this replica on broker `nodeId`. */
   updateRoles(roles: PartitionImage, nodeId: number): void {
+    if (roles.leaderEpoch !== this.#leaderEpoch) this.#releasedEnd = 0
+    this.#leaderEpoch = roles.leaderEpoch
     this.#isSoleReplica = roles.replicas.length === 1
     this.#isOnlyCopy = isOnlyCopy(roles, nodeId)
     this.#isLeader = roles.leader === nodeId
@@ -226,6 +240,11 @@ export abstract class ReplicaState {
 
   recordSourceLogStart(offset: number): void {
     this.#sourceLogStart = offset
+  }
+
+  /** Sets `releasedEnd` until the leader epoch changes, because another leader may have other records. */
+  releaseJobs(endOffset: number): void {
+    this.#releasedEnd = endOffset
   }
 
   /** Replaces the hold of `feature`. Its fields are read at each cleanup; an empty hold keeps nothing. */

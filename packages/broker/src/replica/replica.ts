@@ -25,7 +25,7 @@ import type { PartitionImage } from '../metadata/image.ts'
 import type { RemoteLog } from '../metadata/remote-table.ts'
 import { type Bounds, boundsOf, readEndOf, readStartOf, stableEndOf } from './bounds/bounds.ts'
 import { deleteLocalRecords } from './bounds/enforce.ts'
-import { isRetentionStopped, NO_LIMITS, type PartitionLimits } from './bounds/limits.ts'
+import { keepsLess, NO_LIMITS, type PartitionLimits } from './bounds/limits.ts'
 import { DiscardedRecords } from './discarded-records.ts'
 import { isRetentionShorter, localRetention } from './local-retention.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
@@ -238,7 +238,7 @@ export class Replica extends ReplicaState {
 
   updateLimits(limits: PartitionLimits): void {
     const [before, after] = [this.#limits.cut, limits.cut]
-    const isResumed = isRetentionStopped(this.#limits) && !isRetentionStopped(limits)
+    const isResumed = keepsLess(limits, this.#limits)
     this.#limits = limits
     if (isResumed) this.#applyRetentionSoon()
     if (after?.endOffset !== before?.endOffset || after?.stableOffset !== before?.stableOffset) this.#boundsMoved()

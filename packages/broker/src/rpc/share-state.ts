@@ -53,3 +53,13 @@ export interface ShareWrite extends SharePartitionId {
   readonly progress: ShareProgress
   readonly pages: readonly SharePage[]
 }
+
+export type ShareStartQuery = Omit<SharePartitionId, 'groupId'>
+
+export interface ShareStart extends SharePartitionId, Pick<ShareProgress, 'startOffset' | 'leaderEpoch'> {}
+
+export interface ShareStarts {
+  /** The partitions of `__consumer_offsets` whose groups this response covers. */
+  readonly shards: readonly number[]
+  readonly starts: readonly ShareStart[]
+}

@@ -34,6 +34,7 @@ import {
   tuple,
   type ValueOf
 } from './shape.ts'
+import { shareOwner, shareStarts, shareState, startQueries } from './share-shapes.ts'
 import * as view from './view-shapes.ts'
 
 /** Version 1: after a restart, the controller compares the replicas' logs before it elects a leader. */
@@ -314,11 +315,6 @@ const partitionBatches = struct({
   uncommitted: array(struct({ producerId: number, firstOffset: number, abortedAt: nullable(number) }))
 })
 const SINCE_1 = { since: 1 }
-const shareOwner = { groupId: string, topicId: string, partition: number, ownerId: string }
-const shareState = {
-  progress: struct({ startOffset: number, nextOffset: number, unfinishedCount: number, leaderEpoch: number }),
-  pages: array(struct({ slot: number, bytes: nullable(bytes) }))
-}
 
 /** A value or an error, for one partition. */
 function result<T>(value: Shape<T>) {
@@ -514,6 +510,7 @@ export const RPCS = {
     strings,
     { ...IDEMPOTENT, since: 2 }
   ),
+  shareStarts: rpc('shareStarts', [startQueries], shareStarts, { ...IDEMPOTENT, since: QUEUE_STATE_VERSION }),
 
   // Served by any broker with an object store, to create a restore point (a cut) of the continuous backup.
   holdForCut: rpc('holdForCut', [string], backup.holdResponse, { since: 3 }),

@@ -157,7 +157,8 @@ export const queueMeasure = struct({
     deleted: number
   }),
   oldestAgeSeconds: maybeNumber,
-  headroomSeconds: maybeNumber
+  headroomSeconds: maybeNumber,
+  recentlyDeleted: optional(number)
 })
 
 export const queue = {

@@ -2,7 +2,7 @@
 import { skippedMs } from '@streambus/base'
 import type { BatchRecord } from '@streambus/protocol/records'
 import { DataAccessError } from '../partition-access/partition-access.ts'
-import { isExpirable } from '../replica/bounds/bounds.ts'
+import { isJobExpirable } from '../replica/bounds/bounds.ts'
 import { jobControlError, type ShareError } from './acknowledge.ts'
 import type { RecordState } from './delivery-state.ts'
 import type { Dispatcher, DispatcherOptions } from './dispatcher.ts'
@@ -73,7 +73,7 @@ export class RecordControl {
     const { delivery, log, replica, clock, hasJobControl } = this.#options
     if (!hasJobControl()) return jobControlError('a retry time')
     const { retentionMs } = replica.settings.log
-    if (retentionMs < 0 || !isExpirable(replica, offset)) return null
+    if (retentionMs < 0 || !isJobExpirable(replica, offset)) return null
     const nowMs = delivery.now.wallMs
     const record = log.recordAt(offset, false)
     const expiryMs = record === null ? 0 : recordTimes(record, nowMs, clock.skips).timestampMs + retentionMs

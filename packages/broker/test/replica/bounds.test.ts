@@ -1,5 +1,5 @@
 // Checks what each feature is promised, in every combination of the inputs of `boundsOf`.
-import { CLEANUP_PAUSE, DELETION_PROTECTION } from '@streambus/protocol'
+import { CLEANUP_PAUSE, DELETION_PROTECTION, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import type { TopicImage } from '../../src/metadata/image.ts'
 import { MirrorTable } from '../../src/metadata/mirror-table.ts'
@@ -10,7 +10,8 @@ import {
   backupRangeOf,
   boundsOf,
   type Hold,
-  isExpirable
+  isExpirable,
+  isJobExpirable
 } from '../../src/replica/bounds/bounds.ts'
 import { allowsDeleteRecords, limitsOf, requiredLogStart } from '../../src/replica/bounds/limits.ts'
 
@@ -64,6 +65,7 @@ function inputOf(each: Case, holds?: Record<string, Hold>): BoundsInput {
     log: { logStartOffset: LOG_START, durableEndOffset: each.durableEndOffset },
     remote: remote && ({ startOffset: remote[0], endOffset: remote[1], segments } as unknown as RemoteLog),
     sharedLogStart: LOG_START,
+    releasedEnd: 0,
     highWatermark: HIGH_WATERMARK,
     isSoleReplica: each.replicatedOffset === null,
     replicatedOffset: each.replicatedOffset ?? 0
@@ -186,6 +188,22 @@ test.for([34, 35])('forecasts expect the record at offset %i to expire exactly i
     each => !isMirrored(each),
     (_, each) => isExpirable(inputOf(each, holds), offset) === offset < boundsOf(inputOf(each, holds)).retentionEnd
   )
+})
+
+test.for([0, 25, 65])('a topic that keeps jobs loses records only below %i, unless it is a copy', releasedEnd => {
+  check(always, (free, each) => {
+    const topic = topicOf(each)
+    const limits = limitsOf({ ...topic, configs: new Map([...topic.configs, [KEEP_JOBS_SETTING, 'true']]) }, 0)
+    const input = { ...inputOf(each), limits, releasedEnd }
+    const kept = boundsOf(input)
+    const retentionEnd = Math.min(free.retentionEnd, isMirrored(each) ? Infinity : releasedEnd)
+    return (
+      kept.retentionEnd === retentionEnd &&
+      lostEnd(each, kept) <= Math.max(retentionEnd, LOG_START) &&
+      (!isTiered(each) || kept.localDeleteEnd === free.localDeleteEnd) &&
+      !isJobExpirable(input, 70)
+    )
+  })
 })
 
 test('DeleteRecords is rejected for protected and mirrored topics', () => {

@@ -219,6 +219,10 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
   deleteGroupOffsets: [['g', 't'], 'NONE'],
   abortTransaction: [['x', producer], true],
   loadShareState: [[{ ...shareOwner, leaderEpoch: 3, fromSlot: 1 }], { ...shareState, nextSlot: 5 }],
+  shareStarts: [
+    [[{ topicId: 'T', partition: 2 }]],
+    { shards: [0, 3], starts: [{ groupId: 'g', topicId: 'T', partition: 2, startOffset: 4, leaderEpoch: 3 }] }
+  ],
   writeShareStates: [[[{ ...shareOwner, sequence: 7, ...shareState }]], ['NONE']],
   holdForCut: [
     ['A'],

@@ -138,3 +138,13 @@ test('a protected topic is neither deleted nor pruned, and a file must remove th
   await script(prune('orders: { config: { streambus.deletion.protection: false } }'))
   expect((await script(prune('other: {}'))).exitCode).toBe(0)
 })
+
+test('the setting that keeps unfinished jobs is not pruned, and its removal is a warning', async () => {
+  const { script } = await started()
+  const setting = 'streambus.retention.keep.unfinished.jobs'
+  const prune = (config: string) => `apply --prune --yes -f ${fileWith(`topics: { orders: {${config}}, clicks: {} }`)}`
+  await script(`topic alter orders -c ${setting}=true`)
+  expect((await script(prune(''))).exitCode).toBe(0)
+  const { stdout, stderr } = await script(prune(`config: { ${setting}: false }`))
+  expect(stdout + stderr).toMatch(/true -> false.*retention deletes unfinished jobs again/s)
+})

@@ -1,5 +1,5 @@
 // Creates a queue's topics and configures its group, or checks what an administrator has set up.
-import { Errors, shareFetchApi } from '@streambus/protocol'
+import { Errors, KEEP_JOBS_SETTING, shareFetchApi } from '@streambus/protocol'
 import { BrokerError, formatAddress } from '@streambus/wire-client'
 import { type ConfigResource, type Configs, describeConfigs } from '../admin/configs.ts'
 import { EARLIEST, logOffsets } from '../admin/list-offsets.ts'
@@ -94,7 +94,7 @@ export class QueueSetup {
     await this.#awaitSettings([{ name: RESET_SETTING, value }], coordinator)
   }
 
-  /** Rejects unless the group honors delays. Resolves to the topic's retention, which is infinite if unknown. */
+  /** Rejects unless the group honors delays. Resolves to how long a job is retained; infinite if unknown. */
   async checkDelays(): Promise<number> {
     const atMs = this.#options.client.clock.monotonicMs()
     if (this.#delayCheck !== null && atMs - this.#delayCheck.atMs < DELAY_CHECK_MS) return this.#delayCheck.retentionMs
@@ -114,7 +114,9 @@ export class QueueSetup {
       throw new QueueError('DELAYS_DISABLED', `${reason}; create the queue with delays: true`)
     }
     await this.#configure([{ option: 'delay', name: DELAY_SETTING, value: 'true' }], groupConfigs)
-    const retentionMs = Number((await client.describe({ type: 'topic', name: topic.name }))?.get('retention.ms')?.value)
+    const topicConfigs = await client.describe({ type: 'topic', name: topic.name })
+    const keepsJobs = isSameValue(topicConfigs?.get(KEEP_JOBS_SETTING)?.value ?? null, 'true')
+    const retentionMs = keepsJobs ? -1 : Number(topicConfigs?.get('retention.ms')?.value)
     this.#delayCheck = { atMs, retentionMs: retentionMs >= 0 ? retentionMs : Number.POSITIVE_INFINITY }
     return this.#delayCheck.retentionMs
   }

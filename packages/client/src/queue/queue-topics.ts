@@ -1,5 +1,5 @@
 // Creates the topic of a queue and its dead-letter topic.
-import { DELAY_MS_MAX, Errors } from '@streambus/protocol'
+import { DELAY_MS_MAX, Errors, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import type { Configs } from '../admin/configs.ts'
 import { LATEST, listOffsets } from '../admin/list-offsets.ts'
@@ -16,6 +16,7 @@ const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
 /** Added to the dead-letter topic's max.message.bytes, because a dead letter has more headers than its job. */
 const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
 const ACCEPT_DEAD_LETTERS = { name: DEAD_LETTER_OPT_IN, value: 'true' }
+const KEEP_JOBS = { name: KEEP_JOBS_SETTING, value: 'true' }
 
 function topicConfigs(retentionMsMin = 0): { name: string; value: string }[] {
   return [
@@ -29,9 +30,10 @@ function topicConfigs(retentionMsMin = 0): { name: string; value: string }[] {
 export function ensureQueueTopic(client: QueueClient, topic: NewTopic, retentionMsMin: number): Promise<boolean> {
   const configs = topicConfigs(retentionMsMin)
   const ensurePlainTopic = (): Promise<boolean> => ensureTopic(client, { ...topic, configs })
-  if (!topic.name.startsWith(DEAD_LETTER_PREFIX)) return ensurePlainTopic()
-  // The reader of a dead-letter topic may start before the queue that it belongs to. Apache Kafka rejects the setting.
-  return ensureTopic(client, { ...topic, configs: [...configs, ACCEPT_DEAD_LETTERS] }).catch(error =>
+  // The reader of a dead-letter topic may start before the queue that it belongs to.
+  const extraConfig = topic.name.startsWith(DEAD_LETTER_PREFIX) ? ACCEPT_DEAD_LETTERS : KEEP_JOBS
+  // Apache Kafka and earlier releases reject the setting.
+  return ensureTopic(client, { ...topic, configs: [...configs, extraConfig] }).catch(error =>
     error instanceof BrokerError && error.errorName === 'INVALID_CONFIG' ? ensurePlainTopic() : Promise.reject(error)
   )
 }

@@ -3,7 +3,7 @@ import { ADDED_HEADER, DELAY_HEADER } from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { Connection } from '@streambus/wire-client'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { createClient, type Delivery, ShareConsumer } from '../../src/index.ts'
+import { createClient, createTopic, type Delivery, ShareConsumer, withClient } from '../../src/index.ts'
 import { type Job, type QueueError, RetryError } from '../../src/queue/index.ts'
 import { openQueue, range, untilAborted } from './fixtures.ts'
 
@@ -75,6 +75,8 @@ test('a worker reports a job that arrives before its due time', async () => {
 
 test("each dead letter has its own job's error, and a retry time uses no attempt", async () => {
   const { queue, name } = openQueue<string>({ ...broker.clients.queue, attempts: 2, backoff: 0, deadLetter: true })
+  // Unlike a topic that the queue creates, this one does not keep unfinished jobs.
+  await withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, cluster => createTopic(cluster, { name }))
   await Promise.all(['throws', 'hangs', 'too late', 'retries'].map(data => queue.add(data)))
   await broker.produce(name, { value: Buffer.from('not JSON') })
   const attempts: number[] = []

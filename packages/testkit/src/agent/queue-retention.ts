@@ -22,6 +22,8 @@ export interface ExpiringJobs extends UnfinishedJobs {
   readonly retentionMs: number
   /** The time until retention deletes the first job. At 0, the next retention check does. */
   readonly headroomMs: number
+  /** Retention spares these jobs, and deletes them only once they are finished. */
+  readonly areKept: boolean
 }
 
 export interface CoordinatorReport {
@@ -79,7 +81,12 @@ function withHeadroom({ parts }: AgentContext, clock: Clock, jobs: UnfinishedJob
   const { controller, partitions, settingsOf } = parts()
   const [topic, leader] = [controller.image.topicByName(jobs.topic), partitions.leader(jobs.topic, jobs.partition)]
   if (!topic || typeof leader === 'string') return null
-  const { log, remote, clientLogStart } = leader.replica
+  const {
+    log,
+    remote,
+    clientLogStart,
+    limits: { keepsJobs: areKept }
+  } = leader.replica
   const configs = new Map([...topic.configs].filter(([name]) => name !== CLEANUP_PAUSE))
   const limits = settingsOf({ ...topic, configs }).log
   const retentionMs = limits.retentionMs < 0 ? Number.POSITIVE_INFINITY : limits.retentionMs
@@ -96,6 +103,6 @@ function withHeadroom({ parts }: AgentContext, clock: Clock, jobs: UnfinishedJob
     const ageMs = nowMs - newestMs + skippedMs(clock.skips, appendMs)
     const newerBytes = newer.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     const exceedsSize = limits.retentionBytes >= 0 && newerBytes >= limits.retentionBytes
-    return { ...jobs, retentionMs, headroomMs: Math.max(pausedMs, exceedsSize ? 0 : retentionMs - ageMs) }
+    return { ...jobs, areKept, retentionMs, headroomMs: Math.max(pausedMs, exceedsSize ? 0 : retentionMs - ageMs) }
   })
 }

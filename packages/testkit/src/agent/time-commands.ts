@@ -104,6 +104,7 @@ export function timeCommands(context: AgentContext, time: SkippedTime) {
     /** Runs retention, producer id expiry and compaction, and expires the delays and backoffs of share groups. */
     async expireLogs() {
       await parts().maintenance.catchUp()
+      if (await parts().jobRetention.check()) await parts().maintenance.catchUp()
       parts().shares.catchUp()
     }
   }

@@ -4,6 +4,7 @@ import {
   brokerFindings,
   type CopyRates,
   type DirectorySignals,
+  deletedJobsFindings,
   type Finding,
   fullInMs,
   limitPerCause,
@@ -14,6 +15,7 @@ import {
 import type { Clock } from '@streambus/base'
 import { SharedResult, timeSlicer, waitAtMost } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
+import { RecentCounts } from '../../share/retention/recent-counts.ts'
 import type { BrokerView } from '../broker-view.ts'
 import type { LagMonitor } from '../lag/lag-monitor.ts'
 import type { GroupLagView } from '../lag/lag-view.ts'
@@ -69,12 +71,15 @@ export class LocalFindings {
   readonly #jobTotals = new SampleWindow<ReadonlyMap<string, JobTotals | null>>(WINDOW_MS)
   readonly #freeBytes = new SampleWindow<readonly (number | null)[]>(FORECAST_WINDOW_MS)
   readonly #copySizes = new SampleWindow<ReadonlyMap<string, { leader: number; own: number }>>(WINDOW_MS)
+  /** Keeps the leaders' counts, which a partition's next leader lacks. */
+  readonly #deletedJobs: RecentCounts
   #copyRates: CopyRates | undefined
   readonly #scanning: SharedResult<void>
   #scan = { ...limitPerCause([]), atMs: -Infinity, pauseMs: 0 }
 
   constructor(options: LocalFindingsOptions) {
     this.#options = options
+    this.#deletedJobs = new RecentCounts(options.clock)
     const compute = (): Promise<void> => this.#scanCoordinators().catch(options.onError)
     this.#scanning = new SharedResult({ clock: options.clock, ttlMs: 0, compute })
   }
@@ -113,6 +118,10 @@ export class LocalFindings {
       const topics = [...new Set(partitions.map(({ topic }) => topic))]
       const queue = { id, workerCount, topics, ...queueSum(partitions) }
       totals.set(id, queue.totals)
+      const losses = partitions.map(({ topic, partition, measure }) => {
+        return { topic, count: this.#deletedJobs.raise(`${topic} ${partition} ${id}`, measure?.recentlyDeleted ?? 0) }
+      })
+      findings.push(...deletedJobsFindings(id, losses))
       findings.push(...queueFindings(queue, earlierTotals?.get(id) ?? null))
       await pause()
     }

@@ -30,9 +30,10 @@ export interface QueueQuery extends PartitionId {
 
 export interface LeaderQueuesOptions {
   readonly clock: Clock
-  readonly backlogs: Pick<LocalBacklogs, 'measure' | 'headroomSeconds' | 'lastStableOffset'>
+  readonly backlogs: Pick<LocalBacklogs, 'measure' | 'headroomSeconds' | 'keepsJob' | 'lastStableOffset'>
   readonly shares: Pick<SharePartitions, 'stats' | 'settingsOf'>
   readonly totals: (name: SharePartitionName) => JobTotals
+  readonly recentlyDeleted: (name: SharePartitionName) => number
 }
 
 interface LoadedPartition {
@@ -139,19 +140,26 @@ export class LeaderQueues {
   }
 
   #measurementOf({ query, stats, settings, unread, blockedRecords }: MeasuredPartition): QueueMeasurement {
-    const { backlogs, totals } = this.#options
-    const { startOffset, nextOffset } = stats
+    const { totals, recentlyDeleted } = this.#options
+    const name = { groupId: query.group, topic: query.topic, partition: query.partition }
     // With delayed delivery, unread records may not be due yet, so ignore their age. Unless it is full, the share
     // partition has read ahead in the log, so `stats` already covers the jobs that are due.
     const unreadAgeSeconds = settings.isDelayEnabled && !stats.isFull ? 0 : unread.lagSeconds
     return {
-      startOffset,
+      startOffset: stats.startOffset,
       endOffset: unread.endOffset,
       jobs: countsOf(stats, unread.records - blockedRecords, blockedRecords),
-      totals: totals({ groupId: query.group, topic: query.topic, partition: query.partition }),
+      totals: totals(name),
       oldestAgeSeconds: unreadAgeSeconds === null ? null : Math.max(unreadAgeSeconds, (stats.oldestAgeMs ?? 0) / 1000),
-      headroomSeconds: startOffset < nextOffset ? backlogs.headroomSeconds(query, startOffset) : unread.headroomSeconds
+      headroomSeconds: this.#headroomSeconds(query, stats, unread),
+      recentlyDeleted: recentlyDeleted(name)
     }
+  }
+
+  #headroomSeconds(id: PartitionId, { startOffset, nextOffset }: SharePartitionStats, unread: Backlog): number | null {
+    const { backlogs } = this.#options
+    if (backlogs.keepsJob(id, startOffset)) return Number.POSITIVE_INFINITY
+    return startOffset < nextOffset ? backlogs.headroomSeconds(id, startOffset) : unread.headroomSeconds
   }
 }
 

@@ -17,6 +17,8 @@ export interface QueueMeasurement {
   readonly oldestAgeSeconds: number | null
   /** Time until retention may delete an unfinished or delayed job; Infinity if it never will. */
   readonly headroomSeconds: number | null
+  /** The unfinished jobs that the leader has recently found deleted. A broker of an earlier release omits this. */
+  readonly recentlyDeleted?: number | undefined
 }
 
 export interface QueuePartitionView extends PartitionId {

@@ -13,6 +13,7 @@ import {
 } from '../../config/topic.ts'
 import { inheritedValue, isTopicSettingName, TOPIC_SETTINGS } from '../../config/topic-schema.ts'
 import { tieringProblem } from '../../config/topic-tiering.ts'
+import { keepJobsProblem } from '../../controller/keep-jobs.ts'
 import type { MetadataRecord, TopicImage } from '../../metadata/records.ts'
 
 export interface CopiedSettings {
@@ -21,7 +22,7 @@ export interface CopiedSettings {
   readonly skipped: readonly string[]
 }
 
-export function copiedSettings(source: Configs, broker: ConfigValues): CopiedSettings {
+export function copiedSettings(source: Configs, broker: ConfigValues, protocolVersion: number): CopiedSettings {
   const configs = new Map<string, string>()
   const skipped: string[] = []
   for (const [name, { value, isOwn }] of withoutLegacyLimit(source)) {
@@ -33,7 +34,7 @@ export function copiedSettings(source: Configs, broker: ConfigValues): CopiedSet
         'value' in parsed && JSON.stringify(parsed.value) === JSON.stringify(inheritedValue(name, broker))
       if (isOwn || !isDefault) configs.set(name, canonicalValue(name, value))
     } else if (isOwn) {
-      const reason = skipReason(name, value, broker)
+      const reason = keepJobsProblem(name, protocolVersion) ?? skipReason(name, value, broker)
       if (reason === null) configs.set(name, value)
       else skipped.push(reason)
     }

@@ -183,7 +183,7 @@ async function readSettings(
         else findings.push(copyResult('setting', name, 'failed', errorText(error)))
         return []
       }
-      const { configs, skipped } = copiedSettings(source, pass.context.settings())
+      const { configs, skipped } = copiedSettings(source, pass.context.settings(), pass.context.image.protocolVersion)
       for (const reason of skipped) findings.push(copyResult('setting', name, 'skipped', reason))
       return [{ ...topic, configs }]
     })

@@ -1,4 +1,5 @@
 // Metrics of job queues (share groups): gauges from their coordinator, and events from their partitions' leaders.
+
 import {
   type BrokerMetrics,
   type Cells,
@@ -16,6 +17,7 @@ import {
   type QueueView,
   queueSum
 } from '../../cluster-view/queues/queue-view.ts'
+import { RecentCounts } from '../../share/retention/recent-counts.ts'
 import type {
   RecordOutcome,
   RetryCause,
@@ -165,15 +167,22 @@ export class QueueEvents implements ShareReporter {
   readonly #options: QueueEventsOptions
   readonly #series = new Map<string, GroupTopicSeries>()
   readonly #totals = new Map<string, JobTotals>()
+  readonly #deleted: RecentCounts
 
   constructor(options: QueueEventsOptions) {
     this.#options = options
+    this.#deleted = new RecentCounts(options.clock)
     options.metrics.beforeRender(() => this.#removeUnused())
   }
 
   /** The job totals of a share partition, which are counted even while metrics are disabled. */
   totalsOf(name: SharePartitionName): JobTotals {
     return { ...(this.#totals.get(keyOf(name)) ?? NO_TOTALS) }
+  }
+
+  /** The deleted jobs of a share partition. Unlike its totals, this count expires, and survives unloading. */
+  recentlyDeleted(name: SharePartitionName): number {
+    return this.#deleted.get(keyOf(name))
   }
 
   opened(name: SharePartitionName): SharePartitionReporter {
@@ -190,6 +199,7 @@ export class QueueEvents implements ShareReporter {
       finished: (outcome, count) => {
         if (outcome !== 'cancelled') totals[TOTAL_KEY_BY_OUTCOME[outcome]] += count
         counters.finished[outcome].add(count)
+        if (outcome === 'deleted') this.#deleted.add(keyOf(name), count)
         if (outcome === 'discarded' || outcome === 'deleted')
           this.#logRateLimited(name, 'warn', { ...JOBS_LOST_EVENTS[outcome], count })
       },

@@ -5,7 +5,7 @@ import type { Clock } from '@streambus/base'
 import { runSliced, slicedResult } from '@streambus/base/scheduling'
 import type { RetainedSegment, Unread } from '@streambus/storage-log'
 import { remoteRange } from '../../replica/across-tiers.ts'
-import { isExpirable } from '../../replica/bounds/bounds.ts'
+import { isExpirable, isJobExpirable } from '../../replica/bounds/bounds.ts'
 import { tryRead } from '../../replica/log-dirs/disk-failure.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
@@ -100,6 +100,12 @@ export class LocalBacklogs {
   headroomSeconds(id: PartitionId, offset: number): number | null {
     const replica = this.#leaderReplica(id)
     return replica && this.#headroom(replica, offset, this.#historyOf(replica).ends)
+  }
+
+  /** Whether retention spares the record at `offset` while a share group has not finished it. */
+  keepsJob(id: PartitionId, offset: number): boolean {
+    const replica = this.#leaderReplica(id)
+    return replica !== null && !isJobExpirable(replica, offset)
   }
 
   /** Null for a partition that this broker does not lead. */

@@ -40,6 +40,7 @@ export interface BoundsInput {
   readonly remote: RemoteLog | null
   readonly sharedLogStart: number
   readonly sourceLogStart: number
+  readonly releasedEnd: number
   readonly highWatermark: number
   readonly logStableOffset: number
   readonly isSoleReplica: boolean
@@ -53,7 +54,7 @@ export function boundsOf(input: BoundsInput, limits = input.limits): Bounds {
   const held = (bound: CleanupBound, ...ends: number[]): number =>
     Math.min(...ends, ...holds.map(hold => hold[bound] ?? Infinity))
   const [readEnd, stableEnd] = [readEndOf(input, limits), stableEndOf(input, limits)]
-  const retentionEnd = held('retentionEnd', retentionEndOf(limits, input.sourceLogStart))
+  const retentionEnd = held('retentionEnd', retentionEndOf(limits, input))
   // A tiered partition may delete only what it has uploaded. In any other, the local log is the only copy.
   const localEnd = isTiered(input.settings, remote)
     ? (remote?.endOffset ?? 0)
@@ -96,9 +97,9 @@ function limitToCut(input: BoundsInput, offset: number, cutOffset: number | unde
  * The offset below which retention may delete the last copy of a record. A mirrored topic's retention settings may be
  * stale, so it keeps what its source has. If it follows the source's log start, it needs no retention at all.
  */
-function retentionEndOf(limits: PartitionLimits, sourceLogStart: number): number {
+function retentionEndOf(limits: PartitionLimits, { sourceLogStart, releasedEnd }: BoundsInput): number {
   if (isRetentionStopped(limits)) return 0
-  if (!limits.isMirrored) return Infinity
+  if (!limits.isMirrored) return limits.keepsJobs ? releasedEnd : Infinity
   return followsLogStart(limits) ? 0 : (limits.cut?.startOffset ?? sourceLogStart)
 }
 
@@ -107,6 +108,11 @@ export function isExpirable({ limits, holds }: BoundsInput, offset: number): boo
   return (
     !isRetentionStopped(limits) && Object.values(holds).every(({ retentionEnd = Infinity }) => offset < retentionEnd)
   )
+}
+
+/** Like `isExpirable`, for a record that a share group has not finished. */
+export function isJobExpirable(input: BoundsInput, offset: number): boolean {
+  return !input.limits.keepsJobs && isExpirable(input, offset)
 }
 
 /** A partition stays tiered after tiering is turned off, for as long as it has remote segments. */

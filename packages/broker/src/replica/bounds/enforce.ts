@@ -1,13 +1,14 @@
 // Moves log starts within a partition's bounds: by retention in both tiers, and as the metadata or a mirror requires.
 import { type Clock, DiskError, mark, skippedMs } from '@streambus/base'
 import type { SteppedWork } from '@streambus/base/scheduling'
-import { isUnreadable, type Log, LogCorrupt } from '@streambus/storage-log'
+import { countExpired, isUnreadable, type Log, LogCorrupt, type RetainedSegment } from '@streambus/storage-log'
 import type { TopicSettings } from '../../config/topic.ts'
 import type { MetadataImage, PartitionImage } from '../../metadata/image.ts'
 import { localRetention } from '../local-retention.ts'
 import type { DirectoryState } from '../log-dirs/directory-state.ts'
+import { tryRead } from '../log-dirs/disk-failure.ts'
 import type { ReplicaState } from '../replica-state.ts'
-import { type Bounds, type BoundsInput, boundsOf } from './bounds.ts'
+import { type Bounds, type BoundsInput, boundsOf, isTiered } from './bounds.ts'
 import { limitsOf, requiredLogStart } from './limits.ts'
 
 /** The members of Replica that this file uses. They are documented in replica.ts. */
@@ -69,11 +70,14 @@ function* deleteExpiredSegment(
  * The end of the remote segments that are beyond `retention.ms` or `retention.bytes`; null if there are none. Records
  * that are not uploaded yet are left to a later check. `nowMs` is the retention clock's time.
  */
-export function expiredRemoteEnd(replica: BoundedReplica, nowMs: number): number | null {
+export function expiredRemoteEnd(
+  replica: BoundedReplica,
+  nowMs: number,
+  { retentionEnd } = replica.bounds
+): number | null {
   const { remote, settings, clock } = replica
   if (remote === null || remote.segments.length === 0) return null
   const { retentionMs, retentionBytes } = settings.log
-  const { retentionEnd } = replica.bounds
   let excessBytes = retentionBytes < 0 ? -1 : remote.sizeBytes + bytesAfter(replica, remote.endOffset) - retentionBytes
   let offset: number | null = null
   for (const { sizeBytes, maxTimestampMs, endOffset } of remote.segments) {
@@ -84,6 +88,45 @@ export function expiredRemoteEnd(replica: BoundedReplica, nowMs: number): number
     offset = endOffset
   }
   return offset
+}
+
+export interface ExpiredSegment {
+  readonly endOffset: number
+  readonly sizeBytes: number
+  /** The time from which the segment's age counts. */
+  readonly newestMs: number
+}
+
+/** The segments whose last copy retention would delete if no job were unfinished, oldest first. */
+export function expiredSegments(replica: BoundedReplica, nowMs: number): ExpiredSegment[] {
+  const { log, remote, settings, clock } = replica
+  const bounds = boundsOf(replica, { ...replica.limits, keepsJobs: false })
+  if (isTiered(settings, remote)) {
+    const expiredEnd = expiredRemoteEnd(replica, nowMs, bounds) ?? 0
+    const segments = remote?.segments.filter(({ endOffset }) => endOffset <= expiredEnd) ?? []
+    return segments.map(({ endOffset, sizeBytes, maxTimestampMs }) => ({
+      endOffset,
+      sizeBytes,
+      newestMs: maxTimestampMs
+    }))
+  }
+  // A hold on `localDeleteEnd` only delays the deletion.
+  const deletableEndOffset = Math.min(bounds.retentionEnd, bounds.readEnd)
+  const input = {
+    config: settings.log,
+    logStartOffset: log.logStartOffset,
+    deletableEndOffset,
+    nowMs,
+    skips: clock.skips
+  }
+  const find = (segments: readonly RetainedSegment[]): ExpiredSegment[] => {
+    let count = 0
+    for (let more = 1; more > 0; count += more) more = countExpired({ ...input, segments: segments.slice(count) })
+    return segments.slice(0, count).map(({ endOffset, sizeBytes, maxTimestampMs, writtenMs }) => {
+      return { endOffset, sizeBytes, newestMs: maxTimestampMs >= 0 ? maxTimestampMs : writtenMs }
+    })
+  }
+  return tryRead(() => log.lookUp(({ all }) => find(all))) ?? []
 }
 
 /** The local bytes that are not also in the remote log (KAFKA-20732). 0 if unreadable, which deletes no extra data. */

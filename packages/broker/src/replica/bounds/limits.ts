@@ -1,7 +1,7 @@
 // What the metadata says about a partition's bounds. It needs no replica, so the controller and backups use it too.
 import type { RetentionLimits } from '@streambus/storage-log'
 import { CLEANUP_PAUSE } from '../../config/cleanup-pause.ts'
-import { hasDeletionProtection, type MetadataImage, type TopicImage } from '../../metadata/image.ts'
+import { hasDeletionProtection, keepsJobs, type MetadataImage, type TopicImage } from '../../metadata/image.ts'
 import { isReadOnly, type MirrorFields } from '../../metadata/mirror-table.ts'
 
 export interface PartitionLimits {
@@ -11,6 +11,8 @@ export interface PartitionLimits {
   readonly isProtected: boolean
   /** The topic has a cleanup pause. */
   readonly isPaused: boolean
+  /** The topic's retention keeps the records that a share group has not finished. */
+  readonly keepsJobs: boolean
   /** Null if no standby's cut limits the partition. */
   readonly cut: PartitionCut | null
 }
@@ -23,7 +25,13 @@ export interface PartitionCut {
   readonly endOffset: number
 }
 
-export const NO_LIMITS: PartitionLimits = { isMirrored: false, isProtected: false, isPaused: false, cut: null }
+export const NO_LIMITS: PartitionLimits = {
+  isMirrored: false,
+  isProtected: false,
+  isPaused: false,
+  keepsJobs: false,
+  cut: null
+}
 
 export function limitsOf(topic: TopicImage | undefined, index: number): PartitionLimits {
   if (topic === undefined) return NO_LIMITS
@@ -31,6 +39,7 @@ export function limitsOf(topic: TopicImage | undefined, index: number): Partitio
     isMirrored: isReadOnly(topic),
     isProtected: hasDeletionProtection(topic.configs),
     isPaused: (topic.configs.get(CLEANUP_PAUSE) ?? '') !== '',
+    keepsJobs: keepsJobs(topic.configs),
     cut: partitionCut(topic, index)
   }
 }
@@ -48,6 +57,16 @@ export function partitionCut({ mirror, cut }: MirrorFields, index: number): Part
 /** Whether the metadata keeps every record from retention. */
 export function isRetentionStopped({ isPaused }: PartitionLimits): boolean {
   return isPaused
+}
+
+/** Whether a reason to keep records from retention has ended. */
+export function keepsLess(limits: PartitionLimits, before: PartitionLimits): boolean {
+  return (isRetentionStopped(before) && !isRetentionStopped(limits)) || (before.keepsJobs && !limits.keepsJobs)
+}
+
+/** Whether retention needs the start offsets of the share groups. A mirror's source applies that rule for its copy. */
+export function waitsForJobs(limits: PartitionLimits): boolean {
+  return limits.keepsJobs && !limits.isMirrored && !isRetentionStopped(limits)
 }
 
 /**

@@ -142,7 +142,13 @@ export function createQueues(context: BrokerContext, needs: QueuesNeeds): Needs<
   const pairsMax = (): number => settings()['metrics.groups.max']
   const events = new QueueEvents({ clock, metrics, repeated, log: log.named('groups'), pairsMax })
   const shares = createShares(context, needs, events)
-  const leaderQueues = new LeaderQueues({ clock, shares, backlogs: lag.local, totals: name => events.totalsOf(name) })
+  const leaderQueues = new LeaderQueues({
+    clock,
+    shares,
+    backlogs: lag.local,
+    totals: name => events.totalsOf(name),
+    recentlyDeleted: name => events.recentlyDeleted(name)
+  })
   const local: QueueServices = { measureQueues: queries => leaderQueues.measure(queries) }
   peers.serve(servicesOf(local satisfies RpcHandlers<'measureQueues'>))
   const { runtime } = coordinators.groups

@@ -6,6 +6,7 @@ import { type HealthSources, passiveChecks } from '../../http/health-checks.ts'
 import { IncidentEvents } from '../../observability/history/incident-events.ts'
 import { bindDiagnosis, logIncidents } from '../../observability/metrics/diagnosis.ts'
 import type { BrokerContext, Monitoring } from './context.ts'
+import { jobRetentionFindings } from './job-retention.ts'
 import { otherBrokersOf } from './running.ts'
 
 export function createDiagnosis(
@@ -27,7 +28,11 @@ export function createDiagnosis(
     checks: () => passiveChecks(healthSources),
     writeError: path => diskProbe.lastError(path)?.message ?? null,
     groupFindings,
-    otherFindings: () => [...notifier.findings(), ...jobIdFindings(context.nodeId, running()?.jobIds.usage() ?? [])],
+    otherFindings: () => [
+      ...notifier.findings(),
+      ...jobIdFindings(context.nodeId, running()?.jobIds.usage() ?? []),
+      ...jobRetentionFindings(context)
+    ],
     async gatheredFindings() {
       const isProbing = settings()['probe.enabled']
       const [clients, reports] = await Promise.all([

@@ -28,6 +28,7 @@ import type { LogMaintenance } from '../../replica/log-maintenance.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { ReplicaMover } from '../../replica/replica-mover.ts'
 import { NO_OTHER_BROKERS, type OtherBrokers } from '../../rpc/other-brokers.ts'
+import type { JobRetention } from '../../share/retention/job-retention.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import type { RemoteReader } from '../../tiered/remote-reader.ts'
 import type { Stores } from '../../tiered/stores.ts'
@@ -49,6 +50,7 @@ export interface RunningSubsystems extends StorageParts {
   readonly deletedTopics: DeletedTopics
   readonly shares: SharePartitions
   readonly jobIds: JobIds
+  readonly jobRetention: JobRetention
   readonly queues: GroupQueues
   readonly leaderQueues: LeaderQueues
   readonly lag: LagMonitor

@@ -27,6 +27,7 @@ import { createMetadata, createPeers, type MembershipEvents } from './cluster.ts
 import type { BrokerContext, Monitoring } from './context.ts'
 import { createCoordinators, createDataAccess, createDeletedTopics, createQueues } from './coordinators.ts'
 import { fetchServices } from './history-sources.ts'
+import { createJobRetention } from './job-retention.ts'
 import { MirrorLoader } from './mirror-loader.ts'
 import type { MetadataParts, Needs, RunningSubsystems, StorageParts } from './running.ts'
 import { createScheduler } from './schedules.ts'
@@ -87,6 +88,7 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
     fetchSessions: createFetchSessions(context),
     connector: new LocalConnector(),
     ...createQueues(context, { controller, partitions, peers, coordinators, data, configs, lag }),
+    jobRetention: createJobRetention(context, storage, coordinators),
     jobIds: createJobIds(context, peers.clock, monitoring.memoryBytes),
     timelines: lag.timelines,
     clusterView: monitoring.clusterView
@@ -140,7 +142,10 @@ async function createStorage(
     logChecks,
     settingsOf,
     remoteTier: () => remote?.reader,
-    onDeletable: replica => maintenance.housekeeping.retainSoon(replica)
+    onDeletable(replica) {
+      maintenance.housekeeping.retainSoon(replica)
+      context.running()?.jobRetention.checkSoon(replica)
+    }
   })
   const retentionNowMs = (): number => maintenance.retentionClock.nowMs()
   const remoteNeeds = { clusterId: claimed.clusterId, metadata, peers, partitions, retentionNowMs, transactions }

@@ -1,4 +1,5 @@
 import type { Configs } from '@streambus/admin'
+import { KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 import { copiedSettings } from '../../../src/mirror/link/topic-settings.ts'
@@ -15,7 +16,13 @@ test.each([
   const source: Configs = new Map(
     Object.entries(limits).map(([limit, value]) => [nameOf(limit), { value, isOwn: value === '5', isBuiltIn: false }])
   )
-  const { configs, skipped } = copiedSettings(source, (await loadConfig({ flags: {} })).values)
+  const { configs, skipped } = copiedSettings(source, (await loadConfig({ flags: {} })).values, 6)
   expect([configs.get(nameOf('before')), configs.get(nameOf('after'))]).toEqual(expected)
   expect(skipped).toEqual([])
+})
+
+test.for([6, 7])('the setting that keeps jobs is copied only if protocol version %i has it', async version => {
+  const source: Configs = new Map([[KEEP_JOBS_SETTING, { value: 'true', isOwn: true, isBuiltIn: false }]])
+  const { configs, skipped } = copiedSettings(source, (await loadConfig({ flags: {} })).values, version)
+  expect([configs.size, skipped.length]).toEqual(version === 7 ? [1, 0] : [0, 1])
 })

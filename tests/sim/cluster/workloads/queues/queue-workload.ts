@@ -1,13 +1,14 @@
 // The workload `queues`: applications add, schedule and cancel jobs, and the workers of share groups run them. The
 // backlog must return to zero, and the queue oracle checks every request against the logs.
 import { findCoordinator } from '@streambus/client'
-import { OFFSETS_TOPIC } from '@streambus/protocol'
+import { KEEP_JOBS_SETTING, OFFSETS_TOPIC } from '@streambus/protocol'
 import { Application } from '../../../../faults/queues/application.ts'
 import { type QueueEvent, recordShareRequests } from '../../../../faults/queues/events.ts'
 import {
   BATCH_LIMIT,
   createGroup,
   DEAD_LETTER_OPT_IN,
+  DEFAULT_WINDOW_MS,
   deadLetterTopicOf,
   type Group,
   windowConfigOf
@@ -17,11 +18,12 @@ import { drain, verify } from '../../../../faults/queues/verify.ts'
 import { initProducerId } from '../../../../faults/safety/producers.ts'
 import { retrying } from '../../../../faults/safety/session.ts'
 import type { Random } from '../../../kit/random.ts'
-import { JOB_CONTROL_VERSION, SHARE_GROUP_VERSION } from '../../parts.ts'
+import { JOB_CONTROL_VERSION, QUEUE_STATE_VERSION, SHARE_GROUP_VERSION } from '../../parts.ts'
 import type { Context } from '../../safety/context.ts'
 import { Tasks } from '../../safety/tasks.ts'
 import type { ClientProcess } from '../../sim-cluster.ts'
 import { createOwnTopic, drawFaultMs, drawReplicas, stallClient, type Workload } from '../workload.ts'
+import { JobArchive } from './job-archive.ts'
 import { drawQueuePlan, type QueuePlan } from './plan.ts'
 import { queueOf, Worker } from './workers.ts'
 
@@ -42,6 +44,7 @@ export class QueueWorkload implements Workload, Disposable {
   readonly #producers: ClientProcess[] = []
   /** One of the applications of each topic. */
   readonly #applications = new Map<JobSource, Application>()
+  readonly #archives = new Map<string, JobArchive>()
   readonly #tasks = new Tasks()
   #isRunning = false
 
@@ -95,8 +98,12 @@ export class QueueWorkload implements Workload, Disposable {
     await cluster.until(() => this.#tasks.problem())
     await Promise.all([...this.#applications.values()].map(application => application.unscheduleAll()))
     await drain(this.#session, this.#groups)
-    const recording = { events: this.#events, clockSkewMs: plan.clockSkewMs }
+    const recording = { events: this.#events, clockSkewMs: plan.clockSkewMs, archives: this.#archives }
     for (const [name, times] of await verify(this.#session, this.#groups, this.#sources, recording)) count(name, times)
+    for (const { running } of cluster.machines.values()) {
+      for (const { replica } of running?.partitions.leaderships() ?? [])
+        if (replica.limits.keepsJobs) count('finished jobs deleted by retention', replica.clientLogStart)
+    }
     this.#isRunning = false
     for (const { end } of [...this.#producers, ...[...this.#workers.keys()].map(({ process }) => process)]) end('kill')
   }
@@ -121,9 +128,15 @@ export class QueueWorkload implements Workload, Disposable {
     await retrying(session, () => findCoordinator(session.client, 'setup'))
     if (topics.some(({ hasTransactions }) => hasTransactions)) await initProducerId(session, 'setup')
     for (const [index, { partitions: numPartitions, keys, windowMs }] of topics.entries()) {
-      const configs = { ...BATCH_LIMIT, 'segment.bytes': SEGMENT_BYTES, ...windowConfigOf(windowMs) }
+      // The shortest retention that job ids allow.
+      const keepsJobs = cluster.image.protocolVersion >= QUEUE_STATE_VERSION && windowMs < DEFAULT_WINDOW_MS
+      const retention = keepsJobs && { [KEEP_JOBS_SETTING]: 'true', 'retention.ms': String(windowMs) }
+      const configs = { ...BATCH_LIMIT, 'segment.bytes': SEGMENT_BYTES, ...windowConfigOf(windowMs), ...retention }
       const topic = await createOwnTopic(this.#context, this.#random, { name: `jobs-${index}`, numPartitions, configs })
-      this.#sources.push(new JobSource({ ...topic, partitionCount: numPartitions, windowMs }, keys, SLOWDOWN_JOBS))
+      const source = new JobSource({ ...topic, partitionCount: numPartitions, windowMs }, keys, SLOWDOWN_JOBS)
+      this.#sources.push(source)
+      if (keepsJobs) this.#archives.set(topic.name, new JobArchive(session, source.topic))
+      await this.#archives.get(topic.name)?.storeOffsets()
     }
     for (const [index, settings] of groups.entries()) {
       const { topic } = this.#sources[settings.topicIndex] as JobSource
@@ -138,6 +151,9 @@ export class QueueWorkload implements Workload, Disposable {
     const { cluster } = this.#context
     for (const [index, source] of this.#sources.entries()) {
       const session = this.#newProducer()
+      const archive = this.#archives.get(source.topic.name)
+      const topicGroups = this.#groups.filter(({ topic }) => topic === source.topic)
+      if (archive !== undefined) this.#tasks.start('the archive of jobs', () => archive.run(source, topicGroups))
       for (let partition = 0; partition < source.topic.partitionCount; partition++) {
         this.#tasks.start('a producer of jobs', () => source.produce(session, partition, pauseMsMax))
       }

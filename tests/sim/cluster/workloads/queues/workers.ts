@@ -105,7 +105,7 @@ export function clientOf(process: ClientProcess, ids: readonly number[]): Cluste
 }
 
 /** Connections fail with WireError, as real ones do. */
-function dialOf({ dial }: ClientProcess): ClientProcess['dial'] {
+export function dialOf({ dial }: ClientProcess): ClientProcess['dial'] {
   return address =>
     dial(address).catch((error: Error) => Promise.reject(new WireError('refused', address, error.message)))
 }

@@ -1,0 +1,45 @@
+// Connects the retention of unfinished jobs to the coordinators, the replicas, the log and the diagnosis.
+import { evictedJobsFinding, keptJobsFindings, type Observation } from '@streambus/admin/diagnosis'
+import { BrokerCalls } from '../../cluster-view/broker-calls.ts'
+import { shareStarts } from '../../coordinator/group/share-state/share-starts.ts'
+import { servicesOf } from '../../rpc/other-brokers.ts'
+import type { ShareStartQuery } from '../../rpc/share-state.ts'
+import type { RpcHandlers } from '../../rpc/table.ts'
+import { JobRetention } from '../../share/retention/job-retention.ts'
+import type { BrokerContext } from './context.ts'
+import type { Needs } from './running.ts'
+
+const TIMEOUT_MS = 2_500
+
+export function createJobRetention(
+  { nodeId, clock, tasks, settings, log, repeated }: BrokerContext,
+  { controller, partitions, peers, maintenance }: Needs<'controller' | 'partitions' | 'peers' | 'maintenance'>,
+  { groups }: Needs<'coordinators'>['coordinators']
+): JobRetention {
+  const local = { shareStarts: (queries: readonly ShareStartQuery[]) => shareStarts(groups, queries) }
+  peers.serve(servicesOf(local satisfies RpcHandlers<'shareStarts'>))
+  const brokers = new BrokerCalls({ nodeId, clock, local, others: peers, timeoutMs: TIMEOUT_MS })
+  return new JobRetention({
+    nodeId,
+    clock,
+    tasks,
+    partitions,
+    image: controller.image,
+    shareStarts: (brokerId, queries) => brokers.call(brokerId, 'shareStarts', queries),
+    retentionNowMs: () => maintenance.retentionClock.nowMs(),
+    retentionCheckMs: () => settings()['log.retention.check.interval.ms'],
+    retainSoon: replica => maintenance.housekeeping.retainSoon(replica),
+    onEvicted({ topic, index: partition }, count) {
+      const message = 'the disk is almost full: deleting expired records that were kept for unfinished jobs'
+      const fields = { event: 'queue_jobs_evicted', topic, partition, count }
+      repeated.remind(`${fields.event} ${topic}`, { log: log.named('disk'), level: 'warn', message, fields })
+    }
+  })
+}
+
+export function jobRetentionFindings({ nodeId, running }: BrokerContext): Observation[] {
+  const retention = running()?.jobRetention
+  if (retention === undefined) return []
+  const evictions = retention.evictions().map(([topic, count]) => evictedJobsFinding(topic, nodeId, count))
+  return [...keptJobsFindings(retention.kept), ...evictions]
+}
