@@ -130,6 +130,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'broker/config',
     'client',
     'protocol',
+    'protocol/group-records',
     'schema-registry',
     'wire-client'
   ],
@@ -167,6 +168,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'client',
     'console/dead-letters',
     'protocol',
+    'protocol/group-records',
     'protocol/consumer-protocol',
     'protocol/records',
     'schema-registry/codec',

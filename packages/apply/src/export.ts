@@ -18,6 +18,7 @@ import {
 } from '@streambus/admin'
 import type { AclRule } from '@streambus/admin/acl'
 import { Errors, metadataApi } from '@streambus/protocol'
+import { partsNotKept } from '@streambus/protocol/group-records'
 import { WireError } from '@streambus/wire-client'
 import { mirrorEntry } from './file/mirror-entries.ts'
 import {
@@ -68,6 +69,10 @@ export async function exportCluster(target: Target): Promise<Export> {
     const config = settingsEntry(configs)
     return config === undefined ? [] : [[name, { config }] as const]
   })
+  if (
+    [...groups.values()].some(configs => [...configs].some(([name, { isOwn }]) => isOwn && name.startsWith('share.')))
+  )
+    notes.push(`job queues are exported without their ${partsNotKept('export')}`)
   const users = await attempt(() => readUsers(target))
   if (users !== undefined && users.size > 0) {
     notes.push('passwords cannot be read: add `password: { env: VARIABLE }` or `{ file: PATH }` to each user')

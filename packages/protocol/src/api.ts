@@ -82,6 +82,8 @@ const STREAMBUS_APIS = [
   messages.endTopicRestoreApi,
   messages.appendBatchesApi,
   messages.restoreGroupOffsetsApi,
+  messages.exportQueueStateApi,
+  messages.restoreQueueStateApi,
   messages.controlJobApi,
   messages.countJobsApi,
   messages.listDeletedTopicsApi,

@@ -12,9 +12,10 @@ export { METADATA_FILE, partitionPath, saveCluster } from '../../../packages/bac
 export { WireSource } from '../../../packages/backup/src/network/wire-source.ts'
 export { planClusterRestore, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
 export { verifyLogs } from '../../../packages/backup/src/restore/verify-logs.ts'
-export { readGroupOffsets } from '../../../packages/backup/src/topic/group-offsets.ts'
+export { readSavedGroups } from '../../../packages/backup/src/topic/group-offsets.ts'
 export {
   cutSource,
+  directorySource,
   latestCutWith,
   planTopicRestore,
   restoreTopics,

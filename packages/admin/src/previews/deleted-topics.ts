@@ -47,7 +47,7 @@ export async function undeletionNotice(sender: Sender, names: readonly string[])
 /** These always apply, because brokers cannot detect an idle producer or a consumer without a group. */
 export function replacementWarnings(name: string): string[] {
   return [
-    `The topic that is named ${name} now is deleted. It can be undeleted in turn.`,
+    `The topic that is named ${name} now is deleted. It can be undeleted in turn. If it is a job queue, its unfinished jobs and its schedules stay with it.`,
     `Stop the producers and consumers of ${name} first. A running consumer would skip or repeat records, and a ` +
       'running idempotent producer would fail with OUT_OF_ORDER_SEQUENCE_NUMBER.'
   ]

@@ -23,6 +23,7 @@ import {
 import { DELETION_PROTECTION, JOB_ID_PARTITIONS_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
+import { isQueueSetting } from './queues.ts'
 
 export interface DesiredConfigs extends Located {
   readonly name: string
@@ -99,10 +100,12 @@ export function editsOf(
       name !== KEEP_JOBS_SETTING &&
       !THROTTLE_CONFIG.test(name)
   )
-  return [
-    ...edits,
-    ...plan.pruned(undeclaredConfigs).map(([name, { value }]) => ({ name, before: value, value: null }))
-  ]
+  const { kept = [], unlisted = [] } = Object.groupBy(undeclaredConfigs, ([name]) =>
+    isQueueSetting(name, current) ? 'kept' : 'unlisted'
+  )
+  if (plan.options.prune === true && kept.length > 0)
+    plan.notes.add('the settings of job queues are not pruned: set them in the file, or use `streambus config delete`')
+  return [...edits, ...plan.pruned(unlisted).map(([name, { value }]) => ({ name, before: value, value: null }))]
 }
 
 /** The current spelling if it means the same as `value`, so that a second apply changes nothing. */

@@ -13,6 +13,7 @@ import { Errors, protectedTopicMessage } from '@streambus/protocol'
 import type { TopicSpec } from '../spec.ts'
 import { editsOf, planConfigs, positionOf } from './configs.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
+import { deadLetterTopics } from './queues.ts'
 
 const SUCCESS = { errorCode: 0 }
 
@@ -93,7 +94,10 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], currentT
 
 /** Never deletes topics that begin with `__` or `_confluent`, which belong to the broker or its tools. */
 export async function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[], at: string): Promise<void> {
-  const items = plan.pruned(undeclaredTopics.filter(({ name }) => !/^_(_|confluent)/.test(name))).map(topic => {
+  const candidates = undeclaredTopics.filter(({ name }) => !/^_(_|confluent)/.test(name))
+  const kept = await deadLetterTopics(plan, plan.options.prune === true ? candidates.map(({ name }) => name) : [])
+  for (const name of kept) plan.notes.add(`the dead-letter topic ${name} is not pruned: use \`streambus topic delete\``)
+  const items = plan.pruned(candidates.filter(({ name }) => !kept.has(name))).map(topic => {
     const { name, authorizedOperations } = topic
     // Check the permission here, because DeleteTopics has no validateOnly flag.
     if (!isAuthorized(authorizedOperations, 'DELETE'))

@@ -1,6 +1,13 @@
-// Finds the committed offsets of consumer groups and share groups in a backup's `__consumer_offsets`.
+// Finds the committed offsets of groups, and the state of queues, in a backup's `__consumer_offsets`.
 import { OFFSETS_TOPIC } from '@streambus/protocol'
-import { decodeGroupRecord, type GroupRecord, isHiddenName, ownerOfOffset } from '@streambus/protocol/group-records'
+import {
+  decodeGroupRecord,
+  type GroupRecord,
+  isHiddenName,
+  isQueueRecord,
+  ownerOfOffset,
+  type QueueRecord
+} from '@streambus/protocol/group-records'
 import { isControl, isTransactional, readProducerId, readRecords } from '@streambus/protocol/records'
 import { batchesOf, type SourceLog, type TopicSource } from './source.ts'
 
@@ -28,27 +35,43 @@ interface Commit extends StoredOffset {
   readonly order: number
 }
 
+export interface SavedGroups {
+  readonly offsets: readonly SavedOffset[]
+  /** The latest record of each key, without tombstones. */
+  readonly queueRecords: readonly QueueRecord[]
+}
+
 /** `namesById` selects the topics. For `offsetOwners`, see `ownerOfOffset`. */
-export async function readGroupOffsets(
+export async function readSavedGroups(
   source: Pick<TopicSource, 'logsOf'>,
   namesById: ReadonlyMap<string, string>,
   offsetOwners: ReadonlyMap<string, string> = new Map()
-): Promise<SavedOffset[]> {
+): Promise<SavedGroups> {
   const latestCommits = new Map<string, Commit>()
+  const queueRecords = new Map<string, QueueRecord>()
+  const onRecord = (key: Buffer, record: GroupRecord | null): void => {
+    if (!isQueueRecord(record) || !namesById.has(record.topicId)) return
+    if (record.value === null) queueRecords.delete(key.toString('latin1'))
+    else queueRecords.set(key.toString('latin1'), record)
+  }
   for (const log of await source.logsOf(OFFSETS_TOPIC)) {
-    for await (const commit of effectiveCommits(log, namesById, offsetOwners)) {
+    for await (const commit of effectiveCommits(log, namesById, offsetOwners, onRecord)) {
       const key = `${commit.isShareGroup}/${commit.storedName}/${commit.partition}/${commit.groupId}`
       if (commit.order > (latestCommits.get(key)?.order ?? -1)) latestCommits.set(key, commit)
     }
   }
-  return [...latestCommits.values()].filter(({ offset }) => offset >= 0)
+  return {
+    offsets: [...latestCommits.values()].filter(({ offset }) => offset >= 0),
+    queueRecords: [...queueRecords.values()]
+  }
 }
 
 /** Leaves out the commits of aborted and open transactions. */
 async function* effectiveCommits(
   log: SourceLog,
   namesById: ReadonlyMap<string, string>,
-  offsetOwners: ReadonlyMap<string, string>
+  offsetOwners: ReadonlyMap<string, string>,
+  onRecord: (key: Buffer, record: GroupRecord | null) => void
 ): AsyncGenerator<Commit, void> {
   const names = new Set(namesById.values())
   const isRelevant = (name: string): boolean => names.has(name) || offsetOwners.has(name) || isHiddenName(name)
@@ -63,7 +86,11 @@ async function* effectiveCommits(
       continue
     }
     const commits = records.flatMap(({ key, value, offset: order }) => {
-      const saved = key === null ? null : offsetIn(decodeGroupRecord(key, value), namesById, offsetOwners)
+      if (key === null) return []
+      // A copy, so that a record that is kept does not keep the whole read buffer.
+      const record = decodeGroupRecord(key, value && Buffer.from(value))
+      onRecord(key, record)
+      const saved = offsetIn(record, namesById, offsetOwners)
       return saved !== null && isRelevant(saved.storedName) ? [{ ...saved, order }] : []
     })
     if (isTransactional(batch, 0)) pendingByProducer.set(producerId, [...pendingCommits, ...commits])

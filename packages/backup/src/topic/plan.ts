@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto'
 import { beginTopicRestoreApi } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import { BackupUsageError } from '../errors.ts'
-import { readGroupOffsets, type SavedOffset } from './group-offsets.ts'
+import { readSavedGroups, type SavedGroups, type SavedOffset } from './group-offsets.ts'
+import { omittedQueueWarnings, planQueues, type QueuePlan } from './saved-queues.ts'
 import { requireSameSchemas } from './schema-ids.ts'
 import type { CatalogTopic, SourceLog, TopicSource } from './source.ts'
 import type { RestoreList, TargetCluster } from './target-cluster.ts'
@@ -23,7 +24,7 @@ export interface TopicRestoreOptions {
   readonly replicationFactor?: number | undefined
   /** Overrides of the saved settings. */
   readonly configs?: ReadonlyMap<string, string>
-  /** The groups whose offsets are restored. Default: none. */
+  /** The groups whose offsets or queues are restored. Default: none. */
   readonly groups?: readonly string[] | 'all' | undefined
   readonly ignoreSchemas?: boolean | undefined
 }
@@ -40,6 +41,7 @@ export interface TopicPlan {
   readonly cutMs: number
   readonly logs: readonly SourceLog[]
   readonly offsets: readonly SavedOffset[]
+  readonly queues?: readonly QueuePlan[]
   readonly warnings: readonly string[]
 }
 
@@ -70,8 +72,22 @@ export async function planTopicRestore(
   }
   if (source.catalog.clusterId !== list.clusterId && options.ignoreSchemas !== true)
     await requireSameSchemas(source, options.names, target.client)
-  const offsets = await selectOffsets(source, options)
-  return plans.map(plan => ({ ...plan, offsets: offsetsOf(plan, offsets) }))
+  const saved = await selectGroups(source, options)
+  const { groups = [] } = options
+  const isSelected = ({ groupId }: { readonly groupId: string }): boolean =>
+    groups === 'all' || groups.includes(groupId)
+  const context = { target, catalog: source.catalog, restoredNames: options.as === undefined ? options.names : [] }
+  const withGroups = async (plan: TopicPlan): Promise<TopicPlan> => {
+    const records = saved.queueRecords.filter(({ topicId }) => topicId === source.catalog.find(plan.savedName)?.topicId)
+    const queues = await planQueues(context, records.filter(isSelected), plan.logs)
+    const omissions = omittedQueueWarnings(
+      plan.savedName,
+      records.filter(each => !isSelected(each))
+    )
+    const warnings = [...plan.warnings, ...queues.flatMap(queue => queue.warnings), ...omissions]
+    return { ...plan, offsets: offsetsOf(plan, saved.offsets.filter(isSelected)), queues, warnings }
+  }
+  return Promise.all(plans.map(withGroups))
 }
 
 /** Resolves with the id of the hidden topic, which an earlier run may have created. */
@@ -137,16 +153,20 @@ function configsOf({ settings }: CatalogTopic, overrides: ReadonlyMap<string, st
   }))
 }
 
-async function selectOffsets(source: TopicSource, { names, groups }: TopicRestoreOptions): Promise<SavedOffset[]> {
-  if (groups === undefined) return []
-  const offsets = await readGroupOffsets(
-    source,
-    new Map(names.map(name => [source.catalog.find(name)?.topicId ?? '', name])),
-    source.catalog.offsetOwners
-  )
-  if (groups === 'all') return offsets
-  const missingGroup = groups.find(id => !offsets.some(({ groupId }) => groupId === id))
-  if (missingGroup === undefined) return offsets.filter(({ groupId }) => groups.includes(groupId))
+/** Without selected groups, reads only if the backup may have a queue to warn of: a queue stores group settings. */
+async function selectGroups(source: TopicSource, { names, groups }: TopicRestoreOptions): Promise<SavedGroups> {
+  const { catalog } = source
+  const read = (): Promise<SavedGroups> =>
+    readSavedGroups(source, new Map(names.map(name => [catalog.find(name)?.topicId ?? '', name])), catalog.offsetOwners)
+  if (groups === undefined) {
+    const none = { offsets: [], queueRecords: [] }
+    // The records of the topics must stay restorable if the backup's groups are missing or corrupt.
+    return (catalog.groupSettings?.size ?? 0) === 0 ? none : read().catch(() => none)
+  }
+  const saved = await read()
+  const savedIds = new Set([...saved.offsets, ...saved.queueRecords].map(({ groupId }) => groupId))
+  const missingGroup = groups === 'all' ? undefined : groups.find(id => !savedIds.has(id))
+  if (missingGroup === undefined) return saved
   throw new BackupUsageError(`the backup has no offsets of group ${missingGroup} in ${names.join(' or ')}`)
 }
 

@@ -1,7 +1,7 @@
-// Runs a topic restore: creates hidden topics, fills them, sets group offsets, and publishes the topics together.
-import { check } from '@streambus/client'
-import { endTopicRestoreApi, restoreGroupOffsetsApi } from '@streambus/protocol'
-import { BrokerError } from '@streambus/wire-client'
+// Runs a topic restore: creates hidden topics, fills them, restores their groups, and publishes them together.
+import { check, setConfigs } from '@streambus/client'
+import { endTopicRestoreApi, restoreGroupOffsetsApi, restoreQueueStateApi } from '@streambus/protocol'
+import { BrokerError, type Connection } from '@streambus/wire-client'
 import type { OnBytes } from '../host.ts'
 import { mapConcurrently } from '../network/copier.ts'
 import { PartitionUpload } from './partition-upload.ts'
@@ -33,7 +33,10 @@ export async function restoreTopics(
     restores.push({ ...plan, ...topic, uploads })
   }
   await uploadAll(target, restores)
-  for (const restore of restores) await restoreOffsets(target, restore)
+  for (const restore of restores) {
+    await restoreOffsets(target, restore)
+    await restoreQueues(target, restore)
+  }
   while (!(await publish(target, restores))) await uploadAll(target, restores)
 }
 
@@ -59,13 +62,34 @@ async function restoreOffsets(target: TargetCluster, restore: TopicRestore): Pro
         topicId: restore.topicId,
         offsets: remaining.splice(0, OFFSETS_PER_REQUEST)
       }
-      await target.retry(async () => {
-        // Rejects if the restore was cancelled, for which the coordinator has only a retriable error.
-        await target.leaderIds(restore)
-        check(`group ${groupId}`, await (await target.coordinator(groupId)).send(restoreGroupOffsetsApi, request))
-      })
+      await toCoordinator(target, restore, groupId, connection => connection.send(restoreGroupOffsetsApi, request))
     }
   }
+}
+
+async function restoreQueues(target: TargetCluster, restore: TopicRestore): Promise<void> {
+  for (const { groupId, settings, sections } of restore.queues ?? []) {
+    const group = { type: 'group', name: groupId } as const
+    if (settings.size > 0)
+      await target.retry(async () => setConfigs(await target.coordinator(groupId), group, settings))
+    for (const section of sections) {
+      const request = { groupId, topicId: restore.topicId, ...section }
+      await toCoordinator(target, restore, groupId, connection => connection.send(restoreQueueStateApi, request))
+    }
+  }
+}
+
+function toCoordinator(
+  target: TargetCluster,
+  topic: HiddenTopic,
+  groupId: string,
+  send: (connection: Connection) => Promise<{ readonly errorCode: number }>
+): Promise<void> {
+  return target.retry(async () => {
+    // Rejects if the restore was cancelled, for which the coordinator has only a retriable error.
+    await target.leaderIds(topic)
+    check(`group ${groupId}`, await send(await target.coordinator(groupId)))
+  })
 }
 
 /** Resolves with false if a partition has a new leader, which must first confirm that its log is complete. */

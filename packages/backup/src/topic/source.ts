@@ -11,6 +11,8 @@ export interface TopicCatalog {
   readonly urlsOf: UrlsOfOrigin
   /** See `ownerOfOffset`. */
   readonly offsetOwners?: ReadonlyMap<string, string>
+  /** The settings of each group that has any. */
+  readonly groupSettings?: ReadonlyMap<string, ReadonlyMap<string, string>>
   find(name: string): CatalogTopic | undefined
 }
 

@@ -2,7 +2,7 @@ import { ZERO_UUID } from '@streambus/protocol'
 import { encodeWithTopicId } from '@streambus/protocol/group-records'
 import { buildEndMarker, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
 import { expect, test } from 'vitest'
-import { readGroupOffsets } from '../../src/topic/group-offsets.ts'
+import { readSavedGroups } from '../../src/topic/group-offsets.ts'
 
 const TOPIC_ID = Buffer.alloc(16, 1).toString('base64url')
 const DELETED_ID = Buffer.alloc(16, 2).toString('base64url')
@@ -38,6 +38,6 @@ test.each<[string, Buffer[], number[], number[]]>([
     yield Buffer.concat(batches)
   }
   const log = { startOffset: 0, endOffset: batches.length, bytes: 0, unmarkedProducerIds, read }
-  const offsets = await readGroupOffsets({ logsOf: async () => [log] }, new Map([[TOPIC_ID, 't']]))
+  const { offsets } = await readSavedGroups({ logsOf: async () => [log] }, new Map([[TOPIC_ID, 't']]))
   expect(offsets.map(({ offset }) => offset)).toEqual(expected)
 })

@@ -75,6 +75,7 @@ import { controlJobHandler, countJobsHandler } from './1021-job-control.ts'
 import { alterScheduleHandler, listSchedulesHandler } from './1023-schedules.ts'
 import { alterBalanceHandler, describeBalanceHandler } from './1025-balance.ts'
 import { mirrorHandlers } from './1028-mirrors.ts'
+import { exportQueueStateHandler, restoreQueueStateHandler } from './1034-queue-state.ts'
 import { leaderHints } from './current-leaders.ts'
 import type { AnyHandler } from './handler.ts'
 import { HandlerRegistry } from './registry.ts'
@@ -110,6 +111,7 @@ export function createRegistry(
     ...shareHandlers(services),
     controlJobHandler(services),
     countJobsHandler(services),
+    exportQueueStateHandler(services),
     ...transactionHandlers(services),
     ...adminHandlers(services),
     ...mirrorHandlers(services),
@@ -221,7 +223,8 @@ function hiddenTopicHandlers(services: HandlerServices): AnyHandler[] {
     listTopicRestoresHandler(services),
     endTopicRestoreHandler(services),
     appendBatchesHandler(services),
-    restoreGroupOffsetsHandler(services)
+    restoreGroupOffsetsHandler(services),
+    restoreQueueStateHandler(services)
   ]
 }
 

@@ -12,6 +12,7 @@ interface TopicCatalog {
   readonly clusterId: string
   readonly urlsOf: typeof urlsOf
   readonly offsetOwners: ReadonlyMap<string, string>
+  readonly groupSettings: ReadonlyMap<string, ReadonlyMap<string, string>>
   find(name: string): CatalogTopic | undefined
 }
 
@@ -41,5 +42,6 @@ export function topicCatalog(records: Uint8Array): TopicCatalog {
       })
     }
   }
-  return { clusterId: state.clusterId, urlsOf, offsetOwners: state.retained.offsetOwners, find }
+  const groupSettings = new Map(Array.from(state.configuredGroups(), name => [name, state.configsOf('group', name)]))
+  return { clusterId: state.clusterId, urlsOf, offsetOwners: state.retained.offsetOwners, groupSettings, find }
 }

@@ -119,8 +119,11 @@ export class DeliveryState {
     return Math.min(dueMs - this.#now.wallMs, this.#expiryMs - this.#now.monotonicMs)
   }
 
-  /** Restores the stored pages. Drops records from `nextOffset` on, left by a log truncation or a partial write. */
-  *restore(pages: readonly SharePage[], nextOffset: number): Generator<void, void> {
+  /**
+   * Restores the stored pages. Drops records from `nextOffset` on, left by a log truncation or a partial write, and
+   * those below `startOffset`, which an import has left.
+   */
+  *restore(pages: readonly SharePage[], nextOffset: number, startOffset = 0): Generator<void, void> {
     const { table } = this
     this.nextOffset = nextOffset
     yield* table.restore(pages)
@@ -130,7 +133,7 @@ export class DeliveryState {
       records = table.pageFrom((records.at(-1) as InFlightRecord).offset + 1)
     ) {
       for (const record of records) {
-        if (record.offset >= nextOffset) table.delete(record)
+        if (record.offset >= nextOffset || record.offset < startOffset) table.delete(record)
         else this.#restoreRecord(record)
       }
       table.trim()

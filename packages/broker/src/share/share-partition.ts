@@ -292,7 +292,7 @@ export class SharePartition {
       const nextOffset = await whenLoaded(clock, REMOTE_WAIT_MS, findResumeOffset)
       if (nextOffset === null) return
       delivery.advance(this.#now())
-      await runSliced(clock, delivery.restore(pages, nextOffset))
+      await runSliced(clock, delivery.restore(pages, nextOffset, stored.startOffset))
       if (this.#closedBy !== null) return
       const onWritten = (error: Error | null): void => (error === null ? this.#scheduleWaiters() : this.#fail(error))
       this.#writer = new StateWriter({ id, ...owner, delivery, store, stored, writeBytesMax, onWritten })

@@ -192,6 +192,11 @@ export const REQUESTS: Readonly<Record<ServedApi, { readonly version: number; re
     version: 0,
     body: { groupId: 'g', isShareGroup: false, topicId: protocol.ZERO_UUID, offsets: [] }
   },
+  ExportQueueState: { version: 0, body: { groupId: 'g', cursor: '', knownDigests: [] } },
+  RestoreQueueState: {
+    version: 0,
+    body: { groupId: 'g', topicId: protocol.ZERO_UUID, partition: 0, bytes: Buffer.alloc(0) }
+  },
   AlterSchedule: { version: 0, body: { groupId: 'g', topic: 't', name: 's', definition: null } },
   ListSchedules: { version: 0, body: { groupId: 'g', topic: 't' } },
   ListDeletedTopics: { version: 0, body: {} },

@@ -31,7 +31,7 @@ const SELECTED_APIS = process.env['STREAMBUS_ACL_APIS']?.split(',')
 
 const CASES = (Object.keys(REQUIRED_ACLS) as ServedApi[])
   .filter(api => api !== 'ExportMetadata' && api !== 'HoldCommits' && api !== 'AddJobs')
-  .filter(api => !/Restore|Mirror/.test(api) && api !== 'AppendBatches')
+  .filter(api => !/Restore|Mirror|QueueState/.test(api) && api !== 'AppendBatches')
   .filter(api => !['AlterSchedule', 'ListSchedules'].includes(api))
   .filter(api => !['ListDeletedTopics', 'UndeleteTopic', 'PurgeTopic'].includes(api))
   .filter(api => !['DescribeBalance', 'AlterBalance', 'ApplyReplicaPlan'].includes(api))

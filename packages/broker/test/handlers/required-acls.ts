@@ -90,6 +90,8 @@ export const REQUIRED_ACLS = {
   EndTopicRestore: ['CLUSTER_ACTION CLUSTER'],
   AppendBatches: ['CLUSTER_ACTION CLUSTER'],
   RestoreGroupOffsets: ['CLUSTER_ACTION CLUSTER', 'READ GROUP'],
+  ExportQueueState: ['DESCRIBE GROUP'],
+  RestoreQueueState: ['CLUSTER_ACTION CLUSTER', 'READ GROUP'],
   AlterSchedule: ['READ GROUP', 'WRITE TOPIC'],
   ListSchedules: ['DESCRIBE GROUP', 'READ TOPIC'],
   ListDeletedTopics: [],

@@ -73,5 +73,9 @@ export const MIRROR_RPCS = {
   lowerGroupOffsets: [[[1], [{ topicId, endOffsets: [9] }]], ['why']],
   mirrorProgress: [['m'], [{ topicId, index: 0, leaderEpoch: 2, ...offsets, ...progress }]],
   mirrorReport: [['m'], { problems, catchUpRate: 10, cutAgeMs: 900 }],
-  importMirrorOffsets: [[{ link: 'm', action: 'move', partitions: [1], subjects: ['g'] }], problems]
+  importMirrorOffsets: [[{ link: 'm', action: 'move', partitions: [1], subjects: ['g'] }], problems],
+  stageQueues: [
+    [{ link: 'm', groupIds: ['g'], keptDigests: ['d'] }],
+    [{ groupId: 'g', partition: -1, digest: 'd', topicId: 'T' }]
+  ]
 } satisfies { [Name in RpcName]?: [RpcRequest<Name>, RpcResponse<Name>] }

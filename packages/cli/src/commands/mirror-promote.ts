@@ -6,6 +6,7 @@ import { type MirrorProblem, type MirrorStatus, nameList } from '@streambus/admi
 import { patternAlternatives } from '@streambus/base'
 import { check } from '@streambus/client'
 import type { PromoteMirrorResponse } from '@streambus/protocol'
+import { partsNotKept } from '@streambus/protocol/group-records'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
@@ -74,7 +75,7 @@ function forcedLossText(status: MirrorStatus | undefined, { blockers }: PromoteM
   const age = status.cutAgeMs === null ? 'whose age is unknown' : `taken ${formatDuration(status.cutAgeMs)} ago`
   const emptyCount = blockers.filter(({ kind }) => kind === 'no-cut').length
   const emptied = emptyCount === 0 ? '' : `, and EMPTIES ${counted(emptyCount, 'topic')} without a cut`
-  return `--force returns to the stored cut, ${age}${emptied}. Schedules are not copied; declare them again`
+  return `--force returns to the stored cut, ${age}${emptied}. A job queue does not keep its ${partsNotKept('standby')}`
 }
 
 /** Plain names are not read as a regular expression, in which a dot could select another topic. */

@@ -1,5 +1,5 @@
 // `streambus topic restore` and `topic restores`: restores topics into a running cluster, and manages unfinished runs.
-import { formatBytes, formatCount } from '@streambus/admin/format'
+import { counted, formatBytes, formatCount, printable } from '@streambus/admin/format'
 import type { TaskHost } from '@streambus/backup'
 import {
   planTopicRestore,
@@ -115,10 +115,23 @@ function printResult(
     const { name, savedName, replicationFactor, cleanupPause, warnings } = plan
     const partitions = plan.logs.map(({ startOffset, endOffset }, partition) => ({ partition, startOffset, endOffset }))
     const groups = [...new Set(plan.offsets.map(({ groupId }) => groupId))].sort()
-    return { name, savedName, replicationFactor, bytes: bytesOf(plan), partitions, groups, cleanupPause, warnings }
+    const queues = (plan.queues ?? []).map(({ groupId: group, sections, settings, schedules }) => {
+      return { group, hasProgress: sections.length > 0, settings: Object.fromEntries(settings), schedules }
+    })
+    return {
+      name,
+      savedName,
+      replicationFactor,
+      bytes: bytesOf(plan),
+      partitions,
+      groups,
+      queues,
+      cleanupPause,
+      warnings
+    }
   })
   if (options.json) return printJson(io.stdout, { dryRun, cut, createdAt, topics })
-  for (const { name, savedName, replicationFactor, bytes, partitions, groups, cleanupPause } of topics) {
+  for (const { name, savedName, replicationFactor, bytes, partitions, groups, queues, cleanupPause } of topics) {
     const offsetCount = partitions.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0)
     const subject = name === savedName ? name : `${savedName} as ${name}`
     io.stdout.line(`${dryRun ? 'would restore' : 'restored'} ${subject} from ${cut ?? 'the backup'} of ${createdAt}`)
@@ -126,6 +139,14 @@ function printResult(
       `  ${partitions.length} partition(s), replication factor ${replicationFactor}, ${formatCount(offsetCount)} offsets, ${formatBytes(bytes)}`
     )
     io.stdout.line(`  group offsets: ${groups.join(', ') || 'none'}`)
+    for (const { group, hasProgress, settings, schedules } of queues) {
+      const parts = [
+        ...(hasProgress ? ['the progress of each job'] : []),
+        ...(Object.keys(settings).length > 0 ? ["the group's settings"] : []),
+        ...(schedules.length > 0 ? [`${counted(schedules.length, 'schedule')}, running at once`] : [])
+      ]
+      if (parts.length > 0) io.stdout.line(`  queue ${printable(group)}: ${parts.join('; ')}`)
+    }
     io.stdout.line(`  retention and compaction wait: ${CLEANUP_PAUSE}=${cleanupPause}`)
   }
 }

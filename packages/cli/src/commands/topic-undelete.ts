@@ -79,6 +79,9 @@ export async function topicUndelete(call: Call<UndeleteOptions>): Promise<number
   const request = { name, topicId, newName, replacedId: replacedId ?? ZERO_UUID, allowIncomplete, validateOnly: dryRun }
   if (replacedId !== null && !(await confirmReplacement(call, request))) return ExitCode.failure
   const result = await withController(call, async cluster => {
+    const letters = `dlq.${name}`
+    if ((await listDeleted(cluster)).topics.some(each => each.name === letters))
+      io.stderr.line(`topic ${letters} was deleted too; to keep the queue's dead letters, undelete it as well`)
     await send(cluster, `topic ${name}`, undeleteTopicApi, request)
     const incomplete = allowIncomplete ? incompletePartitions : []
     const isOnline = !dryRun && (await awaitLeaders(call, cluster, { name: newName, topicId, incomplete }))

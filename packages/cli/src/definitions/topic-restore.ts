@@ -12,8 +12,8 @@ export function defineTopicRestore(definition: Definition, topic: Command): void
       'with an object store: this cut, or the last one until this time (default: the latest that has the topics)'
     )
     .option('--as <name>', 'restore one topic under this name')
-    .option('--group <id>', "also restore this group's offsets (repeatable)", collect)
-    .option('--all-groups', 'also restore the offsets of all groups')
+    .option('--group <id>', "also restore this group's offsets or job queue (repeatable)", collect)
+    .option('--all-groups', 'also restore the offsets and job queues of all groups')
     .option(
       '-r, --replication-factor <n>',
       'replication factor (default: the original, at most the number of brokers)',

@@ -20,6 +20,15 @@ export {
   type TargetMemberRecord
 } from './group-record.ts'
 export { hiddenNameOf, isHiddenName, ownerOfOffset } from './offset-owner.ts'
+export { isQueueRecord, partsNotKept, type QueueRecord } from './queue-parts.ts'
+export {
+  decodeSection,
+  encodeSection,
+  importedProgress,
+  SCHEDULES_SECTION,
+  type SectionId,
+  sectionIdOf
+} from './queue-sections.ts'
 export type {
   ClassicGroupValue,
   ConsumerGroupValue,

@@ -111,7 +111,7 @@ test('a slow read of the source overwrites neither a later import nor a moved gr
       source: () => atSource.client
     }
     const { copier } = running.mirrors.loaded ?? expect.fail('the mirror is not loaded')
-    const importer = new Importer(context as unknown as MirrorContext, copier)
+    const importer = new Importer(context as unknown as MirrorContext, copier, null as never)
     const readAfter = async (offset: number): Promise<() => Promise<unknown>> => {
       await atSource.commit(offset)
       const snapshot = await importer.read(link, { includes: () => true, known: [] })

@@ -22,7 +22,7 @@ import type { ReadRecord, ReplicaView } from '../../../faults/safety/read-replic
 import { labelOf, type PartitionRef, type TopicRef } from '../../../faults/safety/session.ts'
 import type { SimStore } from '../../kit/sim-store.ts'
 import { holds } from '../../kit/violation.ts'
-import { RecordCodec, RemoteTable, readGroupOffsets, topicCatalog } from '../parts.ts'
+import { RecordCodec, RemoteTable, readSavedGroups, topicCatalog } from '../parts.ts'
 
 /** Oldest first. */
 export function storedCuts(store: SimStore, url: string): StoredCut[] {
@@ -89,7 +89,7 @@ export class StoredCut {
     return (await this.savedOffsets(topic)).filter(each => each.groupId === groupId).map(({ offset }) => offset)
   }
 
-  savedOffsets({ id, name }: TopicRef): ReturnType<typeof readGroupOffsets> {
+  async savedOffsets({ id, name }: TopicRef) {
     const logs = this.partitions
       .filter(({ topic }) => topic.name === OFFSETS_TOPIC)
       .map(ref => {
@@ -100,7 +100,7 @@ export class StoredCut {
         return { ...(this.partition(ref) as CutPartition), bytes: 0, read }
       })
     const { offsetOwners } = topicCatalog(this.cut.metadata)
-    return readGroupOffsets({ logsOf: async () => logs }, new Map([[id, name]]), offsetOwners)
+    return (await readSavedGroups({ logsOf: async () => logs }, new Map([[id, name]]), offsetOwners)).offsets
   }
 
   #remoteBatches({ topic, index }: PartitionRef): Buffer[] {

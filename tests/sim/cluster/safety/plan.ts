@@ -41,7 +41,14 @@ export const FEATURES = [
 ] as const
 
 /** The probability that a seed runs each workload. */
-const WORKLOAD_CHANCES = { groups: 0.15, 'exactly-once': 0.2, 'share-groups': 0.08, queues: 0.07, registry: 0.07 }
+const WORKLOAD_CHANCES = {
+  groups: 0.15,
+  'exactly-once': 0.2,
+  'share-groups': 0.08,
+  queues: 0.07,
+  'queue-operations': 0.05,
+  registry: 0.07
+}
 export type WorkloadName = keyof typeof WORKLOAD_CHANCES
 
 /** These do not depend on a seed's triple, so that each workload meets each fault and operation. */
@@ -216,7 +223,8 @@ export function settingsOf({
     ...(hasTightQueueLimits && TIGHT_QUEUE_LIMITS),
     'auto.create.topics.enable': 'false',
     'offsets.commit.timeout.ms': String(commitTimeoutMs),
-    'delete.topic.retention.ms': features.includes('undelete') ? '3600000' : '0',
+    'delete.topic.retention.ms':
+      features.includes('undelete') || features.includes('queue-operations') ? '3600000' : '0',
     'log.cleaner.backoff.ms': '300',
     'log.cleaner.io.buffer.size': '4096',
     'log.cleaner.replica.wait.max.ms': String(purgeWaitMsMax),

@@ -8,6 +8,7 @@ import type { Session, TopicRef } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
 import { LATEST_VERSION } from '../parts.ts'
 import { storedCuts } from '../remote/stored-cuts.ts'
+import type { SimCluster } from '../sim-cluster.ts'
 import { blockDirection } from './network-steps.ts'
 import { isProtected } from './protection.ts'
 import type { Scene, Step } from './scene.ts'
@@ -60,6 +61,19 @@ function isolateLeader(scene: Scene): number | null {
   return leader
 }
 
+/** Calls the active controller directly, because a client's delayed retry would delete the undeleted topic. */
+export async function deleteOnce(cluster: SimCluster, id: string): Promise<void> {
+  while (cluster.image.topicById(id) !== undefined) {
+    const machine = cluster.machines.get(cluster.controllerId ?? -1)
+    const running = machine?.isServing === true ? machine.running : null
+    let isPending = running !== null
+    void running?.controller.deleteTopic(id).finally(() => (isPending = false))
+    await cluster.sleep(10)
+    await cluster.until(() => (isPending && machine?.running === running ? 'deleting' : null), Number.POSITIVE_INFINITY)
+  }
+  cluster.trace.add(`OPERATOR: topic ${id} is deleted`)
+}
+
 class RoundTrip {
   readonly #scene: Scene
   readonly #session: Session
@@ -93,7 +107,7 @@ class RoundTrip {
   async run(staleLeaderId: number | null): Promise<void> {
     const { cluster, random, plan, topic, workload, ledger } = this.#scene
     const { name, id } = this.#ref
-    await this.#delete()
+    await deleteOnce(this.#scene.cluster, this.#ref.id)
     if (random.chance(0.7)) workload.endTransaction()
     await this.#producer.end('commit')
     if (staleLeaderId === null) await this.#pause()
@@ -115,7 +129,7 @@ class RoundTrip {
     if (random.chance(0.3)) {
       if (!(await this.#undelete(`renamed-${id}`))) return this.#abandon()
       await this.#pause()
-      await this.#delete()
+      await deleteOnce(this.#scene.cluster, this.#ref.id)
     }
     if (plan.hasSingleOffsetsReplica) this.#delayUndeletionAtCoordinator()
     if (!(await this.#undelete(name))) return this.#abandon()
@@ -129,24 +143,6 @@ class RoundTrip {
     if (random.chance(0.7)) await new Admin(this.#session).setConfig(this.#ref, 'streambus.cleanup.paused.until', null)
     await cluster.until(() => this.#staleBroker(), Number.POSITIVE_INFINITY)
     topic.isDeleted = false
-  }
-
-  /** Calls the active controller directly, because a client's delayed retry would delete the undeleted topic. */
-  async #delete(): Promise<void> {
-    const { cluster } = this.#scene
-    const { id } = this.#ref
-    while (cluster.image.topicById(id) !== undefined) {
-      const machine = cluster.machines.get(cluster.controllerId ?? -1)
-      const running = machine?.isServing === true ? machine.running : null
-      let isPending = running !== null
-      void running?.controller.deleteTopic(id).finally(() => (isPending = false))
-      await cluster.sleep(10)
-      await cluster.until(
-        () => (isPending && machine?.running === running ? 'deleting' : null),
-        Number.POSITIVE_INFINITY
-      )
-    }
-    cluster.trace.add(`OPERATOR: topic ${id} is deleted`)
   }
 
   async #createNamesake(): Promise<TopicRef | null> {
@@ -164,7 +160,7 @@ class RoundTrip {
     const { id } = this.#ref
     while (cluster.image.topicById(id)?.name !== newName) {
       // A delayed request may have undeleted the topic under its other name.
-      await this.#delete()
+      await deleteOnce(this.#scene.cluster, this.#ref.id)
       const retained = cluster.image.retained.byId(id)
       holds(retained !== undefined, 'LOST', () => `the deleted topic ${id} is not retained`)
       const replacedId = cluster.image.topicByName(newName)?.id

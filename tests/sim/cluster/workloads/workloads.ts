@@ -8,6 +8,7 @@ import type { Step } from '../safety/scene.ts'
 import { Tasks } from '../safety/tasks.ts'
 import type { Workload as Producers } from '../safety/workload.ts'
 import { GroupWorkload } from './groups/group-workload.ts'
+import { OperationsWorkload } from './queues/operations-workload.ts'
 import { QueueWorkload } from './queues/queue-workload.ts'
 import { ShareWorkload } from './queues/share-workload.ts'
 import { RegistryWorkload } from './registry-workload.ts'
@@ -18,6 +19,7 @@ const FACTORIES: Record<WorkloadName, (context: Context, random: Random) => Work
   'exactly-once': (context, random) => new GroupWorkload(context, random, true),
   'share-groups': (context, random) => new ShareWorkload(context, random),
   queues: (context, random) => new QueueWorkload(context, random),
+  'queue-operations': (context, random) => new OperationsWorkload(context, random),
   registry: (context, random) => new RegistryWorkload(context, random)
 }
 /** These workloads read the topics of the model, so they meet every operation on a topic. */

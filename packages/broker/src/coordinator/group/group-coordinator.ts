@@ -20,6 +20,7 @@ import { type AdmitGroupUse, GroupGate, topicNames } from './group-gate.ts'
 import type { CommitRequest, GroupShard } from './group-shard.ts'
 import type { TopicPartition } from './offsets/offset-metadata-manager.ts'
 import type { CommittedOffset } from './offsets/offset-store.ts'
+import { QueueTransfer } from './queue-transfer.ts'
 import { ShareCoordinator } from './share/share-coordinator.ts'
 
 export interface GroupSummary {
@@ -42,12 +43,14 @@ export interface GroupCoordinatorOptions {
   /** Waits until this broker has all committed metadata. Resolves with false if no controller confirms that. */
   readonly isUpToDate: () => Promise<boolean>
   readonly admit: AdmitGroupUse
+  readonly writeBytesMax: () => number
 }
 
 /** Methods resolve once the state that their response reflects is committed, and reject with CoordinatorError. */
 export class GroupCoordinator {
   readonly gate: GroupGate
   readonly share: ShareCoordinator
+  readonly queues: QueueTransfer
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #options: GroupCoordinatorOptions
 
@@ -61,6 +64,7 @@ export class GroupCoordinator {
       groupId => topics.topicByName(OFFSETS_TOPIC)?.partitions[runtime.partitionOf(groupId)]?.leaderEpoch
     )
     this.share = new ShareCoordinator(runtime, topics, this.gate)
+    this.queues = new QueueTransfer(runtime, options.writeBytesMax)
   }
 
   /** Resolves when the join phase ends. A CoordinatorError becomes a response with its error code. */

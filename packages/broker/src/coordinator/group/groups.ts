@@ -26,6 +26,8 @@ import type { GroupListener } from './offsets/offset-store.ts'
 import type { ScheduleStore } from './schedules/schedule-store.ts'
 import type { ShareGroupSnapshot } from './share/share-shard.ts'
 
+const WRITE_BYTES_MAX = 128 * 1024
+
 export interface GroupsOptions {
   readonly controller: Commands
   readonly partitions: Pick<ReplicaManager, 'leader'>
@@ -48,6 +50,8 @@ export interface GroupsOptions {
 /** This broker's group coordinator, with read-only views of its groups. */
 export class Groups {
   readonly coordinator: GroupCoordinator
+  /** The size at which a write of share state ends, because it becomes one batch in the coordinator's log. */
+  readonly writeBytesMax: () => number
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly topic: InternalTopic
   readonly #topics: Commands['image']
@@ -89,7 +93,18 @@ export class Groups {
       commitTimeoutMs: () => settings()['offsets.commit.timeout.ms'],
       reporter: hostReporter
     })
-    this.coordinator = new GroupCoordinator(this.runtime, { topics: visibleTopics, patterns, isUpToDate, admit })
+    this.writeBytesMax = () => {
+      const topicLimit = controller.image.configsOf('topic', OFFSETS_TOPIC).get('max.message.bytes')
+      return Math.min(WRITE_BYTES_MAX, Number(topicLimit ?? settings()['message.max.bytes']) / 2)
+    }
+    const { writeBytesMax } = this
+    this.coordinator = new GroupCoordinator(this.runtime, {
+      topics: visibleTopics,
+      patterns,
+      isUpToDate,
+      admit,
+      writeBytesMax
+    })
     controller.onImage(changedTopics => {
       this.#deleteOrphanedOffsets(changedTopics)
       this.#sweepShareState()

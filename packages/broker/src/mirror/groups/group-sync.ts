@@ -10,8 +10,9 @@ import { repeating, type Task } from '../workers.ts'
 import { denial, scheduleBlockers } from './blockers.ts'
 import { copyGroupSettings } from './group-settings.ts'
 import { Importer, type Snapshot } from './importer.ts'
-import { isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
+import { copiesQueues, isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
 import { Mover, moveRecorder, offsetSum, sourceState } from './mover.ts'
+import { QueueImporter } from './queue-importer.ts'
 import { followsGroups, selectorOf } from './selection.ts'
 import type { GroupName, SourceGroup } from './source-groups.ts'
 
@@ -22,13 +23,15 @@ const UNUSED_MOVE_MS = 120_000
 
 export class GroupSync {
   readonly mover: Mover
+  readonly queues: QueueImporter
   readonly #context: MirrorContext
   readonly #importer: Importer
   readonly #tasks: ReturnType<typeof repeating>
 
   constructor(context: MirrorContext, copier: Pick<Copier, 'progress'>) {
     this.#context = context
-    this.#importer = new Importer(context, copier)
+    this.queues = new QueueImporter(context)
+    this.#importer = new Importer(context, copier, this.queues)
     this.mover = new Mover(context, this.#importer)
     const task = (intervalMs: number, run: Task['run']): Task => ({
       intervalMs,
@@ -47,7 +50,7 @@ export class GroupSync {
   }
 
   problems(link: MirrorLink): MirrorProblem[] {
-    return [...this.#tasks.problems(link), ...this.mover.longWaits(link)]
+    return [...this.#tasks.problems(link), ...this.mover.longWaits(link), ...this.queues.problems()]
   }
 
   /** Resolves with what blocks the move or the promotion. */
@@ -76,8 +79,12 @@ export class GroupSync {
         return (await this.#importer.importFinal(snapshot, group, isDryRun)) ?? []
       return moveOf(image, link, group.groupId) === undefined ? this.#problemsOf(link, group) : []
     }
-    const schedules = snapshot.groups.map(group => scheduleBlockers(source(link), group, names))
-    return (await Promise.all([...groups.map(blockersOf), ...schedules])).flat()
+    const uncopiedNames = new Set([...names].filter(name => !copiesQueues(image.topicByName(name))))
+    const scheduleBlockersOf = async (group: SourceGroup): Promise<MirrorProblem[]> => [
+      ...(await scheduleBlockers(source(link), group, uncopiedNames)),
+      ...(group.isShareGroup && !isDryRun ? await this.queues.blockers(link, group.groupId, [...names]) : [])
+    ]
+    return (await Promise.all([...groups.map(blockersOf), ...snapshot.groups.map(scheduleBlockersOf)])).flat()
   }
 
   async #followSource(link: MirrorLink): Promise<MirrorProblem[]> {

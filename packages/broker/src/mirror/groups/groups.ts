@@ -1,17 +1,23 @@
 // Imports the offsets of the source's groups until they move to this cluster. Routes that work to their coordinators.
 
-import { sleep } from '@streambus/base/scheduling'
-import type { Input, MoveMirrorGroupRequest, MoveMirrorGroupResponse } from '@streambus/protocol'
+import { sleep, waitAtMost } from '@streambus/base/scheduling'
+import { listGroups } from '@streambus/client'
+import {
+  exportQueueStateApi,
+  type Input,
+  type MoveMirrorGroupRequest,
+  type MoveMirrorGroupResponse
+} from '@streambus/protocol'
 import { apiError, NO_ERROR } from '../../controller/command-queue.ts'
 import type { GroupUse } from '../../coordinator/group/group-gate.ts'
 import { brokerCalls, leaderOf } from '../../partition-access/cluster-access.ts'
 import { unwrap } from '../../partition-access/partition-access.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import type { GroupOffsets, ImportRequest } from '../../rpc/mirror/group-shapes.ts'
+import type { GroupOffsets, ImportRequest, StagedSection, StageRequest } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { servicesOf } from '../../rpc/other-brokers.ts'
-import type { RpcHandlers } from '../../rpc/table.ts'
+import { QUEUE_STATE_VERSION, type RpcHandlers } from '../../rpc/table.ts'
 import type { MirrorContext } from '../context.ts'
 import { type MirroredTopic, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
@@ -26,9 +32,14 @@ const COORDINATOR_TIMEOUT_MS = 12_000
 /** How long a promotion waits for offsets that are about to arrive, such as those of a standby's next cut. */
 const CATCH_UP_MS = 3_000
 const CATCH_UP_RETRY_MS = 200
+/** A cut does not wait longer for a coordinator, and then lacks the sections of its queues. */
+const STAGE_TIMEOUT_MS = 1_500
 
 export class Groups {
-  readonly services: Partial<RpcHandlers> = { importMirrorOffsets: request => this.#handle(request) }
+  readonly services: Partial<RpcHandlers> = {
+    importMirrorOffsets: request => this.#handle(request),
+    stageQueues: request => this.#stage(request)
+  }
   readonly workers: Workers<GroupSync>
   readonly #context: MirrorContext
 
@@ -88,6 +99,34 @@ export class Groups {
     })
   }
 
+  /**
+   * Makes the coordinators read the source's queues, for a cut whose offsets are read afterwards. They keep `needed`,
+   * the sections of earlier cuts. Resolves with undefined if one of the clusters cannot copy queues.
+   */
+  async stageQueues(
+    link: MirrorLink,
+    needed: readonly Pick<StagedSection, 'groupId' | 'digest'>[]
+  ): Promise<StagedSection[] | undefined> {
+    const { nodeId, clock, image, source, peers, coordinators } = this.#context
+    const { topic, runtime } = coordinators.groups
+    if (image.protocolVersion < QUEUE_STATE_VERSION || link.groups === '') return undefined
+    if ((await source(link).any()).versionOf(exportQueueStateApi) === null) return undefined
+    const listed = await listGroups(source(link))
+    const shareGroups = listed.filter(({ groupId, type }) => type === 'share' && selectorOf(link).hasGroup(groupId))
+    if (shareGroups.length > 0) await ensureCoordinators(this.#context)
+    const leaders = image.topicByName(topic.name)?.partitions.map(({ leader }) => leader) ?? []
+    const broker = brokerCalls(nodeId, servicesOf(this.services), peers)
+    const responses = Array.from(new Set(leaders.filter(id => id >= 0)), async brokerId => {
+      const isOwn = ({ groupId }: { readonly groupId: string }): boolean =>
+        leaders[runtime.partitionOf(groupId)] === brokerId
+      const groupIds = shareGroups.filter(isOwn).map(({ groupId }) => groupId)
+      const keptDigests = [...new Set(needed.filter(isOwn).map(({ digest }) => digest))]
+      const staging = broker(brokerId)('stageQueues', [{ link: link.name, groupIds, keptDigests }]).catch(() => [])
+      return ((await waitAtMost(clock, STAGE_TIMEOUT_MS, staging)) ?? []).filter(isOwn)
+    })
+    return (await Promise.all(responses)).flat()
+  }
+
   /** Makes every coordinator import the offsets of a standby's stored cut now. Resolves with what failed. */
   importCut(link: MirrorLink): Promise<readonly MirrorProblem[]> {
     return this.#send(link, 'import-cut', [])
@@ -142,6 +181,11 @@ export class Groups {
     } catch (error) {
       return [unknownGroups(error)]
     }
+  }
+
+  async #stage(request: StageRequest): Promise<StagedSection[]> {
+    const link = this.#context.image.mirrors.links.get(request.link)
+    return link === undefined ? [] : this.workers.of(link).queues.stage(link, request)
   }
 
   async #handle(request: ImportRequest): Promise<MirrorProblem[]> {

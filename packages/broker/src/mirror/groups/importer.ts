@@ -10,7 +10,8 @@ import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import { type MirrorContext, topicsOf } from '../context.ts'
 import type { Copier } from '../copy/copier.ts'
 import { blocker, sourceBlocker } from './blockers.ts'
-import { followedTopics, isImported, isStored, storeOffsets, type TopicOffset } from './local-groups.ts'
+import { copiesQueues, followedTopics, isImported, isStored, storeOffsets, type TopicOffset } from './local-groups.ts'
+import type { QueueImporter } from './queue-importer.ts'
 import { isAwaited } from './selection.ts'
 import { type GroupName, readGroups, type SourceGroup, type SourceQuery } from './source-groups.ts'
 
@@ -43,10 +44,12 @@ export class Importer {
   readonly #context: MirrorContext
   readonly #copier: Pick<Copier, 'progress'>
   readonly #lastImports = new WeakMap<GroupShard, Map<string, LastImport>>()
+  readonly #queues: QueueImporter
   #sequence = 0
 
-  constructor(context: MirrorContext, copier: Pick<Copier, 'progress'>) {
+  constructor(context: MirrorContext, copier: Pick<Copier, 'progress'>, queues: QueueImporter) {
     this.#context = context
+    this.#queues = queues
     this.#copier = copier
   }
 
@@ -93,17 +96,16 @@ export class Importer {
   /** Imports the offsets of a standby's stored cut. Needs no contact with the source. */
   async importCut(link: MirrorLink, includes: (groupId: string) => boolean): Promise<MirrorProblem[]> {
     const entries = topicsOf(this.#context.image, link.name).flatMap(({ name, cut }) =>
-      (cut?.groups ?? []).filter(({ groupId }) => includes(groupId)).map(group => ({ name, group }))
+      // A queue with only schedules has no offsets.
+      [...(cut?.groups ?? []), ...(cut?.queues ?? []).map(({ groupId }) => ({ groupId, isShareGroup: true }))]
+        .filter(({ groupId }) => includes(groupId))
+        .map(group => ({ name, group }))
     )
     const results = Array.from(
       Map.groupBy(entries, ({ group }) => group.groupId),
       ([groupId, own]) => {
         const isShareGroup = own.some(({ group }) => group.isShareGroup)
-        return this.#importCut(
-          link,
-          { groupId, isShareGroup },
-          own.map(({ name }) => name)
-        )
+        return this.#importCut(link, { groupId, isShareGroup }, [...new Set(own.map(({ name }) => name))])
       }
     )
     return (await Promise.all(results)).flat()
@@ -114,11 +116,17 @@ export class Importer {
     const { link } = snapshot
     const { image, source } = this.#context
     const offsets = this.followedOffsets(link, group)
-    const mirrored = offsets.filter(({ topic }) => isImported(link, image.topicByName(topic)))
+    // Only these lose the progress of a share group beyond its start offsets.
+    const mirrored = offsets.filter(({ topic: name }) => {
+      const topic = image.topicByName(name)
+      return isImported(link, topic) && !copiesQueues(topic)
+    })
     const [rejection] = isDryRun ? [] : await this.import(snapshot, group)
     const problem = (await sourceBlocker(source(link), { ...group, offsets: mirrored })) ?? rejection
     const reason = this.#difference(snapshot, { ...group, offsets }, isDryRun)
-    return problem ?? (reason === null ? null : blocker('group-behind', group.groupId, reason))
+    const blocking = problem ?? (reason === null ? null : blocker('group-behind', group.groupId, reason))
+    if (blocking !== null || isDryRun || !group.isShareGroup) return blocking
+    return (await this.#queues.blockers(link, group.groupId, topicNames(offsets)))[0] ?? null
   }
 
   /** The offsets that the group still takes from the source. */
@@ -161,7 +169,7 @@ export class Importer {
     return offset <= (ends.get(keyOf(topic.id, partition)) ?? -1)
   }
 
-  #importCut(link: MirrorLink, group: GroupName, topics: readonly string[]): Promise<MirrorProblem[]> {
+  async #importCut(link: MirrorLink, group: GroupName, topics: readonly string[]): Promise<MirrorProblem[]> {
     const offsetsIn = (name: string): TopicOffset[] => {
       const topic = this.#context.image.topicByName(name)
       if (!isImported(link, topic)) return []
@@ -169,7 +177,10 @@ export class Importer {
         .filter(({ index, offset }) => index < topic.partitions.length && offset <= (topic.cut?.endOffsets[index] ?? 0))
         .map(({ index, offset, metadata }) => ({ topic, partition: index, offset, metadata }))
     }
-    return this.#write(link, group, () => topics.flatMap(offsetsIn))
+    const error = group.isShareGroup
+      ? await this.#queues.importCut(link, group.groupId, topics).then(() => null, typeConflict)
+      : null
+    return error === null ? this.#write(link, group, () => topics.flatMap(offsetsIn)) : rejected(group, error)
   }
 
   /** `select` runs together with each write, so no move, promotion or newer import can come between them. */
@@ -193,14 +204,20 @@ export class Importer {
           ? respond(null)
           : storeOffsets(shard, group, changes.slice(0, OFFSETS_PER_BATCH), nowMs)
       })
-      .catch((failure: unknown) => {
-        // The group has another type here. Other errors are transient, and the caller retries.
-        if (!(failure instanceof CoordinatorError) || failure.errorName !== 'GROUP_ID_NOT_FOUND') throw failure
-        return `${failure.message}; delete it in this cluster`
-      })
+      .catch(typeConflict)
     if (error === null) return hasMore ? this.#write(link, group, select) : []
-    return [{ kind: 'group-rejected', subject: groupId, message: `offsets of group ${groupId} are rejected: ${error}` }]
+    return rejected(group, error)
   }
+}
+
+/** The text for a group that has another type here. Rethrows other errors, which are transient: the caller retries. */
+function typeConflict(failure: unknown): string {
+  if (!(failure instanceof CoordinatorError) || failure.errorName !== 'GROUP_ID_NOT_FOUND') throw failure
+  return `${failure.message}; delete it in this cluster`
+}
+
+function rejected({ groupId }: GroupName, error: string): MirrorProblem[] {
+  return [{ kind: 'group-rejected', subject: groupId, message: `offsets of group ${groupId} are rejected: ${error}` }]
 }
 
 function keyOf(topicId: string, partition: number): string {

@@ -4,6 +4,7 @@ import type { GroupResult } from '../../coordinator/group/group.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
 import { ADMINISTRATOR } from '../../coordinator/group/offset-reset.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
+import type { TopicCut } from '../../rpc/mirror/cut-shapes.ts'
 import type { MovedGroup } from '../../rpc/mirror/group-shapes.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 
@@ -14,6 +15,13 @@ export interface TopicOffset extends Omit<PartitionOffset, 'topic'> {
 /** Whether the mirror imports offsets in this topic. */
 export function isImported(link: MirrorLink, topic: TopicImage | undefined): topic is TopicImage {
   return topic?.mirror?.link === link.name && topic.mirror.state !== 'promoted' && topic.mirror.state !== 'demoted'
+}
+
+type QueueCut = TopicCut & { readonly queues: NonNullable<TopicCut['queues']> }
+
+/** Whether the topic's stored cut has the progress and the schedules of its job queues. */
+export function copiesQueues(topic: TopicImage | undefined): topic is TopicImage & { readonly cut: QueueCut } {
+  return topic?.cut?.queues !== undefined
 }
 
 export function moveOf(image: MetadataImage, link: MirrorLink, groupId: string): MovedGroup | undefined {
@@ -67,7 +75,8 @@ function isLocal(image: MetadataImage, link: MirrorLink, shard: GroupShard, grou
 export function isStored(shard: GroupShard, groupId: string, imported: TopicOffset, sinceMs = 0): boolean {
   const { topic, partition, offset, metadata = '' } = imported
   const progress = shard.share.store.get({ groupId, topicId: topic.id, partition })?.progress
-  if (progress !== undefined) return progress.startOffset === offset && progress.nextOffset === offset
+  if (progress !== undefined)
+    return progress.startOffset === offset && (progress.nextOffset === offset || copiesQueues(topic))
   const stored = shard.store.get(groupId, topic.name, partition)
   return (
     stored?.offset === offset && stored.metadata === metadata && stored.leaderEpoch === -1 && stored.commitMs >= sinceMs

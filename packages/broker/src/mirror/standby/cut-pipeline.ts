@@ -91,11 +91,17 @@ export class CutPipeline {
       const topics = topicsOf(image, link.name)
       const mirroring = topics.filter(({ mirror }) => mirror.state === 'mirroring')
       const backfilling = await backfillingTopics(mirroring, () => copier.progress(link.name))
+      const earlierCuts = [...topics, ...this.#pending.flatMap(each => each.topics)].map(each => each.cut)
+      const queues = await groups.stageQueues(
+        link,
+        earlierCuts.flatMap(each => each?.queues ?? [])
+      )
       const cut = await readSourceCut({
         clock,
         source: this.#sourceOf(link),
         topics: mirroring.filter(({ name }) => !backfilling.has(name)),
         withSchemas: link.schemaRegistry !== 'none',
+        queues,
         readGroups: () => groups.readSource(link),
         onHeld: ms => void (heldMs = ms)
       })
@@ -155,7 +161,12 @@ export class CutPipeline {
     this.#throttledUntilMs =
       cut.atMs + Math.min(JSON.stringify(records).length / METADATA_BYTES_PER_MS, THROTTLE_MS_MAX)
     // An offline coordinator must not delay the next cut. It imports the offsets by itself when it returns.
-    if (records.some(record => record.type === 'mirror-cut' && record.cut?.groups.length !== 0))
+    if (
+      records.some(
+        record =>
+          record.type === 'mirror-cut' && [...(record.cut?.groups ?? []), ...(record.cut?.queues ?? [])].length > 0
+      )
+    )
       await waitAtMost(clock, CUT_INTERVAL_MS, groups.importCut(link))
   }
 

@@ -14,7 +14,7 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import { STANDBY_HOLD } from '../../coordinator/transaction/commit-hold.ts'
 import type { TopicCut } from '../../rpc/mirror/cut-shapes.ts'
-import type { GroupOffsets } from '../../rpc/mirror/group-shapes.ts'
+import type { GroupOffsets, StagedSection } from '../../rpc/mirror/group-shapes.ts'
 import type { MirroredTopic } from '../context.ts'
 import { isDenied } from '../link/copy-result.ts'
 
@@ -42,6 +42,8 @@ export interface SourceCutOptions {
   readonly source: WireSource
   readonly topics: readonly MirroredTopic[]
   readonly withSchemas: boolean
+  /** They were read before the cut began, so its records include all that they refer to. */
+  readonly queues?: readonly StagedSection[] | undefined
   readonly readGroups: () => Promise<readonly GroupOffsets[]>
   /** Receives the time for which the attempt has delayed the source's commits, even if it fails. */
   readonly onHeld: (ms: number) => void
@@ -94,6 +96,7 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
   if (ends.length !== copied.length) throw new Error("the source's partitions changed during the cut")
   for (const end of ends) requireStoredCut(end, startsById.get(end.topicId)?.[end.index]?.offset ?? 0, end.offset)
   const groupsById = groupsByTopic(groups)
+  const queuesById = options.queues && queuesByTopic(options.queues)
   const topics = options.topics.flatMap(({ id: topicId, mirror: { sourceTopicId } }) => {
     const offsetsIn = (byId: typeof endsById): number[] => byId.get(sourceTopicId)?.map(each => each.offset) ?? []
     const leaderEpochs = endsById.get(sourceTopicId)?.map(each => each.leaderEpoch)
@@ -101,7 +104,10 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
       startOffsets: offsetsIn(startsById),
       stableOffsets: offsetsIn(stablesById),
       endOffsets: offsetsIn(endsById),
-      groups: groupsById.get(topicId) ?? []
+      groups: groupsById.get(topicId) ?? [],
+      ...(queuesById && {
+        queues: queuesById.get(topicId)?.map(({ groupId, partition, digest }) => ({ groupId, partition, digest })) ?? []
+      })
     }
     return leaderEpochs === undefined ? [] : [{ topicId, cut, leaderEpochs }]
   })
@@ -160,6 +166,14 @@ function byTopic<T extends { readonly topicId: string; readonly index: number }>
     items.toSorted((a, b) => a.index - b.index),
     ({ topicId }) => topicId
   )
+}
+
+/** In a fixed order, like the groups. */
+function queuesByTopic(sections: readonly StagedSection[]): Map<string, StagedSection[]> {
+  const sorted = sections.toSorted((a, b) =>
+    a.groupId === b.groupId ? a.partition - b.partition : a.groupId < b.groupId ? -1 : 1
+  )
+  return Map.groupBy(sorted, ({ topicId }) => topicId)
 }
 
 /** The order is fixed, so that equal offsets give an equal cut, which is not stored again. */

@@ -10,6 +10,7 @@ import { rewindRecords } from '../reverse/rewind.ts'
 import { Workers } from '../workers.ts'
 import { CutPipeline, type StandbyParts } from './cut-pipeline.ts'
 import { isInCut } from './cut-rules.ts'
+import { queueWarnings } from './queue-warnings.ts'
 
 export class Standby {
   readonly workers: Workers<CutPipeline>
@@ -35,7 +36,7 @@ export class Standby {
     const progressOf = indexProgress(await this.#parts.copier.progress(link))
     // A restore fails all topics at the same cut.
     const isOneCut = topics.length === 1 || topics.every(({ mirror }) => mirror.failure?.reason === 'restored')
-    return topics.flatMap(topic => {
+    const cutWarnings = topics.flatMap(topic => {
       const { id, name: subject, mirror, cut } = topic
       const splits = (cause: string): MirrorProblem => {
         return { kind: 'cut-incomplete', subject, message: `${cause}, so the failover may split its transactions` }
@@ -50,6 +51,8 @@ export class Standby {
       const isShort = cut?.endOffsets.some((offset, index) => (progressOf(id, index)?.logEndOffset ?? offset) < offset)
       return isShort ? splits('the topic has lost records of the stored cut in this cluster') : []
     })
+    const promoted = topics.filter(({ name }) => names?.includes(name) !== false)
+    return [...cutWarnings, ...promoted.flatMap(topic => queueWarnings(this.#context.image, topic))]
   }
 
   /** The records that return topics to their stored cut, for the batch in which a forced promotion begins. */

@@ -6,7 +6,8 @@ import {
   deleteGroupsApi,
   deleteShareGroupOffsetsApi,
   offsetDeleteApi,
-  restoreGroupOffsetsApi
+  restoreGroupOffsetsApi,
+  restoreQueueStateApi
 } from '@streambus/protocol'
 import {
   type AuditedApi,
@@ -113,6 +114,11 @@ export const GROUP_CHANGES: readonly AuditedApi[] = [
     const topic = image.topicById(topicId)?.name ?? topicId
     const facts = resetFacts('group', groupId, 'offsets restored', ofTopic(topic, topic))
     return [[groupId, `group ${groupId}: offsets restored in topic ${topic}`, facts]]
+  }),
+  auditedApi(restoreQueueStateApi, ({ groupId, topicId }, { image }) => {
+    const topic = image.topicById(topicId)?.name ?? topicId
+    const facts = factsOf('queue', groupId, 'state restored', ofTopic(`topic ${topic}`, topic))
+    return [[groupId, `group ${groupId}: queue state restored in topic ${topic}`, facts]]
   }),
   auditedApi(alterScheduleApi, ({ groupId, topic, name, definition }) => {
     const action = definition === null ? 'removed' : 'declared'

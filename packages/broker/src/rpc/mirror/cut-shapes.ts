@@ -1,6 +1,6 @@
 // One topic's part of the last cut that a standby has copied completely.
-import { array, number, struct, type ValueOf } from '../shape.ts'
-import { groupOffsets } from './group-shapes.ts'
+import { array, number, since, struct, type ValueOf } from '../shape.ts'
+import { groupOffsets, queueSection } from './group-shapes.ts'
 
 /** The source's offsets, by partition index. A partition that is not listed had no records at the cut. */
 export const topicCut = struct({
@@ -8,7 +8,9 @@ export const topicCut = struct({
   /** Every transaction that begins below this offset has its marker below the end offset. */
   stableOffsets: array(number),
   endOffsets: array(number),
-  groups: array(groupOffsets)
+  groups: array(groupOffsets),
+  /** The sections that were staged for the cut. Absent unless both clusters can copy the state of job queues. */
+  queues: since(7, array(queueSection))
 })
 export type TopicCut = ValueOf<typeof topicCut>
 

@@ -30,5 +30,16 @@ export const importRequest = struct({
 })
 export type ImportRequest = ValueOf<typeof importRequest>
 
+/** One section of a queue's state; see protocol/src/group-records/queue-sections.ts. */
+export const queueSection = struct({ groupId: string, partition: number, digest: string })
+
+/** Names the source's share groups that the receiver coordinates, and the sections that a cut may still need. */
+export const stageRequest = struct({ link: string, groupIds: array(string), keptDigests: array(string) })
+export type StageRequest = ValueOf<typeof stageRequest>
+
+/** `topicId` is the id in this cluster. */
+export const stagedSection = struct({ ...queueSection.fields, topicId: string })
+export type StagedSection = ValueOf<typeof stagedSection>
+
 /** The problems that remain. */
 export const importResponse = array(struct({ kind: string, subject: string, message: string }))

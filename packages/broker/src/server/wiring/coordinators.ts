@@ -168,9 +168,6 @@ export function createQueues(context: BrokerContext, needs: QueuesNeeds): Needs<
   return { shares, queues, leaderQueues }
 }
 
-/** The size limit of one share state write, which becomes one batch in the coordinator's log. */
-const WRITE_BYTES_MAX = 128 * 1024
-
 function createShares({ prng, settings }: BrokerContext, needs: QueuesNeeds, reporter: ShareReporter): SharePartitions {
   const { partitions, coordinators, controller, data } = needs
   const { clock } = needs.peers
@@ -191,9 +188,6 @@ function createShares({ prng, settings }: BrokerContext, needs: QueuesNeeds, rep
     reporter,
     settingsOf: groupId => settingsOf(controller.image.configsOf('group', groupId), settings()),
     hasJobControl: () => controller.image.protocolVersion >= JOB_CONTROL_VERSION,
-    writeBytesMax() {
-      const topicLimit = controller.image.configsOf('topic', coordinators.groups.topic.name).get('max.message.bytes')
-      return Math.min(WRITE_BYTES_MAX, Number(topicLimit ?? settings()['message.max.bytes']) / 2)
-    }
+    writeBytesMax: coordinators.groups.writeBytesMax
   })
 }

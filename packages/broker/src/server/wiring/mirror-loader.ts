@@ -7,6 +7,7 @@ import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
 const RPC_SERVERS = [
   ['mirrorProgress', 'copier'],
   ['importMirrorOffsets', 'groups'],
+  ['stageQueues', 'groups'],
   ['lowerGroupOffsets', 'reverser'],
   ['mirrorReport', 'status']
 ] as const

@@ -10,7 +10,8 @@ test('an unexpected error in a join fails the request, not the process', async (
     topics: new MetadataState(),
     patterns: new LazyPatterns(),
     isUpToDate: async () => true,
-    admit: async () => {}
+    admit: async () => {},
+    writeBytesMax: () => 1_000
   })
   const request = { memberId: 'm' } as Parameters<GroupCoordinator['join']>[1]
   await expect(groups.join('g', request)).rejects.toBe(bug)

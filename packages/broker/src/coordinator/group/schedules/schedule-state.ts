@@ -41,6 +41,11 @@ export function firstPendingMs(value: ScheduleValue): number {
   return value.dueMs[0] ?? value.nextMs
 }
 
+/** Whether the schedule is done with an occurrence at this time: it has added it, or skipped it after an outage. */
+export function hasAdded({ createdMs, collectedMs, dueMs }: ScheduleValue, occurrenceMs: number): boolean {
+  return occurrenceMs > createdMs && occurrenceMs <= collectedMs && !dueMs.includes(occurrenceMs)
+}
+
 /** How long the first pending occurrence has been due. Negative if it is not due yet. */
 export function lagMs(value: ScheduleValue, time: Time): number {
   return nowOf(value, time) - firstPendingMs(value)

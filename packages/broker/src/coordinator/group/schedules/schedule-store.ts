@@ -32,12 +32,21 @@ export class ScheduleStore {
     this.#onTick = onTick
   }
 
+  groupIds(): Iterable<string> {
+    return this.#groups.keys()
+  }
+
   has(groupId: string): boolean {
     return this.#groups.has(groupId)
   }
 
   get({ groupId, topicId, name }: ScheduleKey): StoredSchedule | undefined {
     return this.#groups.get(groupId)?.get(topicId)?.get(name)
+  }
+
+  /** The group's schedules by topic id, with the removed ones. */
+  topicsOf(groupId: string): ReadonlyMap<string, QueueSchedules> {
+    return this.#groups.get(groupId) ?? new Map()
   }
 
   /** The queue's schedules, without the removed ones. */

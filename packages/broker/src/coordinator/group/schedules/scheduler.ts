@@ -4,7 +4,9 @@ import type { Clock } from '@streambus/base'
 import { timeSlicer } from '@streambus/base/scheduling'
 import type { ScheduleDefinition } from '@streambus/protocol'
 import type { GroupRecord, ScheduleValue } from '@streambus/protocol/group-records'
+import { isHidden } from '../../../metadata/hidden-topics.ts'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
+import { isReadOnly } from '../../../metadata/mirror-table.ts'
 import { DataAccessError } from '../../../partition-access/partition-access.ts'
 import { InFlightLimit } from '../../../partition-access/router.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
@@ -12,12 +14,12 @@ import type { CoordinatorRuntime } from '../../runtime/coordinator-runtime.ts'
 import { respond, respondIfLeader } from '../../runtime/shard.ts'
 import type { GroupResult } from '../group.ts'
 import type { GroupShard } from '../group-shard.ts'
-import { groupRecord } from '../share/share-group.ts'
 import { declared } from './declarations.ts'
 import type { OccurrenceSender } from './occurrence-sender.ts'
 import {
   collected,
   firstPendingMs,
+  hasAdded,
   isAhead,
   isDue,
   isExpired,
@@ -44,7 +46,7 @@ export interface ScheduleReporter {
 
 export interface SchedulerOptions {
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
-  readonly image: Pick<MetadataImage, 'topicById' | 'wasDeleted'>
+  readonly image: Pick<MetadataImage, 'topicById' | 'wasDeleted' | 'retained'>
   readonly clock: Clock
   readonly sender: OccurrenceSender
   readonly reporter: ScheduleReporter
@@ -80,9 +82,7 @@ export class Scheduler {
   alter(key: ScheduleKey, definition: ScheduleDefinition | null): Promise<ScheduleTimes & { isChanged: boolean }> {
     const { groupId } = key
     return this.#options.runtime.execute(groupId, (shard): GroupResult<ScheduleTimes & { isChanged: boolean }> => {
-      const groupRecords: GroupRecord[] = []
-      if (shard.find(groupId) !== undefined) shard.share.existing(groupId)
-      else groupRecords.push(groupRecord(groupId, 1, []))
+      const groupRecords = shard.share.creation(groupId)
       const schedule = shard.schedules.get(key)
       const transition = declared(shard.schedules, key, definition, this.#time())
       if (transition === null) return respondIfLeader({ ...timesOf(schedule?.value ?? null), isChanged: false })
@@ -104,15 +104,15 @@ export class Scheduler {
     })
   }
 
-  /** How long the oldest occurrence that is not added has been due, or 0. Ignores the schedules of deleted topics. */
+  /** How long the oldest occurrence that is not added has been due, or 0. Ignores the schedules that cannot run. */
   maxLagMs(): number {
-    const { runtime, image } = this.#options
+    const { runtime } = this.#options
     const time = this.#time()
     let maxMs = 0
     for (const shard of runtime.shards()) {
       for (const schedules of shard.schedules.queues()) {
         for (const { key, value } of schedules.values())
-          if (image.topicById(key.topicId) !== undefined) maxMs = Math.max(maxMs, lagMs(value, time))
+          if (this.#writableTopic(key) !== undefined) maxMs = Math.max(maxMs, lagMs(value, time))
       }
     }
     return maxMs
@@ -159,13 +159,27 @@ export class Scheduler {
     const { image } = this.#options
     const { key, value } = schedule
     if (image.wasDeleted(key.topicId)) return () => this.#update(schedule, () => ({ value: null }))
-    const topic = image.topicById(key.topicId)
-    // The topic is deleted but can be undeleted, or is newer than this broker's metadata.
+    const topic = this.#writableTopic(key)
     if (topic === undefined) return null
     if (isExpired(value, time) && (value.dueMs.length === 0 || this.#failures.has(schedule)))
       return () => this.#update(schedule, () => ({ value: null, skippedFromMs: value.dueMs[0] }))
     if (isAhead(value, time)) return () => this.#collect(schedule, value, {})
     return isDue(value, time) ? () => this.#addDue(schedule, topic) : null
+  }
+
+  /** Undefined while the topic is deleted, being restored, a mirror's copy, or newer than this broker's metadata. */
+  #writableTopic({ topicId }: ScheduleKey): TopicImage | undefined {
+    const topic = this.#options.image.topicById(topicId)
+    return topic === undefined || isHidden(topic) || isReadOnly(topic) ? undefined : topic
+  }
+
+  /** The same schedule in deleted topics of this name, which may have run since this topic's deletion or backup. */
+  #predecessors({ groupId, name }: ScheduleKey, topic: TopicImage): ScheduleValue[] {
+    const { image, runtime } = this.#options
+    const schedules = runtime.shardOf(groupId)?.schedules
+    return image.retained
+      .named(topic.name)
+      .flatMap(({ topic: { id: topicId } }) => schedules?.get({ groupId, topicId, name })?.value ?? [])
   }
 
   /** Commits the intent, has the partition's leader append the occurrences, and commits the progress. */
@@ -177,8 +191,13 @@ export class Scheduler {
       ? this.#update(schedule, () => null)
       : this.#collect(schedule, before, await sender.chooseTarget(topic, before.key)))
     if (intent === null || intent.partition < 0) return
-    const { addedMs, nextOffset } = await sender.append(schedule.key, intent)
-    const added = new Set(addedMs)
+    const predecessors = this.#predecessors(schedule.key, topic)
+    const { repeated = [], dueMs = [] } = Object.groupBy(intent.dueMs, ms =>
+      predecessors.some(each => hasAdded(each, ms)) ? 'repeated' : 'dueMs'
+    )
+    const { addedMs, nextOffset } =
+      dueMs.length > 0 ? await sender.append(schedule.key, { ...intent, dueMs }) : { addedMs: [], nextOffset: -1 }
+    const added = new Set([...repeated, ...addedMs])
     const target = intent.dueMs.every(ms => added.has(ms)) ? NO_TARGET : { fromOffset: nextOffset }
     await this.#update(schedule, value => ({
       value: { ...value, ...target, dueMs: value.dueMs.filter(ms => !added.has(ms)) }

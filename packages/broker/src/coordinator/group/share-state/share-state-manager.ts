@@ -174,7 +174,7 @@ function fencedError(): CoordinatorError {
   return new CoordinatorError('FENCED_STATE_EPOCH', 'the share state has another owner, or was reset or deleted')
 }
 
-function progressRecord(state: SharePartitionState): ShareProgressRecord {
+export function progressRecord(state: SharePartitionState): ShareProgressRecord {
   const { groupId, topicId, partition, ownerId, sequence, progress } = state
   const { startOffset, nextOffset, unfinishedCount, leaderEpoch } = progress
   const value = { ownerId, sequence, startOffset, nextOffset, unfinishedCount, leaderEpoch }

@@ -88,6 +88,11 @@ export class ShareShard {
     throw new CoordinatorError('GROUP_ID_NOT_FOUND', message)
   }
 
+  /** The records that create the group, unless it exists. Throws if it has another type. */
+  creation(groupId: string): ShareRecord[] {
+    return this.#findOrCreate(groupId) === this.find(groupId) ? [] : [groupRecord(groupId, 1, [])]
+  }
+
   heartbeat(groupId: string, request: ShareHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     checkShareHeartbeat(request)
     const group = request.memberEpoch === JOIN_EPOCH ? this.#findOrCreate(groupId) : this.existing(groupId)

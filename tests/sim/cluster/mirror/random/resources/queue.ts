@@ -7,9 +7,10 @@ import {
   coordinatorOf,
   type Delivery,
   fetchShareOffsets,
+  listSchedules,
   ShareConsumer
 } from '@streambus/client'
-import { describeShareGroupOffsetsApi, moveMirrorGroupApi } from '@streambus/protocol'
+import { describeShareGroupOffsetsApi, exportQueueStateApi, moveMirrorGroupApi } from '@streambus/protocol'
 import { ClusterClient, Connection, parseBootstrap } from '@streambus/wire-client'
 import { IdempotentProducer } from '../../../../../faults/safety/producers.ts'
 import { holds, Violation } from '../../../../kit/violation.ts'
@@ -22,6 +23,7 @@ import { BLOCKED_MS_MAX, expectBlocked, inputOf, mayMoveGroups, request, type Wo
 
 const GROUP = 'queue'
 const WORK_MS_MAX = 1_500
+const COPY_CHECKS = 5
 const BURST = { batches: 40, records: 4 }
 const YEARLY = { cron: '0 0 1 6 *', timeZone: 'UTC', key: null, value: Buffer.from('job'), headers: [] }
 
@@ -89,20 +91,48 @@ export class QueueWorkload implements Workload {
 
   /** A worker of the old primary keeps running, and may complete jobs that the promotion loses. */
   async #failOver(run: () => Promise<void>): Promise<void> {
-    const worker = this.#startWorker(this.#home, this.#model.random.chance(0.3))
+    const { random } = this.#model
+    const copiedIds = this.#isCopiedWhole && random.chance(0.6) ? await this.#workUntilCopied() : new Set()
+    const worker = this.#startWorker(this.#home, random.chance(0.3))
     await run()
     worker.kill()
-    for (const [id, job] of this.#completed) if (!isBelow(job, this.#importedOffsets)) this.#completed.delete(id)
+    for (const [id, job] of this.#completed)
+      if (!isBelow(job, this.#importedOffsets) && !copiedIds.has(id)) this.#completed.delete(id)
   }
 
-  /** Schedules are not copied, so the promotion must wait until the operator has removed this one. */
+  /** A standby copies which jobs are finished, and the schedules. */
+  get #isCopiedWhole(): boolean {
+    return this.#model.has('standby')
+  }
+
+  /** Completes jobs after an unfinished one. Resolves with the completed jobs if the standby gets that state soon. */
+  async #workUntilCopied(): Promise<ReadonlySet<string>> {
+    const model = this.#model
+    const worker = this.#startWorker(this.#home, true)
+    await model.primary.sleep(WORK_MS_MAX)
+    await worker.close()
+    const completedIds = new Set(this.#completed.keys())
+    for (let left = COPY_CHECKS; left > 0; left--, await model.primary.sleep(1_000)) {
+      if ((await digestsIn(model.primary)) !== (await digestsIn(model.secondary))) continue
+      model.count('queues copied before a failover')
+      return completedIds
+    }
+    return new Set()
+  }
+
+  /** A standby takes the schedule over. Another promotion must wait until the operator has removed it. */
   async #withSchedule(run: () => Promise<void>, isQueueAtSource: boolean): Promise<void> {
     const model = this.#model
-    const { primary } = model
+    const { primary, secondary } = model
     const queue = { groupId: GROUP, topic: this.#topic }
-    if (isQueueAtSource) await this.#finish(primary)
+    if (isQueueAtSource && !this.#isCopiedWhole) await this.#finish(primary)
     await request(primary, client => alterSchedule(client, queue, 'yearly', YEARLY))
     model.count('schedules')
+    if (this.#isCopiedWhole) {
+      await run()
+      const schedules = await request(secondary, client => listSchedules(client, queue))
+      return holds(schedules.length === 1, 'LOST', () => 'the promoted standby lacks the schedule')
+    }
     const remove = async (): Promise<void> => {
       await expectBlocked(model, 'a schedule')
       await request(primary, client => alterSchedule(client, queue, 'yearly', null))
@@ -138,6 +168,7 @@ export class QueueWorkload implements Workload {
 
   /** The remedy for `group-unfinished`. Without that blocker the queue may have moved, and must not run here. */
   async #finishLater(source: SimCluster): Promise<void> {
+    if (this.#isCopiedWhole) return
     await this.#model.pause(BLOCKED_MS_MAX)
     await this.#finish(source)
   }
@@ -219,6 +250,15 @@ export class QueueWorkload implements Workload {
       if (topic === this.#topic && startOffset !== null) starts[partition] = startOffset
     return starts
   }
+}
+
+function digestsIn(cluster: SimCluster): Promise<string> {
+  return request(cluster, async client => {
+    const body = { groupId: GROUP, cursor: '', knownDigests: [] }
+    const response = await (await coordinatorOf(client, GROUP)).send(exportQueueStateApi, body)
+    check(GROUP, response)
+    return response.sections.map(({ digest }) => digest).join()
+  })
 }
 
 function isBelow({ partition, offset }: Position, startOffsets: readonly number[]): boolean {

@@ -1,0 +1,55 @@
+// Exports the state of a share group's queues from its coordinator, and imports it.
+import type { exportQueueStateApi, Message } from '@streambus/protocol'
+import { encodeSection, type GroupRecord, type QueueRecord, type SectionId } from '@streambus/protocol/group-records'
+import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
+import { respond, respondIfLeader } from '../runtime/shard.ts'
+import type { GroupShard } from './group-shard.ts'
+import { replaceSection, sectionDigest, sectionIds, sectionRecords } from './queue-sections.ts'
+
+/** A response ends with the section that reaches this size. */
+const EXPORT_BYTES_MAX = 1024 * 1024
+
+type ExportRequest = Message<typeof exportQueueStateApi.request>
+type Exported = Pick<Message<typeof exportQueueStateApi.response>, 'sections' | 'cursor'>
+
+/** Methods resolve once the state is committed, and reject with CoordinatorError. */
+export class QueueTransfer {
+  readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
+  readonly #writeBytesMax: () => number
+
+  constructor(runtime: CoordinatorRuntime<GroupShard, GroupRecord>, writeBytesMax: () => number) {
+    this.#runtime = runtime
+    this.#writeBytesMax = writeBytesMax
+  }
+
+  export({ groupId, cursor, knownDigests }: ExportRequest, includes: (topicId: string) => boolean): Promise<Exported> {
+    return this.#runtime.execute<Exported>(groupId, shard => {
+      const known = new Set(knownDigests)
+      const ids = sectionIds(shard, groupId).filter(id => cursorOf(id) > cursor && includes(id.topicId))
+      const sections: Exported['sections'][number][] = []
+      let sizeBytes = 0
+      for (const id of ids.sort((a, b) => (cursorOf(a) < cursorOf(b) ? -1 : 1))) {
+        const digest = sectionDigest(shard, id)
+        const bytes = known.has(digest) ? null : encodeSection(sectionRecords(shard, id))
+        sections.push({ topicId: id.topicId, partition: id.partition, digest, bytes })
+        sizeBytes += bytes?.length ?? 0
+        if (sizeBytes >= EXPORT_BYTES_MAX) return respondIfLeader({ sections, cursor: cursorOf(id) })
+      }
+      return respondIfLeader({ sections, cursor: null })
+    })
+  }
+
+  /** Replaces a section with the result of `select`, which runs together with each write. Null ends the import. */
+  async replace(id: SectionId, select: (shard: GroupShard) => readonly QueueRecord[] | null): Promise<void> {
+    for (let isDone = false; !isDone; ) {
+      isDone = await this.#runtime.execute(id.groupId, shard => {
+        const records = select(shard)
+        return records === null ? respond(true) : replaceSection(shard, id, records, this.#writeBytesMax())
+      })
+    }
+  }
+}
+
+function cursorOf({ topicId, partition }: SectionId): string {
+  return `${topicId} ${partition}`
+}

@@ -1,0 +1,22 @@
+// Says what the job queues of a topic lose in a forced failover, beyond what every queue loses.
+import { partsNotKept } from '@streambus/protocol/group-records'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
+import type { MirroredTopic } from '../context.ts'
+
+export function queueWarnings(image: MetadataImage, { name: subject, cut, mirror }: MirroredTopic): MirrorProblem[] {
+  const copiedIds = new Set(cut?.queues?.map(({ groupId }) => groupId))
+  const groupIds = new Set([
+    ...copiedIds,
+    ...(cut?.groups ?? []).flatMap(each => (each.isShareGroup ? each.groupId : []))
+  ])
+  return [...groupIds].flatMap(groupId => {
+    // A cut without the queue's sections has only what any mirror copies.
+    const losses = copiedIds.has(groupId) ? [] : [partsNotKept('mirror')]
+    const deadLetterTopic = image.configsOf('group', groupId).get('errors.deadletterqueue.topic.name') ?? ''
+    if (deadLetterTopic !== '' && image.topicByName(deadLetterTopic)?.mirror?.link !== mirror.link)
+      losses.push(`dead letters (the mirror does not copy topic ${deadLetterTopic})`)
+    const message = `queue ${groupId} does not keep its ${losses.join('; ')}`
+    return losses.length === 0 ? [] : { kind: 'queue-state', subject, message }
+  })
+}

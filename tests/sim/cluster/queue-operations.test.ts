@@ -1,0 +1,102 @@
+// A queue keeps its state through a topic restore, an undelete, `apply --prune` and a standby's failover.
+import { expect, test } from 'vitest'
+import { Random } from '../kit/random.ts'
+import { backUpCluster } from './mirror/cluster-backup.ts'
+import { promote } from './mirror/promotion-script.ts'
+import { withSimMirror } from './mirror/scripted.ts'
+import type { SimMirror } from './mirror/sim-mirror.ts'
+import { mirrorSwitch, planTopicRestore, restoreTopics } from './parts.ts'
+import { targetOf } from './random-backup.ts'
+import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
+import { pruneGroups, restoreQueue, undeleteQueue } from './workloads/queues/queue-operations.ts'
+import { GROUP, ResumedQueue } from './workloads/queues/resumed-queue.ts'
+
+const settings = { 'offsets.topic.num.partitions': '2', 'transaction.state.log.num.partitions': '2' }
+const FIVE = { brokers: 5, settings }
+const TWO_CLUSTERS = { source: { settings }, target: FIVE }
+const never = (): boolean => false
+
+async function startQueue(cluster: SimCluster, jobs = 40): Promise<ResumedQueue> {
+  await cluster.admin.createTopic({ name: 'jobs', assignment: [[1, 2], [3]] })
+  const queue = new ResumedQueue(cluster, 'jobs', new Random(1))
+  await queue.run({ jobs, ms: 2_500 })
+  expect(queue.finishedCount).toBeGreaterThan(jobs / 2)
+  return queue
+}
+
+test.for([
+  ['a topic restore', (queue: ResumedQueue) => restoreQueue(queue, 'restored', never)],
+  ['an undelete', (queue: ResumedQueue) => undeleteQueue(queue, false)],
+  [
+    'an undelete that replaces the topic of a restarted application',
+    (queue: ResumedQueue) => undeleteQueue(queue, true)
+  ],
+  ['apply --prune', (queue: ResumedQueue) => pruneGroups(queue, never)]
+] as const)('after %s, no job is lost and no finished one runs again', ([, operation]) =>
+  withSimCluster(FIVE, async cluster => {
+    const queue = await startQueue(cluster)
+    await operation(queue)
+    await queue.run({ ms: 3_000 })
+    await queue.drain()
+  })
+)
+
+test('a restore into another cluster brings the settings, and names what it leaves out', () =>
+  withSimMirror(TWO_CLUSTERS, async ({ source, target }) => {
+    const queue = await startQueue(source)
+    const backup = (await backUpCluster(source)).asTopicSource()
+    const plan = (options = {}) => planTopicRestore(backup, targetOf(target), { names: ['jobs'], ...options })
+    expect((await plan())[0]?.warnings).toEqual([
+      expect.stringMatching(/cancelled jobs can run again.*--group resumed/)
+    ])
+    const plans = await plan({ groups: [GROUP] })
+    expect(plans[0]?.warnings.join()).toMatch(/restore topic dlq.jobs too.*rate limit/)
+    await restoreTopics(await plan({ groups: 'all', names: ['jobs', 'dlq.jobs'] }), targetOf(target), () => {})
+    expect(target.image.configsOf('group', GROUP)).toEqual(source.image.configsOf('group', GROUP))
+    queue.cluster = target
+    await queue.drain()
+  }))
+
+async function startStandby(sim: SimMirror, jobs?: number): Promise<ResumedQueue> {
+  const queue = await startQueue(sim.source, jobs)
+  await sim.createMirror({ isStandby: true })
+  await queue.run({ jobs: 20, ms: 2_500 })
+  await sim.target.sleep(4_000)
+  return queue
+}
+
+test('a forced failover keeps the queue, although a coordinator of the standby has failed too', () =>
+  withSimMirror(TWO_CLUSTERS, async sim => {
+    const { target } = sim
+    const queue = await startStandby(sim)
+    sim.cutLink()
+    await target.sleep(2_000)
+    await target.stop('power', ...target.ids)
+    target.start(...target.ids)
+    await target.healed({ isMirrorBusy: true })
+    expect((await promote(sim, { isForced: true, validateOnly: true })).blockers).toEqual([])
+    expect((await promote(sim, { isForced: true })).error).toBe('NONE')
+    queue.cluster = target
+    await queue.run({ ms: 3_000 })
+    await queue.drain()
+  }))
+
+test('a queue with unfinished jobs and a schedule switches to the standby and back', () =>
+  withSimMirror(TWO_CLUSTERS, async sim => {
+    const queue = await startStandby(sim)
+    for (const standby of [sim.target, sim.source]) {
+      expect(await standby.runCommand<object>(mirrorSwitch, ['main'], { timeout: 30_000 })).toBe(true)
+      queue.cluster = standby
+      await queue.run({ jobs: 10, ms: 3_000 })
+    }
+    await queue.drain()
+  }))
+
+test('the failover of a standby that cannot copy the whole queue says what is missing', () =>
+  withSimMirror(TWO_CLUSTERS, async sim => {
+    await startQueue(sim.source)
+    await sim.createMirror({ isStandby: true, topics: 'jobs' })
+    await sim.target.sleep(8_000)
+    expect((await promote(sim, { isForced: true, validateOnly: true })).blockers).toEqual(['queue-state'])
+  }))
