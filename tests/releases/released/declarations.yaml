@@ -35,6 +35,8 @@ exports:
     type JobReference: JobReference
     type JobState: JobState
     type LockLostError: LockLostError
+    type MoveOptions: RetryOptions
+    type MoveResult: MoveResult
     type Queue: Queue<Data>
     type Queue<0>=: unknown
     type Queue<0>?: unknown
@@ -87,6 +89,8 @@ exports:
     type JobReference: JobReference
     type JobState: JobState
     type LockLostError: LockLostError
+    type MoveOptions: RetryOptions
+    type MoveResult: MoveResult
     type Queue: Queue<Data>
     type Queue<0>=: unknown
     type Queue<0>?: unknown
@@ -921,6 +925,7 @@ types:
       (): void
       (0): object
       (1): string
+  MoveResult: [ '"dead"', '"moved"', '"notFound"', '"running"' ]
   ProducedRecord:
     .offset: number
     .partition: number
@@ -961,6 +966,12 @@ types:
         "[0]": [ "null", UnfinishedJob<Data> ]
         extends: library Promise
       (0): JobReference
+    .move:
+      ():
+        "[0]": MoveResult
+        extends: library Promise
+      (0): JobReference
+      (1): RetryOptions
     .name: string
     .ready:
       ():

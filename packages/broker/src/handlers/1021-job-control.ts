@@ -1,4 +1,4 @@
-// Handles ControlJob and CountJobs v0, on the leader of the requested partitions.
+// Handles ControlJob v0-1 and CountJobs v0, on the leader of the requested partitions.
 import { type ControlJobRequest, type CountJobsRequest, controlJobApi, countJobsApi } from '@streambus/protocol'
 import { leaderError } from '../partition-access/local-access.ts'
 import { DataAccessError } from '../partition-access/partition-access.ts'
@@ -29,8 +29,14 @@ export function controlJobHandler(services: ControlServices): HandlerOf<typeof c
     try {
       const ids = requestedPartitions(services, request, access, 'READ')
       if (image.protocolVersion < JOB_CONTROL_VERSION)
-        throw accessErrorOf(jobControlError('looking up or cancelling a job'))
+        throw accessErrorOf(jobControlError('looking up, cancelling or moving a job'))
+      if (request.runAtMs >= 0 && (request.cancel || request.jobId !== null || ids.length !== 1))
+        throw new DataAccessError('INVALID_REQUEST', 'a move takes one partition and an offset, and cannot cancel')
       const locations = (await mapConcurrently(clock, ids, id => locate(services, request, id))).flat()
+      if (request.runAtMs >= 0) {
+        const { queue, offset } = locations[0] as JobLocation
+        return { ...NO_ERROR, jobs: [], cancelledCount: 0, moveResult: await queue.move(offset, request.runAtMs) }
+      }
       if (!request.cancel)
         return { ...NO_ERROR, jobs: (await mapConcurrently(clock, locations, inspect)).flat(), cancelledCount: 0 }
       const results = await mapConcurrently(clock, locations, ({ queue, offset }) => queue.cancel(offset))

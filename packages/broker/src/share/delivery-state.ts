@@ -207,9 +207,19 @@ export class DeliveryState {
   cancel(offset: number): boolean {
     const record = this.table.get(offset)
     if (record === undefined || record.mayBeHeld || record.memberHash !== 0 || this.#archiving.has(offset)) return false
-    if (this.#blockedIndexOf(record) < 0) this.#heapOf(record).remove(offset)
+    if (this.#blockedIndexOf(record) < 0) this.#dequeue(record)
     this.finish(record, 'cancelled')
     return true
+  }
+
+  /** Sets the due time of a record that is neither acquired nor archiving. It is stored like a retry time. */
+  move(record: InFlightRecord, dueMs: number): void {
+    // A record that is due and stays due keeps its age.
+    if (Math.max(record.dueMs, dueMs) <= this.#now.wallMs) return
+    const isBlocked = this.#blockedIndexOf(record) >= 0
+    if (!isBlocked) this.#dequeue(record)
+    this.table.update(Object.assign(record, { dueMs, sinceMs: dueMs }))
+    if (!isBlocked) this.#enqueue(record)
   }
 
   /** Removes a record from the in-flight state. If it is in a heap, the caller removes it there. */
@@ -378,6 +388,11 @@ export class DeliveryState {
     if (archiveCause !== null) this.#archiving.add(offset)
     else if (dueMs <= this.#now.wallMs) this.#makeAvailable(offset)
     else (isBackoff(record) ? this.#backoffOffsets : this.#delayedOffsets).push(dueMs, offset)
+  }
+
+  #dequeue(record: InFlightRecord): void {
+    const heap = this.#heapOf(record)
+    heap.remove(heap === this.#availableOffsets ? record.offset : record.dueMs, record.offset)
   }
 
   /** The heap with a record that is neither acquired, archiving nor blocked. */

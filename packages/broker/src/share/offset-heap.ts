@@ -3,11 +3,12 @@
 export class OffsetHeap {
   readonly #priorities: number[] = []
   readonly #offsets: number[] = []
-  /** Removed offsets that are still in the arrays. The root is never one of them. */
-  readonly #removed = new Set<number>()
+  /** The priorities of the removed entries that are still in the arrays, by offset. The root is never one of them. */
+  readonly #removed = new Map<number, Set<number>>()
+  #removedCount = 0
 
   get size(): number {
-    return this.#offsets.length - this.#removed.size
+    return this.#offsets.length - this.#removedCount
   }
 
   /** The lowest priority value, or Infinity if the heap is empty. */
@@ -18,36 +19,52 @@ export class OffsetHeap {
   /** The lowest offset, found in linear time. Infinity if the heap is empty. */
   get lowestOffset(): number {
     return this.#offsets.reduce(
-      (lowest, offset) => (offset < lowest && !this.#removed.has(offset) ? offset : lowest),
+      (lowest, offset, index) => (offset < lowest && !this.#isRemoved(index) ? offset : lowest),
       Number.POSITIVE_INFINITY
     )
   }
 
   /** Up to `count` offsets from the start of the heap array. They include the root, but are not sorted. */
   top(count: number): number[] {
-    return this.#offsets.slice(0, count).filter(offset => !this.#removed.has(offset))
+    return this.#offsets.slice(0, count).filter((_, index) => !this.#isRemoved(index))
   }
 
   /** Takes linear time. */
   has(offset: number): boolean {
-    return this.#offsets.includes(offset) && !this.#removed.has(offset)
+    let index = this.#offsets.indexOf(offset)
+    while (index >= 0 && this.#isRemoved(index)) index = this.#offsets.indexOf(offset, index + 1)
+    return index >= 0
   }
 
   push(priority: number, offset: number): void {
-    this.#insert(this.#offsets.length, priority, offset)
+    if (!this.#unmark(priority, offset)) this.#insert(this.#offsets.length, priority, offset)
   }
 
   /** Removes and returns the offset with the lowest priority value. The heap must not be empty. */
   pop(): number {
     const first = this.#popRoot()
-    while (this.#removed.size > 0 && this.#removed.delete(this.#offsets[0] as number)) this.#popRoot()
+    while (this.#unmark(this.firstPriority, this.#offsets[0] as number)) this.#popRoot()
     return first
   }
 
-  /** Removes an offset in amortized logarithmic time. It must be in the heap, and must never be pushed again. */
-  remove(offset: number): void {
-    if (offset === this.#offsets[0]) this.pop()
-    else if (this.#removed.add(offset).size > this.size) this.removeBelow(0)
+  /** Removes an offset in amortized logarithmic time. It must be in the heap with this priority. */
+  remove(priority: number, offset: number): void {
+    if (offset === this.#offsets[0]) return void this.pop()
+    this.#removed.set(offset, (this.#removed.get(offset) ?? new Set<number>()).add(priority))
+    if (++this.#removedCount > this.size) this.removeBelow(0)
+  }
+
+  #isRemoved(index: number): boolean {
+    return this.#removed.get(this.#offsets[index] as number)?.has(this.#priorityAt(index)) === true
+  }
+
+  /** Returns whether the entry was marked as removed. */
+  #unmark(priority: number, offset: number): boolean {
+    const priorities = this.#removedCount === 0 ? undefined : this.#removed.get(offset)
+    if (priorities?.delete(priority) !== true) return false
+    if (priorities.size === 0) this.#removed.delete(offset)
+    this.#removedCount--
+    return true
   }
 
   #popRoot(): number {
@@ -72,12 +89,12 @@ export class OffsetHeap {
     let size = 0
     for (let index = 0; index < this.#offsets.length; index++) {
       const entryOffset = this.#offsets[index] as number
-      if (entryOffset >= offset && !this.#removed.has(entryOffset))
-        this.#insert(size++, this.#priorityAt(index), entryOffset)
+      if (entryOffset >= offset && !this.#isRemoved(index)) this.#insert(size++, this.#priorityAt(index), entryOffset)
     }
     this.#priorities.length = size
     this.#offsets.length = size
     this.#removed.clear()
+    this.#removedCount = 0
   }
 
   #insert(end: number, priority: number, offset: number): void {

@@ -1,5 +1,6 @@
-// Inspects and cancels single records of a share partition, and checks their retry times against retention.
+// Inspects, cancels and moves single records of a share partition, and checks their due times against retention.
 import { skippedMs } from '@streambus/base'
+import { DUE_AHEAD_MS_MAX } from '@streambus/protocol'
 import type { BatchRecord } from '@streambus/protocol/records'
 import { DataAccessError } from '../partition-access/partition-access.ts'
 import { isJobExpirable } from '../replica/bounds/bounds.ts'
@@ -15,6 +16,9 @@ const RETRY_MARGIN_MS = 3_600_000
 
 /** The result of a step that has read ahead in the log. The caller commits the state, and repeats the call. */
 export const READING_AHEAD = Symbol('reading ahead')
+
+/** ControlJob responses contain these names. */
+export type MoveResult = 'moved' | 'running' | 'dead' | 'notFound'
 
 export interface RecordStatus {
   readonly record: BatchRecord
@@ -62,10 +66,27 @@ export class RecordControl {
       throw new DataAccessError(errorName, message)
     }
     if (!this.#isInLog(offset)) return false
-    if (offset < delivery.nextOffset) return delivery.cancel(offset)
-    const problem = this.#readAheadProblem(offset)
-    if (problem === null) return this.#readAhead(offset)
-    throw new DataAccessError('POLICY_VIOLATION', `the job at offset ${offset} cannot be cancelled yet: ${problem}`)
+    return offset < delivery.nextOffset ? delivery.cancel(offset) : this.#readUpTo(offset, 'cancelled')
+  }
+
+  /** `runAtMs` is on the broker's wall clock, and a past time means now. Requires JOB_CONTROL_VERSION. */
+  move(offset: number, runAtMs: number): MoveResult | typeof READING_AHEAD {
+    const { delivery, clock } = this.#options
+    const nowMs = delivery.now.wallMs
+    const delayMs = Math.max(0, runAtMs + Math.floor(skippedMs(clock.skips, 0)) - nowMs)
+    if (delayMs > DUE_AHEAD_MS_MAX)
+      throw new DataAccessError('INVALID_REQUEST', `a job can be at most ${DUE_AHEAD_MS_MAX} ms ahead, not ${delayMs}`)
+    if (!this.#isInLog(offset)) return 'notFound'
+    if (offset >= delivery.nextOffset) return this.#readUpTo(offset, 'moved')
+    const record = delivery.table.get(offset)
+    if (record === undefined) return 'notFound'
+    if (record.memberHash !== 0) return 'running'
+    if (record.archiveCause !== null) return 'dead'
+    // An earlier time cannot add to the risk that retention deletes the record first.
+    const error = nowMs + delayMs > Math.max(nowMs, record.dueMs) ? this.retryError(offset, delayMs) : null
+    if (error !== null) throw new DataAccessError('INVALID_TIMESTAMP', error.message ?? '')
+    delivery.move(record, nowMs + delayMs)
+    return 'moved'
   }
 
   /** Returns an error if retention.ms could delete the record before a retry after `delayMs` has run. */
@@ -79,8 +100,8 @@ export class RecordControl {
     const expiryMs = record === null ? 0 : recordTimes(record, nowMs, clock.skips).timestampMs + retentionMs
     const delayMsMax = expiryMs - Math.min(RETRY_MARGIN_MS, Math.ceil(retentionMs / 10)) - nowMs
     if (delayMs <= delayMsMax) return null
-    const problem = `retention could delete the job at offset ${offset} before its retry in ${delayMs} ms`
-    const remedy = `${delayMsMax > 0 ? `retry within ${delayMsMax} ms` : 'add a new job'}, or raise retention.ms`
+    const problem = `retention could delete the job at offset ${offset} before it is due in ${delayMs} ms`
+    const remedy = `${delayMsMax > 0 ? `choose a time within ${delayMsMax} ms` : 'add a new job'}, or raise retention.ms`
     return { errorName: 'POLICY_VIOLATION', message: `${problem}: ${remedy} of topic ${replica.topic}` }
   }
 
@@ -102,6 +123,12 @@ export class RecordControl {
     return delivery.isFull
       ? `${blockedMax} earlier jobs wait for their keys (group.share.partition.max.blocked.records)`
       : null
+  }
+
+  #readUpTo(offset: number, action: 'cancelled' | 'moved'): typeof READING_AHEAD {
+    const problem = this.#readAheadProblem(offset)
+    if (problem === null) return this.#readAhead(offset)
+    throw new DataAccessError('POLICY_VIOLATION', `the job at offset ${offset} cannot be ${action} yet: ${problem}`)
   }
 
   #readAhead(offset: number): typeof READING_AHEAD {

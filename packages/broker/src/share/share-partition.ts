@@ -16,7 +16,7 @@ import type { DeadLetterSink } from './dead-letter.ts'
 import { DeadLetterRelay } from './dead-letter-relay.ts'
 import { DeliveryState, type DeliveryTime } from './delivery-state.ts'
 import { type AcquireRequest, type Acquisition, Dispatcher } from './dispatcher.ts'
-import { READING_AHEAD, RecordControl, type RecordStatus } from './record-control.ts'
+import { type MoveResult, READING_AHEAD, RecordControl, type RecordStatus } from './record-control.ts'
 import { ShareLogReader, type WindowCache } from './share-log-reader.ts'
 import type { SharePartitionReporter, SharePartitionStats, ShareReporter } from './share-reporter.ts'
 import type { StateStore } from './state-client.ts'
@@ -33,7 +33,7 @@ const OWNERSHIP_CHECK_MS = 5_000
 const CLOCK_STEP_MS_MAX = 60_000
 /** An unused share partition is unloaded after this time. */
 const IDLE_MS_MAX = 120_000
-/** How long loading, `inspect` and `cancel` wait for remote data. */
+/** How long loading, `inspect`, `cancel` and `move` wait for remote data. */
 const REMOTE_WAIT_MS = 10_000
 /** By default, `stats` reads ahead in the log until this many records are available. */
 const READ_AHEAD_RECORDS = 1_000
@@ -196,6 +196,14 @@ export class SharePartition {
    */
   cancel(offset: number): Promise<boolean> {
     return this.#runCommitted(() => this.#control.cancel(offset))
+  }
+
+  /**
+   * Changes the record's due time, and resolves once that is committed. Rejects as `cancel` does, and with
+   * INVALID_TIMESTAMP if retention could delete the record before that time.
+   */
+  move(offset: number, runAtMs: number): Promise<MoveResult> {
+    return this.#runCommitted(() => this.#control.move(offset, runAtMs))
   }
 
   /** Call only after loading. An upper bound, because not every unread offset has a record. */

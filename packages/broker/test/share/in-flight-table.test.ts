@@ -171,10 +171,13 @@ test('the heap returns offsets by priority', () => {
   )
 })
 
-test('the heap skips removed offsets', () => {
-  const steps = fc.array(fc.tuple(fc.constantFrom('push', 'push', 'push', 'remove', 'pop'), fc.nat(50)), {
-    size: 'medium'
-  })
+test('the heap skips removed offsets, which can be pushed again', () => {
+  const steps = fc.array(
+    fc.tuple(fc.constantFrom('push', 'push', 'push', 'remove', 'move', 'move', 'pop'), fc.nat(50)),
+    {
+      size: 'medium'
+    }
+  )
   const property = fc.property(steps, list => {
     const heap = new OffsetHeap()
     const model = new Map<number, number>()
@@ -184,7 +187,14 @@ test('the heap skips removed offsets', () => {
         heap.push(value, offset)
         model.set(offset, value)
       } else if (action === 'pop') expect(model.delete(heap.pop())).toBe(true)
-      else if (model.delete(chosen)) heap.remove(chosen)
+      else {
+        heap.remove(model.get(chosen) as number, chosen)
+        model.delete(chosen)
+        if (action === 'move') {
+          heap.push(value % 3, chosen)
+          model.set(chosen, value % 3)
+        }
+      }
       expect([heap.size, heap.firstPriority, heap.lowestOffset]).toEqual([
         model.size,
         Math.min(...model.values()),

@@ -1,4 +1,5 @@
 // Inspection, cancellation, retry and due times, error texts and suspects, through the share handlers.
+import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { ErrorText } from '../../src/share/error-text.ts'
 import {
@@ -133,6 +134,61 @@ describe('inspect and cancel', () => {
     fixture.failOver()
     await (await fixture.member('b')).fetch()
     await expect(former.cancel(0)).rejects.toMatchObject({ errorName: 'NOT_LEADER_OR_FOLLOWER' })
+  })
+})
+
+describe('move', () => {
+  const move = (fixture: ShareFixture, offset: number, delayMs: number) =>
+    fixture.partition.move(offset, fixture.clock.wallMs() + delayMs)
+
+  test('a waiting record keeps its attempts and its key order, also after a failover', async () => {
+    const settings = { isKeyOrdered: true, backoffMs: 60_000 }
+    const { fixture, a } = await openWith([...plain(4), { key: 'k' }, { key: 'k' }], settings)
+    fixture.letterError = () => new Error('offline')
+    await a.fetch({ maxRecords: 4 })
+    await Promise.all([a.accept(0), a.reject(1), a.release(3)])
+    const results = await Promise.all([0, 0, 0, 0, 9000, 2000, 0].map((ms, offset) => move(fixture, offset, ms)))
+    expect(results).toEqual(['notFound', 'dead', 'running', 'moved', 'moved', 'moved', 'notFound'])
+    await a.accept(2)
+    const b = await failOver(fixture)
+    expect(acquiredIn(await b.send())).toMatchObject([{ offset: 3, deliveryCount: 2 }])
+    await fixture.advance(8999)
+    expect(await b.fetch()).toEqual([])
+    await fixture.advance(1)
+    expect(await b.fetch()).toEqual([4])
+    await move(fixture, 5, 1000)
+    await b.accept(4)
+    expect(await b.fetch()).toEqual([])
+    await fixture.advance(1000)
+    expect(await b.fetch()).toEqual([5])
+  })
+
+  test('after any moves, each record is delivered once, at its last time', async () => {
+    const moves = fc.array(fc.tuple(fc.nat(7), fc.nat(3)), { maxLength: 30, size: 'max' })
+    const property = fc.asyncProperty(moves, async steps => {
+      const { fixture, a } = await openWith(plain(8))
+      const seconds = range(0, 8).map(() => 0)
+      for (const [offset, second] of steps) {
+        await move(fixture, offset, second * 1000)
+        seconds[offset] = second
+      }
+      for (const second of range(0, 5)) {
+        expect(await a.fetch()).toEqual(range(0, 8).filter(offset => seconds[offset] === second))
+        await fixture.advance(1000)
+      }
+    })
+    await fc.assert(property, { numRuns: 30 })
+  })
+
+  test('only a later time must be within retention, and a former leader confirms nothing', async () => {
+    const { fixture } = await openWith([{ delay: 7 * DAY_MS }], { isDelayEnabled: true })
+    await expect(move(fixture, 0, 401 * DAY_MS)).rejects.toMatchObject({ errorName: 'INVALID_REQUEST' })
+    await expect(move(fixture, 0, 8 * DAY_MS)).rejects.toMatchObject({ errorName: 'INVALID_TIMESTAMP' })
+    expect(await move(fixture, 0, 7 * DAY_MS - 1000)).toBe('moved')
+    const former = fixture.partition
+    fixture.failOver()
+    await fixture.member('b')
+    await expect(former.move(0, 0)).rejects.toMatchObject({ errorName: 'NOT_LEADER_OR_FOLLOWER' })
   })
 })
 

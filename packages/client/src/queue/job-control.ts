@@ -1,5 +1,12 @@
-// Looks up, cancels and counts a queue's jobs, with requests to the leaders of its partitions.
-import { type ApiSchema, controlJobApi, countJobsApi, Errors, type Input } from '@streambus/protocol'
+// Looks up, cancels, moves and counts a queue's jobs, with requests to the leaders of its partitions.
+import {
+  type ApiSchema,
+  type ControlJobResponse,
+  controlJobApi,
+  countJobsApi,
+  Errors,
+  type Input
+} from '@streambus/protocol'
 import type { BatchRecord } from '@streambus/protocol/records'
 import { BrokerError, type ClusterClient, type Connection, formatAddress } from '@streambus/wire-client'
 import { check } from '../check.ts'
@@ -7,10 +14,12 @@ import { invalidOption } from '../check-options.ts'
 import { QueueError } from './errors.ts'
 import { messageOf } from './explain.ts'
 import { jobIdOf } from './job-fields.ts'
-import type { JobCounts, JobReference, JobState, JobStatus } from './job-states.ts'
+import type { JobCounts, JobReference, JobState, JobStatus, MoveResult } from './job-states.ts'
 
 /** These requests have their own connections, so that they do not delay `add`. */
 const PURPOSE = 'job-control'
+/** The first version of ControlJob that can move a job. */
+const MOVE_VERSION = 1
 const POSITION_ID = /^(\d{1,9}):(\d{1,15})$/
 
 export interface JobControlOptions {
@@ -19,6 +28,8 @@ export interface JobControlOptions {
   readonly groupId: string
   /** Default: the cluster client's retry policy. */
   readonly retry?: <T>(run: () => Promise<T>) => Promise<T>
+  /** Whether an operator makes the changes, which the broker then audits. Default: false. */
+  readonly isAdministrative?: boolean
 }
 
 export interface FoundJob extends JobStatus {
@@ -31,7 +42,7 @@ export class JobControl {
   readonly #options: Required<JobControlOptions>
 
   constructor(options: JobControlOptions) {
-    this.#options = { retry: run => options.cluster.retry(run), ...options }
+    this.#options = { retry: run => options.cluster.retry(run), isAdministrative: false, ...options }
   }
 
   /** The unfinished jobs that match, by partition and then latest first. An id has several if it was added again. */
@@ -56,8 +67,20 @@ export class JobControl {
    */
   async cancel(job: JobReference): Promise<boolean> {
     const jobs = await this.find(job)
-    const results = await Promise.all(jobs.map(({ partition, record }) => this.#cancelAt(partition, record.offset)))
-    return jobs.length > 0 && !results.includes(false)
+    const isCancelled = ({ cancelledCount }: ControlJobResponse): boolean => cancelledCount > 0
+    const responses = await Promise.all(jobs.map(each => this.#change(each, { cancel: true }, isCancelled)))
+    return jobs.length > 0 && responses.every(isCancelled)
+  }
+
+  /**
+   * Moves each job that matches to `runAtMs`, and is `moved` only if all are. Rejects with RETENTION_TOO_SHORT, or
+   * with MOVE_UNCONFIRMED if a request may have moved the job.
+   */
+  async move(job: JobReference, runAtMs: number): Promise<MoveResult> {
+    const jobs = await this.find(job)
+    const isMoved = ({ moveResult }: ControlJobResponse): boolean => moveResult === 'moved'
+    const responses = await Promise.all(jobs.map(each => this.#change(each, { cancel: false, runAtMs }, isMoved)))
+    return ((responses.find(each => !isMoved(each)) ?? responses[0])?.moveResult ?? 'notFound') as MoveResult
   }
 
   async counts(): Promise<JobCounts> {
@@ -71,29 +94,36 @@ export class JobControl {
     return sum
   }
 
-  async #cancelAt(partition: number, offset: number): Promise<boolean> {
-    const { cluster, topic, groupId, retry } = this.#options
-    const request = { groupId, topic, partitions: [partition], jobId: null, offset, cancel: true }
-    /** The failures after which the cancellation may still have been committed. */
+  /** Sends a change until it has a response. `isApplied` is whether a response shows that the job was changed. */
+  async #change(
+    { partition, record: { offset } }: FoundJob,
+    change: { readonly cancel: boolean; readonly runAtMs?: number },
+    isApplied: (response: ControlJobResponse) => boolean
+  ): Promise<ControlJobResponse> {
+    const { cluster, topic, groupId, retry, isAdministrative } = this.#options
+    const request = { groupId, topic, partitions: [partition], jobId: null, offset, isAdministrative, ...change }
+    /** The failures after which the change may still have been committed. */
     const uncertainFailures: unknown[] = []
     try {
-      const { cancelledCount } = await retry(async () => {
+      const response = await retry(async () => {
         const { connection } = await cluster.leader(topic, partition, PURPOSE)
+        if (!change.cancel) requireJobControl(connection, MOVE_VERSION)
         return this.#send(connection, controlJobApi, request).catch((error: unknown) => {
           const isRejection = error instanceof QueueError || (error instanceof BrokerError && !error.retriable)
           if (!isRejection) uncertainFailures.push(error)
           throw error
         })
       })
-      // The broker keeps no state for a finished job, so a retry cannot distinguish a cancelled job from one that ran.
-      if (cancelledCount > 0 || uncertainFailures.length === 0) return cancelledCount > 0
+      // The broker keeps no state for a finished job, so a retry cannot show whether an earlier request changed it.
+      if (isApplied(response) || uncertainFailures.length === 0) return response
     } catch (error) {
       if (uncertainFailures.length === 0) throw error
     }
     const cause = uncertainFailures.at(-1)
-    const problem = `job ${partition}:${offset} of queue ${topic} may or may not be cancelled: ${messageOf(cause)}`
-    const remedy = `getJob('${partition}:${offset}') shows whether it is still in the queue`
-    throw new QueueError('CANCEL_UNCONFIRMED', `${problem}; ${remedy}`, { cause })
+    const [code, action] = change.cancel ? ['CANCEL_UNCONFIRMED', 'cancelled'] : ['MOVE_UNCONFIRMED', 'moved']
+    const problem = `job ${partition}:${offset} of queue ${topic} may or may not be ${action}: ${messageOf(cause)}`
+    const lookup = isAdministrative ? 'a lookup' : `getJob('${partition}:${offset}')`
+    throw new QueueError(code, `${problem}; ${lookup} shows whether it is still in the queue`, { cause })
   }
 
   /** Calls `request` for each leader of the topic, or only for that of `partition` if that partition exists. */
@@ -126,14 +156,17 @@ export class JobControl {
     const response = await connection.send(api, request)
     if (response.errorCode === Errors.UNSUPPORTED_VERSION.code)
       throw new QueueError('UNSUPPORTED', response.errorMessage ?? Errors.UNSUPPORTED_VERSION.message)
+    if (response.errorCode === Errors.INVALID_TIMESTAMP.code)
+      throw new QueueError('RETENTION_TOO_SHORT', response.errorMessage ?? Errors.INVALID_TIMESTAMP.message)
     check(`queue ${this.#options.topic}`, response)
     return response
   }
 }
 
-export function requireJobControl(connection: Connection): void {
-  if (connection.versionOf(controlJobApi) !== null) return
-  const reason = `the broker at ${formatAddress(connection.address)} cannot look up, cancel or count jobs`
+export function requireJobControl(connection: Connection, version = 0): void {
+  if ((connection.versionOf(controlJobApi) ?? -1) >= version) return
+  const actions = version < MOVE_VERSION ? 'look up, cancel or count' : 'move'
+  const reason = `the broker at ${formatAddress(connection.address)} cannot ${actions} jobs`
   throw new QueueError('UNSUPPORTED', `${reason}; use a current StreamBus release on all brokers`)
 }
 

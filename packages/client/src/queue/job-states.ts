@@ -1,4 +1,5 @@
-// The public types of `getJob`, `cancel` and `counts`.
+// The public types of `getJob`, `cancel`, `move` and `counts`.
+import type { RetryOptions } from './errors.ts'
 import type { Job } from './types.ts'
 
 /** The unfinished jobs of a queue, by state. */
@@ -7,7 +8,7 @@ export interface JobCounts {
   readonly ready: number
   /** Locked by a worker. */
   readonly inFlight: number
-  /** Waiting for the end of its delay, or for the time of a RetryError. */
+  /** Waiting for the end of its delay, or for the time of a RetryError or a `move`. */
   readonly delayed: number
   /** Waiting for the end of the backoff after a failed attempt. */
   readonly backingOff: number
@@ -26,6 +27,15 @@ export type JobState = Exclude<keyof JobCounts, 'unclassified'>
 
 /** A job's id, or its position, such as the result of `add`. With both, the job must match both. */
 export type JobReference = string | { readonly partition: number; readonly offset: number; readonly id?: string }
+
+/** A job's new time, at most 400 days ahead. A `delay` of 0, or a `runAt` in the past, means now. */
+export type MoveOptions = RetryOptions
+
+/**
+ * Only `moved` changes the job. `running`: a worker holds it. `dead`: it has failed permanently, and waits for its dead
+ * letter. `notFound`: it is finished, cancelled or unknown.
+ */
+export type MoveResult = 'moved' | 'running' | 'dead' | 'notFound'
 
 export interface JobStatus {
   readonly state: JobState

@@ -75,7 +75,7 @@ function checkedId(id: string): string {
   return id
 }
 
-function delayOf({ delay, runAt }: AddOptions, nowMs: number): number {
+export function delayOf({ delay, runAt }: Pick<AddOptions, 'delay' | 'runAt'>, nowMs: number): number {
   if (runAt === undefined) return delay === undefined ? 0 : millisecondsOf('delay', delay, DUE_AHEAD_MS_MAX)
   if (delay !== undefined) throw new TypeError('add takes either delay or runAt, not both')
   const dueMs = epochMsOf('runAt', runAt)

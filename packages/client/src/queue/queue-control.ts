@@ -1,13 +1,15 @@
-// `getJob`, `cancel` and `counts` of a queue: sets up the group if necessary, and converts results and errors.
+// `getJob`, `cancel`, `move` and `counts` of a queue: sets up the group if necessary, and converts results and errors.
 import { fetchShareOffsets } from '../admin/share-groups.ts'
+import { checkNames } from '../check-options.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, toQueueError } from './explain.ts'
 import { JobControl, requireJobControl } from './job-control.ts'
 import { decodeJob } from './job-fields.ts'
-import type { JobCounts, JobReference, UnfinishedJob } from './job-states.ts'
+import type { JobCounts, JobReference, MoveOptions, MoveResult, UnfinishedJob } from './job-states.ts'
+import { delayOf } from './pending-job.ts'
 import type { WorkerContext } from './queue-worker.ts'
 
-const ACL_HINT = 'getJob and cancel require the Read ACL on the topic and the group, and counts requires Describe'
+const ACL_HINT = 'getJob, cancel and move require the Read ACL on the topic and the group, and counts requires Describe'
 
 export class QueueControl<Data> {
   readonly #context: WorkerContext<Data>
@@ -30,6 +32,16 @@ export class QueueControl<Data> {
 
   cancel(job: JobReference): Promise<boolean> {
     return this.#call(() => this.#control.cancel(job))
+  }
+
+  async move(job: JobReference, options: MoveOptions): Promise<MoveResult> {
+    checkNames('move', options, ['runAt', 'delay'])
+    if ((options.runAt === undefined) === (options.delay === undefined))
+      throw new TypeError('move takes either runAt or delay; { delay: 0 } runs the job now')
+    const nowMs = this.#context.client.clock.wallMs()
+    const delayMs = delayOf(options, nowMs)
+    // 0 is in the past even if the broker's clock is behind this one.
+    return this.#call(() => this.#control.move(job, delayMs === 0 ? 0 : Math.ceil(nowMs + delayMs)))
   }
 
   counts(): Promise<JobCounts> {

@@ -5,7 +5,7 @@ import { deduplicationWindowOf } from './deduplication-window.ts'
 import { QueueError } from './errors.ts'
 import { toQueueError } from './explain.ts'
 import { groupSettings } from './group-settings.ts'
-import type { JobCounts, JobReference, UnfinishedJob } from './job-states.ts'
+import type { JobCounts, JobReference, MoveOptions, MoveResult, UnfinishedJob } from './job-states.ts'
 import { JobWriter } from './job-writer.ts'
 import { codecOf, integerOf } from './options.ts'
 import { QueueClient } from './queue-client.ts'
@@ -123,6 +123,11 @@ export class Queue<Data = unknown> {
   /** Resolves to true if the job will never start again, and to false if it may be running, is finished or unknown. */
   cancel(job: JobReference): Promise<boolean> {
     return this.#call(() => this.#control.cancel(job))
+  }
+
+  /** Moves a waiting job to another time. It keeps its id, its attempts and its place in its key's order. */
+  move(job: JobReference, options: MoveOptions): Promise<MoveResult> {
+    return this.#call(() => this.#control.move(job, options))
   }
 
   /** The unfinished jobs by state. Rejects if a partition is unavailable. */

@@ -39,6 +39,7 @@ const CALLS: Record<Exclude<keyof Queue, 'name' | 'work' | 'close' | symbol>, (q
   schedules: queue => queue.schedules(),
   getJob: queue => queue.getJob('a'),
   cancel: queue => queue.cancel('a'),
+  move: queue => queue.move('a', { delay: 0 }),
   counts: queue => queue.counts()
 }
 

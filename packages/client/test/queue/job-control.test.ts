@@ -37,6 +37,28 @@ test('a waiting job is found by its id or position, and does not run once it is 
   expect(await new Promise(resolve => queue.work(({ data }) => resolve(data)))).toBe('kept')
 })
 
+test('a job is moved under its id, and the result says why another is not', async () => {
+  const queue = open({ partitions: 2 })
+  await queue.add('soon', { id: 'a' })
+  const runAt = Date.now() + 3_600_000
+  expect(await queue.move('a', { runAt: new Date(runAt) })).toBe('moved')
+  expect(await queue.getJob('a')).toMatchObject({ state: 'delayed', runAt })
+  await expect(queue.move('a', { runAt: Math.floor(runAt / 1000) })).rejects.toThrow('in seconds')
+  await expect(queue.move('a', {} as never)).rejects.toThrow('either runAt or delay')
+  const result = new Promise(resolve => queue.work(async ({ id }) => resolve(await queue.move(id, { delay: '1m' }))))
+  expect(await queue.move('a', { delay: 0 })).toBe('moved')
+  expect(await result).toBe('running')
+  await expect.poll(() => queue.counts()).toEqual(NO_JOBS)
+  expect(await queue.move('a', { delay: 0 })).toBe('notFound')
+})
+
+test('a job is not moved beyond the retention of its topic', async () => {
+  const name = uniqueName()
+  await createTopics(broker.bootstrap, { [name]: { partitions: 1 } })
+  const queue = open({}, name)
+  await expect(queue.move(await queue.add(1), { delay: '30d' })).rejects.toMatchObject({ code: 'RETENTION_TOO_SHORT' })
+})
+
 test('a job that is postponed, backs off or is unread is found by its id after the window', async () => {
   const queue = open({ partitions: 1, deduplicationWindow: '1m', backoff: '1d' })
   for (const id of ['postponed', 'done', 'failed']) await queue.add(id, { id })

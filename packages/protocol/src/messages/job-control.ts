@@ -22,17 +22,30 @@ const VERSIONS = { versions: '0', flexible: '0+' } as const
  */
 const QUEUE = fields(string('groupId'), string('topic'), array('partitions', 'int32'))
 
-/** Looks up or cancels the unfinished jobs with `jobId`, latest first, or the job at `offset` if `jobId` is null. */
+/**
+ * Looks up or cancels the unfinished jobs with `jobId`, latest first, or the job at `offset` if `jobId` is null.
+ * Unless `runAtMs` is −1, it instead moves the job at `offset` of one partition to that time; a past time means now.
+ * An operator's tool sets `isAdministrative`, so that the change is audited.
+ */
 const controlJobRequest = message({
   name: 'ControlJobRequest',
-  ...VERSIONS,
-  fields: [...QUEUE, string('jobId', { nullable: '0+' }), int64('offset'), boolean('cancel')]
+  versions: '0-1',
+  flexible: '0+',
+  fields: [
+    ...QUEUE,
+    string('jobId', { nullable: '0+' }),
+    int64('offset'),
+    boolean('cancel'),
+    int64('runAtMs', { versions: '1+', fallback: -1 }),
+    boolean('isAdministrative', { tag: 0 })
+  ]
 })
 export type ControlJobRequest = Message<typeof controlJobRequest>
 
 /**
  * A lookup returns the unfinished `jobs`, and a cancellation returns `cancelledCount`. `state` is the name of a count
- * in CountJobs. `dueMs` is −1 unless the job waits for a time.
+ * in CountJobs. `dueMs` is −1 unless the job waits for a time. A move returns `moveResult`: `moved`, `running`,
+ * `dead` or `notFound`. It fails with INVALID_TIMESTAMP if retention could delete the job first.
  */
 const controlJobResponse = responseTo(controlJobRequest, [
   ...RESULT,
@@ -47,8 +60,10 @@ const controlJobResponse = responseTo(controlJobRequest, [
     bytes('value', { nullable: '0+' }),
     array('headers', [string('key'), bytes('value', { nullable: '0+' })])
   ]),
-  int32('cancelledCount')
+  int32('cancelledCount'),
+  string('moveResult', { versions: '1+', fallback: '' })
 ])
+export type ControlJobResponse = Message<typeof controlJobResponse>
 
 export const controlJobApi = api(1021, controlJobRequest, controlJobResponse)
 
