@@ -130,7 +130,11 @@ export class QueueWorkload implements Workload, Disposable {
     for (const [index, { partitions: numPartitions, keys, windowMs }] of topics.entries()) {
       // The shortest retention that job ids allow.
       const keepsJobs = cluster.image.protocolVersion >= QUEUE_STATE_VERSION && windowMs < DEFAULT_WINDOW_MS
-      const retention = keepsJobs && { [KEEP_JOBS_SETTING]: 'true', 'retention.ms': String(windowMs) }
+      const retention = keepsJobs && {
+        [KEEP_JOBS_SETTING]: 'true',
+        'retention.ms': String(windowMs),
+        'segment.ms': '500'
+      }
       const configs = { ...BATCH_LIMIT, 'segment.bytes': SEGMENT_BYTES, ...windowConfigOf(windowMs), ...retention }
       const topic = await createOwnTopic(this.#context, this.#random, { name: `jobs-${index}`, numPartitions, configs })
       const source = new JobSource({ ...topic, partitionCount: numPartitions, windowMs }, keys, SLOWDOWN_JOBS)
