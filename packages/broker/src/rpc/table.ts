@@ -35,7 +35,13 @@ import {
   type ValueOf
 } from './shape.ts'
 import { shareOwner, shareStarts, shareState, startQueries } from './share-shapes.ts'
-import { BALANCING_VERSION, JOB_CONTROL_VERSION, MIRROR_VERSION, TOPIC_RECOVERY_VERSION } from './versions.ts'
+import {
+  BALANCING_VERSION,
+  JOB_CONTROL_VERSION,
+  MIRROR_VERSION,
+  QUEUE_STATE_VERSION,
+  TOPIC_RECOVERY_VERSION
+} from './versions.ts'
 import * as view from './view-shapes.ts'
 
 export * from './versions.ts'
