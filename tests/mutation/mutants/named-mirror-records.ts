@@ -187,7 +187,7 @@ export const MIRROR_RECORD_MUTANTS: readonly NamedMutant[] = [
     name: "a standby's backup has older group offsets than records",
     file: 'mirror/standby/cut-pipeline.ts',
     within: '#commit',
-    text: 'record.cut?.groups.length !== 0',
+    text: 'records.some(hasGroupState)',
     replacement: 'false',
     mirror: ['standby', 'backup', 'transactions', 'groups']
   },

@@ -161,13 +161,7 @@ export class CutPipeline {
     this.#throttledUntilMs =
       cut.atMs + Math.min(JSON.stringify(records).length / METADATA_BYTES_PER_MS, THROTTLE_MS_MAX)
     // An offline coordinator must not delay the next cut. It imports the offsets by itself when it returns.
-    if (
-      records.some(
-        record =>
-          record.type === 'mirror-cut' && [...(record.cut?.groups ?? []), ...(record.cut?.queues ?? [])].length > 0
-      )
-    )
-      await waitAtMost(clock, CUT_INTERVAL_MS, groups.importCut(link))
+    if (records.some(hasGroupState)) await waitAtMost(clock, CUT_INTERVAL_MS, groups.importCut(link))
   }
 
   async #newestCopiedCut(link: MirrorLink): Promise<SourceCut | undefined> {
@@ -185,4 +179,8 @@ export class CutPipeline {
     }
     return undefined
   }
+}
+
+function hasGroupState(record: MetadataRecord): boolean {
+  return record.type === 'mirror-cut' && (record.cut?.groups.length ?? 0) + (record.cut?.queues?.length ?? 0) > 0
 }
