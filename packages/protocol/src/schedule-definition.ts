@@ -1,5 +1,5 @@
 // What a client declares for a repeating job. Requests and the records of `__consumer_offsets` share these fields.
-import { array, bytes, fields, string } from './schema/index.ts'
+import { array, boolean, bytes, fields, string } from './schema/index.ts'
 
 /** When a schedule occurs, and the record that each occurrence adds to the topic. */
 export interface ScheduleDefinition {
@@ -8,6 +8,8 @@ export interface ScheduleDefinition {
   readonly key: Buffer | null
   readonly value: Buffer
   readonly headers: readonly { readonly key: string; readonly value: Buffer }[]
+  /** Whether an occurrence is skipped while the last added one is unfinished. Default: false. */
+  readonly skipIfUnfinished?: boolean
 }
 
 export const SCHEDULE_DEFINITION = fields(
@@ -15,5 +17,6 @@ export const SCHEDULE_DEFINITION = fields(
   string('timeZone'),
   bytes('key', { nullable: '0+' }),
   bytes('value'),
-  array('headers', [string('key'), bytes('value')])
+  array('headers', [string('key'), bytes('value')]),
+  boolean('skipIfUnfinished', { tag: 0 })
 )

@@ -1,5 +1,5 @@
-// An application process that adds jobs with ids and due times, cancels jobs and declares schedules through
-// `streambus/queue`, and records each call. Several of them race on each topic.
+// An application process that adds jobs with ids and due times, cancels and moves jobs, and declares schedules
+// through `streambus/queue`, and records each call. Several of them race on each topic.
 import { type AddedJob, type AddOptions, type Queue, QueueError } from '@streambus/client/queue'
 import { sleep } from '@streambus/wire-client'
 import { holds } from '../../sim/kit/violation.ts'
@@ -12,8 +12,9 @@ import { cronOf } from './schedule-oracle.ts'
 
 /** Each period of this length has one job id, so that applications race for it without coordination. */
 const ID_PERIOD_MS = 500
-const SCHEDULE_NAMES = ['steady', 'changing'] as const
+const SCHEDULE_NAMES = ['steady', 'changing', 'skipping'] as const
 const STEADY: Definition = { periodSeconds: 1, data: { id: -1, kind: 'quick' } }
+const SKIPPING: Definition = { periodSeconds: 1, data: { id: -9, kind: 'slow' }, skipIfUnfinished: true }
 /** How long a healed cluster has to add the overdue occurrences, and one that is due at the final unschedule. */
 const CATCH_UP_MS_MAX = 30_000
 const LAST_OCCURRENCE_MS = 2_000
@@ -55,6 +56,7 @@ export class Application {
       this.#repeat('ids', ID_PERIOD_MS, () => this.#addWithId()),
       this.#repeat('runAt', 2_000, () => this.#add(this.#nextJob(), { runAt: this.#dueMs(1) })),
       this.#repeat('cancellation', 1_000, () => this.#addAndCancel()),
+      this.#repeat('moves', 1_500, () => this.#addAndMove()),
       this.#repeat('schedules', 3_000, () => this.#changeSchedule())
     ])
   }
@@ -64,7 +66,7 @@ export class Application {
     const { features, clock } = this.#options
     if (!features.includes('schedules')) return
     // Overdue occurrences are added even after an unschedule, but only a declared schedule shows whether it has any.
-    for (const name of SCHEDULE_NAMES) await this.#declare(name, STEADY)
+    for (const name of SCHEDULE_NAMES) await this.#declare(name, name === 'skipping' ? SKIPPING : STEADY)
     for (const startMs = clock.wallMs(); ; await sleep(clock, 250)) {
       const schedules = await this.#main.queue.schedules()
       if (schedules.every(({ nextRunAt }) => Number(nextRunAt) > startMs)) break
@@ -156,10 +158,32 @@ export class Application {
     }
   }
 
-  /** All applications declare `steady` alike, as the replicas of a service do. They disagree about `changing`. */
+  /** A job that is due in a month blocks the drain, unless every group's move to an earlier time lasts. */
+  async #addAndMove(): Promise<void> {
+    const { clock, random, source, record } = this.#options
+    const next = source.next(random, random.pick(['quick', 'flaky', 'poison'] as const))
+    const isDistant = this.#main.group.isDelayEnabled && random.chance(0.3)
+    const id = random.chance(0.5) ? `move-${next.data.id}` : undefined
+    const job = await this.#add(next, { id, runAt: isDistant ? clock.wallMs() + MONTH_MS : this.#dueMs(0.6) })
+    if (job === null) return
+    const move = async (target: GroupQueue): Promise<void> => {
+      await sleep(clock, random.between(0, random.pick([0, 50, 1_000])))
+      const runAtMs = clock.wallMs() + random.between(-500, 4_000)
+      for (; ; await sleep(clock, 250)) {
+        const call = await this.#call(target, queue =>
+          queue.move(random.chance(0.5) ? job : job.id, { runAt: runAtMs })
+        )
+        record({ kind: 'move', ...call, partition: job.partition, offset: job.offset, runAtMs })
+        if (call.result !== null || !isDistant) return
+      }
+    }
+    await Promise.all(this.#queues.map(move))
+  }
+
+  /** All applications declare `steady` and `skipping` alike, as replicas do. They disagree about `changing`. */
   #changeSchedule(): Promise<unknown> {
     const { random } = this.#options
-    if (random.chance(0.5)) return this.#declare('steady', STEADY)
+    if (random.chance(0.5)) return Promise.all([this.#declare('steady', STEADY), this.#declare('skipping', SKIPPING)])
     const version = random.between(1, 4)
     const definition = { periodSeconds: Math.ceil(version / 2), data: { id: -1 - version, kind: 'quick' } } as const
     return this.#declare('changing', random.chance(0.25) ? null : definition)
@@ -168,8 +192,13 @@ export class Application {
   async #declare(name: (typeof SCHEDULE_NAMES)[number], definition: Definition | null): Promise<void> {
     const call = await this.#call<unknown>(this.#main, queue => {
       if (definition === null) return queue.unschedule(name)
-      const { data } = definition
-      return queue.schedule(name, { cron: cronOf(definition), data, key: data.id % 2 === 0 ? `k${-data.id}` : null })
+      const { data, skipIfUnfinished } = definition
+      return queue.schedule(name, {
+        cron: cronOf(definition),
+        data,
+        key: data.id % 2 === 0 ? `k${-data.id}` : null,
+        skipIfUnfinished
+      })
     })
     this.#options.record({ kind: 'schedule', ...call, name, definition })
   }

@@ -1,6 +1,6 @@
 // Records what the workers of a share group send and receive, from the requests themselves, and defines
 // the events that handlers and applications record.
-import type { AddResult } from '@streambus/client/queue'
+import type { AddResult, MoveResult } from '@streambus/client/queue'
 import {
   type AcquireJobPermitsRequest,
   type ApiSchema,
@@ -99,6 +99,12 @@ export interface CancelCall extends Call<boolean>, Position {
   readonly kind: 'cancel'
 }
 
+/** All calls that move one job in one group have the same time. */
+export interface MoveCall extends Call<MoveResult>, Position {
+  readonly kind: 'move'
+  readonly runAtMs: number
+}
+
 /** A `getJob`. The result is the job's state, or 'finished'. */
 export interface LookupCall extends Call<string>, Position {
   readonly kind: 'lookup'
@@ -107,7 +113,8 @@ export interface LookupCall extends Call<string>, Position {
 /** A schedule. Its period divides a minute, so the oracle can compute the occurrences without a cron library. */
 export interface Definition {
   readonly periodSeconds: number
-  readonly data: { readonly id: number; readonly kind: 'quick' }
+  readonly data: { readonly id: number; readonly kind: 'quick' | 'slow' }
+  readonly skipIfUnfinished?: boolean
 }
 
 /** A `schedule`, or an `unschedule` if the definition is null. */
@@ -117,7 +124,16 @@ export interface ScheduleCall extends Call<unknown> {
   readonly definition: Definition | null
 }
 
-export type QueueEvent = Sent | Received | HandlerEvent | Permits | AddCall | CancelCall | LookupCall | ScheduleCall
+export type QueueEvent =
+  | Sent
+  | Received
+  | HandlerEvent
+  | Permits
+  | AddCall
+  | CancelCall
+  | MoveCall
+  | LookupCall
+  | ScheduleCall
 export type Recorder = (event: QueueEvent) => void
 
 /** Records the share requests of all connections in this process, until the result is disposed. */

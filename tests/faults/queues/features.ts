@@ -1,7 +1,16 @@
 // The features of `streambus/queue` that a run may use besides plain jobs. They need a cluster with job control.
 import type { GroupSettings } from './groups.ts'
 
-export const FEATURES = ['ids', 'schedules', 'cancellation', 'runAt', 'keepLocks', 'RetryError', 'rate limit'] as const
+export const FEATURES = [
+  'ids',
+  'schedules',
+  'cancellation',
+  'runAt',
+  'keepLocks',
+  'RetryError',
+  'rate limit',
+  'moves'
+] as const
 export type Feature = (typeof FEATURES)[number]
 
 /** Turns off the settings of the features that the run does not have. */

@@ -1,7 +1,16 @@
 // Sorts the recorded events of one share group by job.
 import { AcknowledgeType, type ErrorName } from '@streambus/protocol'
 import { holds } from '../../sim/kit/violation.ts'
-import type { AcknowledgementContent, CancelCall, LookupCall, Position, QueueEvent, Received, Sent } from './events.ts'
+import type {
+  AcknowledgementContent,
+  CancelCall,
+  LookupCall,
+  MoveCall,
+  Position,
+  QueueEvent,
+  Received,
+  Sent
+} from './events.ts'
 import type { DeadLetter, LoggedJob } from './groups.ts'
 
 /** These errors prove that the broker has not applied an acknowledgement. After any other, it may have. */
@@ -33,6 +42,7 @@ export interface JobHistory extends LoggedJob {
   readonly acknowledgements: Acknowledgement[]
   readonly letters: DeadLetter[]
   readonly cancellations: CancelCall[]
+  readonly moves: MoveCall[]
   readonly lookups: LookupCall[]
   /** When a handler last started or succeeded. */
   lastRunningMs: number
@@ -59,7 +69,7 @@ export function historyOf(
 ): GroupHistory {
   const jobs = new Map<string, JobHistory>()
   for (const job of log) {
-    const lists = { deliveries: [], acknowledgements: [], letters: [], cancellations: [], lookups: [] }
+    const lists = { deliveries: [], acknowledgements: [], letters: [], cancellations: [], moves: [], lookups: [] }
     jobs.set(describeJob(job), { ...job, ...lists, lastRunningMs: 0, handledMs: Infinity })
   }
   const jobAt = (position: Position & { readonly value?: string }): JobHistory => {
@@ -76,6 +86,7 @@ export function historyOf(
       job.lastRunningMs = Math.max(job.lastRunningMs, event.atMs)
       if (event.kind === 'handled') job.handledMs = Math.min(job.handledMs, event.atMs)
     } else if (event.kind === 'cancel') jobAt(event).cancellations.push(event)
+    else if (event.kind === 'move') jobAt(event).moves.push(event)
     else if (event.kind === 'lookup') jobAt(event).lookups.push(event)
     else if (event.kind === 'received') {
       for (const each of event.acquired) {

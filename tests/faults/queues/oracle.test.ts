@@ -178,3 +178,13 @@ test('each start needs a permit, and no window has more permits than the rate li
   expect(limited(permits(2, 10), permits(5, 50, 5, 20), permits(1, 80))).toBe('RATE_LIMIT')
   expect(limited(permits(1, 10), started(12), started(13))).toBe('RATE_LIMIT')
 })
+
+test('a moved job runs at its new time, and only a confirmed or unconfirmed move shortens a delay', () => {
+  const moved = (runAtMs: number, result: 'moved' | 'running' | 'notFound' = 'moved'): QueueEvent[] => [
+    { kind: 'move', partition: 0, offset: 0, runAtMs, ...call(result, 1, 3) }
+  ]
+  expect(verdict([moved(10), FIRST, SECOND], { dueMs: 400 })).toBe('passes')
+  expect(verdict([moved(10, 'running'), FIRST, SECOND], { dueMs: 400 })).toBe('EARLY')
+  expect(verdict([moved(100), FIRST, SECOND])).toBe('MOVED')
+  expect(verdict([moved(0, 'notFound'), FIRST, SECOND])).toBe('LOOKUP')
+})

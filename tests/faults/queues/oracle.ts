@@ -37,6 +37,7 @@ export function checkGroup({ group, added, log, letters, events }: Observations)
     const rules = new JobRules(group, job)
     if (group.isReadCommitted) rules.checkIsolation(added.get(job.value)?.commitMs ?? 0)
     rules.checkCancellations()
+    rules.checkMoves()
     rules.checkLookups()
     rules.checkDeliveries(added.get(job.value)?.runAtMs ?? 0)
     rules.checkAcknowledgements()
@@ -69,6 +70,8 @@ function countsOf(group: Group, visible: readonly JobHistory[]): Record<string, 
     'jobs with keepLocks': group.keepsLocks ? visible.length : 0,
     'cancellations confirmed': cancelled.length,
     'cancellations confirmed after a delivery': cancelled.filter(({ deliveries }) => deliveries.length > 0).length,
+    'moves confirmed': visible.filter(job => job.moves.some(({ result }) => result === 'moved')).length,
+    'moves of running jobs': visible.filter(job => job.moves.some(({ result }) => result === 'running')).length,
     'cancellations rejected': cancellations.filter(({ result }) => result === false).length,
     'dead letters with an error text': visible.filter(job => job.letters[0]?.errorMessage).length,
     RetryErrors: acknowledgements.filter(each => each.retryDelayMs !== undefined && each.result === 'confirmed').length,
@@ -111,12 +114,21 @@ class JobRules {
     }
   }
 
+  checkMoves(): void {
+    const { moves, deliveries } = this.#job
+    for (const { receivedMs, runAtMs } of moves.filter(({ result }) => result === 'moved')) {
+      const hasWaited = deliveries.every(each => each.sentMs <= receivedMs || each.receivedMs >= runAtMs)
+      this.#holds(hasWaited, 'MOVED', 'was delivered before the time to which it was moved')
+    }
+  }
+
   checkLookups(): void {
-    const { lookups, deliveries } = this.#job
-    for (const { receivedMs } of lookups.filter(({ result }) => result === 'finished')) {
+    const { lookups, moves, deliveries } = this.#job
+    const misses = [...lookups, ...moves].filter(({ result }) => result === 'finished' || result === 'notFound')
+    for (const { receivedMs } of misses) {
       const isFinished =
         finishedMs(this.#group, this.#job) <= receivedMs && deliveries.every(({ sentMs }) => sentMs <= receivedMs)
-      this.#holds(isFinished, 'LOOKUP', 'was unfinished when getJob returned null')
+      this.#holds(isFinished, 'LOOKUP', 'was unfinished when a lookup did not find it')
     }
   }
 
@@ -124,7 +136,8 @@ class JobRules {
     const { isDelayEnabled, hasDeadLetters } = this.#group
     const { dueMs, deliveries } = this.#job
     for (const { receivedMs, deliveryCount } of deliveries) {
-      const isDue = dueMs === null ? !hasDeadLetters : receivedMs >= Math.max(dueMs, runAtMs)
+      const isDue =
+        dueMs === null ? !hasDeadLetters : receivedMs >= Math.min(Math.max(dueMs, runAtMs), this.#movedToMs(0))
       this.#holds(isDue || !isDelayEnabled, 'EARLY', 'was delivered before the end of its delay')
       const isAllowed = deliveryCount >= 1 && deliveryCount <= deliveryLimitOf(this.#group)
       this.#holds(isAllowed, 'DELIVERY_COUNT', `had the delivery count ${deliveryCount}`)
@@ -139,7 +152,8 @@ class JobRules {
       if (result !== 'confirmed' || keepsLock(acknowledgement) || type === unstarted) continue
       const later = deliveries.filter(delivery => delivery.sentMs > receivedMs)
       if (type === release) {
-        const dueMs = sentMs + (acknowledgement.retryDelayMs ?? this.#shortestBackoffMs(acknowledgement))
+        const waitMs = acknowledgement.retryDelayMs ?? this.#shortestBackoffMs(acknowledgement)
+        const dueMs = Math.min(sentMs + waitMs, this.#movedToMs(sentMs))
         this.#holds(
           later.every(delivery => delivery.receivedMs >= dueMs),
           'BACKOFF',
@@ -184,6 +198,14 @@ class JobRules {
     this.#holds(isFinished, 'UNFINISHED', 'has left the backlog, but is not completed, dead-lettered or cancelled')
   }
 
+  /** The earliest time at which a move that may have taken effect from `fromMs` on makes the job due, or Infinity. */
+  #movedToMs(fromMs: number): number {
+    const moves = this.#job.moves.filter(
+      ({ result, error, receivedMs }) => (result === 'moved' || error === 'MOVE_UNCONFIRMED') && receivedMs >= fromMs
+    )
+    return Math.min(...moves.map(({ sentMs, runAtMs }) => Math.max(sentMs, runAtMs)))
+  }
+
   #attemptOf({ memberId, sequence }: Acknowledgement): number {
     return (
       this.#job.deliveries.findLast(each => each.memberId === memberId && each.sequence < sequence)?.deliveryCount ?? 1
@@ -204,7 +226,7 @@ function keepsLock({ type }: Acknowledgement): boolean {
 }
 
 /** The earliest time at which the job can have finished; Infinity if it cannot have. */
-function finishedMs({ hasDeadLetters }: Group, job: JobHistory): number {
+export function finishedMs({ hasDeadLetters }: Group, job: JobHistory): number {
   const discardedMs = hasDeadLetters ? Infinity : firstSentMs(job, reject)
   const cancellation = job.cancellations.find(({ result, error }) => result === true || error === 'CANCEL_UNCONFIRMED')
   const cancelledMs = cancellation?.sentMs ?? Infinity
@@ -280,10 +302,12 @@ function liveLocksOf({ lockMs }: Group, job: JobHistory, closedMs: GroupHistory[
 }
 
 function report({ id }: Group, what: string, ...jobs: readonly JobHistory[]): string {
-  const lines = jobs.flatMap(({ deliveries, acknowledgements, letters, cancellations, lookups, ...job }) =>
+  const lines = jobs.flatMap(({ deliveries, acknowledgements, letters, cancellations, moves, lookups, ...job }) =>
     [
       job,
-      ...[...deliveries, ...acknowledgements, ...cancellations, ...lookups].toSorted((a, b) => a.sentMs - b.sentMs),
+      ...[...deliveries, ...acknowledgements, ...cancellations, ...moves, ...lookups].toSorted(
+        (a, b) => a.sentMs - b.sentMs
+      ),
       ...letters
     ].map((each, index) => `${index === 0 ? '' : '  '}${JSON.stringify(each)}`)
   )

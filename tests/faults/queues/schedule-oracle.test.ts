@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ScheduleCall } from './events.ts'
 import { call, loggedJob, verdictOf } from './fixtures.ts'
 import type { LoggedJob } from './groups.ts'
-import { checkSchedules } from './schedule-oracle.ts'
+import { checkSchedules, checkSkipping } from './schedule-oracle.ts'
 
 /** A definition's data is its period. A null period removes the schedule. */
 function declared(periodSeconds: number | null, sentMs: number, receivedMs?: number): ScheduleCall {
@@ -42,4 +42,14 @@ test('a change replaces the period and the data', () => {
 test('either of two concurrent calls may win', () => {
   const calls = [declared(1, 500, 700), declared(null, 600), declared(null, 1_500)]
   expect([verdict(calls), verdict(calls, at(1))]).toEqual(['passes', 'passes'])
+})
+
+test('with skipIfUnfinished, jobs do not overlap, and the schedule resumes after the last one', () => {
+  const definition = { periodSeconds: 1, data: { id: 1, kind: 'quick' }, skipIfUnfinished: true } as const
+  const calls = [{ ...declared(1, 500), definition }, declared(null, 3_500)]
+  const run = (second: number, endMs: number) => ({ ...at(second), earliestEndMs: endMs, latestEndMs: endMs })
+  const skipping = (...runs: ReturnType<typeof run>[]) => verdictOf(() => checkSkipping(calls, runs))
+  expect([skipping(run(1, 2_500), run(3, 4_000)), skipping(run(1, 3_100))]).toEqual(['passes', 'passes'])
+  expect(skipping(run(1, 2_500), run(2, 4_000))).toBe('OCCURRENCE_OVERLAP')
+  expect([skipping(run(1, 2_500)), skipping()]).toEqual(['OCCURRENCE_MISSED', 'OCCURRENCE_MISSED'])
 })

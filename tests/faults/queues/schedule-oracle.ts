@@ -1,5 +1,6 @@
 // The guarantees of schedules, checked against the log and the calls that have changed them. No outage of a run is as
 // long as the catch-up limit, so each occurrence must be added, even if its schedule is changed or removed afterwards.
+// `checkSkipping` has the rules for the occurrences of a schedule with `skipIfUnfinished`.
 import { holds } from '../../sim/kit/violation.ts'
 import type { Definition, ScheduleCall } from './events.ts'
 import type { LoggedJob } from './groups.ts'
@@ -37,7 +38,7 @@ export function checkSchedules(
     }
     const times = calls.map(({ sentMs }) => sentMs)
     for (let ms = 1_000 * Math.ceil(Math.min(...times) / 1_000); ms < Math.max(...times); ms += 1_000) {
-      if (!definitionsIn(ms, ms).every(each => occursAt(each, ms))) continue
+      if (!definitionsIn(ms, ms).every(each => occursAt(each, ms) && !each?.skipIfUnfinished)) continue
       holds(added.has(ms), 'OCCURRENCE_MISSED', report(ms, 'is not in the log'))
       counts.required++
     }
@@ -50,6 +51,45 @@ export function checkSchedules(
     'schedule calls': allCalls.filter(({ definition }) => definition !== null).length,
     'unschedule calls': allCalls.filter(({ definition }) => definition === null).length
   }
+}
+
+/** A job of the log, and the period in which the schedule's group has finished it. */
+export interface Run extends Pick<LoggedJob, 'id' | 'timestamp'> {
+  readonly earliestEndMs: number
+  /** Infinity if it is unknown. */
+  readonly latestEndMs: number
+}
+
+/**
+ * Checks the schedules that always have `skipIfUnfinished`: their jobs do not overlap, and an occurrence after the end
+ * of the last job is added, unless a later one is.
+ */
+export function checkSkipping(
+  allCalls: readonly ScheduleCall[],
+  runs: readonly Run[],
+  skewMs = 0
+): Record<string, number> {
+  let skippedCount = 0
+  for (const [name, calls] of Map.groupBy(allCalls, call => call.name)) {
+    if (calls.some(({ definition }) => definition !== null && !definition.skipIfUnfinished)) continue
+    const own = runs
+      .flatMap(run => (run.id?.startsWith(`${name}@`) ? { ...run, ms: Date.parse(run.id.slice(name.length + 1)) } : []))
+      .sort((a, b) => a.ms - b.ms)
+    for (const [index, run] of own.entries()) {
+      const isAlone = (own[index - 1]?.earliestEndMs ?? 0) <= run.timestamp + skewMs
+      holds(isAlone, 'OCCURRENCE_OVERLAP', () => `${JSON.stringify(run)} overlaps ${JSON.stringify(own[index - 1])}`)
+    }
+    const definitionsIn = possibleDefinitions(calls)
+    const times = calls.map(({ sentMs }) => sentMs)
+    const last = own.at(-1) ?? { ms: 0, latestEndMs: 0 }
+    for (let ms = 1_000 * Math.ceil(Math.min(...times) / 1_000); ms < Math.max(...times); ms += 1_000) {
+      if (!definitionsIn(ms, ms).every(each => occursAt(each, ms)) || own.some(run => run.ms === ms)) continue
+      const isExplained = ms < last.ms || ms <= last.latestEndMs + skewMs
+      holds(isExplained, 'OCCURRENCE_MISSED', () => `${name} has added nothing from ${ms} on: ${JSON.stringify(last)}`)
+      skippedCount++
+    }
+  }
+  return { 'occurrences skipped': skippedCount }
 }
 
 function occursAt(definition: Definition | null, ms: number): boolean {

@@ -1,13 +1,15 @@
 // Ends a queue campaign: waits until every backlog is zero, and checks each group against the logs.
+import { AcknowledgeType } from '@streambus/protocol'
 import { sleep } from '@streambus/wire-client'
 import { holds } from '../../sim/kit/violation.ts'
 import type { Session } from '../safety/session.ts'
 import type { QueueEvent } from './events.ts'
-import { backlogProblem, type Group, type LoggedJob, readDeadLetters, readJobs } from './groups.ts'
+import { backlogProblem, type DeadLetter, type Group, type LoggedJob, readDeadLetters, readJobs } from './groups.ts'
+import { historyOf } from './history.ts'
 import { checkIds } from './id-oracle.ts'
 import type { JobSource } from './jobs.ts'
-import { checkGroup } from './oracle.ts'
-import { checkSchedules } from './schedule-oracle.ts'
+import { checkGroup, finishedMs } from './oracle.ts'
+import { checkSchedules, checkSkipping, type Run } from './schedule-oracle.ts'
 
 const POLL_MS = 250
 /** A backlog that does not change for this long is stuck. */
@@ -56,13 +58,32 @@ export async function verify(
     count(checkIds(adds, log, topic.windowMs))
     count(checkSchedules(declarations, log, 2 * clockSkewMs))
     for (const group of topicGroups) {
-      count(checkGroup({ group, added, log, events, letters: await readDeadLetters(session, group) }))
+      const letters = await readDeadLetters(session, group)
+      count(checkGroup({ group, added, log, events, letters }))
+      const ownDeclarations = declarations.filter(({ groupId }) => groupId === group.id)
+      count(checkSkipping(ownDeclarations, runsOf(group, log, events, letters), 2 * clockSkewMs))
     }
   }
   for (const event of events) {
     if ('result' in event && event.error !== null) count({ [`${event.kind} calls failed with ${event.error}`]: 1 })
   }
   return totals
+}
+
+function runsOf(
+  group: Group,
+  log: readonly LoggedJob[],
+  events: readonly QueueEvent[],
+  letters: readonly DeadLetter[]
+): Run[] {
+  const groupEvents = events.filter(({ groupId }) => groupId === group.id)
+  return historyOf(log, groupEvents, letters).jobs.map(job => {
+    const accepts = job.acknowledgements.filter(
+      each => each.type === AcknowledgeType.accept && each.result === 'confirmed'
+    )
+    const latestEndMs = Math.min(...accepts.map(({ receivedMs }) => receivedMs))
+    return { id: job.id, timestamp: job.timestamp, earliestEndMs: finishedMs(group, job), latestEndMs }
+  })
 }
 
 /** Extends an event's period, so that it includes the time at which the broker has acted by its own clock. */

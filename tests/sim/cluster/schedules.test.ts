@@ -1,5 +1,5 @@
 // Repeating jobs on whole simulated brokers: failovers, outages, wrong clocks and deletions.
-import { alterSchedule, coordinatorOf, listSchedules } from '@streambus/client'
+import { alterSchedule, alterShareOffsets, coordinatorOf, JobControl, listSchedules } from '@streambus/client'
 import { deleteGroupsApi } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { purge, undelete } from '../../faults/safety/deleted-topics.ts'
@@ -67,6 +67,36 @@ test('faults in the middle of an occurrence neither lose nor repeat it', () =>
     expect(await queue.declare('keyless')).toMatchObject({ isChanged: false, changedMs: keyless.changedMs })
     await queue.expectComplete('keyless', keyless.changedMs)
     await queue.expectComplete('keyed', keyed.changedMs)
+  }))
+
+test('skipIfUnfinished waits through a failover, reports an unknown state, and resumes after the job', () =>
+  withSimCluster({ brokers: 5, settings }, async cluster => {
+    await retrying(cluster.session(), () => coordinatorOf(cluster.session().client, 'jobs'))
+    const leaderId = (coordinatorId(cluster) % 5) + 1
+    const { session, added, list } = await openQueue(cluster, [[leaderId]])
+    const { client } = session
+    await retrying(session, () => alterShareOffsets(client, 'jobs', [{ topic: 'jobs', partition: 0, offset: 0 }]))
+    const definition = { ...JOB, cron: '* * * * * *', timeZone: 'UTC', skipIfUnfinished: true }
+    await retrying(session, () => alterSchedule(client, QUEUE, 'one', definition))
+    await cluster.sleep(5_000)
+    await cluster.stop('power', coordinatorId(cluster))
+    await cluster.sleep(10_000)
+    cluster.start(...cluster.ids)
+    await cluster.healed()
+    await cluster.stop('power', leaderId)
+    await cluster.sleep(40_000)
+    const [waiting] = await list()
+    expect(waiting?.error).toContain('the state of its last job, 0:0, is unknown')
+    expect(waiting?.nextMs).toBeLessThan(session.clock.wallMs() - 30_000)
+    cluster.start(...cluster.ids)
+    await cluster.healed()
+    await cluster.sleep(15_000)
+    expect([await added('one'), await list()]).toMatchObject([{ length: 1 }, [{ error: null }]])
+    const beforeMs = session.clock.wallMs()
+    expect(await new JobControl({ cluster: client, ...QUEUE }).cancel('0:0')).toBe(true)
+    await cluster.sleep(5_000)
+    const [, second = 0, ...others] = await added('one')
+    expect([Math.abs(second - beforeMs) < 2_000, others]).toEqual([true, []])
   }))
 
 test.each([0, 1])('an occurrence in partition %i is not repeated after its coordinator fails', index =>

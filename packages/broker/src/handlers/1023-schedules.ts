@@ -1,4 +1,4 @@
-// Handles AlterSchedule and ListSchedules v0, on the coordinator of the share group.
+// Handles AlterSchedule v0-1 and ListSchedules v0, on the coordinator of the share group.
 
 import {
   ADDED_HEADER,
@@ -14,7 +14,7 @@ import { withOwnBuffers } from '../coordinator/group/schedules/schedule-store.ts
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
-import { JOB_CONTROL_VERSION } from '../rpc/table.ts'
+import { JOB_CONTROL_VERSION, QUEUE_STATE_VERSION } from '../rpc/table.ts'
 import { jobControlError } from '../share/acknowledge.ts'
 import { coordinatorErrorFields, GROUP_DENIED, NO_ERROR, TOPIC_DENIED } from './errors.ts'
 import { type HandlerOf, handler } from './handler.ts'
@@ -33,6 +33,10 @@ export function alterScheduleHandler(services: ScheduleServices): HandlerOf<type
     const definition = request.definition && storedForm(request.definition)
     try {
       const topic = await topicOf(services, request)
+      if (definition?.skipIfUnfinished && services.image.protocolVersion < QUEUE_STATE_VERSION) {
+        const { message } = jobControlError('skipIfUnfinished', QUEUE_STATE_VERSION)
+        throw new CoordinatorError('UNSUPPORTED_VERSION', message)
+      }
       if (definition !== null) await checkJob(services, topic, occurrenceRecord({ ...request, ...definition }, 0, 0))
       return { ...NO_ERROR, ...(await services.scheduler.alter({ groupId, topicId: topic.id, name }, definition)) }
     } catch (error) {
@@ -56,8 +60,10 @@ export function listSchedulesHandler(services: ScheduleServices): HandlerOf<type
   })
 }
 
-function storedForm({ cron, timeZone, key, value, headers }: ScheduleDefinition): ScheduleDefinition {
-  return withOwnBuffers({ cron, timeZone, key, value, headers: headers.filter(each => !DROPPED_HEADERS.has(each.key)) })
+function storedForm(definition: ScheduleDefinition): ScheduleDefinition {
+  const { cron, timeZone, key, value, skipIfUnfinished = false } = definition
+  const headers = definition.headers.filter(each => !DROPPED_HEADERS.has(each.key))
+  return withOwnBuffers({ cron, timeZone, key, value, headers, skipIfUnfinished })
 }
 
 async function topicOf(

@@ -177,6 +177,8 @@ export interface DataAccess {
   readonly router: Router
   /** Sends an RPC to any broker, this one included: for partition data, offsets, share state or a transaction abort. */
   readonly broker: (brokerId: number) => PeerCall
+  /** Adds RPC handlers that `broker` calls, on this broker or from another. */
+  readonly serve: (services: Services) => void
 }
 
 function accessError(brokerId: number, { errorName, message, cause }: CoordinatorError): DataAccessError {

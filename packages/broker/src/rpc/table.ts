@@ -13,6 +13,7 @@ import { mirrorLink, topicMirror } from './mirror/link-shapes.ts'
 import { rewind, truncation } from './mirror/rewind-shapes.ts'
 import { mirrorReport } from './mirror/status-shapes.ts'
 import { notifierReport, testResult } from './notify-shapes.ts'
+import { addedOccurrences, occurrence, occurrences } from './schedule-shapes.ts'
 import {
   array,
   boolean,
@@ -435,24 +436,14 @@ export const RPCS = {
     SINCE_1
   ),
   appendPartition: rpc('appendPartition', [struct({ ...topicPartition, batch: bytes })], result(number), SINCE_1),
-  appendOccurrences: rpc(
-    'appendOccurrences',
-    [
-      struct({
-        groupId: string,
-        topicId: string,
-        name: string,
-        partition: number,
-        fromOffset: number,
-        dueMs: array(number),
-        key: nullable(bytes),
-        value: bytes,
-        headers: array(struct({ key: string, value: bytes }))
-      })
-    ],
-    struct({ addedMs: array(number), nextOffset: number }),
-    { since: JOB_CONTROL_VERSION }
-  ),
+  appendOccurrences: rpc('appendOccurrences', [occurrences], addedOccurrences, { since: JOB_CONTROL_VERSION }),
+  isOccurrenceUnfinished: rpc('isOccurrenceUnfinished', [occurrence], boolean, {
+    ...IDEMPOTENT,
+    since: QUEUE_STATE_VERSION
+  }),
+  forwardRequest: rpc('forwardRequest', [struct({ principal: string, host: string, frame: bytes })], bytes, {
+    since: QUEUE_STATE_VERSION
+  }),
   producerPositions: rpc(
     'producerPositions',
     [struct({ topic: string, partitions: ids, producerId: number })],

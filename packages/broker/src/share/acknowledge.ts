@@ -26,9 +26,12 @@ export function invalidRequest(message: string): ShareError {
   return { errorName: 'INVALID_REQUEST', message }
 }
 
-/** The error for a feature that is used below JOB_CONTROL_VERSION. */
-export function jobControlError(feature: string): ShareError & { readonly message: string } {
-  const level = metadataLevelOf(JOB_CONTROL_VERSION)
+/** The error for a feature that is used below the `version` that introduced it. */
+export function jobControlError(
+  feature: string,
+  version = JOB_CONTROL_VERSION
+): ShareError & { readonly message: string } {
+  const level = metadataLevelOf(version)
   const remedy = `upgrade all brokers, then run \`streambus feature set metadata.version=${level}\``
   return { errorName: 'UNSUPPORTED_VERSION', message: `${feature} requires metadata.version ${level}: ${remedy}` }
 }

@@ -208,6 +208,8 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
     ],
     { addedMs: [1000], nextOffset: 8 }
   ],
+  isOccurrenceUnfinished: [[{ groupId: 'g', topicId: 'T', name: 's', partition: 2, offset: 7 }], true],
+  forwardRequest: [[{ principal: 'User:a', host: 'h', frame: Buffer.from('f') }], Buffer.from('r')],
   appendPartition: [[{ topic: 't', partition: 2, batch: Buffer.from('b') }], { value: 9 }],
   producerPositions: [
     [{ topic: 't', partitions: [0, 1], producerId: 7 }],
@@ -276,6 +278,11 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
 /** RPCs with the optional fields that later releases have added: the name, the arguments and the response. */
 export const OPTIONAL_FIELD_SAMPLES: Record<string, readonly [RpcName, readonly unknown[], unknown]> = {
   'deleteTopic with an undeletion epoch': ['deleteTopic', ['T', 2], { errorCode: 0 }],
+  'appendOccurrences with the last offset': [
+    'appendOccurrences',
+    RPC_SAMPLES.appendOccurrences[0],
+    { addedMs: [1000], nextOffset: 8, lastOffset: 8 }
+  ],
   'explicit reassign': ['reassign', [[{ ...place, replicas: [1, 2], isExplicit: true }]], ['NONE']],
   'register with an epoch marker': ['register', [{ ...broker, clusterId: 'c', hasEpochMarker: true }], undefined],
   'alterInSync with options': [

@@ -11,6 +11,7 @@ interface ScheduleRow {
   readonly name: string
   readonly cron: string
   readonly timeZone: string
+  readonly skipIfUnfinished: boolean
   readonly nextRunMs: number
   readonly error: string | null
 }
@@ -27,8 +28,8 @@ export async function readSchedules(cluster: ClusterClient, { group, topics }: Q
   try {
     for (const topic of topics) {
       const listed = await cluster.retry(() => listSchedules(cluster, { groupId: group, topic }))
-      for (const { name, cron, timeZone, nextMs, error } of listed)
-        schedules.push({ topic, name, cron, timeZone, nextRunMs: nextMs, error })
+      for (const { name, cron, timeZone, skipIfUnfinished, nextMs, error } of listed)
+        schedules.push({ topic, name, cron, timeZone, skipIfUnfinished, nextRunMs: nextMs, error })
     }
   } catch (error) {
     if (!(error instanceof BrokerError || error instanceof WireError)) throw error
@@ -49,6 +50,8 @@ export function printSchedules(sink: Sink, schedules: readonly ScheduleRow[]): v
     { title: 'TIME ZONE', value: row => row.timeZone },
     { title: 'NEXT RUN', value: row => formatTimestamp(row.nextRunMs) }
   ]
+  if (schedules.some(({ skipIfUnfinished }) => skipIfUnfinished))
+    columns.push({ title: 'IF UNFINISHED', value: row => (row.skipIfUnfinished ? 'skip' : 'add') })
   if (schedules.some(({ error }) => error !== null))
     columns.push({ title: 'ERROR', value: row => row.error ?? '', wraps: true })
   sink.line('')

@@ -32,7 +32,14 @@ test("dead-letters shows the newest letters with the handler's error and stack, 
 
 test('describe lists the schedules', async () => {
   await using queue = new Queue('reports', broker.clients.queue)
-  const { nextRunAt } = await queue.schedule('yearly', { cron: '0 9 1 6 *', timeZone: 'Europe/Berlin' })
-  expect(String((await queues('describe', 'reports')).stdout)).toMatch(/yearly +reports +0 9 1 6 \* +Europe\/Berlin/)
+  const { nextRunAt } = await queue.schedule('yearly', {
+    cron: '0 9 1 6 *',
+    timeZone: 'Europe/Berlin',
+    skipIfUnfinished: true
+  })
+  expect(await queue.schedules()).toMatchObject([{ skipIfUnfinished: true }])
+  expect(String((await queues('describe', 'reports')).stdout)).toMatch(
+    /yearly +reports +0 9 1 6 \* +Europe\/Berlin .* skip/
+  )
   expect(await json('describe', 'reports')).toMatchObject([{ schedules: [{ nextRunMs: nextRunAt.getTime() }] }])
 })

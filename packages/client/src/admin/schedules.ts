@@ -27,17 +27,26 @@ interface ScheduleTimes {
 
 export interface ListedSchedule extends ScheduleDefinition, ScheduleTimes {
   readonly name: string
+  readonly skipIfUnfinished: boolean
   /** Why the occurrences that are due could not be added. */
   readonly error: string | null
 }
 
 /** Creates or changes a schedule. A null definition removes it. */
-export function alterSchedule(
+export async function alterSchedule(
   cluster: ClusterClient,
   { groupId, topic }: ScheduleQueue,
   name: string,
   definition: ScheduleDefinition | null
 ): Promise<ScheduleTimes & { readonly isChanged: boolean }> {
+  if (definition?.skipIfUnfinished === true) {
+    const connection = await coordinatorOf(cluster, groupId)
+    // An older broker would ignore the tagged field.
+    if (connection.versionOf(alterScheduleApi) === 0) {
+      const reason = `the broker at ${formatAddress(connection.address)} does not support skipIfUnfinished`
+      throw new WireError('unsupported', connection.address, `${reason}; it requires metadata.version 32`)
+    }
+  }
   return send(cluster, `schedule ${name}`, alterScheduleApi, { groupId, topic, name, definition })
 }
 

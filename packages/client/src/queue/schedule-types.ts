@@ -8,6 +8,8 @@ export interface ScheduleOptions<Data = unknown> extends Pick<AddOptions, 'key' 
   readonly timeZone?: string | undefined
   /** The data of every job. Default: `null`. */
   readonly data?: Data
+  /** Skips an occurrence while the schedule's last job is unfinished in the queue's group. Default: false. */
+  readonly skipIfUnfinished?: boolean | undefined
 }
 
 export interface DeclaredSchedule {
@@ -22,6 +24,8 @@ export interface Schedule<Data = unknown> extends DeclaredSchedule {
   readonly data: Data
   readonly key: string | null
   readonly headers: Readonly<Record<string, string>>
+  /** Present only if the schedule has this option. */
+  readonly skipIfUnfinished?: true
   /** Why the broker cannot add the occurrences that are due, or null. The broker keeps retrying. */
   readonly error: string | null
 }

@@ -5,14 +5,21 @@ import { checkNames } from '../check-options.ts'
 import { cronAmbiguity, nativeCron } from './cron-dialects.ts'
 import { QueueError } from './errors.ts'
 import { isDenied, messageOf, toQueueError } from './explain.ts'
-import { headersOf, textOf } from './options.ts'
+import { booleanOf, headersOf, textOf } from './options.ts'
 import type { QueueClient } from './queue-client.ts'
 import type { QueueSetup } from './queue-setup.ts'
 import type { DeclaredSchedule, Schedule, ScheduleOptions } from './schedule-types.ts'
 import type { Codec } from './types.ts'
 import { zoneAmbiguity } from './zone-names.ts'
 
-const OPTION_NAMES: readonly (keyof ScheduleOptions)[] = ['cron', 'timeZone', 'data', 'key', 'headers']
+const OPTION_NAMES: readonly (keyof ScheduleOptions)[] = [
+  'cron',
+  'timeZone',
+  'data',
+  'key',
+  'headers',
+  'skipIfUnfinished'
+]
 
 interface ScheduleContext<Data> extends ScheduleQueue {
   readonly client: QueueClient
@@ -27,13 +34,14 @@ export async function declareSchedule<Data>(
 ): Promise<DeclaredSchedule> {
   textOf("the schedule's name", name)
   checkNames('schedule', options, OPTION_NAMES)
-  const { cron, timeZone = 'UTC', data = null, key = null, headers } = options
+  const { cron, timeZone = 'UTC', data = null, key = null, headers, skipIfUnfinished = false } = options
   const definition = {
     cron: nativeCron(textOf('cron', cron)),
     timeZone: textOf('timeZone', timeZone),
     key: key === null ? null : Buffer.from(textOf('key', key)),
     value: Buffer.from(context.codec.encode(data as Data)),
-    headers: headersOf(headers)
+    headers: headersOf(headers),
+    skipIfUnfinished: booleanOf('skipIfUnfinished', skipIfUnfinished)
   }
   // A translated expression names its dialect, so only the typed text can be ambiguous.
   const ambiguity = cronAmbiguity(cron) ?? zoneAmbiguity(timeZone)
@@ -71,13 +79,14 @@ export async function removeSchedule<Data>(context: ScheduleContext<Data>, name:
 
 export async function readSchedules<Data>(context: ScheduleContext<Data>): Promise<Schedule<Data>[]> {
   const schedules = await request(context, cluster => listSchedules(cluster, context))
-  return schedules.map(({ name, cron, timeZone, key, value, headers, nextMs, error }) => ({
+  return schedules.map(({ name, cron, timeZone, key, value, headers, skipIfUnfinished, nextMs, error }) => ({
     name,
     cron,
     timeZone,
     data: decode(context.codec, name, value),
     key: key?.toString() ?? null,
     headers: Object.fromEntries(headers.map(header => [header.key, header.value.toString()])),
+    ...(skipIfUnfinished && { skipIfUnfinished }),
     nextRunAt: new Date(nextMs),
     error
   }))

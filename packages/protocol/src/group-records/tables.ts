@@ -222,6 +222,7 @@ export const scheduleKey = key('ScheduleKey', [...GROUP, uuid('topicId'), string
 /**
  * A repeating job. Each occurrence up to `collectedMs` is added, skipped or in `dueMs`; `nextMs` is the next one.
  * Unless `partition` is −1, those in `dueMs` go to that partition, which may already have them from `fromOffset` on.
+ * `lastPartition` and `lastOffset` locate the last added job if `skipIfUnfinished` was set then, and are otherwise −1.
  */
 export const scheduleValue = message({
   name: 'ScheduleValue',
@@ -236,7 +237,9 @@ export const scheduleValue = message({
     int64('nextMs'),
     array('dueMs', 'int64'),
     int32('partition'),
-    int64('fromOffset')
+    int64('fromOffset'),
+    int32('lastPartition', { tag: 1, fallback: -1 }),
+    int64('lastOffset', { tag: 2, fallback: -1 })
   ]
 })
 export type ScheduleValue = Message<typeof scheduleValue>

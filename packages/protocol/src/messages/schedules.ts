@@ -8,10 +8,11 @@ const QUEUE = fields(string('groupId'), string('topic'))
 /** `changedMs` is the time of the last change or removal, and `nextMs` the next occurrence. −1 means none. */
 const TIMES = fields(int64('changedMs', { fallback: -1 }), int64('nextMs', { fallback: -1 }))
 
-/** A null definition removes the schedule. */
+/** A null definition removes the schedule. A broker with version 1 honors `skipIfUnfinished`, or fails the request. */
 const alterScheduleRequest = message({
   name: 'AlterScheduleRequest',
-  ...VERSIONS,
+  versions: '0-1',
+  flexible: '0+',
   fields: [...QUEUE, string('name'), struct('definition', SCHEDULE_DEFINITION, { nullable: '0+' })]
 })
 const alterScheduleResponse = responseTo(alterScheduleRequest, [

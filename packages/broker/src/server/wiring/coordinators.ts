@@ -8,7 +8,7 @@ import { DeletedTopics } from '../../coordinator/deleted-topics.ts'
 import { LazyPatterns } from '../../coordinator/group/consumer/subscription-regex.ts'
 import type { GroupsOptions } from '../../coordinator/group/groups.ts'
 import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
-import { OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
+import { isOccurrenceUnfinished, OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
@@ -120,8 +120,12 @@ export function createDataAccess(
     ...shareStateHandlers(groups, image),
     ...abortHandlers(transactions, partitions, clock)
   }
-  const services = new Map(Object.entries(handlers)) as unknown as Services
+  const services = new Map(servicesOf(handlers))
   peers.serve(services)
+  const serve = (more: Services): void => {
+    for (const [name, service] of more) services.set(name, service)
+    peers.serve(more)
+  }
   const broker = brokerCalls(nodeId, services, peers)
   const router = new Router(clock, () => context.running() === null)
   const accessOptions = { nodeId, image, router, peer: broker }
@@ -129,7 +133,8 @@ export function createDataAccess(
     reader: new ClusterReader(accessOptions, localReader, partitions),
     writer: new ClusterWriter(accessOptions, localWriter),
     router,
-    broker
+    broker,
+    serve
   }
 }
 
@@ -151,6 +156,7 @@ export function createQueues(context: BrokerContext, needs: QueuesNeeds): Needs<
   })
   const local: QueueServices = { measureQueues: queries => leaderQueues.measure(queries) }
   peers.serve(servicesOf(local satisfies RpcHandlers<'measureQueues'>))
+  needs.data.serve(servicesOf({ isOccurrenceUnfinished: request => isOccurrenceUnfinished(shares, request) }))
   const { runtime } = coordinators.groups
   const queues = new GroupQueues({
     nodeId,

@@ -28,6 +28,11 @@ export function createScheduler(
       const fields = { event: 'schedule_skipped', ...fieldsOf(key), first_skipped: new Date(fromMs).toISOString() }
       log.warn('a schedule skipped occurrences that were too late', fields)
     },
+    overlapped(key, occurrencesMs) {
+      const first = new Date(occurrencesMs[0] as number).toISOString()
+      const fields = { event: 'schedule_overlap', ...fieldsOf(key), first_skipped: first, count: occurrencesMs.length }
+      log.info('a schedule skipped occurrences that would overlap another of its jobs', fields)
+    },
     rewound(key, byMs) {
       const fields = { event: 'schedule_rewound', ...fieldsOf(key), ahead_ms: byMs }
       log.warn("a schedule was ahead of the clock and may repeat occurrences; check the brokers' clocks", fields)

@@ -1,4 +1,5 @@
-// The partition leader's side of adding occurrences: appends those that its log does not have yet.
+// The partition leader's side of adding occurrences: appends those that its log does not have yet, and reports
+// whether one is unfinished.
 import { timeSlicer } from '@streambus/base/scheduling'
 import { JOB_ID_HEADER } from '@streambus/protocol'
 import {
@@ -19,6 +20,7 @@ import {
 import { type Leadership, untilAllCommitted } from '../../../replica/leadership.ts'
 import type { ReplicaManager } from '../../../replica/replica-manager.ts'
 import type { RpcRequest, RpcResponse } from '../../../rpc/table.ts'
+import type { SharePartitions } from '../../../share/share-partitions.ts'
 
 /** Distinguishes the schedules of the same name in two groups of one topic. */
 export const GROUP_HEADER = 'streambus.schedule.group'
@@ -28,7 +30,10 @@ const SEARCH_MS_MAX = 500
 const SLICE_MS = 5
 
 type Request = RpcRequest<'appendOccurrences'>[0]
-/** `addedMs` lists the occurrences that are committed. The log has none of the others before `nextOffset`. */
+/**
+ * `addedMs` lists the occurrences that are committed, and `lastOffset` is the highest of their offsets. The log has none
+ * of the others before `nextOffset`.
+ */
 type Response = RpcResponse<'appendOccurrences'>
 
 export interface OccurrenceAppenderOptions {
@@ -73,10 +78,11 @@ export class OccurrenceAppender {
       throw new DataAccessError('REQUEST_TIMED_OUT', `partition ${partition} does not commit its records`)
     // After an unclean election, the coordinator must first store an offset from which a retry finds this append.
     if (request.fromOffset > endOffset) return { addedMs: [], nextOffset: endOffset }
-    const { added, nextOffset } = await this.#search(leader, request, endOffset)
+    const { added, ...found } = await this.#search(leader, request, endOffset)
     if (leader.endedBy !== null) throw leaderError(leader.endedBy)
     const missingMs = request.dueMs.filter(ms => !added.has(ms))
-    if (nextOffset < endOffset || missingMs.length === 0) return { addedMs: [...added], nextOffset }
+    if (found.nextOffset < endOffset || missingMs.length === 0) return { addedMs: [...added], ...found }
+    const foundCount = added.size
     const bytesMax = Math.min(settings.maxMessageBytes, settings.log.segmentBytes)
     const builder = new RecordBatchBuilder()
     for (const [index, ms] of missingMs.entries()) {
@@ -85,20 +91,21 @@ export class OccurrenceAppender {
       builder.append(record)
       added.add(ms)
     }
-    await this.#options.writer.append({ topic, partition, batch: builder.build() })
-    return { addedMs: [...added], nextOffset }
+    const baseOffset = await this.#options.writer.append({ topic, partition, batch: builder.build() })
+    return { addedMs: [...added], nextOffset: found.nextOffset, lastOffset: baseOffset + added.size - foundCount - 1 }
   }
 
   async #search(
     { replica: { topic, clock } }: Leadership,
     { groupId, name, partition, dueMs, fromOffset }: Request,
     endOffset: number
-  ): Promise<{ added: Set<number>; nextOffset: number }> {
+  ): Promise<{ added: Set<number>; nextOffset: number; lastOffset?: number }> {
     const timesById = new Map(dueMs.map(ms => [occurrenceId(name, ms), ms]))
     const added = new Set<number>()
     const pause = timeSlicer(clock, SLICE_MS)
     const deadlineMs = clock.monotonicMs() + SEARCH_MS_MAX
     let nextOffset = fromOffset
+    let last = {}
     while (nextOffset < endOffset && added.size < timesById.size && clock.monotonicMs() < deadlineMs) {
       const read = await this.#options.reader.read({ topic, partition, fromOffset: nextOffset, isReadCommitted: false })
       if (read.nextOffset <= nextOffset)
@@ -107,16 +114,30 @@ export class OccurrenceAppender {
       walkBatches(batches, (position, sizeBytes) => {
         // Occurrences have no producer id, so the batches of most clients need no decoding.
         if (readProducerId(batches, position) >= 0) return
-        forEachRecord(batches.subarray(position, position + sizeBytes), {}, ({ headers }) => {
+        forEachRecord(batches.subarray(position, position + sizeBytes), {}, ({ headers, offset }) => {
           const ms = timesById.get(textOf(headers, JOB_ID_HEADER) ?? '')
-          if (ms !== undefined && textOf(headers, GROUP_HEADER) === groupId) added.add(ms)
+          if (ms === undefined || textOf(headers, GROUP_HEADER) !== groupId) return
+          added.add(ms)
+          last = { lastOffset: offset }
         })
       })
       nextOffset = read.nextOffset
       await pause()
     }
-    return { added, nextOffset }
+    return { added, nextOffset, ...last }
   }
+}
+
+/** Whether the schedule's job at `offset` is unfinished in the schedule's group. Rejects with DataAccessError. */
+export async function isOccurrenceUnfinished(
+  shares: Pick<SharePartitions, 'open'>,
+  { groupId, topicId, name, partition, offset }: RpcRequest<'isOccurrenceUnfinished'>[0]
+): Promise<boolean> {
+  const queue = shares.open({ groupId, topicId, partition })
+  if (typeof queue === 'string') throw leaderError(queue)
+  const headers = (await queue.inspect(offset))?.record.headers ?? []
+  // After an unclean election, another job may have the offset.
+  return textOf(headers, JOB_ID_HEADER)?.startsWith(`${name}@`) === true
 }
 
 /** The job for the occurrence at `occurrenceMs`. */

@@ -3,8 +3,8 @@ import type { Prng } from '@streambus/base'
 import type { ScheduleValue } from '@streambus/protocol/group-records'
 import { partitionForKey } from '@streambus/protocol/records'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadata/image.ts'
-import { type DataAccess, WRITE_TIMEOUT_MS } from '../../../partition-access/cluster-access.ts'
-import { DataAccessError, type Outcome, unwrap } from '../../../partition-access/partition-access.ts'
+import { type DataAccess, leaderOf, WRITE_TIMEOUT_MS } from '../../../partition-access/cluster-access.ts'
+import { asOutcome, DataAccessError, type Outcome, unwrap } from '../../../partition-access/partition-access.ts'
 import { InFlightLimit } from '../../../partition-access/router.ts'
 import type { RpcResponse } from '../../../rpc/table.ts'
 import type { ScheduleKey } from './schedule-store.ts'
@@ -14,7 +14,7 @@ const BROKER_REQUESTS_MAX = 128
 
 export interface OccurrenceSenderOptions {
   readonly data: DataAccess
-  readonly image: Pick<MetadataImage, 'topicById'>
+  readonly image: Pick<MetadataImage, 'topicById' | 'topicByName'>
   readonly prng: Prng
   /** The effective min.insync.replicas. */
   readonly minInSync: (topic: TopicImage, partition: PartitionImage) => number
@@ -51,6 +51,24 @@ export class OccurrenceSender {
       limitOf: (brokerId: number) => this.#limitOf(brokerId)
     }
     return router.one(route, brokerId => broker(brokerId)('appendOccurrences', [request]))
+  }
+
+  /** Asks the leader of the schedule's last job whether the group has yet to finish it. */
+  async isLastUnfinished(schedule: ScheduleKey, value: ScheduleValue): Promise<boolean> {
+    const { data, image } = this.#options
+    const { lastPartition: partition, lastOffset: offset } = value
+    const route = {
+      locate: () => leaderOf(image, image.topicById(schedule.topicId)?.name ?? '', partition),
+      timeoutMs: WRITE_TIMEOUT_MS,
+      limitOf: (brokerId: number) => this.#limitOf(brokerId)
+    }
+    const request = { ...schedule, partition, offset }
+    try {
+      return await data.router.one(route, brokerId => data.broker(brokerId)('isOccurrenceUnfinished', [request]))
+    } catch (error) {
+      const { errorName, message } = asOutcome(error)
+      throw new DataAccessError(errorName, `the state of its last job, ${partition}:${offset}, is unknown: ${message}`)
+    }
   }
 
   #anyPartition({ id, partitions }: TopicImage): number {

@@ -9,6 +9,7 @@ export const CATCH_UP_MS = 300_000
 /** Exceeds the occurrences in CATCH_UP_MS, so it mainly limits what one time skip of a test adds. */
 const DUE_MAX = 1_000
 export const NO_TARGET = { partition: -1, fromOffset: -1 }
+export const NO_LAST_JOB = { lastPartition: -1, lastOffset: -1 }
 const NO_JOB = { key: null, value: Buffer.alloc(0), headers: [] }
 
 export interface Time {
@@ -21,6 +22,8 @@ export interface Transition {
   readonly value: ScheduleValue | null
   /** The first of the occurrences that will not be added. */
   readonly skippedFromMs?: number | undefined
+  /** The occurrences that `skipIfUnfinished` has dropped. */
+  readonly overlappingMs?: readonly number[] | undefined
   /** How far the schedule was ahead of the clock, if it restarts at the current time. */
   readonly rewoundMs?: number | undefined
 }
@@ -41,7 +44,7 @@ export function firstPendingMs(value: ScheduleValue): number {
   return value.dueMs[0] ?? value.nextMs
 }
 
-/** Whether the schedule is done with an occurrence at this time: it has added it, or skipped it after an outage. */
+/** Whether the schedule is done with an occurrence at this time: it has added it, or skipped it. */
 export function hasAdded({ createdMs, collectedMs, dueMs }: ScheduleValue, occurrenceMs: number): boolean {
   return occurrenceMs > createdMs && occurrenceMs <= collectedMs && !dueMs.includes(occurrenceMs)
 }
@@ -63,7 +66,17 @@ export function isExpired(value: ScheduleValue, time: Time): boolean {
 
 export function created(definition: ScheduleDefinition, { wallMs }: Time): Update {
   const times = { createdMs: wallMs, changedMs: wallMs, collectedMs: wallMs, nextMs: parseCron(definition)(wallMs) }
-  return { value: { ...definition, ...times, ...NO_TARGET, isRemoved: false, dueMs: [] } }
+  return {
+    value: {
+      skipIfUnfinished: false,
+      ...definition,
+      ...times,
+      ...NO_TARGET,
+      ...NO_LAST_JOB,
+      isRemoved: false,
+      dueMs: []
+    }
+  }
 }
 
 /** Replaces the definition, or removes the schedule. The occurrences of the old expression until now remain due. */
@@ -87,8 +100,21 @@ function collectedBeforeChange(value: ScheduleValue, time: Time): Update {
   }
 }
 
-/** Appends the occurrences until now to `dueMs`. Of those that are more than CATCH_UP_MS late, only the latest. */
-export function collected(value: ScheduleValue, time: Time): Update {
+/**
+ * Appends the occurrences until now to `dueMs`. With `skipIfUnfinished`, at most one stays due, because the jobs of
+ * several would overlap: the latest, or none if the last job is unfinished. An intent always stays as it is.
+ */
+export function collected(before: ScheduleValue, time: Time, isLastUnfinished = false): Update {
+  const update = withDueOccurrences(before, time)
+  if (!before.skipIfUnfinished) return update
+  const allMs = update.value.dueMs
+  const latestMs = isLastUnfinished ? [] : allMs.slice(-1)
+  const dueMs = before.partition >= 0 ? before.dueMs : latestMs
+  return { ...update, value: { ...update.value, dueMs }, overlappingMs: allMs.filter(ms => !dueMs.includes(ms)) }
+}
+
+/** Of the occurrences that are more than CATCH_UP_MS late, only the latest becomes due. */
+function withDueOccurrences(value: ScheduleValue, time: Time): Update {
   const nowMs = nowOf(value, time)
   const next = value.isRemoved ? (): number => NEVER : parseCron(value)
   if (isAhead(value, time))

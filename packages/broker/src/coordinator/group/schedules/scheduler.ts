@@ -24,6 +24,7 @@ import {
   isDue,
   isExpired,
   lagMs,
+  NO_LAST_JOB,
   NO_TARGET,
   type Time,
   type Transition
@@ -37,10 +38,12 @@ const SLICE_MS = 5
 const BACKOFF_MS_MAX = 10_000
 /** One failure per queue is reported in this time, because an offline partition can fail thousands of schedules. */
 const REPORT_INTERVAL_MS = 60_000
+const NOTHING_ADDED = { addedMs: [], nextOffset: -1, lastOffset: undefined }
 
 export interface ScheduleReporter {
   failed(key: ScheduleKey, error: Error): void
   skipped(key: ScheduleKey, fromMs: number): void
+  overlapped(key: ScheduleKey, occurrencesMs: readonly number[]): void
   rewound(key: ScheduleKey, byMs: number): void
 }
 
@@ -186,6 +189,12 @@ export class Scheduler {
   async #addDue(schedule: StoredSchedule, topic: TopicImage): Promise<void> {
     const { sender } = this.#options
     const before = schedule.value
+    if (before.skipIfUnfinished && before.partition < 0 && before.lastOffset >= 0) {
+      // The response shows nothing about the occurrences that become due after the request.
+      const time = this.#time()
+      if (await sender.isLastUnfinished(schedule.key, before))
+        return void (await this.#collect(schedule, before, {}, () => collected(before, time, true)))
+    }
     // An intent that this coordinator has loaded, or whose commit has timed out, may not be committed yet.
     const intent = await (before.partition >= 0
       ? this.#update(schedule, () => null)
@@ -195,24 +204,27 @@ export class Scheduler {
     const { repeated = [], dueMs = [] } = Object.groupBy(intent.dueMs, ms =>
       predecessors.some(each => hasAdded(each, ms)) ? 'repeated' : 'dueMs'
     )
-    const { addedMs, nextOffset } =
-      dueMs.length > 0 ? await sender.append(schedule.key, { ...intent, dueMs }) : { addedMs: [], nextOffset: -1 }
+    const { addedMs, nextOffset, lastOffset } =
+      dueMs.length > 0 ? await sender.append(schedule.key, { ...intent, dueMs }) : NOTHING_ADDED
     const added = new Set([...repeated, ...addedMs])
     const target = intent.dueMs.every(ms => added.has(ms)) ? NO_TARGET : { fromOffset: nextOffset }
-    await this.#update(schedule, value => ({
-      value: { ...value, ...target, dueMs: value.dueMs.filter(ms => !added.has(ms)) }
-    }))
+    const lastJob = lastOffset === undefined ? {} : { lastPartition: intent.partition, lastOffset }
+    await this.#update(schedule, value => {
+      const last = value.skipIfUnfinished ? lastJob : NO_LAST_JOB
+      return { value: { ...value, ...target, ...last, dueMs: value.dueMs.filter(ms => !added.has(ms)) } }
+    })
   }
 
   /** Stores the due occurrences with their target, unless a request has changed the schedule since `before`. */
   async #collect(
     schedule: StoredSchedule,
     before: ScheduleValue,
-    target: Partial<typeof NO_TARGET>
+    target: Partial<typeof NO_TARGET>,
+    collect = (): ReturnType<typeof collected> => collected(before, this.#time())
   ): Promise<ScheduleValue | null> {
     const update = await this.#evaluations.run(async () => {
       await this.#pause()
-      return collected(before, this.#time())
+      return collect()
     })
     const value = update.value.dueMs.length > 0 ? { ...update.value, ...target } : update.value
     return this.#update(schedule, current => (current === before ? { ...update, value } : null))
@@ -230,9 +242,11 @@ export class Scheduler {
     })
   }
 
-  #write(key: ScheduleKey, { value, skippedFromMs, rewoundMs }: Transition): GroupResult<ScheduleValue | null> {
+  #write(key: ScheduleKey, transition: Transition): GroupResult<ScheduleValue | null> {
+    const { value, skippedFromMs, overlappingMs = [], rewoundMs } = transition
     const committed = (): void => {
       if (skippedFromMs !== undefined) this.#options.reporter.skipped(key, skippedFromMs)
+      if (overlappingMs.length > 0) this.#options.reporter.overlapped(key, overlappingMs)
       if (rewoundMs !== undefined) this.#options.reporter.rewound(key, rewoundMs)
     }
     return { records: [{ kind: 'schedule', ...key, value }], response: value, committed }

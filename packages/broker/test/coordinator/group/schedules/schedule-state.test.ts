@@ -70,3 +70,13 @@ test('a coordinator that does not know the stored time zone can still correct or
   const { value, skippedFromMs } = changed(stored, definition('@hourly'), at(MINUTE))
   expect([skippedFromMs, value.nextMs]).toEqual([START + MINUTE, START + 60 * MINUTE])
 })
+
+test('skipIfUnfinished keeps the latest occurrence, none after an unfinished job, and always an intent', () => {
+  const skipping = { ...minutely, skipIfUnfinished: true }
+  const [first, second] = [START + MINUTE, START + 2 * MINUTE]
+  const time = at(2 * MINUTE)
+  expect(collected(skipping, time)).toMatchObject({ value: { dueMs: [second] }, overlappingMs: [first] })
+  expect(collected(skipping, time, true)).toMatchObject({ value: { dueMs: [] }, overlappingMs: [first, second] })
+  const intent = { ...collected(skipping, at(MINUTE)).value, partition: 0, fromOffset: 0 }
+  expect(changed(intent, null, time)).toMatchObject({ value: { dueMs: [first] }, overlappingMs: [second] })
+})
