@@ -29,6 +29,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/admin/src/doctor': 'Collects and checks broker diagnostics',
   'packages/admin/src/groups': 'Group lag, offset resets and group deletion',
   'packages/admin/src/history': "The events of the cluster's history, their selection and their texts",
+  'packages/admin/src/jobs': 'Looks up, cancels, retries and moves single jobs of a queue',
   'packages/admin/src/lag': 'The state of groups and job queues, and why a group lags',
   'packages/admin/src/mirror': 'Compares a cluster with its mirror, and translates group offsets',
   'packages/admin/src/monitoring': 'Reads metrics, health, groups and job queues from a running cluster',

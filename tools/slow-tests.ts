@@ -29,7 +29,8 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'packages/cli/test/local-cluster': 'run',
   'packages/client/test/queue': 'cluster job-control schedules worker-faults',
   'packages/console/test':
-    'client-pages console-port lost-responses history-pages mirror-page pages partial-pages queue-pages remote-storage schemas',
+    'client-pages console-port lost-responses history-pages mirror-page pages partial-pages queue-jobs queue-pages ' +
+    'remote-storage schemas',
   'packages/console/test/changes': 'admin-pages deleted-topics equivalent-commands group-deletion',
   'packages/console/test/records': 'serialize',
   'packages/protocol/test/compression': 'codec tools',

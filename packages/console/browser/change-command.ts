@@ -48,6 +48,13 @@ function subcommandsOf(change: AdminChange): string[] {
       return [subcommand('group delete', [change.group])]
     case 'delete-offsets':
       return [subcommand('group delete-offsets', [change.group, change.topic])]
+    case 'cancel-job':
+    case 'retry-job': {
+      const name = change.kind === 'cancel-job' ? 'queues cancel' : 'queues retry'
+      return [subcommand(name, [change.group, change.job], option('--topic', change.topic))]
+    }
+    case 'remove-schedule':
+      return [subcommand('queues unschedule', [change.group, change.schedule], option('--topic', change.topic))]
     case 'create-acls':
       return aclCommands('acl add', change, change.operations, [])
     case 'delete-acl':

@@ -26,6 +26,33 @@ export interface SchemaReference {
   readonly version: number
 }
 
+export interface QueueName {
+  readonly group: string
+  readonly topic: string
+}
+
+export interface JobQuery extends QueueName {
+  /** The job's id, or its `partition:offset`. */
+  readonly job: string
+}
+
+export interface JobSummary {
+  readonly id: string
+  readonly position: string
+  readonly canCancel: boolean
+  readonly canRetry: boolean
+  readonly fields: readonly (readonly [name: string, text: string])[]
+}
+
+export interface ScheduleSummary {
+  readonly name: string
+  readonly cron: string
+  readonly timeZone: string
+  readonly skipIfUnfinished: boolean
+  readonly nextMs: number
+  readonly error: string | null
+}
+
 type NameValuePairs<Value> = readonly (readonly [name: string, value: Value])[]
 
 /** The arguments of each kind of change. No change contains a password. */
@@ -52,6 +79,10 @@ export interface ChangeArguments {
   readonly 'purge-topic': { readonly topic: string; readonly topicId: string }
   readonly 'delete-group': { readonly group: string }
   readonly 'delete-offsets': { readonly group: string; readonly topic: string }
+  readonly 'cancel-job': JobQuery
+  /** Makes a waiting job due now, or redrives a dead one. */
+  readonly 'retry-job': JobQuery
+  readonly 'remove-schedule': QueueName & { readonly schedule: string }
   readonly 'create-acls': Omit<Acl, 'operation'> & { readonly operations: readonly string[] }
   readonly 'delete-acl': Acl
   readonly 'set-password': { readonly user: string; readonly isNew: boolean }
@@ -191,6 +222,8 @@ export interface AdminTasks {
   reassignments(topic: string | null): Promise<ReassignmentList>
   deletedTopics?(): Promise<DeletedTopicList>
   mirrors?(): Promise<MirrorList>
+  jobs?(query: JobQuery): Promise<JobSummary[]>
+  schedules?(queue: QueueName): Promise<ScheduleSummary[]>
 }
 
 /** A change was rejected. The message is shown to the user. */

@@ -12,11 +12,13 @@ export {
   type DeletedTopic,
   type DeletedTopicList,
   type Difference,
+  type JobSummary,
   type Plan,
   type Preview,
   type QuotaEntity,
   type Reassignment,
   type ReassignmentList,
+  type ScheduleSummary,
   type SchemaReference,
   type Volume
 } from './changes.ts'

@@ -6,6 +6,7 @@ import type { TaskContext } from './context.ts'
 import { listDeletedTopics, planPurgeTopic, planUndeleteTopic } from './deleted-topics.ts'
 import { planGroupDeletion } from './groups.ts'
 import { listMirrors } from './mirrors.ts'
+import { listSchedules, lookUpJobs, planJobChange, planScheduleRemoval } from './queues.ts'
 import { planQuotas } from './quotas.ts'
 import { listReassignments, planBalancing, planCancellation, planReassignment, planThrottle } from './reassignments.ts'
 import { planCompatibility, planDeleteSchema, planRegisterSchema } from './schemas.ts'
@@ -28,6 +29,8 @@ export function adminTasks({ bootstrap, catchUp, onApplied, ...context }: AdminT
     reassignments: topic => listReassignments({ ...context, isPreview: true }, topic),
     deletedTopics: () => listDeletedTopics(context),
     mirrors: () => listMirrors(context),
+    jobs: query => lookUpJobs({ ...context, isPreview: true }, query),
+    schedules: queue => listSchedules({ ...context, isPreview: true }, queue),
     async plan(change, isPreview) {
       // Plan on current metadata, or a change to the cluster since the user saw the preview would go unnoticed.
       if (!(await catchUp())) throw new ChangeRejected(NO_QUORUM, 503)
@@ -61,6 +64,11 @@ function planChange(context: TaskContext, change: AdminChange): Promise<Plan> {
     case 'delete-group':
     case 'delete-offsets':
       return planGroupDeletion(context, change)
+    case 'cancel-job':
+    case 'retry-job':
+      return planJobChange(context, change)
+    case 'remove-schedule':
+      return planScheduleRemoval(context, change)
     case 'create-acls':
       return planCreateAcls(context, change)
     case 'delete-acl':

@@ -1,12 +1,14 @@
 // A planner turns a change requested in the console into a preview and a function that applies it. This file defines
 // the planners' inputs from the broker, and their shared authorization and error checks.
+import type { Clock } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import type { ScramName } from '@streambus/wire-client'
 import { CLUSTER_NAME, type Operation, type ResourceType } from '../acl/rule.ts'
 import type { RuleSet } from '../acl/rule-set.ts'
-import { ChangeRejected, type QuotaEntity, type ReassignmentList } from '../changes/changes.ts'
+import { ChangeRejected, type QueueName, type QuotaEntity, type ReassignmentList } from '../changes/changes.ts'
 import type { GroupOffset } from '../changes/offset-reset.ts'
 import type { Candidate } from '../cluster/replica-plan.ts'
+import type { DeadJobs } from '../jobs/job-details.ts'
 import type { ConfigChange } from '../requests/configs.ts'
 import type { Registry } from '../requests/schemas.ts'
 import type { ResourceResult, Sender } from '../requests/sender.ts'
@@ -53,6 +55,19 @@ export interface TopicRules {
   canCancelReassignment(topic: TopicImage, partition: PartitionImage): boolean
 }
 
+/** How the planners reach the leaders and the coordinator of a job queue. */
+export interface QueueAccess {
+  readonly clock: Clock
+  /** Sends Kafka requests to that broker, as the caller. Rejects with BrokerError if the broker does not respond. */
+  senderTo(brokerId: number): Pick<Sender, 'send'>
+  /** −1 if the group has no coordinator now. */
+  coordinatorOf(groupId: string): number
+  /** Whether the share group has state for the topic. */
+  exists(queue: QueueName): Promise<boolean>
+  deadLetterTopic(groupId: string): string | null
+  deadJobs(queue: QueueName): DeadJobs
+}
+
 type AccessCheck = (operation: Operation, type: ResourceType, name: string) => boolean
 
 /** The inputs of the planners for one request of one caller. */
@@ -83,6 +98,8 @@ export interface TaskContext {
     /** Deletes the offsets of one topic, or the whole group for null. */
     delete(groupId: string, topic: string | null): Promise<string | null>
   }
+  /** Absent if the caller of the planners offers no changes of job queues. */
+  readonly queues?: QueueAccess
   /** False when planning in order to apply the change, which makes a validate-only request unnecessary. */
   readonly isPreview: boolean
 }

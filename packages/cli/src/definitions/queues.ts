@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { type Definition, examples, integerOption, lazy, withWatch } from './define.ts'
 import { withResetOptions } from './group.ts'
+import { defineJobCommands } from './queue-jobs.ts'
 
 const LEGEND = `BACKLOG is all unfinished jobs. OLDEST is the age of the oldest one, counted from the end of
 its delay. RETRIES and DEAD (dead letters) count from when the partition's leader loaded the queue. '?' means unknown,
@@ -19,6 +20,7 @@ export function defineQueues(definition: Definition): void {
   )
   defineList(definition, queues)
   defineDescribe(definition, queues)
+  defineJobCommands(definition, queues)
   defineDeadLetters(definition, queues)
   defineReset(definition, queues)
   queues

@@ -8,7 +8,7 @@ import {
   type Input
 } from '@streambus/protocol'
 import type { BatchRecord } from '@streambus/protocol/records'
-import { BrokerError, type ClusterClient, type Connection, formatAddress } from '@streambus/wire-client'
+import { BrokerError, type Connection, formatAddress } from '@streambus/wire-client'
 import { check } from '../check.ts'
 import { invalidOption } from '../check-options.ts'
 import { QueueError } from './errors.ts'
@@ -22,8 +22,23 @@ const PURPOSE = 'job-control'
 const MOVE_VERSION = 1
 const POSITION_ID = /^(\d{1,9}):(\d{1,15})$/
 
+type JobConnection = Pick<Connection, 'send' | 'versionOf' | 'address'>
+
+interface TopicLeaders {
+  readonly errorCode: number
+  readonly partitions: readonly { readonly partitionIndex: number; readonly leaderId: number }[]
+}
+
+/** The part of a ClusterClient that job control uses. The console implements it without sockets. */
+export interface JobCluster {
+  metadata(topics: string[]): Promise<{ readonly topics: readonly TopicLeaders[] }>
+  node(brokerId: number, purpose: string): Promise<JobConnection>
+  leader(topic: string, partition: number, purpose: string): Promise<{ readonly connection: JobConnection }>
+  retry<T>(run: () => Promise<T>): Promise<T>
+}
+
 export interface JobControlOptions {
-  readonly cluster: ClusterClient
+  readonly cluster: JobCluster
   readonly topic: string
   readonly groupId: string
   /** Default: the cluster client's retry policy. */
@@ -129,7 +144,7 @@ export class JobControl {
   /** Calls `request` for each leader of the topic, or only for that of `partition` if that partition exists. */
   #fromLeaders<T>(
     partition: number | null,
-    request: (connection: Connection, partitions: number[]) => Promise<T>
+    request: (connection: JobConnection, partitions: number[]) => Promise<T>
   ): Promise<T[]> {
     const { cluster, topic, retry } = this.#options
     return retry(async () => {
@@ -148,7 +163,7 @@ export class JobControl {
   }
 
   async #send<Request, Response extends { readonly errorCode: number; readonly errorMessage: string | null }>(
-    connection: Connection,
+    connection: JobConnection,
     api: ApiSchema<Request, Response>,
     request: Input<Request>
   ): Promise<Response> {
@@ -163,7 +178,7 @@ export class JobControl {
   }
 }
 
-export function requireJobControl(connection: Connection, version = 0): void {
+export function requireJobControl(connection: JobConnection, version = 0): void {
   if ((connection.versionOf(controlJobApi) ?? -1) >= version) return
   const actions = version < MOVE_VERSION ? 'look up, cancel or count' : 'move'
   const reason = `the broker at ${formatAddress(connection.address)} cannot ${actions} jobs`

@@ -1,4 +1,4 @@
-// One job queue: its jobs by state, its retries and dead letters, its partitions, workers and settings.
+// One job queue: its jobs by state, its retries and dead letters, its schedules, partitions, workers and settings.
 import type { VNode } from 'preact'
 import type { QueuePage as Page } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
@@ -7,6 +7,7 @@ import { Command, HistoryLink, LabeledValue, MissingBrokers } from '../component
 import { formatInteger, orUnknown, readableConfigValue } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl, recordUrl } from '../route.ts'
+import { JobLookup, Schedules } from './queue-jobs.ts'
 import { ageText, backlogText, JobCells, JobHeadings, Status } from './queues.ts'
 
 const POLL_MS = 2_000
@@ -29,6 +30,14 @@ export function QueuePage({ id }: { readonly id: string }): VNode {
     <h2>Retries and dead letters</h2>
     <${Totals} ...${data} />
     <${DeadLetters} ...${data} />
+    ${
+      data.topics.length === 0
+        ? null
+        : html`<h2>Find a job</h2>
+          <${JobLookup} key=${id} group=${id} topics=${data.topics} />
+          <h2>Schedules</h2>
+          ${data.topics.map(topic => html`<${Schedules} key=${`${id} ${topic}`} group=${id} topic=${topic} />`)}`
+    }
     <h2>Partitions</h2>
     <${Partitions} ...${data} />
     <h2>Workers</h2>

@@ -1,4 +1,4 @@
-// The routes below /console/api/admin/: preview a change, apply it unless the preview is stale, list reassignments.
+// The routes below /console/api/admin/: preview a change, apply it unless the preview is stale, and list state.
 import { createHash } from 'node:crypto'
 import {
   type AdminChange,
@@ -35,6 +35,7 @@ export interface AdminRequest extends ConsoleRequest {
 export async function handleAdminRequest(request: AdminRequest, tasks: AdminTasks | null): Promise<ConsoleResponse> {
   if (tasks === null) return errorResponse(ROUTE_PREFIX, 503, 'The broker is starting or shutting down.')
   const { method, path, query } = request
+  const queue = { group: query.get('group') ?? '', topic: query.get('topic') ?? '' }
   try {
     switch (`${method} ${path.slice(ROUTE_PREFIX.length)}`) {
       case 'GET reassignments':
@@ -43,6 +44,12 @@ export async function handleAdminRequest(request: AdminRequest, tasks: AdminTask
         return json(path, (await tasks.deletedTopics?.()) ?? null)
       case 'GET mirrors':
         return json(path, (await tasks.mirrors?.()) ?? { mirrors: [], orphans: [] })
+      case 'GET schedules':
+        return json(path, (await tasks.schedules?.(queue)) ?? null)
+      case 'GET jobs': {
+        const jobQuery = { ...queue, job: query.get('job') ?? '' }
+        return await forTrusted(async () => json(path, (await tasks.jobs?.(jobQuery)) ?? null))(request)
+      }
       case 'POST preview':
         return await forTrusted(async () => json(path, await preview(request, tasks)))(request)
       case 'POST apply':

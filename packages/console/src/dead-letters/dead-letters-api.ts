@@ -1,10 +1,12 @@
 // The route that previews and runs a redrive of dead letters.
-import { type ConsoleRequest, type ConsoleResponse, errorResponse, parseJsonObject } from '../http.ts'
+import type { DeadJobs } from '@streambus/admin/jobs'
+import { type Caller, type ConsoleRequest, type ConsoleResponse, errorResponse, parseJsonObject } from '../http.ts'
 import { recordStoreOf } from '../records/log-source.ts'
 import { positionOf, readQuery } from '../records/query.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import { type RecordsSources, streamLines } from '../records/records-api.ts'
 import { isTable } from '../records/redrive-cursor.ts'
+import { deadJobs } from './dead-jobs.ts'
 import type { DeadLetterStore } from './dead-letter-store.ts'
 import { type DeadLetterRedrive, redriveDeadLetters } from './redrive-dead-letters.ts'
 import type { DeadLetterReport } from './report.ts'
@@ -27,12 +29,21 @@ export class DeadLettersApi {
     const from = request.query.topic
     const denial = host.topicRefusal?.('READ', from) ?? null
     if (denial !== null) return errorResponse(ROUTE, 403, denial)
-    const audit = ({ letters }: DeadLetterReport): void => {
-      for (const { topic: to, outcome, count: records } of request.isDryRun ? [] : letters)
-        if (outcome === 'sent' && to !== null) host.changed('records sent again', caller, { from, to, records })
-    }
+    const audit = (report: DeadLetterReport): void => void (request.isDryRun || this.#audit(caller, from, report))
     const store = this.#store(topic => host.recordsRead?.(caller, topic))
     return streamLines(() => redriveDeadLetters(request, store, host, audit), { host, signal, route: ROUTE })
+  }
+
+  /** The dead letters of one queue, with the caller's ACLs. */
+  deadJobs(queue: { readonly group: string; readonly topic: string }, caller: Caller): DeadJobs {
+    const host = this.#host
+    const store = this.#store(topic => host.recordsRead?.(caller, topic))
+    return deadJobs({ ...queue, store, host, onRedriven: (from, report) => this.#audit(caller, from, report) })
+  }
+
+  #audit(caller: Caller, from: string, { letters }: DeadLetterReport): void {
+    for (const { topic: to, outcome, count: records } of letters)
+      if (outcome === 'sent' && to !== null) this.#host.changed('records sent again', caller, { from, to, records })
   }
 
   #store(onRead: (topic: string) => void): DeadLetterStore {

@@ -1,12 +1,15 @@
 // Serves the console routes that preview and apply admin changes, using the admin package's planners. This module is
 // loaded on the first such request.
+
 import { inProcessRegistry, inProcessSender } from '@streambus/admin'
 import { type AdminChange, ChangeRejected } from '@streambus/admin/changes'
 import { adminTasks, type ReplicaSizeSource, type TopicRules } from '@streambus/admin/previews'
-import { type ConsoleResponse, handleAdminRequest } from '@streambus/console'
+import type { Clock } from '@streambus/base'
+import { type ConsoleResponse, type ConsoleSources, DeadLettersApi, handleAdminRequest } from '@streambus/console'
 import { EncodeError } from '@streambus/protocol'
 import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { Peers } from '../../cluster/peers.ts'
+import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import { superUsersOf } from '../../config/settings/access.ts'
@@ -30,6 +33,7 @@ import {
   DELETION_UNCONFIRMED,
   deleteGroupOffsets
 } from './coordinator-requests.ts'
+import { queueAccess } from './queue-access.ts'
 
 const CLIENT_ID = 'streambus-console'
 /** The changes that are audited here. The request pipeline audits all other changes, as `change` events. */
@@ -49,6 +53,8 @@ export interface AdminParts extends CoordinatorParts {
 export interface ConsoleAdminOptions {
   readonly settings: () => ConfigValues
   readonly log: Log
+  readonly clock: Clock
+  readonly cluster: ClusterView
   readonly audit: AuditEvents | null
   readonly addEvent: (draft: EventDraft) => void
   readonly schemas: { readonly mounted: MountedApi }
@@ -60,7 +66,8 @@ export interface ConsoleAdminOptions {
 
 export async function handleConsoleAdmin(
   options: ConsoleAdminOptions,
-  request: MountedRequest
+  request: MountedRequest,
+  sources: ConsoleSources
 ): Promise<ConsoleResponse> {
   const broker = options.running()
   if (broker === null) return handleAdminRequest(request, null)
@@ -87,6 +94,14 @@ export async function handleConsoleAdmin(
       committedOffsets: groupId => committedOffsets(broker, groupId, access),
       delete: (groupId, topic) => deleteOffsets({ ...options, broker, caller: request.caller }, groupId, topic)
     },
+    queues: queueAccess({
+      ...options,
+      broker,
+      connection,
+      image: broker.controller.image,
+      user: { principal, host },
+      deadJobs: queue => new DeadLettersApi(sources).deadJobs(queue, request.caller)
+    }),
     bootstrap: options.kafkaAddress(),
     catchUp: () => broker.peers.isUpToDate(),
     onApplied({ kind }, message) {
@@ -96,7 +111,10 @@ export async function handleConsoleAdmin(
       if (GROUP_CHANGES.includes(kind)) options.audit?.consoleChanged('offsets deleted', fields)
     }
   })
-  return handleAdminRequest(request, tasks)
+  const response = await handleAdminRequest(request, tasks)
+  if (request.path.endsWith('/jobs') && response.status === 200)
+    options.audit?.consoleRead(request.caller, request.query.get('topic') ?? '')
+  return response
 }
 
 /** Deletes a group or its offsets for one topic, and records the deleted offsets in the history. */

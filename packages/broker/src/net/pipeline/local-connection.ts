@@ -1,7 +1,10 @@
 // Sends Kafka requests through the pipeline without a socket, so that ACLs, quotas, metrics and the audit log treat
 // the caller like any Kafka client.
+
 import { assert } from '@streambus/base'
 import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input, type MessagePart } from '@streambus/protocol'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { RpcRequest } from '../../rpc/table.ts'
 import type { Access } from '../../security/access.ts'
 import type { Session } from '../../security/session.ts'
 import type { Exchange } from './exchange.ts'
@@ -12,6 +15,8 @@ const LENGTH_BYTES = 4
 /** The pipeline gave no response, because the handler failed. The broker's log has the cause. */
 export class LocalRequestFailed extends Error {}
 
+type ForwardedRequest = RpcRequest<'forwardRequest'>[0]
+
 /** Opens local connections, once the pipeline exists. */
 export class LocalConnector {
   #pipeline: Pipeline | null = null
@@ -19,6 +24,12 @@ export class LocalConnector {
 
   attach(pipeline: Pipeline): void {
     this.#pipeline = pipeline
+  }
+
+  /** Runs a request that another broker's console makes for its user. The frame has the client id. */
+  async executeForwarded({ principal, host, frame }: ForwardedRequest): Promise<Buffer> {
+    if (this.#pipeline === null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'the broker is starting')
+    return this.connect({ principal, host, listener: 'ADMIN' }, '').execute(Buffer.from(frame))
   }
 
   /** Opens a connection with id 0. No socket has that id, so the request ids in logs stay unique. */
@@ -53,11 +64,21 @@ export class LocalConnection {
     return this.#options.pipeline.accessOf(this.#options.session)
   }
 
-  /** Uses the API's latest version. Rejects with EncodeError or LocalRequestFailed. */
-  async send<Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>): Promise<Res> {
-    const { pipeline, session, clientId, nextCorrelationId } = this.#options
+  /** Uses the API's latest version. `execute` can run the request elsewhere. Rejects with EncodeError, or as it does. */
+  async send<Req, Res>(
+    api: ApiSchema<Req, Res>,
+    body: Input<Req>,
+    execute = (frame: Buffer): Promise<Buffer> => this.execute(frame)
+  ): Promise<Res> {
+    const { clientId, nextCorrelationId } = this.#options
     const version = api.accepted.max
     const frame = frameBody(encodeRequestFrame({ api, version, correlationId: nextCorrelationId(), clientId, body }))
+    return decodeResponse(api as ApiSchema<unknown, Res>, version, await execute(frame)).body
+  }
+
+  /** Both frames are without their length. Rejects with LocalRequestFailed. */
+  execute(frame: Buffer): Promise<Buffer> {
+    const { pipeline, session } = this.#options
     const { promise, resolve, reject } = Promise.withResolvers<Buffer>()
     const exchange: Exchange = {
       arrivedMs: pipeline.refreshClock(),
@@ -76,7 +97,7 @@ export class LocalConnection {
       close: (_reason, detail) => reject(new LocalRequestFailed(detail))
     }
     pipeline.execute(frame, session, exchange)
-    return decodeResponse(api as ApiSchema<unknown, Res>, version, await promise).body
+    return promise
   }
 }
 

@@ -226,7 +226,7 @@ export class AuditEvents implements AccessReporter {
       ...SILENT_REQUEST_REPORTER,
       started(track, request) {
         const auditedApi = auditedApis.get(track.apiKey)
-        if (auditedApi === undefined) return
+        if (auditedApi === undefined || ('isAdministrative' in request && request.isAdministrative === false)) return
         const requested = takeFirst(auditedApi.describer.requested(request, context))
         const isValidateOnly = 'validateOnly' in request && request.validateOnly === true
         const hasSecrets = 'includeRecords' in request && request.includeRecords === true

@@ -3,8 +3,10 @@ import { detail, type EventDetail } from '@streambus/admin/history'
 import {
   alterScheduleApi,
   alterShareGroupOffsetsApi,
+  controlJobApi,
   deleteGroupsApi,
   deleteShareGroupOffsetsApi,
+  Errors,
   offsetDeleteApi,
   restoreGroupOffsetsApi,
   restoreQueueStateApi
@@ -120,6 +122,24 @@ export const GROUP_CHANGES: readonly AuditedApi[] = [
     const facts = factsOf('queue', groupId, 'state restored', ofTopic(`topic ${topic}`, topic))
     return [[groupId, `group ${groupId}: queue state restored in topic ${topic}`, facts]]
   }),
+  // An application's cancellations and moves are its ordinary work, like a consumer's commits.
+  auditedApi(
+    controlJobApi,
+    ({ groupId, topic, partitions, jobId, offset, cancel, runAtMs, isAdministrative }) => {
+      if (!isAdministrative || (!cancel && runAtMs < 0)) return []
+      const time = runAtMs === 0 ? 'now' : (new Date(runAtMs).toJSON() ?? runAtMs)
+      const [job, action] = [jobId ?? `${partitions[0]}:${offset}`, cancel ? 'cancelled' : `moved to ${time}`]
+      const facts = factsOf(
+        'queue',
+        groupId,
+        `job ${cancel ? 'cancelled' : 'moved'}`,
+        ofTopic(`job ${job} of topic ${topic} ${action}`, topic)
+      )
+      return [[0, `group ${groupId}: job ${job} of topic ${topic} ${action}`, facts]]
+    },
+    ({ errorCode, cancelledCount, moveResult }) =>
+      errorCode !== 0 || cancelledCount > 0 || moveResult === 'moved' ? [] : [[0, Errors.INVALID_RECORD_STATE.code]]
+  ),
   auditedApi(alterScheduleApi, ({ groupId, topic, name, definition }) => {
     const action = definition === null ? 'removed' : 'declared'
     const facts = factsOf('queue', groupId, `schedule ${name} ${action}`, ofTopic(`topic ${topic}`, topic))

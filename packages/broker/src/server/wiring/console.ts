@@ -1,12 +1,11 @@
 // Connects the web console to the running broker.
-import { type Clock, loadOnce } from '@streambus/base'
+import { loadOnce } from '@streambus/base'
 import type { ConsoleApi, ConsoleResponse, ConsoleSources, Totals } from '@streambus/console'
 import type { History } from '@streambus/console/history'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { Peers } from '../../cluster/peers.ts'
 import type { BrokerView } from '../../cluster-view/broker-view.ts'
 import { clientListeners } from '../../cluster-view/broker-view.ts'
-import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import { authorizerOf } from '../../config/authorizer.ts'
 import type { Config } from '../../config/load.ts'
 import type { Commands } from '../../controller/controller.ts'
@@ -43,9 +42,7 @@ export interface RunningParts extends AdminParts {
 
 export interface WebConsoleOptions extends ConsoleAdminOptions {
   readonly config: Config
-  readonly clock: Clock
   readonly view: BrokerView
-  readonly cluster: ClusterView
   readonly health: Health
   readonly history: History
   readonly metrics: BrokerMetrics
@@ -72,7 +69,11 @@ export class WebConsole {
       owns: path => path.startsWith('/console/'),
       handle: async request =>
         request.path.startsWith('/console/api/admin/')
-          ? (await import('../../http/console/admin-tasks.ts')).handleConsoleAdmin(options, request)
+          ? (await import('../../http/console/admin-tasks.ts')).handleConsoleAdmin(
+              options,
+              request,
+              this.#sourcesFor(request.access)
+            )
           : (await this.#apiFor(request)).handle(request),
       errorResponse: (status, message) => {
         const text = JSON.stringify({ message })
@@ -87,11 +88,13 @@ export class WebConsole {
 
   async #apiFor({ access, path }: MountedRequest): Promise<ConsoleApi> {
     if (access === undefined || !path.startsWith('/console/api/')) return this.#loadApi()
-    const api =
-      this.#apisByCaller.get(access) ??
-      (await this.#createApi(restrictedSources(this.#sources(access), this.#options, access)))
+    const api = this.#apisByCaller.get(access) ?? (await this.#createApi(this.#sourcesFor(access)))
     this.#apisByCaller.set(access, api)
     return api
+  }
+
+  #sourcesFor(access: HttpAccess | undefined): ConsoleSources {
+    return access === undefined ? this.#sources() : restrictedSources(this.#sources(access), this.#options, access)
   }
 
   async #createApi(sources: ConsoleSources): Promise<ConsoleApi> {

@@ -94,6 +94,7 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
     clusterView: monitoring.clusterView
   }
   for (const part of [coordinators.transactions, schemas, mirrors]) peers.serve(part.services())
+  data.serve(servicesOf({ forwardRequest: request => subsystems.connector.executeForwarded(request) }))
   serveMonitoring(context, monitoring, subsystems)
   return subsystems
 }

@@ -1,0 +1,138 @@
+// Decides what an operator's lookup, cancellation, retry or move means for a job in its current state.
+import { type JobCluster, JobControl } from '@streambus/client'
+import { type DeadJobs, type JobDetails, JobError, recordFields, stateText } from './job-details.ts'
+
+export interface JobOperationsOptions {
+  readonly cluster: JobCluster
+  readonly groupId: string
+  readonly topic: string
+  /** Null if the group has none. */
+  readonly deadLetterTopic: () => Promise<string | null>
+  readonly deadJobs: DeadJobs
+}
+
+export interface JobPlan {
+  readonly action: 'cancelled' | 'moved' | 'redriven'
+  /** `apply` changes only these jobs, even if another with the same id is added meanwhile. */
+  readonly jobs: readonly JobDetails[]
+  /** The state of the jobs afterwards. */
+  readonly effect: string
+  readonly warnings: readonly string[]
+  /** Resolves with a message for the user. */
+  apply(): Promise<string>
+}
+
+const REDRIVE_WARNING = 'Every group of the topic receives the redriven job, also those that have completed it.'
+const BLOCKED_WARNING = 'The job is blocked, for example by an earlier job with its key. Its time does not change that.'
+const LOCK_HINT = 'a worker holds it, or has lost its lock and may still start it'
+
+/** A reference is a job's id or its `partition:offset`. Methods reject with JobError, or with a request's error. */
+export class JobOperations {
+  readonly #options: JobOperationsOptions
+  readonly #control: JobControl
+
+  constructor(options: JobOperationsOptions) {
+    const { cluster, groupId, topic } = options
+    this.#options = options
+    this.#control = new JobControl({ cluster, groupId, topic, isAdministrative: true })
+  }
+
+  /** The unfinished jobs that match, or else the latest dead one. Never empty. */
+  async lookUp(reference: string): Promise<JobDetails[]> {
+    const jobs = await this.#unfinished(reference)
+    if (jobs.length > 0) return jobs
+    const job = await this.#dead(reference)
+    // A caller who may not redrive cannot check for a copy either. The job is dead in any case.
+    const isRedriven = !(await this.#options.deadJobs.redrive(job, { isDryRun: true }).catch(() => true))
+    return [isRedriven ? { ...job, state: 'redriven' } : job]
+  }
+
+  async planCancel(reference: string): Promise<JobPlan> {
+    const jobs = waiting(reference, await this.#unfinished(reference))
+    const cancel = async (job: JobDetails): Promise<string | null> =>
+      (await this.#control.cancel(job)) ? null : `${LOCK_HINT}, or it has finished meanwhile`
+    const apply = (): Promise<string> => changeEach(jobs, 'cancelled', cancel).then(() => `Cancelled ${nameOf(jobs)}.`)
+    return { action: 'cancelled', jobs, effect: 'cancelled', warnings: [], apply }
+  }
+
+  /** Null means now. */
+  async planMove(reference: string, runAtMs: number | null): Promise<JobPlan> {
+    return this.#planMove(waiting(reference, await this.#unfinished(reference)), runAtMs)
+  }
+
+  /** Makes a waiting job due now, and redrives a dead one. */
+  async planRetry(reference: string): Promise<JobPlan> {
+    const jobs = await this.#unfinished(reference)
+    if (jobs.length > 0) return this.#planMove(waiting(reference, jobs), null)
+    const job = await this.#dead(reference)
+    const redrive = async (isDryRun: boolean): Promise<string> => {
+      if (await this.#options.deadJobs.redrive(job, { isDryRun }))
+        return `Redrove dead job ${job.id}: it starts again with its first attempt.`
+      throw new JobError('INVALID_JOB_STATE', `job ${job.id} is dead, and was already redriven`)
+    }
+    await redrive(true)
+    const effect = 'redriven as a new job'
+    return { action: 'redriven', jobs: [job], effect, warnings: [REDRIVE_WARNING], apply: () => redrive(false) }
+  }
+
+  #planMove(jobs: readonly JobDetails[], runAtMs: number | null): JobPlan {
+    const effect = runAtMs === null ? 'due now' : `due at ${new Date(runAtMs).toISOString()}`
+    const move = async (job: JobDetails): Promise<string | null> => {
+      const result = await this.#control.move(job, runAtMs ?? 0)
+      return result === 'moved' ? null : `it has ${result === 'running' ? 'started' : 'ended'} meanwhile`
+    }
+    const warnings = jobs.some(({ state }) => state === 'blocked') ? [BLOCKED_WARNING] : []
+    const message = `Moved ${nameOf(jobs)}: ${effect}, with the same attempts.`
+    return { action: 'moved', jobs, effect, warnings, apply: () => changeEach(jobs, 'moved', move).then(() => message) }
+  }
+
+  async #unfinished(reference: string): Promise<JobDetails[]> {
+    const { topic } = this.#options
+    return (await this.#control.find(reference)).map(({ partition, record, state, attempts, runAt: runAtMs }) => {
+      return { ...recordFields(partition, record), topic, state, attempts, runAtMs, deadLetter: null }
+    })
+  }
+
+  async #dead(reference: string): Promise<JobDetails> {
+    const { deadLetterTopic, deadJobs } = this.#options
+    const job = await deadLetterTopic()
+      .then(topic => (topic === null ? null : deadJobs.find(topic, reference)))
+      .catch((error: Error) => {
+        error.message = `no unfinished job is ${reference}, and the dead letters cannot be searched: ${error.message}`
+        throw error
+      })
+    if (job !== null) return job
+    throw new JobError('JOB_NOT_FOUND', `job ${reference} is completed, cancelled or unknown, and has no dead letter`)
+  }
+}
+
+/** Returns the jobs, unless there is none or one of them cannot be changed. */
+function waiting(reference: string, jobs: readonly JobDetails[]): readonly JobDetails[] {
+  if (jobs.length === 0)
+    throw new JobError('JOB_NOT_FOUND', `job ${reference} is completed, cancelled, dead or unknown`)
+  const busy = jobs.find(({ state }) => state === 'inFlight' || state === 'deadLetterPending')
+  if (busy === undefined) return jobs
+  const position = `${busy.partition}:${busy.offset}`
+  throw new JobError('INVALID_JOB_STATE', `job ${reference} at ${position} is ${stateText(busy)}; nothing was changed`)
+}
+
+/** `change` resolves with the reason why it has not changed a job, or null. */
+async function changeEach(
+  jobs: readonly JobDetails[],
+  action: string,
+  change: (job: JobDetails) => Promise<string | null>
+): Promise<void> {
+  for (const [index, job] of jobs.entries()) {
+    const progress = index === 0 ? '' : `; ${index} of the ${jobs.length} jobs with this id were ${action}`
+    const problem = await change(job).catch((error: Error) => {
+      error.message += progress
+      throw error
+    })
+    if (problem !== null)
+      throw new JobError('INVALID_JOB_STATE', `job ${job.id} was not ${action}: ${problem}${progress}`)
+  }
+}
+
+function nameOf(jobs: readonly JobDetails[]): string {
+  return `${jobs.length === 1 ? 'job' : `${jobs.length} jobs with the id`} ${jobs[0]?.id}`
+}

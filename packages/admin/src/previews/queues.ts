@@ -1,0 +1,146 @@
+// Looks up a queue's jobs and schedules for the console, and plans their changes. The requests are those of the CLI.
+import { check, type JobCluster } from '@streambus/client'
+import { alterScheduleApi, Errors, listSchedulesApi } from '@streambus/protocol'
+import { BrokerError, DEFAULT_RETRY, isRetriable, retry } from '@streambus/wire-client'
+import {
+  type ChangeOf,
+  ChangeRejected,
+  type JobQuery,
+  type JobSummary,
+  type Plan,
+  type QueueName,
+  type ScheduleSummary
+} from '../changes/changes.ts'
+import { JobError, jobFields, stateText } from '../jobs/job-details.ts'
+import { JobOperations } from '../jobs/job-operations.ts'
+import { authorizationError, type QueueAccess, requirePermission, requireTopic, type TaskContext } from './context.ts'
+
+/** Outlasts a failover, and ends before a reverse proxy gives up. */
+const RETRY_POLICY = { ...DEFAULT_RETRY, totalMs: 12_000 }
+const BUSY_STATES: readonly string[] = ['inFlight', 'deadLetterPending', 'redriven']
+
+export async function lookUpJobs(context: TaskContext, query: JobQuery): Promise<JobSummary[]> {
+  const operations = await jobOperations(context, query)
+  return (await operations.lookUp(query.job).catch(reject)).map(job => {
+    const canRetry = !BUSY_STATES.includes(job.state)
+    const position = `${job.partition}:${job.offset}`
+    return { id: job.id, position, canRetry, canCancel: canRetry && job.state !== 'dead', fields: jobFields(job) }
+  })
+}
+
+export async function planJobChange(
+  context: TaskContext,
+  change: ChangeOf<'cancel-job'> | ChangeOf<'retry-job'>
+): Promise<Plan> {
+  const operations = await jobOperations(context, change)
+  const planning = change.kind === 'cancel-job' ? operations.planCancel(change.job) : operations.planRetry(change.job)
+  const plan = await planning.catch(reject)
+  const differences = plan.jobs.map(job => ({ name: `Job ${job.id}`, before: stateText(job), after: plan.effect }))
+  const basis = plan.jobs.map(({ partition, offset }) => [partition, offset])
+  return { change, differences, warnings: plan.warnings, basis, apply: () => plan.apply().catch(reject) }
+}
+
+export async function listSchedules(context: TaskContext, { group, topic }: QueueName): Promise<ScheduleSummary[]> {
+  // The queue's page polls this list, so a denial is not counted.
+  for (const need of [['DESCRIBE', 'GROUP', group] as const, ['READ', 'TOPIC', topic] as const]) {
+    const [operation, type, name] = need
+    if (!context.access.wouldAllow(operation, type, name))
+      throw authorizationError(context.principal, operation, type, name)
+  }
+  requireTopic(context, topic)
+  const { schedules } = await toCoordinator(context, group, sender =>
+    sender.send(listSchedulesApi, { groupId: group, topic })
+  )
+  return schedules.map(({ name, cron, timeZone, skipIfUnfinished, nextMs, error }) => {
+    return { name, cron, timeZone, skipIfUnfinished, nextMs, error }
+  })
+}
+
+export async function planScheduleRemoval(context: TaskContext, change: ChangeOf<'remove-schedule'>): Promise<Plan> {
+  const { group, topic, schedule: name } = change
+  requirePermission(context, 'READ', 'GROUP', group)
+  requirePermission(context, 'WRITE', 'TOPIC', topic)
+  const schedule = (await listSchedules(context, change)).find(each => each.name === name)
+  if (schedule === undefined) throw new ChangeRejected(`Queue ${group} has no schedule ${name} in topic ${topic}.`, 404)
+  return {
+    change,
+    differences: [{ name: `Schedule ${name}`, before: `${schedule.cron} (${schedule.timeZone})`, after: null }],
+    warnings: ['Jobs that are already due still run. An application that declares the schedule again restores it.'],
+    async apply() {
+      const request = { groupId: group, topic, name, definition: null }
+      await toCoordinator(context, group, sender => sender.send(alterScheduleApi, request))
+      return `Removed schedule ${name}.`
+    }
+  }
+}
+
+async function jobOperations(context: TaskContext, queue: QueueName): Promise<JobOperations> {
+  const { group, topic } = queue
+  const queues = queuesOf(context)
+  requirePermission(context, 'READ', 'GROUP', group)
+  requirePermission(context, 'READ', 'TOPIC', topic)
+  if (!(await queues.exists(queue))) throw new ChangeRejected(`Queue ${group} does not consume topic ${topic}.`, 404)
+  return new JobOperations({
+    cluster: jobCluster(context),
+    groupId: group,
+    topic,
+    deadJobs: queues.deadJobs(queue),
+    async deadLetterTopic() {
+      requirePermission(context, 'DESCRIBE_CONFIGS', 'GROUP', group)
+      return queues.deadLetterTopic(group)
+    }
+  })
+}
+
+function jobCluster(context: TaskContext): JobCluster {
+  const queues = queuesOf(context)
+  const node: JobCluster['node'] = async brokerId => {
+    if (brokerId < 0) throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, "the job's partition")
+    // The metadata.version that forwarding requires includes the latest version of ControlJob.
+    return { ...queues.senderTo(brokerId), versionOf: api => api.accepted.max, address: { host: '', port: 0 } }
+  }
+  const leadersOf = (topic: string): { partitionIndex: number; leaderId: number }[] =>
+    requireTopic(context, topic).partitions.map(({ index, leader }) => ({ partitionIndex: index, leaderId: leader }))
+  return {
+    node,
+    metadata: async topics => ({ topics: topics.map(topic => ({ errorCode: 0, partitions: leadersOf(topic) })) }),
+    leader: async (topic, index, purpose) => ({
+      connection: await node(leadersOf(topic)[index]?.leaderId ?? -1, purpose)
+    }),
+    retry: run => retrying(queues, run)
+  }
+}
+
+function toCoordinator<Response extends { readonly errorCode: number }>(
+  context: TaskContext,
+  groupId: string,
+  send: (sender: ReturnType<QueueAccess['senderTo']>) => Promise<Response>
+): Promise<Response> {
+  const queues = queuesOf(context)
+  return retrying(queues, async () => {
+    const brokerId = queues.coordinatorOf(groupId)
+    if (brokerId < 0) throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, `queue ${groupId}`)
+    const response = await send(queues.senderTo(brokerId))
+    check(`queue ${groupId}`, response)
+    return response
+  }).catch(reject)
+}
+
+function retrying<T>({ clock }: QueueAccess, run: () => Promise<T>): Promise<T> {
+  return retry(run, { clock, policy: RETRY_POLICY, isWorthRetrying: isRetriable })
+}
+
+function queuesOf({ queues }: TaskContext): QueueAccess {
+  if (queues === undefined) throw new ChangeRejected('This console cannot reach job queues.', 404)
+  return queues
+}
+
+/** The redrive reports its failures as plain errors, so every error is one for the user. */
+function reject(error: Error): never {
+  const isMissing = error instanceof JobError && error.code === 'JOB_NOT_FOUND'
+  const status = error instanceof ChangeRejected ? error.status : isMissing ? 404 : 422
+  throw new ChangeRejected(
+    `${error.message.replace(/^[a-z]/, first => first.toUpperCase()).replace(/\.$/, '')}.`,
+    status
+  )
+}
