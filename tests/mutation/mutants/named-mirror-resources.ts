@@ -93,6 +93,24 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     mirror: ['queues']
   },
   {
+    id: 'mg30',
+    name: 'a standby switches before it has the latest state of a queue',
+    file: 'mirror/groups/queue-importer.ts',
+    within: '#sourceSections',
+    text: 'names.size === 0',
+    replacement: 'true',
+    mirror: ['queues', 'standby']
+  },
+  {
+    id: 'mg31',
+    name: "a standby imports only a queue's start offsets",
+    file: 'mirror/groups/queue-importer.ts',
+    within: 'startingAt',
+    text: 'offset >= progress.nextOffset',
+    replacement: 'true',
+    mirror: ['queues', 'standby']
+  },
+  {
     id: 'mg11',
     name: "a failover keeps the offsets of a group with a former primary's members",
     file: 'mirror/groups/local-groups.ts',

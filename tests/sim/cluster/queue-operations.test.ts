@@ -1,4 +1,5 @@
 // A queue keeps its state through a topic restore, an undelete, `apply --prune` and a standby's failover.
+import { alterSchedule, JobControl } from '@streambus/client'
 import { expect, test } from 'vitest'
 import { Random } from '../kit/random.ts'
 import { backUpCluster } from './mirror/cluster-backup.ts'
@@ -10,7 +11,7 @@ import { targetOf } from './random-backup.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { pruneGroups, restoreQueue, undeleteQueue } from './workloads/queues/queue-operations.ts'
-import { GROUP, ResumedQueue } from './workloads/queues/resumed-queue.ts'
+import { GROUP, ResumedQueue, SCHEDULE } from './workloads/queues/resumed-queue.ts'
 
 const settings = { 'offsets.topic.num.partitions': '2', 'transaction.state.log.num.partitions': '2' }
 const FIVE = { brokers: 5, settings }
@@ -99,4 +100,37 @@ test('the failover of a standby that cannot copy the whole queue says what is mi
     await sim.createMirror({ isStandby: true, topics: 'jobs' })
     await sim.target.sleep(8_000)
     expect((await promote(sim, { isForced: true, validateOnly: true })).blockers).toEqual(['queue-state'])
+  }))
+
+test('a standby rejects changes that it would undo, and is not promoted while schedules run at the primary', () =>
+  withSimMirror(TWO_CLUSTERS, async sim => {
+    await startStandby(sim)
+    const cluster = sim.target.session().client
+    const control = new JobControl({ cluster, topic: 'jobs', groupId: GROUP })
+    await expect(control.cancel('0:0')).rejects.toThrow('belongs to another cluster')
+    const removal = alterSchedule(cluster, { groupId: GROUP, topic: 'jobs' }, SCHEDULE, null)
+    await expect(removal).rejects.toThrow('belongs to another cluster')
+    expect((await promote(sim, { validateOnly: true })).blockers).toContain('schedules-running')
+  }))
+
+test('a standby does not rewrite the unchanged state of a queue after a leader has loaded it', () =>
+  withSimMirror(TWO_CLUSTERS, async sim => {
+    const { source, target } = sim
+    await startStandby(sim)
+    await alterSchedule(source.session().client, { groupId: GROUP, topic: 'jobs' }, SCHEDULE, null)
+    await source.produce({ topic: source.image.topicByName('jobs') ?? expect.unreachable(), index: 0 }, ['unread'])
+    await target.sleep(4_000)
+    const cluster = target.session().client
+    const owners = (): unknown[] =>
+      target.ids.flatMap(
+        id =>
+          target
+            .machine(id)
+            .running?.coordinators.groups.shareGroup(GROUP)
+            ?.partitions.map(each => each.ownerId) ?? []
+      )
+    await new JobControl({ cluster, topic: 'jobs', groupId: GROUP }).counts()
+    await target.sleep(4_000)
+    expect(owners()).toHaveLength(2)
+    expect(owners()).not.toContain('imported')
   }))

@@ -21,6 +21,7 @@ const TRANSIENT_BLOCKERS: ReadonlySet<string> = new Set([
   'unconfirmed',
   'open-transaction',
   'group-behind',
+  'schedules-running',
   'groups-unknown'
 ])
 

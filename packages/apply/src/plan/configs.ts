@@ -20,7 +20,7 @@ import {
   TOPIC_SETTINGS,
   UNTIL_REMOVED
 } from '@streambus/broker/config'
-import { DELETION_PROTECTION, JOB_ID_PARTITIONS_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
+import { DELETION_PROTECTION } from '@streambus/protocol'
 import type { GroupSpec, Located, Settings, Spec } from '../spec.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
 import { isQueueSetting } from './queues.ts'
@@ -96,8 +96,6 @@ export function editsOf(
       name !== neverPruned &&
       !(name === DELETION_PROTECTION && value === 'true') &&
       name !== CLEANUP_PAUSE &&
-      name !== JOB_ID_PARTITIONS_SETTING &&
-      name !== KEEP_JOBS_SETTING &&
       !THROTTLE_CONFIG.test(name)
   )
   const { kept = [], unlisted = [] } = Object.groupBy(undeclaredConfigs, ([name]) =>

@@ -1,22 +1,32 @@
-// What `--prune` keeps of job queues. An application stores its queue's settings only once, so no file lists them, and
-// a queue without them discards failed jobs.
+// What `--prune` keeps of job queues. An application creates its queue's topics and stores their settings only once, so
+// no file lists them, and a queue without them discards or rejects jobs.
 import { type Configs, readConfigs } from '@streambus/admin'
-import { JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
+import { JOB_ID_PARTITIONS_SETTING, JOB_ID_WINDOW_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import type { Plan } from './plan.ts'
 
-const ACCEPTS_DEAD_LETTERS = 'errors.deadletterqueue.group.enable'
-const DEAD_LETTER_SETTINGS = /^errors\.deadletterqueue\.(topic\.name|copy\.record\.enable|group\.enable)$/
-/** `streambus/queue` stores this in every group that it sets up. */
-const RESET_SETTING = 'share.auto.offset.reset'
+/** A topic or a group with an override of one of these belongs to a queue. */
+const MARKS = [
+  KEEP_JOBS_SETTING,
+  JOB_ID_PARTITIONS_SETTING,
+  JOB_ID_WINDOW_SETTING,
+  'errors.deadletterqueue.group.enable',
+  'errors.deadletterqueue.topic.name',
+  'share.auto.offset.reset'
+]
+/** The other settings that `streambus/queue` stores. */
+const STORED = /^(share\.|errors\.deadletterqueue\.|(retention\.ms|cleanup\.policy|max\.message\.bytes)$)/
+
+function belongsToQueue(configs: Configs | undefined): boolean {
+  return MARKS.some(name => configs?.get(name)?.isOwn === true)
+}
 
 /** Whether an override of a topic or a group, whose settings are `current`, belongs to a queue. */
 export function isQueueSetting(name: string, current: Configs): boolean {
-  if (DEAD_LETTER_SETTINGS.test(name) || name === JOB_ID_WINDOW_SETTING) return true
-  return name.startsWith('share.') && current.get(RESET_SETTING)?.isOwn === true
+  return (MARKS.includes(name) || STORED.test(name)) && belongsToQueue(current)
 }
 
-/** Those of the topics that accept dead letters. The check for protection reports an unreadable one. */
-export async function deadLetterTopics({ target }: Plan, names: readonly string[]): Promise<Set<string>> {
+/** Those of the topics that have jobs or dead letters. The check for protection reports an unreadable topic. */
+export async function queueTopics({ target }: Plan, names: readonly string[]): Promise<Set<string>> {
   const topics = await readConfigs(target, 'topic', names, () => {})
-  return new Set(names.filter(name => topics.get(name)?.get(ACCEPTS_DEAD_LETTERS)?.value === 'true'))
+  return new Set(names.filter(name => belongsToQueue(topics.get(name))))
 }

@@ -13,7 +13,7 @@ import { Errors, protectedTopicMessage } from '@streambus/protocol'
 import type { TopicSpec } from '../spec.ts'
 import { editsOf, planConfigs, positionOf } from './configs.ts'
 import { change, inRequestOrder, type Plan } from './plan.ts'
-import { deadLetterTopics } from './queues.ts'
+import { queueTopics } from './queues.ts'
 
 const SUCCESS = { errorCode: 0 }
 
@@ -95,8 +95,9 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], currentT
 /** Never deletes topics that begin with `__` or `_confluent`, which belong to the broker or its tools. */
 export async function planTopicDeletions(plan: Plan, undeclaredTopics: readonly Topic[], at: string): Promise<void> {
   const candidates = undeclaredTopics.filter(({ name }) => !/^_(_|confluent)/.test(name))
-  const kept = await deadLetterTopics(plan, plan.options.prune === true ? candidates.map(({ name }) => name) : [])
-  for (const name of kept) plan.notes.add(`the dead-letter topic ${name} is not pruned: use \`streambus topic delete\``)
+  const kept = await queueTopics(plan, plan.options.prune === true ? candidates.map(({ name }) => name) : [])
+  for (const name of kept)
+    plan.notes.add(`topic ${name} belongs to a job queue, and is not pruned: use \`streambus topic delete\``)
   const items = plan.pruned(candidates.filter(({ name }) => !kept.has(name))).map(topic => {
     const { name, authorizedOperations } = topic
     // Check the permission here, because DeleteTopics has no validateOnly flag.

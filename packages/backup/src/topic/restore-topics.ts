@@ -54,6 +54,8 @@ async function uploadAll(target: TargetCluster, restores: readonly TopicRestore[
 
 async function restoreOffsets(target: TargetCluster, restore: TopicRestore): Promise<void> {
   for (const [groupId, remaining] of Map.groupBy(restore.offsets, each => each.groupId)) {
+    // The sections have these offsets too, and a delayed request with them would discard the rest of the progress.
+    if (restore.queues?.some(queue => queue.groupId === groupId && queue.sections.length > 0)) continue
     const isShareGroup = remaining.some(each => each.isShareGroup)
     while (remaining.length > 0) {
       const request = {

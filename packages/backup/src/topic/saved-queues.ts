@@ -1,7 +1,8 @@
 // Plans what a topic restore brings back of the topic's job queues, and says what it leaves out.
-import { type Configs, describeConfigs } from '@streambus/client'
+import { describeConfigs, setConfigs } from '@streambus/client'
 import { Errors, restoreQueueStateApi } from '@streambus/protocol'
 import { encodeSection, partsNotKept, type QueueRecord, sectionIdOf } from '@streambus/protocol/group-records'
+import { BrokerError, isRetriable } from '@streambus/wire-client'
 import type { SourceLog, TopicCatalog } from './source.ts'
 import type { TargetCluster } from './target-cluster.ts'
 
@@ -82,19 +83,33 @@ async function planSettings(
 ): Promise<{ readonly settings: ReadonlyMap<string, string>; readonly problems: string[] }> {
   const saved = context.catalog.groupSettings?.get(groupId) ?? new Map<string, string>()
   const problems = await deadLetterProblems(context, saved.get(DEAD_LETTER_SETTING) ?? '')
+  const textOf = (settings: Iterable<readonly [string, string]>): string =>
+    Array.from(settings, each => each.join('=')).join(' ')
   if (saved.size === 0) return { settings: saved, problems }
-  const current = await readSettings(context.target, groupId)
-  if (![...current.values()].some(({ isOwn }) => isOwn)) return { settings: saved, problems }
-  const others = [...saved].filter(([name, value]) => current.get(name)?.value !== value)
-  if (others.length > 0)
+  const { target } = context
+  const group = { type: 'group', name: groupId } as const
+  try {
+    const current = await target.retry(async () => describeConfigs(await target.coordinator(groupId), group))
+    if (![...current.values()].some(({ isOwn }) => isOwn)) {
+      await target.retry(async () =>
+        setConfigs(await target.coordinator(groupId), group, saved, { validateOnly: true })
+      )
+      return { settings: saved, problems }
+    }
+    const others = [...saved].filter(([name, value]) => current.get(name)?.value !== value)
+    if (others.length > 0)
+      problems.push(`the group keeps its settings in this cluster; the backup has ${textOf(others)}`)
+  } catch (error) {
+    if (!(error instanceof BrokerError) || isRetriable(error)) throw error
+    const needs =
+      error.errorName === 'GROUP_AUTHORIZATION_FAILED'
+        ? 'that needs DescribeConfigs and AlterConfigs on the group'
+        : error.message
     problems.push(
-      `the group keeps its settings in this cluster; the backup has ${others.map(each => each.join('=')).join(', ')}`
+      `its settings are not restored (${needs}), so failed jobs may be discarded; the backup has ${textOf(saved)}`
     )
+  }
   return { settings: new Map(), problems }
-}
-
-function readSettings(target: TargetCluster, name: string): Promise<Configs> {
-  return target.retry(async () => describeConfigs(await target.coordinator(name), { type: 'group', name }))
 }
 
 async function deadLetterProblems({ target, catalog, restoredNames }: QueueContext, topic: string): Promise<string[]> {

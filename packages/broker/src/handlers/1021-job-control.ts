@@ -1,5 +1,7 @@
 // Handles ControlJob v0-1 and CountJobs v0, on the leader of the requested partitions.
 import { type ControlJobRequest, type CountJobsRequest, controlJobApi, countJobsApi } from '@streambus/protocol'
+import type { TopicImage } from '../metadata/image.ts'
+import { progressRejection } from '../metadata/imported-queues.ts'
 import { leaderError } from '../partition-access/local-access.ts'
 import { DataAccessError } from '../partition-access/partition-access.ts'
 import type { SharePartitionId } from '../rpc/share-state.ts'
@@ -32,6 +34,11 @@ export function controlJobHandler(services: ControlServices): HandlerOf<typeof c
         throw accessErrorOf(jobControlError('looking up, cancelling or moving a job'))
       if (request.runAtMs >= 0 && (request.cancel || request.jobId !== null || ids.length !== 1))
         throw new DataAccessError('INVALID_REQUEST', 'a move takes one partition and an offset, and cannot cancel')
+      const isChange = request.cancel || request.runAtMs >= 0
+      const rejection = isChange
+        ? progressRejection(image, image.topicByName(request.topic) as TopicImage, request.groupId)
+        : null
+      if (rejection !== null) throw new DataAccessError('POLICY_VIOLATION', rejection)
       const locations = (await mapConcurrently(clock, ids, id => locate(services, request, id))).flat()
       if (request.runAtMs >= 0) {
         const { queue, offset } = locations[0] as JobLocation

@@ -2,6 +2,7 @@
 import { exportQueueStateApi, restoreQueueStateApi } from '@streambus/protocol'
 import { decodeSection, type QueueRecord, SCHEDULES_SECTION, type SectionId } from '@streambus/protocol/group-records'
 import { isHidden } from '../metadata/hidden-topics.ts'
+import type { TopicImage } from '../metadata/image.ts'
 import { decodePage } from '../share/in-flight-record.ts'
 import { mayRestore, NOT_HIDDEN, RESTORE_DENIED } from './1010-topic-restores.ts'
 import { coordinatorErrorFields, GROUP_DENIED, invalidRequestError, NO_ERROR, standardError } from './errors.ts'
@@ -17,12 +18,12 @@ export function exportQueueStateHandler({
 }: Services<'groups' | 'image'>): HandlerOf<typeof exportQueueStateApi> {
   return handler(exportQueueStateApi, async (request, { access }) => {
     if (!access.isAllowed('DESCRIBE', 'GROUP', request.groupId)) return { ...GROUP_DENIED, ...NO_SECTIONS }
-    const isReadable = (topicId: string): boolean => {
+    const readableTopic = (topicId: string): TopicImage | undefined => {
       const topic = image.topicById(topicId)
-      return topic !== undefined && access.isAllowed('READ', 'TOPIC', topic.name)
+      return topic !== undefined && access.isAllowed('READ', 'TOPIC', topic.name) ? topic : undefined
     }
     try {
-      return { ...NO_ERROR, ...(await groups.queues.export(request, isReadable)) }
+      return { ...NO_ERROR, ...(await groups.queues.export(request, readableTopic)) }
     } catch (error) {
       return { ...coordinatorErrorFields(error), ...NO_SECTIONS }
     }

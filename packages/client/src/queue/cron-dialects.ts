@@ -69,7 +69,8 @@ function weekdayNames(field: string, sunday: number): string {
   const nameOf = (number: number): string => WEEKDAYS[(number - sunday + 7) % 7] as string
   const items = field.split(',').map(item => {
     const [, first, last, step] = /^([1-7])(?:-([1-7]))?(?:\/([1-7]))?$/.exec(item) ?? []
-    if (first === undefined) return item.replace(/^[1-7](?=L$|#\d$)/i, number => nameOf(Number(number)))
+    if (first === undefined)
+      return item.replace(/^[1-7](?=L$|#\d$|-[a-z])|(?<=[a-z]-)[1-7]/i, number => nameOf(Number(number)))
     const end = Number(last ?? (step === undefined ? first : 7))
     // A range may wrap around the end of the week.
     const numbers = Array.from({ length: ((end - Number(first) + 7) % 7) + 1 }, (_, index) => Number(first) + index)

@@ -45,10 +45,12 @@ export async function declareSchedule<Data>(
   }
   // A translated expression names its dialect, so only the typed text can be ambiguous.
   const ambiguity = cronAmbiguity(cron) ?? zoneAmbiguity(timeZone)
+  // A machine can report such a name as its own zone, and then means the first reading.
+  const isRejected = cronAmbiguity(cron) !== null || !timeZone.startsWith('Etc/')
   // The CLI and the alerts find a queue's topic through the group's offsets, which a producer's setup may not create.
   const setup = context.setup.runWithGroup()
   const declare = async (cluster: ClusterClient): Promise<{ readonly nextMs: number }> => {
-    if (ambiguity !== null && !(await mayBeStored(cluster, context, { name, ...definition })))
+    if (ambiguity !== null && isRejected && !(await mayBeStored(cluster, context, { name, ...definition })))
       throw new QueueError('INVALID_REQUEST', ambiguity)
     return alterSchedule(cluster, context, name, definition)
   }

@@ -24,6 +24,7 @@ test.each([
 test.each([
   ['cron(0 12 * * ? *)', '0 12 * * ?'],
   ['cron(0 18 ? * MON-FRI *)', '0 18 ? * MON-FRI'],
+  ['cron(0 18 ? * MON-6 *)', '0 18 ? * MON-FRI'],
   ['cron(0 8 ? * 2-4,7 *)', '0 8 ? * MON,TUE,WED,SAT'],
   ['cron(0 8 ? * 6-2 *)', '0 8 ? * FRI,SAT,SUN,MON'],
   ['cron(0 8 ? * 6L *)', '0 8 ? * FRIL'],

@@ -150,3 +150,11 @@ test.each([
   expect((await queue.schedule('report', { ...timing, data: 1 })).nextRunAt.getTime()).toBe(nextMs)
   expect(warn).toHaveBeenCalledWith(expect.stringContaining('the first of two readings'))
 })
+
+test('a zone that a machine can report as its own only causes a warning', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const { nextRunAt } = await open().schedule('report', { cron: '0 9 * * *', timeZone: 'Etc/GMT-9' })
+  expect(nextRunAt.getUTCHours()).toBe(0)
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("'+09:00' or '-09:00'"))
+})

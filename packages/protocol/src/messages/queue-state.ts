@@ -1,6 +1,6 @@
 // Message schemas of ExportQueueState (1034) and RestoreQueueState (1035), which Kafka does not have. They carry the
 // sections of group-records/queue-sections.ts.
-import { api, array, bytes, fields, int32, message, responseTo, string, uuid } from '../schema/index.ts'
+import { api, array, boolean, bytes, fields, int32, message, responseTo, string, uuid } from '../schema/index.ts'
 import { RESULT } from './result-fields.ts'
 
 const VERSIONS = { versions: '0', flexible: '0+' } as const
@@ -13,10 +13,10 @@ const exportRequest = message({
   fields: [string('groupId'), string('cursor'), array('knownDigests', 'string')]
 })
 
-/** `cursor` is null in the last response. */
+/** `isRunning` marks the schedules of a writable topic. `cursor` is null in the last response. */
 const exportResponse = responseTo(exportRequest, [
   ...RESULT,
-  array('sections', [...SECTION, string('digest'), bytes('bytes', { nullable: '0+' })]),
+  array('sections', [...SECTION, string('digest'), boolean('isRunning'), bytes('bytes', { nullable: '0+' })]),
   string('cursor', { nullable: '0+' })
 ])
 

@@ -1,6 +1,14 @@
 // Exports the state of a share group's queues from its coordinator, and imports it.
 import type { exportQueueStateApi, Message } from '@streambus/protocol'
-import { encodeSection, type GroupRecord, type QueueRecord, type SectionId } from '@streambus/protocol/group-records'
+import {
+  encodeSection,
+  type GroupRecord,
+  type QueueRecord,
+  SCHEDULES_SECTION,
+  type SectionId
+} from '@streambus/protocol/group-records'
+import type { TopicImage } from '../../metadata/image.ts'
+import { isReadOnly } from '../../metadata/mirror-table.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { respond, respondIfLeader } from '../runtime/shard.ts'
 import type { GroupShard } from './group-shard.ts'
@@ -22,16 +30,22 @@ export class QueueTransfer {
     this.#writeBytesMax = writeBytesMax
   }
 
-  export({ groupId, cursor, knownDigests }: ExportRequest, includes: (topicId: string) => boolean): Promise<Exported> {
+  /** Omits the topics for which `topicOf` returns undefined. */
+  export(
+    { groupId, cursor, knownDigests }: ExportRequest,
+    topicOf: (topicId: string) => TopicImage | undefined
+  ): Promise<Exported> {
     return this.#runtime.execute<Exported>(groupId, shard => {
       const known = new Set(knownDigests)
-      const ids = sectionIds(shard, groupId).filter(id => cursorOf(id) > cursor && includes(id.topicId))
+      const ids = sectionIds(shard, groupId).filter(id => cursorOf(id) > cursor && topicOf(id.topicId) !== undefined)
       const sections: Exported['sections'][number][] = []
       let sizeBytes = 0
       for (const id of ids.sort((a, b) => (cursorOf(a) < cursorOf(b) ? -1 : 1))) {
         const digest = sectionDigest(shard, id)
         const bytes = known.has(digest) ? null : encodeSection(sectionRecords(shard, id))
-        sections.push({ topicId: id.topicId, partition: id.partition, digest, bytes })
+        const hasSchedules = id.partition === SCHEDULES_SECTION && shard.schedules.active(id).length > 0
+        const isRunning = hasSchedules && !isReadOnly(topicOf(id.topicId))
+        sections.push({ topicId: id.topicId, partition: id.partition, digest, isRunning, bytes })
         sizeBytes += bytes?.length ?? 0
         if (sizeBytes >= EXPORT_BYTES_MAX) return respondIfLeader({ sections, cursor: cursorOf(id) })
       }

@@ -82,7 +82,7 @@ export class GroupSync {
     const uncopiedNames = new Set([...names].filter(name => !copiesQueues(image.topicByName(name))))
     const scheduleBlockersOf = async (group: SourceGroup): Promise<MirrorProblem[]> => [
       ...(await scheduleBlockers(source(link), group, uncopiedNames)),
-      ...(group.isShareGroup && !isDryRun ? await this.queues.blockers(link, group.groupId, [...names]) : [])
+      ...(group.isShareGroup ? await this.queues.promotionBlockers(link, group.groupId, [...names], isDryRun) : [])
     ]
     return (await Promise.all([...groups.map(blockersOf), ...snapshot.groups.map(scheduleBlockersOf)])).flat()
   }

@@ -126,7 +126,7 @@ export class Importer {
     const reason = this.#difference(snapshot, { ...group, offsets }, isDryRun)
     const blocking = problem ?? (reason === null ? null : blocker('group-behind', group.groupId, reason))
     if (blocking !== null || isDryRun || !group.isShareGroup) return blocking
-    return (await this.#queues.blockers(link, group.groupId, topicNames(offsets)))[0] ?? null
+    return this.#queues.moveBlocker(link, group.groupId, topicNames(offsets))
   }
 
   /** The offsets that the group still takes from the source. */

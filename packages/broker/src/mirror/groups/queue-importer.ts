@@ -8,6 +8,7 @@ import {
   SCHEDULES_SECTION,
   type SectionId
 } from '@streambus/protocol/group-records'
+import { topicNames } from '../../coordinator/group/group-gate.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
 import { digestOf, isProgress, sectionDigest, sectionRecords } from '../../coordinator/group/queue-sections.ts'
 import type { TopicImage } from '../../metadata/image.ts'
@@ -23,7 +24,21 @@ import { SourceQueues, type SourceSection } from './source-queues.ts'
 
 /** After this time, a cut gets the previous read of the source. */
 const STAGE_WAIT_MS = 1_000
-const NO_SCHEDULES = { partition: SCHEDULES_SECTION, digest: digestOf(Buffer.alloc(0)), bytes: Buffer.alloc(0) }
+const NO_SCHEDULES = {
+  partition: SCHEDULES_SECTION,
+  digest: digestOf(Buffer.alloc(0)),
+  isRunning: false,
+  bytes: Buffer.alloc(0)
+}
+
+type NamedSection = SourceSection & { readonly topic: string }
+
+/** One section in the stored cut. `bytes` is undefined unless this coordinator has staged it. */
+interface Target {
+  readonly digest: string | undefined
+  readonly offset: number | undefined
+  readonly bytes: Buffer | undefined
+}
 
 /** Serves one mirror. */
 export class QueueImporter {
@@ -31,6 +46,8 @@ export class QueueImporter {
   readonly #source: SourceQueues
   /** The sections of the stored and the pending cuts, by digest. */
   #staged = new Map<string, Buffer>()
+  /** The version of each section that was imported last. A leader rewrites the state when it loads it for a metric. */
+  readonly #imported = new WeakMap<GroupShard, Map<string, string>>()
 
   constructor(context: MirrorContext) {
     const { image, coordinators } = context
@@ -61,15 +78,18 @@ export class QueueImporter {
     this.#staged = new Map([...this.#staged].filter(([digest]) => kept.has(digest)))
     const localize = this.#localizer(link)
     return [...this.#source.latest].flatMap(([groupId, sections]) =>
-      localize(groupId, sections).map(({ bytes, ...section }) => {
-        this.#staged.set(section.digest, bytes)
-        return { groupId, ...section }
+      localize(groupId, sections).map(({ topicId, partition, digest, bytes }) => {
+        this.#staged.set(digest, bytes)
+        return { groupId, topicId, partition, digest }
       })
     )
   }
 
-  /** Imports the group's sections of the stored cut, without contact to the source. Rejects with CoordinatorError. */
-  async importCut(link: MirrorLink, groupId: string, topics: readonly string[]): Promise<void> {
+  /**
+   * Imports the group's sections of the stored cut, without contact to the source. With `isExact`, also undoes what a
+   * leader has changed by loading the state. Rejects with CoordinatorError.
+   */
+  async importCut(link: MirrorLink, groupId: string, topics: readonly string[], isExact = false): Promise<void> {
     const { image, coordinators } = this.#context
     const ids = topics.flatMap(name => {
       const topic = image.topicByName(name)
@@ -80,47 +100,97 @@ export class QueueImporter {
         partition
       }))
     })
-    const { queues } = coordinators.groups.coordinator
-    await Promise.all(ids.map(id => queues.replace(id, shard => this.#wanted(link, shard, id))))
+    const importSection = async (id: SectionId): Promise<void> => {
+      const key = `${id.topicId} ${id.partition} ${groupId}`
+      let remember = (): void => {}
+      await coordinators.groups.coordinator.queues.replace(id, shard => {
+        const imported = this.#imported.get(shard) ?? new Map<string, string>()
+        const target = this.#targetOf(link, shard, id)
+        const version = target?.bytes === undefined ? null : `${target.digest} ${target.offset}`
+        // A reset in this cluster has left the state without an owner.
+        const isIntact = shard.share.store.get(id)?.ownerId != null
+        if (target === null || (!isExact && isIntact && imported.get(key) === version)) return null
+        imported.delete(key)
+        remember = () =>
+          void (
+            version !== null && this.#imported.set(shard, (this.#imported.get(shard) ?? imported).set(key, version))
+          )
+        return wantedRecords(shard, id, target)
+      })
+      remember()
+    }
+    await Promise.all(ids.map(importSection))
   }
 
-  /** Blocks a move or a promotion while the group's progress or schedules in these topics differ from the source's. */
-  async blockers(link: MirrorLink, groupId: string, topics: readonly string[]): Promise<MirrorProblem[]> {
-    const { image, coordinators } = this.#context
-    const names = topics.filter(name => copiesQueues(image.topicByName(name)))
-    if (names.length === 0) return []
+  /** Blocks a move while the group's progress or schedules in these topics differ from the source's. */
+  async moveBlocker(link: MirrorLink, groupId: string, topics: readonly string[]): Promise<MirrorProblem | null> {
+    return this.#difference(link, groupId, await this.#sourceSections(link, groupId, topics))
+  }
+
+  /** A promotion also waits for schedules to stop at the source. With `isDryRun`, only that is checked. */
+  async promotionBlockers(
+    link: MirrorLink,
+    groupId: string,
+    topics: readonly string[],
+    isDryRun: boolean
+  ): Promise<MirrorProblem[]> {
+    const sections = await this.#sourceSections(link, groupId, topics)
+    const remedy = `use \`streambus mirror switch ${link.name}\`, or remove them at the source`
+    const message = `the schedules of group ${groupId} would add jobs in both clusters; ${remedy}`
+    const blockers = sections
+      .filter(({ isRunning }) => isRunning)
+      .map(({ topic }) => ({ kind: 'schedules-running', subject: topic, message }))
+    const difference = isDryRun ? null : await this.#difference(link, groupId, sections)
+    return difference === null ? blockers : [...blockers, difference]
+  }
+
+  /** The group's current sections at the source, in those of the topics whose cuts have queues. */
+  async #sourceSections(link: MirrorLink, groupId: string, topics: readonly string[]): Promise<NamedSection[]> {
+    const { image } = this.#context
+    const names = new Set(topics.filter(name => copiesQueues(image.topicByName(name))))
+    if (names.size === 0) return []
     const sections = (await this.#source.read(link, [groupId])).get(groupId) ?? []
-    await this.importCut(link, groupId, names)
-    const shard = coordinators.groups.runtime.shardOf(groupId)
-    const isBehind = this.#localizer(link)(groupId, sections).some(({ topicId, partition, digest }) => {
-      const [id, topic] = [{ groupId, topicId, partition }, image.topicById(topicId)]
-      if (topic === undefined || !names.includes(topic.name)) return false
-      return shard === null || (this.#isFollowed(link, shard, id, topic) && sectionDigest(shard, id) !== digest)
-    })
-    return isBehind ? [blocker('group-behind', groupId, 'the stored cut lacks the latest state of its queue')] : []
+    return this.#localizer(link)(groupId, sections)
+      .map(section => ({ ...section, topic: image.topicById(section.topicId)?.name ?? '' }))
+      .filter(({ topic }) => names.has(topic))
   }
 
-  /** The records that a section must have, or null if it stays as it is. */
-  #wanted(link: MirrorLink, shard: GroupShard, id: SectionId): readonly QueueRecord[] | null {
+  async #difference(
+    link: MirrorLink,
+    groupId: string,
+    sections: readonly NamedSection[]
+  ): Promise<MirrorProblem | null> {
+    const { image, coordinators } = this.#context
+    await this.importCut(link, groupId, topicNames(sections), true)
+    const shard = coordinators.groups.runtime.shardOf(groupId)
+    const isBehind = sections.some(({ topicId, partition, digest }) => {
+      const id = { groupId, topicId, partition }
+      return (
+        shard === null ||
+        (this.#isFollowed(link, shard, id, image.topicById(topicId)) && sectionDigest(shard, id) !== digest)
+      )
+    })
+    return isBehind ? blocker('group-behind', groupId, 'the stored cut lacks the latest state of its queue') : null
+  }
+
+  /** What the stored cut has of a section. Null if the section is not imported. */
+  #targetOf(link: MirrorLink, shard: GroupShard, id: SectionId): Target | null {
     const topic = this.#context.image.topicById(id.topicId)
     if (!copiesQueues(topic) || !this.#isFollowed(link, shard, id, topic)) return null
     const { queues, groups } = topic.cut
     const digest = queues.find(each => each.groupId === id.groupId && each.partition === id.partition)?.digest
     const offsets = groups.find(({ groupId, isShareGroup }) => isShareGroup && groupId === id.groupId)?.offsets
     const offset = offsets?.find(({ index }) => index === id.partition)?.offset
-    const progress = shard.share.store.get(id)?.progress
-    const isAtOffset = offset === undefined || offset === progress?.startOffset
-    const bytes = digest === undefined ? undefined : this.#staged.get(digest)
-    if (bytes !== undefined)
-      return isAtOffset && sectionDigest(shard, id) === digest ? null : startingAt(id, decodeSection(id, bytes), offset)
-    // Another coordinator has staged this cut, or none has. The older state still tells which later jobs are finished.
-    if (isAtOffset || progress === undefined) return null
-    mark('a standby moves the start of a queue without its staged state')
-    return startingAt(id, sectionRecords(shard, id), offset)
+    return { digest, offset, bytes: digest === undefined ? undefined : this.#staged.get(digest) }
   }
 
   /** Schedules add jobs at the source until the promotion, even if their group has moved here. */
-  #isFollowed(link: MirrorLink, shard: GroupShard, { groupId, partition }: SectionId, topic: TopicImage): boolean {
+  #isFollowed(
+    link: MirrorLink,
+    shard: GroupShard,
+    { groupId, partition }: SectionId,
+    topic: TopicImage | undefined
+  ): boolean {
     if (!isImported(link, topic)) return false
     return partition === SCHEDULES_SECTION || followedTopics(this.#context.image, link, shard, groupId)(topic.name)
   }
@@ -146,6 +216,22 @@ export class QueueImporter {
     const topicIds = coordinators.groups.runtime.shardOf(groupId)?.schedules.topicsOf(groupId).keys() ?? []
     return [...topicIds].filter(topicId => isImported(link, image.topicById(topicId)))
   }
+}
+
+/** The records that a section must have, or null if it stays as it is. */
+function wantedRecords(
+  shard: GroupShard,
+  id: SectionId,
+  { digest, offset, bytes }: Target
+): readonly QueueRecord[] | null {
+  const progress = shard.share.store.get(id)?.progress
+  const isAtOffset = offset === undefined || offset === progress?.startOffset
+  if (bytes !== undefined)
+    return isAtOffset && sectionDigest(shard, id) === digest ? null : startingAt(id, decodeSection(id, bytes), offset)
+  // Another coordinator has staged this cut, or none has. The older state still tells which later jobs are finished.
+  if (isAtOffset || progress === undefined) return null
+  mark('a standby moves the start of a queue without its staged state')
+  return startingAt(id, sectionRecords(shard, id), offset)
 }
 
 /** A cut's offset is newer than its sections. If it is outside their range, none of their details apply. */

@@ -18,6 +18,8 @@ export interface SourceSection {
   readonly topicId: string
   readonly partition: number
   readonly digest: string
+  /** The section has schedules that add jobs at the source. */
+  readonly isRunning: boolean
   readonly bytes: Buffer
 }
 

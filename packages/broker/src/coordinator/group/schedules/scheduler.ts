@@ -6,6 +6,7 @@ import type { ScheduleDefinition } from '@streambus/protocol'
 import type { GroupRecord, ScheduleValue } from '@streambus/protocol/group-records'
 import { isHidden } from '../../../metadata/hidden-topics.ts'
 import type { MetadataImage, TopicImage } from '../../../metadata/image.ts'
+import { scheduleRejection } from '../../../metadata/imported-queues.ts'
 import { isReadOnly } from '../../../metadata/mirror-table.ts'
 import { DataAccessError } from '../../../partition-access/partition-access.ts'
 import { InFlightLimit } from '../../../partition-access/router.ts'
@@ -89,6 +90,9 @@ export class Scheduler {
       const schedule = shard.schedules.get(key)
       const transition = declared(shard.schedules, key, definition, this.#time())
       if (transition === null) return respondIfLeader({ ...timesOf(schedule?.value ?? null), isChanged: false })
+      const topic = this.#options.image.topicById(key.topicId)
+      const rejection = topic === undefined ? null : scheduleRejection(topic)
+      if (rejection !== null) throw new CoordinatorError('POLICY_VIOLATION', rejection)
       if (schedule !== undefined) this.#failures.delete(schedule)
       const result = this.#write(key, transition)
       const response = { ...timesOf(transition.value), isChanged: true }

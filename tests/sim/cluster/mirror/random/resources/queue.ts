@@ -120,7 +120,7 @@ export class QueueWorkload implements Workload {
     return new Set()
   }
 
-  /** A standby takes the schedule over. Another promotion must wait until the operator has removed it. */
+  /** A switch takes the schedule over. Another promotion must wait until the operator has removed it. */
   async #withSchedule(run: () => Promise<void>, isQueueAtSource: boolean): Promise<void> {
     const model = this.#model
     const { primary, secondary } = model
@@ -128,7 +128,7 @@ export class QueueWorkload implements Workload {
     if (isQueueAtSource && !this.#isCopiedWhole) await this.#finish(primary)
     await request(primary, client => alterSchedule(client, queue, 'yearly', YEARLY))
     model.count('schedules')
-    if (this.#isCopiedWhole) {
+    if (model.switchesRoles) {
       await run()
       const schedules = await request(secondary, client => listSchedules(client, queue))
       return holds(schedules.length === 1, 'LOST', () => 'the promoted standby lacks the schedule')
