@@ -43,6 +43,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // Reads the broker through interfaces of its own.
   console: [
     'admin/changes',
+    'admin/jobs',
     'admin/diagnosis',
     'admin/history',
     'admin/lag',
@@ -144,6 +145,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin',
     'admin/acl',
     'admin/changes',
+    'admin/jobs',
     'admin/doctor',
     'admin/format',
     'admin/history',

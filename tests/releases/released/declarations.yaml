@@ -1126,6 +1126,7 @@ types:
     .name: string
     .nextRunAt:
       extends: library Date
+    .skipIfUnfinished?: [ undefined, "true" ]
     .timeZone: string
   ScheduleOptions<Data>:
     .cron: string
@@ -1137,6 +1138,7 @@ types:
         "[1]": string
         extends: library ReadonlyMap
     .key?: [ undefined, "null", string ]
+    .skipIfUnfinished?: [ undefined, "false", "true" ]
     .timeZone?: [ undefined, string ]
   SetupOptions:
     .apply?: [ undefined, string ]

@@ -2,7 +2,6 @@ export {
   DEAD_LETTER_SETTING,
   type DeadJobs,
   type JobDetails,
-  JobError,
   jobFields,
   recordFields,
   stateText

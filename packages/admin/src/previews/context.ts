@@ -58,13 +58,13 @@ export interface TopicRules {
 /** How the planners reach the leaders and the coordinator of a job queue. */
 export interface QueueAccess {
   readonly clock: Clock
-  /** Sends Kafka requests to that broker, as the caller. Rejects with BrokerError if the broker does not respond. */
+  /** Sends Kafka requests to that broker, as the caller. Rejects if the broker does not respond. */
   senderTo(brokerId: number): Pick<Sender, 'send'>
   /** −1 if the group has no coordinator now. */
   coordinatorOf(groupId: string): number
   /** Whether the share group has state for the topic. */
   exists(queue: QueueName): Promise<boolean>
-  deadLetterTopic(groupId: string): string | null
+  configsOf(groupId: string): ReadonlyMap<string, string>
   deadJobs(queue: QueueName): DeadJobs
 }
 

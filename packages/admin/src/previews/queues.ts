@@ -11,7 +11,7 @@ import {
   type QueueName,
   type ScheduleSummary
 } from '../changes/changes.ts'
-import { JobError, jobFields, stateText } from '../jobs/job-details.ts'
+import { DEAD_LETTER_SETTING, JobError, jobFields, stateText } from '../jobs/job-details.ts'
 import { JobOperations } from '../jobs/job-operations.ts'
 import { authorizationError, type QueueAccess, requirePermission, requireTopic, type TaskContext } from './context.ts'
 
@@ -87,7 +87,7 @@ async function jobOperations(context: TaskContext, queue: QueueName): Promise<Jo
     deadJobs: queues.deadJobs(queue),
     async deadLetterTopic() {
       requirePermission(context, 'DESCRIBE_CONFIGS', 'GROUP', group)
-      return queues.deadLetterTopic(group)
+      return queues.configsOf(group).get(DEAD_LETTER_SETTING) || null
     }
   })
 }
@@ -97,7 +97,7 @@ function jobCluster(context: TaskContext): JobCluster {
   const node: JobCluster['node'] = async brokerId => {
     if (brokerId < 0) throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, "the job's partition")
     // The metadata.version that forwarding requires includes the latest version of ControlJob.
-    return { ...queues.senderTo(brokerId), versionOf: api => api.accepted.max, address: { host: '', port: 0 } }
+    return { ...senderTo(queues, brokerId), versionOf: api => api.accepted.max, address: { host: '', port: 0 } }
   }
   const leadersOf = (topic: string): { partitionIndex: number; leaderId: number }[] =>
     requireTopic(context, topic).partitions.map(({ index, leader }) => ({ partitionIndex: index, leaderId: leader }))
@@ -120,10 +120,19 @@ function toCoordinator<Response extends { readonly errorCode: number }>(
   return retrying(queues, async () => {
     const brokerId = queues.coordinatorOf(groupId)
     if (brokerId < 0) throw new BrokerError(Errors.COORDINATOR_NOT_AVAILABLE, `queue ${groupId}`)
-    const response = await send(queues.senderTo(brokerId))
+    const response = await send(senderTo(queues, brokerId))
     check(`queue ${groupId}`, response)
     return response
   }).catch(reject)
+}
+
+/** Makes a missing response a retriable error, as it is for a client with sockets. */
+function senderTo(queues: QueueAccess, brokerId: number): ReturnType<QueueAccess['senderTo']> {
+  const fail = (error: Error): never => {
+    if (error instanceof ChangeRejected) throw error
+    throw new BrokerError(Errors.NETWORK_EXCEPTION, `broker ${brokerId}`, error.message)
+  }
+  return { send: (api, body) => queues.senderTo(brokerId).send(api, body).catch(fail) }
 }
 
 function retrying<T>({ clock }: QueueAccess, run: () => Promise<T>): Promise<T> {

@@ -2,8 +2,9 @@
 import type { Command } from 'commander'
 import { type Definition, examples, lazy } from './define.ts'
 
-const JOB_HELP = `<job> is a job's id, or its position as PARTITION:OFFSET. An id stands for all unfinished jobs that have it.
-The exit code is 1 if there is no such job, or if its state does not allow the change. See docs/JOBS.md.`
+const JOB_HELP = `<job> is a job's id, or its position as PARTITION:OFFSET. An id stands for all unfinished jobs
+that have it. The exit code is 1 if there is no such job, or if its state does not allow the change.
+See docs/JOBS.md.`
 
 export function defineJobCommands(definition: Definition, queues: Command): void {
   const command = (usage: string, description: string): Command =>

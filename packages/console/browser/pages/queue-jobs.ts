@@ -29,7 +29,8 @@ export function JobLookup({ group, topics }: { readonly group: string; readonly 
       <select name="topic" aria-label="Topic" hidden=${topics.length === 1}>
         ${topics.map(topic => html`<option key=${topic} value=${topic}>${topic}</option>`)}
       </select>
-      <input name="job" class="filter" required autocomplete="off" aria-label="Job id or partition:offset" placeholder="Job id or partition:offset" />
+      <input name="job" class="filter" required
+        autocomplete="off" aria-label="Job id or partition:offset" placeholder="Job id or partition:offset" />
       <button type="submit" class="quiet">Look up</button>
     </form>
     ${search.count === 0 ? null : html`<${FoundJobs} key=${search.count} group=${group} topic=${search.topic} job=${search.job} />`}`

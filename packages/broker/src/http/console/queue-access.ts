@@ -1,16 +1,12 @@
 // Gives the console's planners access to job queues. A request runs on the leader or coordinator as the console's user,
 // so that its ACLs, audit event and history are those of the same request from the CLI.
 import { ChangeRejected } from '@streambus/admin/changes'
-import { DEAD_LETTER_SETTING } from '@streambus/admin/jobs'
 import type { QueueAccess } from '@streambus/admin/previews'
 import type { Clock } from '@streambus/base'
-import { Errors } from '@streambus/protocol'
-import { BrokerError } from '@streambus/wire-client'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { LocalConnection } from '../../net/pipeline/local-connection.ts'
-import { QUEUE_STATE_VERSION } from '../../rpc/table.ts'
-import { jobControlError } from '../../share/acknowledge.ts'
+import { metadataLevelOf, QUEUE_STATE_VERSION } from '../../rpc/table.ts'
 import type { CoordinatorParts } from './coordinator-requests.ts'
 
 export interface QueueAccessOptions extends Pick<QueueAccess, 'deadJobs'> {
@@ -25,20 +21,18 @@ export interface QueueAccessOptions extends Pick<QueueAccess, 'deadJobs'> {
 export function queueAccess(options: QueueAccessOptions): QueueAccess {
   const { broker, image, cluster, clock, connection, user, deadJobs } = options
   const forward = async (brokerId: number, frame: Buffer): Promise<Buffer> => {
-    if (image.protocolVersion < QUEUE_STATE_VERSION)
-      throw new ChangeRejected(jobControlError('Access to jobs and schedules', QUEUE_STATE_VERSION).message)
-    try {
-      return Buffer.from(await broker.data.broker(brokerId)('forwardRequest', [{ ...user, frame }]))
-    } catch (error) {
-      throw new BrokerError(Errors.NETWORK_EXCEPTION, `broker ${brokerId}`, (error as Error).message)
+    if (image.protocolVersion < QUEUE_STATE_VERSION) {
+      const level = metadataLevelOf(QUEUE_STATE_VERSION)
+      throw new ChangeRejected(`The console needs metadata.version ${level} for jobs and schedules. Use the CLI.`)
     }
+    return Buffer.from(await broker.data.broker(brokerId)('forwardRequest', [{ ...user, frame }]))
   }
   return {
     clock,
     deadJobs,
     senderTo: brokerId => ({ send: (api, body) => connection.send(api, body, frame => forward(brokerId, frame)) }),
     coordinatorOf: groupId => broker.coordinators.groups.topic.coordinatorOf(groupId),
-    deadLetterTopic: groupId => image.configsOf('group', groupId).get(DEAD_LETTER_SETTING) || null,
+    configsOf: groupId => image.configsOf('group', groupId),
     async exists({ group, topic }) {
       const { value, missingBrokers } = await cluster.queue(group)
       if (value === null && missingBrokers.length > 0)

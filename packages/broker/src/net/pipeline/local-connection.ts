@@ -3,8 +3,6 @@
 
 import { assert } from '@streambus/base'
 import { type ApiSchema, decodeResponse, encodeRequestFrame, type Input, type MessagePart } from '@streambus/protocol'
-import { CoordinatorError } from '../../rpc/coordinator-error.ts'
-import type { RpcRequest } from '../../rpc/table.ts'
 import type { Access } from '../../security/access.ts'
 import type { Session } from '../../security/session.ts'
 import type { Exchange } from './exchange.ts'
@@ -15,7 +13,7 @@ const LENGTH_BYTES = 4
 /** The pipeline gave no response, because the handler failed. The broker's log has the cause. */
 export class LocalRequestFailed extends Error {}
 
-type ForwardedRequest = RpcRequest<'forwardRequest'>[0]
+type ForwardedRequest = Pick<Session, 'principal' | 'host'> & { readonly frame: Uint8Array }
 
 /** Opens local connections, once the pipeline exists. */
 export class LocalConnector {
@@ -28,7 +26,7 @@ export class LocalConnector {
 
   /** Runs a request that another broker's console makes for its user. The frame has the client id. */
   async executeForwarded({ principal, host, frame }: ForwardedRequest): Promise<Buffer> {
-    if (this.#pipeline === null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', 'the broker is starting')
+    if (this.#pipeline === null) throw new LocalRequestFailed('the broker is starting')
     return this.connect({ principal, host, listener: 'ADMIN' }, '').execute(Buffer.from(frame))
   }
 
@@ -64,7 +62,7 @@ export class LocalConnection {
     return this.#options.pipeline.accessOf(this.#options.session)
   }
 
-  /** Uses the API's latest version. `execute` can run the request elsewhere. Rejects with EncodeError, or as it does. */
+  /** Uses the API's latest version. `execute` can run the request elsewhere. Rejects with EncodeError or its error. */
   async send<Req, Res>(
     api: ApiSchema<Req, Res>,
     body: Input<Req>,

@@ -8,7 +8,7 @@ import { DeletedTopics } from '../../coordinator/deleted-topics.ts'
 import { LazyPatterns } from '../../coordinator/group/consumer/subscription-regex.ts'
 import type { GroupsOptions } from '../../coordinator/group/groups.ts'
 import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
-import { isOccurrenceUnfinished, OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
+import { isOccurrenceOf, OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
@@ -22,13 +22,13 @@ import {
 } from '../../observability/metrics/coordinators.ts'
 import { QueueEvents } from '../../observability/metrics/queues.ts'
 import { brokerCalls, ClusterReader, ClusterWriter, type DataAccess } from '../../partition-access/cluster-access.ts'
-import { LocalReader, LocalWriter } from '../../partition-access/local-access.ts'
+import { LocalReader, LocalWriter, leaderError } from '../../partition-access/local-access.ts'
 import { partitionRpcHandlers } from '../../partition-access/peer-access.ts'
 import { Router } from '../../partition-access/router.ts'
 import { validateLargeBatch } from '../../replica/large-batches/validate.ts'
 import { SILENT_PARTITION_REPORTER } from '../../replica/partition-reporter.ts'
 import { type Services, servicesOf } from '../../rpc/other-brokers.ts'
-import { JOB_CONTROL_VERSION, type RpcHandlers } from '../../rpc/table.ts'
+import { JOB_CONTROL_VERSION, type RpcHandlers, type RpcRequest } from '../../rpc/table.ts'
 import { DeadLetterWriter } from '../../share/dead-letter-writer.ts'
 import { SharePartitions } from '../../share/share-partitions.ts'
 import type { ShareReporter } from '../../share/share-reporter.ts'
@@ -196,4 +196,16 @@ function createShares({ prng, settings }: BrokerContext, needs: QueuesNeeds, rep
     hasJobControl: () => controller.image.protocolVersion >= JOB_CONTROL_VERSION,
     writeBytesMax: coordinators.groups.writeBytesMax
   })
+}
+
+/** Whether the schedule's job at `offset` is unfinished in the schedule's group. Rejects with DataAccessError. */
+async function isOccurrenceUnfinished(
+  shares: SharePartitions,
+  { groupId, topicId, name, partition, offset }: RpcRequest<'isOccurrenceUnfinished'>[0]
+): Promise<boolean> {
+  const queue = shares.open({ groupId, topicId, partition })
+  if (typeof queue === 'string') throw leaderError(queue)
+  const status = await queue.inspect(offset)
+  // After an unclean election, another job may have the offset.
+  return status !== null && isOccurrenceOf(name, status.record)
 }

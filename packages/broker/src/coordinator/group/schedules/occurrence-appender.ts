@@ -1,5 +1,4 @@
-// The partition leader's side of adding occurrences: appends those that its log does not have yet, and reports
-// whether one is unfinished.
+// The partition leader's side of adding occurrences: appends those that its log does not have yet.
 import { timeSlicer } from '@streambus/base/scheduling'
 import { JOB_ID_HEADER } from '@streambus/protocol'
 import {
@@ -20,7 +19,6 @@ import {
 import { type Leadership, untilAllCommitted } from '../../../replica/leadership.ts'
 import type { ReplicaManager } from '../../../replica/replica-manager.ts'
 import type { RpcRequest, RpcResponse } from '../../../rpc/table.ts'
-import type { SharePartitions } from '../../../share/share-partitions.ts'
 
 /** Distinguishes the schedules of the same name in two groups of one topic. */
 export const GROUP_HEADER = 'streambus.schedule.group'
@@ -31,8 +29,8 @@ const SLICE_MS = 5
 
 type Request = RpcRequest<'appendOccurrences'>[0]
 /**
- * `addedMs` lists the occurrences that are committed, and `lastOffset` is the highest of their offsets. The log has none
- * of the others before `nextOffset`.
+ * `addedMs` lists the occurrences that are committed, and `lastOffset` is the highest of their offsets. The log has
+ * none of the others before `nextOffset`.
  */
 type Response = RpcResponse<'appendOccurrences'>
 
@@ -128,15 +126,8 @@ export class OccurrenceAppender {
   }
 }
 
-/** Whether the schedule's job at `offset` is unfinished in the schedule's group. Rejects with DataAccessError. */
-export async function isOccurrenceUnfinished(
-  shares: Pick<SharePartitions, 'open'>,
-  { groupId, topicId, name, partition, offset }: RpcRequest<'isOccurrenceUnfinished'>[0]
-): Promise<boolean> {
-  const queue = shares.open({ groupId, topicId, partition })
-  if (typeof queue === 'string') throw leaderError(queue)
-  const headers = (await queue.inspect(offset))?.record.headers ?? []
-  // After an unclean election, another job may have the offset.
+/** Whether the record is a job of the schedule with this name. */
+export function isOccurrenceOf(name: string, { headers }: { readonly headers: readonly RecordHeader[] }): boolean {
   return textOf(headers, JOB_ID_HEADER)?.startsWith(`${name}@`) === true
 }
 
