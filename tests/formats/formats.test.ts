@@ -11,6 +11,7 @@ import { expectJobs } from '../support/share-jobs.ts'
 import { formatNumbers, unpack } from './archives.ts'
 import { type ClientView, readClientView } from './look.ts'
 import { expectReminders } from './reminders.ts'
+import { expectReports } from './reports.ts'
 
 const fixtures = tempDir('formats')
 afterAll(() => fixtures.remove())
@@ -30,6 +31,7 @@ const LAST_BATCH = 57
 const FIRST_WITH_SHARE_GROUPS = 6
 const FIRST_WITH_DELETED_TOPIC = 8
 const FIRST_WITH_REMINDERS = 8
+const FIRST_WITH_REPORTS = 11
 
 const written = formatNumbers().flatMap(format =>
   fs.readdirSync(unpack(format, GOLDEN)).map(end => path.join(String(format), end))
@@ -91,6 +93,7 @@ test.each([
   const config = { ...SETTINGS, 'remote.storage.url': storeFrom(source === 'disk' ? place : null) }
   const broker = await startBroker({ dataDir: directory.path, config })
   onTestFinished(() => broker.stop())
+  if (Number(path.dirname(place)) >= FIRST_WITH_REPORTS) await expectReports(broker)
   await expectReminders(broker, writtenMs)
 })
 

@@ -2,6 +2,7 @@
 import { printedJson } from '../support/printed.ts'
 import { SHARE_GROUPS } from '../support/share-jobs.ts'
 import { REMINDERS } from './reminders.ts'
+import { REPORTS } from './reports.ts'
 
 interface Topic {
   readonly name: string
@@ -33,7 +34,7 @@ export async function readClientView(bootstrap: string): Promise<ClientView> {
   const records: Record<string, readonly unknown[]> = {}
   for (const { name } of names) {
     // A schedule adds records to this topic, so its content depends on the date.
-    if (name === REMINDERS) continue
+    if (name === REMINDERS || name === REPORTS) continue
     const [[topic]] = await runCli<[[Topic]]>(`topic describe ${name}`)
     const partitions = topic.partitions.map(({ partition, firstOffset, nextOffset }) => {
       return { partition, firstOffset, nextOffset }
@@ -48,7 +49,7 @@ export async function readClientView(bootstrap: string): Promise<ClientView> {
   const groups = (await runCli<{ group: string; partitions: object[] }[][]>('group lag'))
     .flat()
     // The backlog of share groups depends on the time, so the test consumes their jobs instead.
-    .filter(({ group }) => !SHARE_GROUPS.includes(group) && group !== REMINDERS)
+    .filter(({ group }) => !SHARE_GROUPS.includes(group) && group !== REMINDERS && group !== REPORTS)
     .map(({ group, partitions }) => {
       return { group, partitions }
     })

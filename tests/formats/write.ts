@@ -15,6 +15,7 @@ import { leaveJobs } from '../support/share-jobs.ts'
 import { pack } from './archives.ts'
 import { readClientView } from './look.ts'
 import { leaveReminders } from './reminders.ts'
+import { leaveReports } from './reports.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const WRITTEN = Date.UTC(2026, 0, 1)
@@ -33,6 +34,7 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   fs.mkdirSync(store)
   const broker = await SpawnedBroker.start({ dataDir, config })
   await fill(broker)
+  await leaveReports(broker.bootstrap)
   const writtenMs = await leaveReminders(broker.bootstrap)
   fs.writeFileSync(path.join(target, end, 'written-ms.txt'), `${writtenMs}\n`)
   await untilTieredAndBackedUp(dataDir, store)
