@@ -46,7 +46,7 @@ export function restoreQueueStateHandler({
     // A repeated request must not undo what workers have done since the topic was published.
     const isStillHidden = (): boolean => isHidden(image.topicById(id.topicId) ?? topic)
     try {
-      await groups.queues.replace(id, () => (isStillHidden() ? records : null))
+      await groups.queues.replace(id, (_shard, write) => (isStillHidden() ? write(records) : null))
       return NO_ERROR
     } catch (error) {
       return coordinatorErrorFields(error)

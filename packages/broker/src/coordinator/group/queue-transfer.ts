@@ -11,12 +11,15 @@ import type { TopicImage } from '../../metadata/image.ts'
 import { isReadOnly } from '../../metadata/mirror-table.ts'
 import type { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import { respond, respondIfLeader } from '../runtime/shard.ts'
+import type { GroupResult } from './group.ts'
 import type { GroupShard } from './group-shard.ts'
 import { replaceSection, sectionDigest, sectionIds, sectionRecords } from './queue-sections.ts'
 
 /** A response ends with the section that reaches this size. */
 const EXPORT_BYTES_MAX = 1024 * 1024
 
+/** The response says whether the write is the last one. */
+type Write = (records: readonly QueueRecord[]) => GroupResult<boolean>
 type ExportRequest = Message<typeof exportQueueStateApi.request>
 type Exported = Pick<Message<typeof exportQueueStateApi.response>, 'sections' | 'cursor'>
 
@@ -53,12 +56,14 @@ export class QueueTransfer {
     })
   }
 
-  /** Replaces a section with the result of `select`, which runs together with each write. Null ends the import. */
-  async replace(id: SectionId, select: (shard: GroupShard) => readonly QueueRecord[] | null): Promise<void> {
+  /**
+   * Replaces a section, in as many writes as it needs. `step` runs together with each of them, and returns the result
+   * of `write` for the records that the section must have, or null to end.
+   */
+  async replace(id: SectionId, step: (shard: GroupShard, write: Write) => GroupResult<boolean> | null): Promise<void> {
     for (let isDone = false; !isDone; ) {
       isDone = await this.#runtime.execute(id.groupId, shard => {
-        const records = select(shard)
-        return records === null ? respond(true) : replaceSection(shard, id, records, this.#writeBytesMax())
+        return step(shard, records => replaceSection(shard, id, records, this.#writeBytesMax())) ?? respond(true)
       })
     }
   }

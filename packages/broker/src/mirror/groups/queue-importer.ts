@@ -90,7 +90,7 @@ export class QueueImporter {
    * leader has changed by loading the state. Rejects with CoordinatorError.
    */
   async importCut(link: MirrorLink, groupId: string, topics: readonly string[], isExact = false): Promise<void> {
-    const { image, coordinators } = this.#context
+    const { image } = this.#context
     const ids = topics.flatMap(name => {
       const topic = image.topicByName(name)
       if (!copiesQueues(topic)) return []
@@ -100,26 +100,25 @@ export class QueueImporter {
         partition
       }))
     })
-    const importSection = async (id: SectionId): Promise<void> => {
-      const key = `${id.topicId} ${id.partition} ${groupId}`
-      let remember = (): void => {}
-      await coordinators.groups.coordinator.queues.replace(id, shard => {
-        const imported = this.#imported.get(shard) ?? new Map<string, string>()
-        const target = this.#targetOf(link, shard, id)
-        const version = target?.bytes === undefined ? null : `${target.digest} ${target.offset}`
-        // A reset in this cluster has left the state without an owner.
-        const isIntact = shard.share.store.get(id)?.ownerId != null
-        if (target === null || (!isExact && isIntact && imported.get(key) === version)) return null
-        imported.delete(key)
-        remember = () =>
-          void (
-            version !== null && this.#imported.set(shard, (this.#imported.get(shard) ?? imported).set(key, version))
-          )
-        return wantedRecords(shard, id, target)
-      })
-      remember()
-    }
-    await Promise.all(ids.map(importSection))
+    await Promise.all(ids.map(id => this.#importSection(link, id, isExact)))
+  }
+
+  #importSection(link: MirrorLink, id: SectionId, isExact: boolean): Promise<void> {
+    const key = `${id.topicId} ${id.partition} ${id.groupId}`
+    return this.#context.coordinators.groups.coordinator.queues.replace(id, (shard, write) => {
+      const target = this.#targetOf(link, shard, id)
+      if (target === null) return null
+      const imported = this.#imported.get(shard) ?? new Map<string, string>()
+      const version = `${target.digest} ${target.offset}`
+      // A reset in this cluster leaves the state without an owner.
+      if (!isExact && imported.get(key) === version && shard.share.store.get(id)?.ownerId != null) return null
+      const records = wantedRecords(shard, id, target)
+      const result = records === null ? null : write(records)
+      if (target.bytes !== undefined && result?.response !== false)
+        this.#imported.set(shard, imported.set(key, version))
+      else imported.delete(key)
+      return result
+    })
   }
 
   /** Blocks a move while the group's progress or schedules in these topics differ from the source's. */
