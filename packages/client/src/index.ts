@@ -4,7 +4,7 @@ export {
   fetchCommitted,
   type PartitionOffset
 } from './admin/committed-offsets.ts'
-export { describeConfigs, setConfigs } from './admin/configs.ts'
+export { type Configs, describeConfigs, setConfigs } from './admin/configs.ts'
 export {
   describeGroups,
   type GroupDescription,

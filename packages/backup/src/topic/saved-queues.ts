@@ -1,5 +1,5 @@
 // Plans what a topic restore brings back of the topic's job queues, and says what it leaves out.
-import { describeConfigs, setConfigs } from '@streambus/client'
+import { type Configs, describeConfigs, setConfigs } from '@streambus/client'
 import { Errors, restoreQueueStateApi } from '@streambus/protocol'
 import { encodeSection, partsNotKept, type QueueRecord, sectionIdOf } from '@streambus/protocol/group-records'
 import { BrokerError, isRetriable } from '@streambus/wire-client'
@@ -89,7 +89,7 @@ async function planSettings(
   const { target } = context
   const group = { type: 'group', name: groupId } as const
   try {
-    const current = await target.retry(async () => describeConfigs(await target.coordinator(groupId), group))
+    const current: Configs = await target.retry(async () => describeConfigs(await target.coordinator(groupId), group))
     if (![...current.values()].some(({ isOwn }) => isOwn)) {
       await target.retry(async () =>
         setConfigs(await target.coordinator(groupId), group, saved, { validateOnly: true })

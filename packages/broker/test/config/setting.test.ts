@@ -33,8 +33,8 @@ describe('patterns', () => {
   })
 
   test.each([
-    ['orders-(', 'must be a regular expression in RE2 syntax: '],
-    ['(?=a)', 'must be a regular expression in RE2 syntax: '],
+    ['orders-(', 'must be regular expressions in RE2 syntax or globs, separated by commas: '],
+    ['(?=a)', 'must be regular expressions in RE2 syntax or globs, separated by commas: '],
     ['a'.repeat(5_000), 'it has 5000 characters, at most 4096 are allowed'],
     ['(a{1000})'.repeat(10), 'at most 4096 are allowed'],
     ['((a{100}){100}){100}', 'its repetitions {n,m} are too large'],

@@ -18,6 +18,7 @@ import { SILENT_PARTITION_REPORTER } from '../../../src/replica/partition-report
 import { Replica } from '../../../src/replica/replica.ts'
 import { type FollowerEvents, FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
 import { TOPIC_DEFAULTS } from '../../bare-broker.ts'
+import { strictTasks } from '../../strict-tasks.ts'
 import {
   followerSessionsFor,
   hostOf,
@@ -169,6 +170,7 @@ export class CompactedPartition {
     let isIdle = true
     const cleaner = new LogCleaner({
       clock,
+      tasks: strictTasks(clock),
       prng: new SeededPrng(1),
       partitions: { in: () => [node.replica] },
       directories: [home],
