@@ -17,7 +17,7 @@ beforeAll(async () => {
   const config = { ...AUTHORIZER, 'allow.everyone.if.no.acl.found': true, 'offsets.topic.num.partitions': 1 }
   fixture = await startConsoleCluster(config)
   queue = new Queue('triple', { bootstrap: fixture.emptyBroker.bootstrap, group: 'mail' })
-  for (const id of ['dead-1', 'dead-2']) await queue.add('bad', { id })
+  for (const id of ['dead-1', 'dead-2', 'reused']) await queue.add('bad', { id })
   const worker = queue.work(() => Promise.reject(new RejectError(MARKUP)), { onFailed() {} })
   await vi.waitUntil(async () => Object.values(await queue.counts()).every(count => count === 0), 30_000)
   await worker.close()
@@ -53,12 +53,24 @@ test('the CLI redrives a dead job once, and removes a schedule', async () => {
   expect(await json('job', 'mail', 'dead-1')).toMatchObject([{ state: 'dead', attempts: 1, deadLetter }])
   expect(await queues('retry', 'mail', 'dead-1', '--yes')).toContain('Redrove dead job dead-1')
   expect(await queue.cancel('dead-1')).toBe(true)
-  expect(await json('job', 'mail', 'dead-1')).toMatchObject([{ state: 'redriven' }])
+  expect(await json('job', 'mail', 'dead-1')).toMatchObject([
+    { state: 'redriven', redrivenTo: expect.stringMatching(/^\d+:\d+$/) }
+  ])
   await expect(queues('retry', 'mail', 'dead-1', '--yes')).rejects.toThrow('already redriven')
   await queue.schedule('yearly', { cron: '@yearly', data: '' })
   expect(await json('unschedule', 'mail', 'yearly', '--yes')).toMatchObject({ removed: true })
   await expect(queues('unschedule', 'mail', 'yearly', '--yes')).rejects.toThrow('does not exist')
   expect(await json('unschedule', 'mail', 'yearly', '--if-exists')).toMatchObject({ removed: false })
+})
+
+test('an id that a later job has used again no longer names the dead job', async () => {
+  const [dead] = (await json('job', 'mail', 'reused')) as [{ partition: number; offset: number }]
+  const produce = ['produce', 'triple', '--partition', `${dead.partition}`, '--header', 'streambus.job.id=reused']
+  await cli(fixture.emptyBroker, produce, '"later"\n')
+  expect(await queue.cancel('reused')).toBe(true)
+  const position = `${dead.partition}:${dead.offset}`
+  await expect(queues('retry', 'mail', 'reused', '--yes')).rejects.toThrow(`its position is ${position}`)
+  expect(await json('job', 'mail', position)).toMatchObject([{ state: 'dead' }])
 })
 
 test.skipIf(!HAS_CHROMIUM)('the page retries and cancels jobs, and removes a schedule (needs Chromium)', async () => {

@@ -2,6 +2,7 @@ export {
   DEAD_LETTER_SETTING,
   type DeadJobs,
   type JobDetails,
+  JobError,
   jobFields,
   recordFields,
   stateText

@@ -11,6 +11,8 @@ export interface JobDetails {
   readonly offset: number
   /** `redriven`: the job is dead, and a copy was added to the queue since. */
   readonly state: JobState | 'dead' | 'redriven'
+  /** The `partition:offset` of a dead job's redriven copy. */
+  readonly redrivenTo?: string
   readonly attempts: number | null
   /** The time that the job waits for. */
   readonly runAtMs: number | null
@@ -30,7 +32,7 @@ export interface JobDetails {
 
 /** The dead letters of one queue. The methods reject with an error for the user. */
 export interface DeadJobs {
-  /** The job of the latest letter with this id or `partition:offset`, or null. */
+  /** The job of the latest letter with this id or `partition:offset`, or null. Rejects if the id was used again. */
   find(deadLetterTopic: string, reference: string): Promise<JobDetails | null>
   /** Resolves with false if the job was redriven before. */
   redrive(job: JobDetails, options: { readonly isDryRun: boolean }): Promise<boolean>
@@ -88,6 +90,7 @@ export function jobFields(job: JobDetails): (readonly [name: string, text: strin
     ['value', value !== null && value.length > VALUE_LENGTH_MAX ? `${value.slice(0, VALUE_LENGTH_MAX)}…` : value],
     ...Object.entries(headers).map(([name, text]) => ['header', `${name}=${text ?? ''}`] as const),
     ['dead letter', letter && `${letter.partition}:${letter.offset} of topic ${letter.topic}`],
+    ['redriven to', job.redrivenTo ?? null],
     ['cause', letter?.cause ?? null],
     ['error', letter?.error ?? null]
   ]

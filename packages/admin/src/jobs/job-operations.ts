@@ -23,6 +23,8 @@ export interface JobPlan {
 }
 
 const REDRIVE_WARNING = 'Every group of the topic receives the redriven job, also those that have completed it.'
+const SCHEDULE_HEADER = 'streambus.schedule.group'
+const OVERLAP_WARNING = 'Later occurrences of its schedule can overlap the redriven job, even with skipIfUnfinished.'
 const BLOCKED_WARNING = 'The job is blocked, for example by an earlier job with its key. Its time does not change that.'
 const LOCK_HINT = 'a worker holds it, or has lost its lock and may still start it'
 
@@ -65,14 +67,16 @@ export class JobOperations {
     const jobs = await this.#unfinished(reference)
     if (jobs.length > 0) return this.#planMove(waiting(reference, jobs), null)
     const job = await this.#dead(reference)
+    const copy = job.redrivenTo === undefined ? '' : ` to ${job.redrivenTo}`
     const redrive = async (isDryRun: boolean): Promise<string> => {
       if (await this.#options.deadJobs.redrive(job, { isDryRun }))
         return `Redrove dead job ${job.id}: it starts again with its first attempt.`
-      throw new JobError('INVALID_JOB_STATE', `job ${job.id} is dead, and was already redriven`)
+      throw new JobError('INVALID_JOB_STATE', `job ${job.id} is dead, and was already redriven${copy}`)
     }
     await redrive(true)
     const effect = 'redriven as a new job'
-    return { action: 'redriven', jobs: [job], effect, warnings: [REDRIVE_WARNING], apply: () => redrive(false) }
+    const warnings = [REDRIVE_WARNING, ...(SCHEDULE_HEADER in job.headers ? [OVERLAP_WARNING] : [])]
+    return { action: 'redriven', jobs: [job], effect, warnings, apply: () => redrive(false) }
   }
 
   #planMove(jobs: readonly JobDetails[], runAtMs: number | null): JobPlan {
@@ -98,6 +102,7 @@ export class JobOperations {
     const job = await deadLetterTopic()
       .then(topic => (topic === null ? null : deadJobs.find(topic, reference)))
       .catch((error: Error) => {
+        if (error instanceof JobError) throw error
         error.message = `no unfinished job is ${reference}, and the dead letters cannot be searched: ${error.message}`
         throw error
       })

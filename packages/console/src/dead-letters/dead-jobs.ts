@@ -1,6 +1,11 @@
 // Finds the dead letter of one job, and redrives it.
-import { type DeadJobs, type JobDetails, recordFields } from '@streambus/admin/jobs'
-import { type RecordView, readDeadLetterError, withoutDeadLetterHeaders } from '@streambus/protocol/records'
+import { type DeadJobs, type JobDetails, JobError, recordFields } from '@streambus/admin/jobs'
+import {
+  ORIGIN_HEADER,
+  type RecordView,
+  readDeadLetterError,
+  withoutDeadLetterHeaders
+} from '@streambus/protocol/records'
 import { rangesOf } from '../records/redrive-ranges.ts'
 import { type TimeSliceHost, timeSlicer } from '../time-slice.ts'
 import { type DeadLetterStore, visitNext } from './dead-letter-store.ts'
@@ -22,7 +27,10 @@ export interface DeadJobsOptions {
 
 export function deadJobs(options: DeadJobsOptions): DeadJobs {
   return {
-    find: (deadLetterTopic, reference) => find(options, deadLetterTopic, reference),
+    async find(deadLetterTopic, reference) {
+      const job = await find(options, deadLetterTopic, reference)
+      return job && withSuccessors(options, job, reference)
+    },
     redrive: (job, { isDryRun }) => redrive(options, job, isDryRun)
   }
 }
@@ -49,6 +57,36 @@ async function find(options: DeadJobsOptions, topic: string, reference: string):
   }
   if (latest.job !== null || ranges.every(([, start, end]) => end - start <= SEARCHED_OFFSETS_MAX)) return latest.job
   throw new Error(`it is not among the latest ${SEARCHED_OFFSETS_MAX} letters of a partition; search topic ${topic}`)
+}
+
+/** Adds the position of the job's redriven copy. Rejects if `reference` is an id that a later job has used again. */
+async function withSuccessors(
+  { store, host }: DeadJobsOptions,
+  job: JobDetails,
+  reference: string
+): Promise<JobDetails> {
+  const { topic, partition, offset } = job
+  const [range] = await rangesOf({ topic, start: { kind: 'oldest' } }, [partition], store)
+  const [, start = 0, untilOffset = 0] = range ?? []
+  const isById = reference !== `${partition}:${offset}`
+  const yieldIfDue = timeSlicer(host)
+  let redrivenTo: string | undefined
+  let laterOffset = -1
+  const onRecord = (record: RecordView): boolean => {
+    const { id, headers } = recordFields(partition, record)
+    const origin = headers[ORIGIN_HEADER]
+    if (origin === `${topic}-${partition}@${offset}`) redrivenTo = `${partition}:${record.offset}`
+    else if (isById && id === reference && origin === undefined) laterOffset = record.offset
+    return true
+  }
+  for (let fromOffset = Math.max(start, offset + 1); fromOffset < untilOffset; ) {
+    const visit = { fromOffset, untilOffset, find: isById ? reference : ORIGIN_HEADER, kind: 'all', onRecord } as const
+    fromOffset = await visitNext(store, job, visit)
+    await yieldIfDue()
+  }
+  if (laterOffset < 0) return redrivenTo === undefined ? job : { ...job, redrivenTo }
+  const earlier = `an earlier job with this id is dead, and its position is ${partition}:${offset}`
+  throw new JobError('JOB_NOT_FOUND', `job ${reference} at ${partition}:${laterOffset} is finished; ${earlier}`)
 }
 
 /** Null unless the record is a dead letter of this queue. */
