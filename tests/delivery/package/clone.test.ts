@@ -15,7 +15,7 @@ const MAIN = `
 export async function main(): Promise<void> {
   const { word } = await import('./word.ts')
   const isBundle = new Error().stack?.includes('.cache') === true
-  console.log(isBundle ? 'bundle' : 'sources', word, new URL('../../x', import.meta.url).pathname)
+  console.log(isBundle ? 'bundle' : 'sources', word, new URL('../x', import.meta.url).pathname)
 }`
 
 let clone: TempDir

@@ -1,7 +1,13 @@
 // Plans what a topic restore brings back of the topic's job queues, and says what it leaves out.
 import { type Configs, describeConfigs, setConfigs } from '@streambus/client'
 import { Errors, restoreQueueStateApi } from '@streambus/protocol'
-import { encodeSection, partsNotKept, type QueueRecord, sectionIdOf } from '@streambus/protocol/group-records'
+import {
+  encodeSection,
+  partsNotKept,
+  type QueueRecord,
+  scheduleNames,
+  sectionIdOf
+} from '@streambus/protocol/group-records'
 import { BrokerError, isRetriable } from '@streambus/wire-client'
 import type { SourceLog, TopicCatalog } from './source.ts'
 import type { TargetCluster } from './target-cluster.ts'
@@ -53,9 +59,7 @@ export async function planQueues(
         ({ bytes }) => bytes.length > 0
       ),
       settings,
-      schedules: own
-        .flatMap(each => (isSupported && each.kind === 'schedule' && !each.value?.isRemoved ? each.name : []))
-        .sort(),
+      schedules: isSupported ? scheduleNames(own) : [],
       warnings: problems.map(problem => `queue ${groupId}: ${problem}`)
     })
   }

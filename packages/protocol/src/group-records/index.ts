@@ -27,6 +27,7 @@ export {
   importedProgress,
   SCHEDULES_SECTION,
   type SectionId,
+  scheduleNames,
   sectionIdOf
 } from './queue-sections.ts'
 export type {

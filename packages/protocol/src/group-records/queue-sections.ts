@@ -60,3 +60,8 @@ export function decodeSection(id: SectionId, bytes: Buffer): QueueRecord[] {
   }
   return records
 }
+
+/** The names of the schedules among the records, sorted, without the removed ones. */
+export function scheduleNames(records: readonly QueueRecord[]): string[] {
+  return records.flatMap(each => (each.kind === 'schedule' && each.value?.isRemoved === false ? each.name : [])).sort()
+}

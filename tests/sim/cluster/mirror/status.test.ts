@@ -125,7 +125,7 @@ test("a standby's status names the primary's schedules, even if their queue has 
     await sim.createMirror({ isStandby: true })
     await sim.target.sleep(5_000)
     expect((await statusOf(sim.target)).blockers).toMatchObject([
-      { kind: 'schedules', message: expect.stringContaining('yearly') }
+      { kind: 'schedules-running', message: expect.stringContaining('yearly') }
     ])
   }))
 

@@ -6,7 +6,8 @@ import {
   importedProgress,
   type QueueRecord,
   SCHEDULES_SECTION,
-  type SectionId
+  type SectionId,
+  scheduleNames
 } from '@streambus/protocol/group-records'
 import { topicNames } from '../../coordinator/group/group-gate.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
@@ -135,10 +136,13 @@ export class QueueImporter {
   ): Promise<MirrorProblem[]> {
     const sections = await this.#sourceSections(link, groupId, topics)
     const remedy = `use \`streambus mirror switch ${link.name}\`, or remove them at the source`
-    const message = `the schedules of group ${groupId} would add jobs in both clusters; ${remedy}`
     const blockers = sections
       .filter(({ isRunning }) => isRunning)
-      .map(({ topic }) => ({ kind: 'schedules-running', subject: topic, message }))
+      .map(({ topic, topicId, partition, bytes }) => {
+        const names = scheduleNames(decodeSection({ groupId, topicId, partition }, bytes)).join(', ')
+        const message = `the schedules of group ${groupId} (${names}) would add jobs in both clusters; ${remedy}`
+        return { kind: 'schedules-running', subject: topic, message }
+      })
     const difference = isDryRun ? null : await this.#difference(link, groupId, sections)
     return difference === null ? blockers : [...blockers, difference]
   }
