@@ -176,7 +176,7 @@ test('a forced failover says what it loses, also with --yes', async () => {
   await expect.poll(() => mirror('status dr'), POLL).toEqual(outcome(1, missingUser))
   expect(await mirror('switch dr --dry-run')).toEqual(outcome(0, missingUser))
   const result = await mirror('promote dr --force --yes')
-  for (const text of ['returns to the stored cut', missingUser, 'Schedules']) expect(result).toEqual(outcome(0, text))
+  for (const text of ['returns to the stored cut', missingUser, 'rate limit']) expect(result).toEqual(outcome(0, text))
 })
 
 test('produce with acks=0 reports a read-only topic to a user who may not describe the cluster', async () => {
