@@ -35,6 +35,8 @@ interface Commit extends StoredOffset {
   readonly order: number
 }
 
+type OnRecord = (record: GroupRecord | null, key: Buffer, value: Buffer | null) => void
+
 export interface SavedGroups {
   readonly offsets: readonly SavedOffset[]
   /** The latest record of each key, without tombstones. */
@@ -49,10 +51,11 @@ export async function readSavedGroups(
 ): Promise<SavedGroups> {
   const latestCommits = new Map<string, Commit>()
   const queueRecords = new Map<string, QueueRecord>()
-  const onRecord = (key: Buffer, record: GroupRecord | null): void => {
+  const onRecord: OnRecord = (record, key, value) => {
     if (!isQueueRecord(record) || !namesById.has(record.topicId)) return
-    if (record.value === null) queueRecords.delete(key.toString('latin1'))
-    else queueRecords.set(key.toString('latin1'), record)
+    if (value === null) queueRecords.delete(key.toString('latin1'))
+    // Decoded from a copy, so that the record does not keep the whole read buffer.
+    else queueRecords.set(key.toString('latin1'), decodeGroupRecord(key, Buffer.from(value)) as QueueRecord)
   }
   for (const log of await source.logsOf(OFFSETS_TOPIC)) {
     for await (const commit of effectiveCommits(log, namesById, offsetOwners, onRecord)) {
@@ -71,7 +74,7 @@ async function* effectiveCommits(
   log: SourceLog,
   namesById: ReadonlyMap<string, string>,
   offsetOwners: ReadonlyMap<string, string>,
-  onRecord: (key: Buffer, record: GroupRecord | null) => void
+  onRecord: OnRecord
 ): AsyncGenerator<Commit, void> {
   const names = new Set(namesById.values())
   const isRelevant = (name: string): boolean => names.has(name) || offsetOwners.has(name) || isHiddenName(name)
@@ -87,9 +90,8 @@ async function* effectiveCommits(
     }
     const commits = records.flatMap(({ key, value, offset: order }) => {
       if (key === null) return []
-      // A copy, so that a record that is kept does not keep the whole read buffer.
-      const record = decodeGroupRecord(key, value && Buffer.from(value))
-      onRecord(key, record)
+      const record = decodeGroupRecord(key, value)
+      onRecord(record, key, value)
       const saved = offsetIn(record, namesById, offsetOwners)
       return saved !== null && isRelevant(saved.storedName) ? [{ ...saved, order }] : []
     })
