@@ -113,7 +113,7 @@ export function collected(before: ScheduleValue, time: Time, isLastUnfinished = 
   return { ...update, value: { ...update.value, dueMs }, overlappingMs: allMs.filter(ms => !dueMs.includes(ms)) }
 }
 
-/** Of the occurrences that are more than CATCH_UP_MS late, only the latest becomes due. */
+/** Appends the occurrences until now to `dueMs`. Of those older than CATCH_UP_MS, it appends only the latest. */
 function withDueOccurrences(value: ScheduleValue, time: Time): Update {
   const nowMs = nowOf(value, time)
   const next = value.isRemoved ? (): number => NEVER : parseCron(value)
