@@ -21,7 +21,6 @@ export {
   type ResponseFrame
 } from './frame/response-frame.ts'
 export { OFFSETS_TOPIC, PROBE_TOPIC, TRANSACTIONS_TOPIC } from './internal-topics.ts'
-export { KEEP_JOBS_SETTING, keepsJobs } from './keep-jobs.ts'
 export * from './messages/index.ts'
 export { DecodeError, EncodeError } from './primitives/codec-error.ts'
 export { readInt64, writeInt64 } from './primitives/int64.ts'
@@ -35,6 +34,7 @@ export {
   varlongSize,
   WireWriter
 } from './primitives/wire-writer.ts'
+export { DEAD_LETTER_SETTING, KEEP_JOBS_SETTING, keepsJobs, SCHEDULE_GROUP_HEADER } from './queue-names.ts'
 export type { ScheduleDefinition } from './schedule-definition.ts'
 export type { ApiSchema, FieldSpec, Input, Message, MessageCodec, VersionRange } from './schema/index.ts'
 export {

@@ -2,7 +2,7 @@
 import { type JobState, jobIdOf } from '@streambus/client'
 import type { BatchRecord } from '@streambus/protocol/records'
 
-export const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
+export { DEAD_LETTER_SETTING } from '@streambus/protocol'
 
 export interface JobDetails {
   readonly id: string

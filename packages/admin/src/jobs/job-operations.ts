@@ -1,5 +1,7 @@
 // Decides what an operator's lookup, cancellation, retry or move means for a job in its current state.
+
 import { type JobCluster, JobControl } from '@streambus/client'
+import { SCHEDULE_GROUP_HEADER } from '@streambus/protocol'
 import { type DeadJobs, type JobDetails, JobError, recordFields, stateText } from './job-details.ts'
 
 export interface JobOperationsOptions {
@@ -23,7 +25,6 @@ export interface JobPlan {
 }
 
 const REDRIVE_WARNING = 'Every group of the topic receives the redriven job, also those that have completed it.'
-const SCHEDULE_HEADER = 'streambus.schedule.group'
 const OVERLAP_WARNING = 'Later occurrences of its schedule can overlap the redriven job, even with skipIfUnfinished.'
 const BLOCKED_WARNING = 'The job is blocked, for example by an earlier job with its key. Its time does not change that.'
 const LOCK_HINT = 'a worker holds it, or has lost its lock and may still start it'
@@ -75,7 +76,7 @@ export class JobOperations {
     }
     await redrive(true)
     const effect = 'redriven as a new job'
-    const warnings = [REDRIVE_WARNING, ...(SCHEDULE_HEADER in job.headers ? [OVERLAP_WARNING] : [])]
+    const warnings = [REDRIVE_WARNING, ...(SCHEDULE_GROUP_HEADER in job.headers ? [OVERLAP_WARNING] : [])]
     return { action: 'redriven', jobs: [job], effect, warnings, apply: () => redrive(false) }
   }
 

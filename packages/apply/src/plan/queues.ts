@@ -1,7 +1,12 @@
 // What `--prune` keeps of job queues. An application creates its queue's topics and stores their settings only once, so
 // no file lists them, and a queue without them discards or rejects jobs.
 import { type Configs, readConfigs } from '@streambus/admin'
-import { JOB_ID_PARTITIONS_SETTING, JOB_ID_WINDOW_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
+import {
+  DEAD_LETTER_SETTING,
+  JOB_ID_PARTITIONS_SETTING,
+  JOB_ID_WINDOW_SETTING,
+  KEEP_JOBS_SETTING
+} from '@streambus/protocol'
 import type { Plan } from './plan.ts'
 
 /** A topic or a group with an override of one of these belongs to a queue. */
@@ -10,7 +15,7 @@ const MARKS = [
   JOB_ID_PARTITIONS_SETTING,
   JOB_ID_WINDOW_SETTING,
   'errors.deadletterqueue.group.enable',
-  'errors.deadletterqueue.topic.name',
+  DEAD_LETTER_SETTING,
   'share.auto.offset.reset'
 ]
 /** The other settings that `streambus/queue` stores. */

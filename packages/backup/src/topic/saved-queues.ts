@@ -1,6 +1,6 @@
 // Plans what a topic restore brings back of the topic's job queues, and says what it leaves out.
 import { type Configs, describeConfigs, setConfigs } from '@streambus/client'
-import { Errors, restoreQueueStateApi } from '@streambus/protocol'
+import { DEAD_LETTER_SETTING, Errors, restoreQueueStateApi } from '@streambus/protocol'
 import {
   encodeSection,
   partsNotKept,
@@ -11,8 +11,6 @@ import {
 import { BrokerError, isRetriable } from '@streambus/wire-client'
 import type { SourceLog, TopicCatalog } from './source.ts'
 import type { TargetCluster } from './target-cluster.ts'
-
-const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
 
 /** One share group in one restored topic. */
 export interface QueuePlan {

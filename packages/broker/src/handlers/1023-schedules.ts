@@ -5,11 +5,12 @@ import {
   alterScheduleApi,
   JOB_ID_HEADER,
   listSchedulesApi,
+  SCHEDULE_GROUP_HEADER,
   type ScheduleDefinition
 } from '@streambus/protocol'
 import { InvalidRecordError, RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
 import { topicSettings } from '../config/topic.ts'
-import { GROUP_HEADER, occurrenceRecord } from '../coordinator/group/schedules/occurrence-appender.ts'
+import { occurrenceRecord } from '../coordinator/group/schedules/occurrence-appender.ts'
 import { withOwnBuffers } from '../coordinator/group/schedules/schedule-store.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
@@ -23,7 +24,7 @@ import type { Services } from './services.ts'
 type ScheduleServices = Services<'image' | 'settings' | 'schemas' | 'isUpToDate' | 'scheduler'>
 
 /** These headers describe a single job, from which a client may have copied them. */
-const DROPPED_HEADERS: ReadonlySet<string> = new Set([JOB_ID_HEADER, ADDED_HEADER, GROUP_HEADER])
+const DROPPED_HEADERS: ReadonlySet<string> = new Set([JOB_ID_HEADER, ADDED_HEADER, SCHEDULE_GROUP_HEADER])
 
 export function alterScheduleHandler(services: ScheduleServices): HandlerOf<typeof alterScheduleApi> {
   return handler(alterScheduleApi, async (request, { access }) => {

@@ -1,4 +1,5 @@
 // Describes and validates the current settings for the requests that show or change them.
+import { DEAD_LETTER_SETTING } from '@streambus/protocol'
 import {
   type DescribedSetting,
   describeBroker,
@@ -110,7 +111,6 @@ function inheritedMinInSync(row: DescribedSetting, topic: TopicImage): Described
   return value === row.value ? row : { ...row, value, source, synonyms: [{ name: row.name, value, source }] }
 }
 
-const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
 const DEAD_LETTER_PREFIX = 'errors.deadletterqueue.topic.name.prefix'
 
 /**
@@ -122,10 +122,10 @@ function deadLetterSettingProblem(
   broker: ConfigValues,
   image: Pick<MetadataImage, 'topicByName'>
 ): string | null {
-  const name = groupValue(DEAD_LETTER_TOPIC, changes, broker)
+  const name = groupValue(DEAD_LETTER_SETTING, changes, broker)
   const problem =
     name === '' ? null : (nameProblem(name) ?? deadLetterTopicProblem(name, broker[DEAD_LETTER_PREFIX], image))
-  return problem === null ? null : `${DEAD_LETTER_TOPIC} is "${name}": ${problem}`
+  return problem === null ? null : `${DEAD_LETTER_SETTING} is "${name}": ${problem}`
 }
 
 function deadLetterTopicProblem(

@@ -1,4 +1,5 @@
 // `streambus queues`: lists, describes, resets and deletes job queues (share groups).
+
 import { deleteShareGroups, SHARE_OFFSETS } from '@streambus/admin'
 import { formatDuration, partialNotice, printable, UNKNOWN } from '@streambus/admin/format'
 import { sortQueues } from '@streambus/admin/list-order'
@@ -12,6 +13,7 @@ import {
   type QueueStats,
   type Queues
 } from '@streambus/admin/monitoring'
+import { DEAD_LETTER_SETTING } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { type AdminOption, findAdminPort } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
@@ -110,8 +112,6 @@ async function sourceOf(call: QueuesCall, cluster: ClusterClient): Promise<Queue
   )
 }
 
-const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name'
-
 function countColumn<Row>(title: string, read: (row: Row) => number | null | undefined): Column<Row> {
   return { title, value: row => read(row) ?? UNKNOWN, align: 'right' }
 }
@@ -170,8 +170,8 @@ function printQueue(sink: Sink, queue: QueueDetails & QueueSchedules): void {
 
 function summaryFields(queue: QueueDetails & QueueSchedules): (readonly [string, string | number])[] {
   const { workers, backlog, knownBacklog, jobs, totals, settings, retentionHeadroomSeconds: headroom } = queue
-  const deadLetterTopic = settings?.find(({ name }) => name === DEAD_LETTER_TOPIC)?.value
-  const overrides = settings?.filter(({ name, isDefault }) => !isDefault && name !== DEAD_LETTER_TOPIC) ?? []
+  const deadLetterTopic = settings?.find(({ name }) => name === DEAD_LETTER_SETTING)?.value
+  const overrides = settings?.filter(({ name, isDefault }) => !isDefault && name !== DEAD_LETTER_SETTING) ?? []
   const rows: (readonly [string, string | number | null])[] = [
     ['workers', workers],
     ['backlog', backlog ?? `unknown (at least ${knownBacklog})`],

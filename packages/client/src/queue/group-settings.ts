@@ -1,12 +1,11 @@
 // Translates a queue's options into the settings of its share group.
-import { DELAY_MS_MAX } from '@streambus/protocol'
+import { DEAD_LETTER_SETTING, DELAY_MS_MAX } from '@streambus/protocol'
 import type { Configs } from '../admin/configs.ts'
 import { booleanOf, integerOf, millisecondsOf, textOf } from './options.ts'
 import type { QueueOptions } from './types.ts'
 
 export const RESET_SETTING = 'share.auto.offset.reset'
 export const DELAY_SETTING = 'share.delay.enable'
-export const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
 export const DEAD_LETTER_PREFIX = 'dlq.'
 const COPY_SETTING = 'errors.deadletterqueue.copy.record.enable'
 const KEEP_LOCKS_SETTING = 'share.lock.retention.enable'

@@ -1,5 +1,5 @@
 // Creates a queue's topics and configures its group, or checks what an administrator has set up.
-import { Errors, KEEP_JOBS_SETTING, shareFetchApi } from '@streambus/protocol'
+import { DEAD_LETTER_SETTING, Errors, KEEP_JOBS_SETTING, shareFetchApi } from '@streambus/protocol'
 import { BrokerError, formatAddress } from '@streambus/wire-client'
 import { type ConfigResource, type Configs, describeConfigs } from '../admin/configs.ts'
 import { EARLIEST, logOffsets } from '../admin/list-offsets.ts'
@@ -12,7 +12,6 @@ import { QueueError } from './errors.ts'
 import { isDenied, messageOf } from './explain.ts'
 import {
   DEAD_LETTER_PREFIX,
-  DEAD_LETTER_SETTING,
   DELAY_SETTING,
   type DefaultSettings,
   defaultSettings,

@@ -1,4 +1,5 @@
 // Says what the job queues of a topic lose in a forced failover, beyond what every queue loses.
+import { DEAD_LETTER_SETTING } from '@streambus/protocol'
 import { partsNotKept } from '@streambus/protocol/group-records'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
@@ -13,7 +14,7 @@ export function queueWarnings(image: MetadataImage, { name: subject, cut, mirror
   return [...groupIds].flatMap(groupId => {
     // A cut without the queue's sections has only what any mirror copies.
     const losses = copiedIds.has(groupId) ? [] : [partsNotKept('mirror')]
-    const deadLetterTopic = image.configsOf('group', groupId).get('errors.deadletterqueue.topic.name') ?? ''
+    const deadLetterTopic = image.configsOf('group', groupId).get(DEAD_LETTER_SETTING) ?? ''
     if (deadLetterTopic !== '' && image.topicByName(deadLetterTopic)?.mirror?.link !== mirror.link)
       losses.push(`dead letters (the mirror does not copy topic ${deadLetterTopic})`)
     const message = `queue ${groupId} does not keep its ${losses.join('; ')}`

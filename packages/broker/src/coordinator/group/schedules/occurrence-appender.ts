@@ -1,6 +1,6 @@
 // The partition leader's side of adding occurrences: appends those that its log does not have yet.
 import { timeSlicer } from '@streambus/base/scheduling'
-import { JOB_ID_HEADER } from '@streambus/protocol'
+import { JOB_ID_HEADER, SCHEDULE_GROUP_HEADER } from '@streambus/protocol'
 import {
   forEachRecord,
   RecordBatchBuilder,
@@ -20,8 +20,6 @@ import { type Leadership, untilAllCommitted } from '../../../replica/leadership.
 import type { ReplicaManager } from '../../../replica/replica-manager.ts'
 import type { RpcRequest, RpcResponse } from '../../../rpc/table.ts'
 
-/** Distinguishes the schedules of the same name in two groups of one topic. */
-export const GROUP_HEADER = 'streambus.schedule.group'
 const COMMIT_WAIT_MS = 2_000
 /** A longer search continues in the next request, so that it cannot exceed the RPC timeout every time. */
 const SEARCH_MS_MAX = 500
@@ -114,7 +112,7 @@ export class OccurrenceAppender {
         if (readProducerId(batches, position) >= 0) return
         forEachRecord(batches.subarray(position, position + sizeBytes), {}, ({ headers, offset }) => {
           const ms = timesById.get(textOf(headers, JOB_ID_HEADER) ?? '')
-          if (ms === undefined || textOf(headers, GROUP_HEADER) !== groupId) return
+          if (ms === undefined || textOf(headers, SCHEDULE_GROUP_HEADER) !== groupId) return
           added.add(ms)
           last = { lastOffset: offset }
         })
@@ -140,7 +138,7 @@ export function occurrenceRecord(
   const { groupId, name, key, value } = schedule
   const headers = schedule.headers.map(header => ({ key: header.key, value: asBuffer(header.value) }))
   headers.push({ key: JOB_ID_HEADER, value: Buffer.from(occurrenceId(name, occurrenceMs)) })
-  headers.push({ key: GROUP_HEADER, value: Buffer.from(groupId) })
+  headers.push({ key: SCHEDULE_GROUP_HEADER, value: Buffer.from(groupId) })
   return { key: key && asBuffer(key), value: asBuffer(value), headers, timestamp }
 }
 

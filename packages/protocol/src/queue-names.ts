@@ -1,0 +1,13 @@
+// The names of the settings and headers of job queues that both the broker and its tools use.
+
+/** The group setting that names the dead-letter topic. */
+export const DEAD_LETTER_SETTING = 'errors.deadletterqueue.topic.name'
+/** The header of a schedule's job. It distinguishes the schedules of the same name in two groups of one topic. */
+export const SCHEDULE_GROUP_HEADER = 'streambus.schedule.group'
+/** The topic setting that keeps the unfinished jobs of share groups from retention. */
+export const KEEP_JOBS_SETTING = 'streambus.retention.keep.unfinished.jobs'
+
+/** `configs` are a topic's overrides. */
+export function keepsJobs(configs: ReadonlyMap<string, string | null> | undefined): boolean {
+  return configs?.get(KEEP_JOBS_SETTING)?.trim().toLowerCase() === 'true'
+}
