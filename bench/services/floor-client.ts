@@ -4,10 +4,11 @@ import { once } from 'node:events'
 import type net from 'node:net'
 import { createInterface } from 'node:readline'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { nodeClock } from '@streambus/base/node'
 import type { Shape } from './client.ts'
 import { connect, frameEnd, LENGTH_BYTES, onAcknowledged, onFrames } from './floor-frames.ts'
+import { LeaderProducer } from './floor-producer.ts'
 
-const LINGER_MS = 5
 const lines = createInterface(process.stdin)
 const input = lines[Symbol.asyncIterator]()
 
@@ -20,46 +21,16 @@ function nowNs(): number {
   return Number(process.hrtime.bigint())
 }
 
-/** Like the Java producer, sends all batches for a leader when the oldest has lingered. */
-class Accumulator {
-  readonly #socket: net.Socket
-  readonly #batches = new Map<number, Buffer[]>()
-  #sent = 0
-  #acknowledged = 0
-
-  constructor(socket: net.Socket) {
-    this.#socket = socket
-    onAcknowledged(socket, bytes => {
-      this.#acknowledged = bytes
-    })
-  }
-
-  get isIdle(): boolean {
-    return this.#batches.size === 0 && this.#acknowledged === this.#sent
-  }
-
-  append(partition: number, record: Buffer): void {
-    if (this.#batches.size === 0) setTimeout(() => this.#send(), LINGER_MS)
-    const batch = this.#batches.get(partition)
-    if (batch === undefined) this.#batches.set(partition, [record])
-    else batch.push(record)
-  }
-
-  #send(): void {
-    const frames = [...this.#batches.values()].flatMap(records => {
-      const length = Buffer.allocUnsafe(LENGTH_BYTES)
-      length.writeUInt32BE(records.reduce((sum, record) => sum + record.length, 0))
-      return [length, ...records]
-    })
-    const bytes = Buffer.concat(frames)
-    this.#batches.clear()
-    this.#sent += bytes.length
-    this.#socket.write(bytes)
-  }
-}
-
 async function produce(sockets: readonly net.Socket[], shape: Shape, phases: readonly number[]): Promise<void> {
-  const leaders = sockets.map(socket => new Accumulator(socket))
+  const leaders = sockets.map(socket => {
+    const leader = new LeaderProducer(
+      Math.ceil(shape.partitions / sockets.length),
+      frame => socket.write(frame),
+      nodeClock
+    )
+    onAcknowledged(socket, bytes => leader.acknowledge(bytes))
+    return leader
+  })
   const padding = randomBytes(shape.recordBytes)
   for (const records of phases) {
     const stop = new AbortController()
@@ -74,7 +45,7 @@ async function produce(sockets: readonly net.Socket[], shape: Shape, phases: rea
       const record = Buffer.from(padding)
       record.writeDoubleBE(Math.min(dueNs, nowNs()))
       const partition = Math.floor(Math.random() * shape.partitions)
-      leaders[partition % leaders.length]?.append(partition, record)
+      leaders[partition % leaders.length]?.append(Math.floor(partition / leaders.length), record)
     }
     while (!leaders.every(leader => leader.isIdle)) await sleep(1)
     await checkpoint()

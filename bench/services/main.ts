@@ -21,7 +21,8 @@ const CHECKPOINT_SECONDS = 60
 const HELP = `usage: npm run bench services -- [options]
 
 Sends keyed 1 KiB records at a fixed rate to three brokers (replication factor 3, idempotent, acks=all) and reads them
-with one consumer. Runs on all systems are interleaved. The floor, "bare Node", does the same I/O and nothing else.
+with one consumer. Runs on all systems are interleaved. The floor, "bare Node", does the same I/O and nothing else;
+its producer has librdkafka's limits: one partition per request, and five requests in flight per broker.
 Needs Linux, Python with venv for librdkafka, and Java and Maven for the Java client.
 
   --passes A,B       default timing

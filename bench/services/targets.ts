@@ -1,14 +1,19 @@
 // The shapes of the service workload, the names of its figures, and its targets.
 import { type Figures, record } from '../figures.ts'
-import { type Aim, formatVerdicts, KAFKA, medianOf, STREAMBUS } from '../kafka/aims.ts'
+import { type Aim, BARE, formatVerdicts, KAFKA, medianOf, STREAMBUS } from '../kafka/aims.ts'
 import type { Shape } from './client.ts'
 
 export const SHAPES = ['1x200', '30x2000', '30x10000', '300x2000']
 export const P99_LIMIT_MS = 50
 /** The rates of the rate pass, in steps of about √2. Four steps of bisection choose among fifteen. */
 export const RATES = [250, 350, 500, 700, 1000, 1400, 2000, 2800, 4000, 5600, 8000, 11_200, 16_000, 22_400, 32_000]
-const RATE_GAIN_MIN = 8
-const RATE_AT_300_PARTITIONS_MIN = 2000
+const P99_SHARE_OF_KAFKA_MAX = 1 / 5
+/** The confirmed rate must reach either this multiple of the baseline's, or RATE_SHARE_OF_BARE_MIN of bare Node's. */
+const RATE_GAINS = [
+  { partitions: 30, gain: 2 },
+  { partitions: 300, gain: 3 }
+]
+const RATE_SHARE_OF_BARE_MIN = 1 / 2
 export const IDLE_SHAPE: Shape = { partitions: 2000, rate: 20, recordBytes: 100 }
 export const PEAK_MEMORY = 'peak RSS of the largest broker'
 
@@ -34,42 +39,51 @@ export interface Comparison {
   readonly baseline: string | undefined
 }
 
+/** A result at an end of `rates` gives only one bound of the real rate, and a missing result gives none. */
+function boundsOf(rate: number | null, rates: readonly number[]): { low: number; high: number } {
+  if (rate === null || Number.isNaN(rate)) return { low: 0, high: Number.POSITIVE_INFINITY }
+  return { low: rate, high: rate === rates.at(-1) ? Number.POSITIVE_INFINITY : Math.max(rate, rates[0] as number) }
+}
+
 /**
- * The confirmed rate at 30 partitions as a multiple of the baseline's, or null if either was not measured. A result at
- * an end of `rates` gives only a bound, so the gain is NaN unless that bound decides the target.
+ * The confirmed rate as a multiple of the lower of its two targets. Null if the run included neither comparison, and
+ * NaN if the bounds of the rates do not decide whether a target is met.
  */
-function rateGain(figures: Figures, client: string, { rates, baseline }: Comparison): number | null {
-  if (baseline === undefined) return null
-  const confirmed = rateName(client, 30, 'confirmed')
-  const own = medianOf(figures, confirmed, STREAMBUS)
-  // A confirmation can only lower a rate, so a baseline from short runs never overstates the gain.
-  const other =
-    medianOf(figures, confirmed, baseline) ?? medianOf(figures, rateName(client, 30, 'short runs'), baseline)
-  if (own === null || other === null) return null
-  const gain = own / Math.max(other, rates[0] as number)
-  const isLowerBound = other === 0 || own === rates.at(-1)
-  return isLowerBound && gain < RATE_GAIN_MIN ? Number.NaN : gain
+function rateOverTarget(
+  figures: Figures,
+  client: string,
+  { partitions, gain }: (typeof RATE_GAINS)[number],
+  { rates, baseline }: Comparison
+): number | null {
+  const confirmed = rateName(client, partitions, 'confirmed')
+  // A confirmation can only lower a rate, so a reference from short runs never lowers a target.
+  const referenceOf = (system: string): number | null =>
+    medianOf(figures, confirmed, system) ?? medianOf(figures, rateName(client, partitions, 'short runs'), system)
+  const ownRate = medianOf(figures, confirmed, STREAMBUS)
+  const oldRate = baseline === undefined ? null : referenceOf(baseline)
+  const bareRate = referenceOf(BARE)
+  if (ownRate === null || (oldRate === null && bareRate === null)) return null
+  const [own, old, bare] = [boundsOf(ownRate, rates), boundsOf(oldRate, rates), boundsOf(bareRate, rates)]
+  const target = (bound: 'low' | 'high'): number => Math.min(gain * old[bound], RATE_SHARE_OF_BARE_MIN * bare[bound])
+  if (own.low >= target('high')) return own.low / target('high')
+  return own.high < target('low') ? own.low / target('low') : Number.NaN
 }
 
 /** One line for each target whose figures were part of the run. */
 export function formatTargetVerdicts(measured: Figures, comparison: Comparison): string {
-  const { clients, rates, baseline } = comparison
   const figures = new Map(measured)
   const aims: Aim[] = []
-  for (const client of clients) {
+  for (const client of comparison.clients) {
     for (const shape of SHAPES.map(shapeOf)) {
-      for (const system of baseline === undefined ? [KAFKA] : [KAFKA, baseline]) {
-        aims.push({ figure: figureName(client, shape, 'p99'), of: system, atMost: 1 / 3 })
-      }
+      aims.push({ figure: figureName(client, shape, 'p99'), of: KAFKA, atMost: P99_SHARE_OF_KAFKA_MAX })
     }
-    const gain = rateGain(figures, client, comparison)
-    if (gain !== null) {
-      const name = `${client}, 30 partitions, rate ratio`
-      record(figures, { name, system: STREAMBUS, unit: `× ${baseline}` }, gain)
-      aims.push({ figure: name, of: null, atLeast: RATE_GAIN_MIN })
-    }
-    if (rates.includes(RATE_AT_300_PARTITIONS_MIN)) {
-      aims.push({ figure: rateName(client, 300, 'confirmed'), of: null, atLeast: RATE_AT_300_PARTITIONS_MIN })
+    for (const target of RATE_GAINS) {
+      const ratio = rateOverTarget(figures, client, target, comparison)
+      if (ratio === null) continue
+      const name = `${client}, ${target.partitions} partitions, rate ratio`
+      const unit = `× the lower of ${target.gain} × the baseline and ${RATE_SHARE_OF_BARE_MIN} × ${BARE}`
+      record(figures, { name, system: STREAMBUS, unit }, ratio)
+      aims.push({ figure: name, of: null, atLeast: 1 })
     }
     for (const quantity of ['p50', 'p99']) {
       const latency = (shape: string): number | null =>

@@ -81,19 +81,30 @@ test('searches take turns, and a run that cannot be measured makes the rate unkn
   expect(runs).toEqual(['a 2', 'b 2', 'broken 2', 'a 1', 'b 1'])
 })
 
-test.each([
-  [4000, 500, 'yes'],
-  [2800, 500, 'NO'],
-  [2000, 0, 'yes'],
-  [1000, 0, 'unknown'],
-  [32_000, 8000, 'unknown'],
-  [4000, Number.NaN, 'unknown']
-])('a rate of %d against a baseline of %d has the verdict %s', (own, old, verdict) => {
-  const figures: Figures = new Map()
-  record(figures, { name: rateName('java', 30, 'confirmed'), system: STREAMBUS, unit: '' }, own)
-  record(figures, { name: rateName('java', 30, 'short runs'), system: 'old', unit: '' }, old)
-  expect(formatTargetVerdicts(figures, COMPARISON)).toMatch(new RegExp(`\n${verdict} .* rate ratio`))
-})
+test.for<[number, number, number, number, string]>([
+  [30, 4000, 2000, 32_000, 'yes'],
+  [30, 2800, 2000, 32_000, 'NO'],
+  [300, 4000, 2000, 32_000, 'NO'],
+  [300, 1000, 250, 32_000, 'yes'],
+  [300, 2000, 2000, 4000, 'yes'],
+  [300, 2000, 2000, 5600, 'NO'],
+  [30, 500, 0, 8000, 'yes'],
+  [30, 350, 0, 8000, 'unknown'],
+  [30, 16_000, 16_000, 32_000, 'unknown'],
+  [30, 32_000, 22_400, 32_000, 'unknown'],
+  [30, 4000, Number.NaN, 8000, 'yes'],
+  [30, 2800, 2000, Number.NaN, 'unknown'],
+  [30, Number.NaN, 2000, 8000, 'unknown']
+])(
+  '%d partitions: a rate of %d, against %d before and %d on bare Node, gets %s',
+  ([count, own, old, bare, verdict]) => {
+    const figures: Figures = new Map()
+    record(figures, { name: rateName('java', count, 'confirmed'), system: STREAMBUS, unit: '' }, own)
+    record(figures, { name: rateName('java', count, 'short runs'), system: 'old', unit: '' }, old)
+    record(figures, { name: rateName('java', count, 'confirmed'), system: BARE, unit: '' }, bare)
+    expect(formatTargetVerdicts(figures, COMPARISON)).toMatch(new RegExp(`\n${verdict} .* rate ratio`))
+  }
+)
 
 test('attribution separates a cause from a frequent event and from an unrelated one', () => {
   const sentAtMs = Array.from({ length: 10_000 }, (_, index) => index)
@@ -158,15 +169,13 @@ test('judges the targets as ratios, and reports what could not be measured as un
   note('1x200', 'p99', STREAMBUS, 100)
   note('1x200', 'p99', KAFKA, Number.NaN)
   for (const sample of [10, Number.NaN]) note('30x2000', 'p99', STREAMBUS, sample)
-  note('30x2000', 'p99', KAFKA, 40)
-  note('30x2000', 'p99', 'old', 20)
-  record(figures, { name: rateName('java', 300, 'confirmed'), system: STREAMBUS, unit: 'records/s' }, 2000)
+  note('30x2000', 'p99', KAFKA, 50)
+  note('300x2000', 'p99', KAFKA, 100)
   note('300x2000', 'p99', STREAMBUS, 25)
   expect(formatTargetVerdicts(figures, COMPARISON).split('\n').slice(1)).toEqual([
     expect.stringMatching(/^unknown .* p99 +unknown/),
-    expect.stringMatching(/^yes .* p99 +0\.25 /),
-    expect.stringMatching(/^NO .* p99 +0\.5 .* old$/),
-    expect.stringMatching(/^yes .* 300 partitions, rate .* 2,000 /),
+    expect.stringMatching(/^yes .* p99 +0\.2 /),
+    expect.stringMatching(/^NO .* p99 +0\.25 /),
     expect.stringMatching(/^NO .* p99 ratio +2\.5 /)
   ])
   expect(markdown(figures, [KAFKA])).toContain('p99, ms | unknown |')
