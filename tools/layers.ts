@@ -283,6 +283,8 @@ const IO_ALLOWED = [
   'packages/broker/src/replica/log-dirs/recovery/worker-',
   // The thread of the schema registry.
   'packages/broker/src/http/schema-registry/worker-',
+  // Runs the real GC.
+  'packages/broker/src/server/startup/gc-flags.ts',
   // Generates files before a broker exists.
   'packages/broker/src/server/secure-setup/',
   'packages/broker/src/broker.ts',
@@ -312,6 +314,8 @@ const COMPOSITION_ROOTS = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
   'packages/broker/src/server/wiring/monitoring.ts',
+  // Runs the real GC.
+  'packages/broker/src/server/startup/gc-flags.ts',
   // Generates files before a broker exists.
   'packages/broker/src/server/secure-setup/make-files.ts',
   // These start worker threads.

@@ -23,6 +23,7 @@ export {
 } from './disk.ts'
 export { durationAmbiguity, durationOf } from './duration-text.ts'
 export { directoryFsync, type Fsync, type FsyncWork, fileFsync, fsyncOf, runBlocking } from './fsync-work.ts'
+export { reportGarbage } from './garbage.ts'
 export { loadOnce } from './load-once.ts'
 export { numberAmbiguity } from './number-text.ts'
 export { globsAsPattern, listAsPattern, patternAlternatives, patternAmbiguity } from './pattern-text.ts'

@@ -7,6 +7,7 @@ import os from 'node:os'
 import path from 'node:path'
 import type { Disk } from '@streambus/base'
 import {
+  collectReportedGarbage,
   type LineOutput,
   lineOutput,
   nodeClock,
@@ -75,6 +76,7 @@ export interface RunOptions {
  */
 export async function runBroker(options: RunOptions): Promise<number> {
   tuneGc(`${process.execArgv.join(' ')} ${process.env['NODE_OPTIONS']}`)
+  collectReportedGarbage()
   const output = lineOutput(STDOUT)
   const errors = lineOutput(STDERR, lines =>
     log?.warn('log lines were dropped because the log output was not being read', { event: 'log_lines_lost', lines })

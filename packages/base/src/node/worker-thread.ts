@@ -1,6 +1,7 @@
 // Calls functions in a worker thread that starts with the first call, and exits when it is idle.
 import { parentPort, Worker } from 'node:worker_threads'
 import { assert } from '../assert.ts'
+import { collectReportedGarbage } from './garbage-collector.ts'
 
 const IDLE_MS = 60_000
 const PING_INTERVAL_MS = 5_000
@@ -128,6 +129,7 @@ function watchEventLoop(worker: Worker, blockedMsMax: number, onBlocked: (reason
 /** In a worker thread: runs the calls of its WorkerThread. Asynchronous tasks run concurrently. */
 export function serveTasks<T extends Tasks<T>>(tasks: T): void {
   assert(parentPort !== null, 'tasks are served in a worker thread')
+  collectReportedGarbage()
   const run = async ({ id, task, input }: Call): Promise<void> => {
     try {
       post({ kind: 'result', id, result: await tasks[task as keyof T](input as never) })

@@ -1,4 +1,5 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
+import { reportGarbage, type Timer } from '@streambus/base'
 import {
   type BatchRecord,
   computeCrc,
@@ -23,6 +24,8 @@ import { firstWhere } from './binary-search.ts'
 
 const READ_LIMITS = { bytesMax: 64 * 1024, minOneBatch: true }
 const WINDOWS_PER_LOG_MAX = 16
+/** A window that alone exceeds the cache's limit is evicted after this long without a read. */
+const OVERSIZED_IDLE_MS = 5000
 
 type WindowRead = Pick<ReadWindow, 'batches' | 'nextOffset' | 'aborted' | 'bytes'>
 
@@ -78,6 +81,7 @@ export class ShareLogReader {
     const nextOffset = readLastOffset(bytes, 0) + 1
     if (isControl(bytes, 0) || (skipsAborted && isAborted(bytes, window))) return { first: null, nextOffset }
     const batch = window.indexedBatches.get(bytes) ?? this.#index(bytes, window)
+    if (window.bytes > CACHE_BYTES_MAX) this.#evictWhenIdle(window)
     const { offsets } = batch
     const position = firstWhere(offsets.length, index => (offsets[index] as number) >= offset)
     return { first: position === offsets.length ? null : { batch, position }, nextOffset }
@@ -109,7 +113,8 @@ export class ShareLogReader {
       ...read,
       indexedBatches: new Map(),
       siblings: this.#windows,
-      bytes: 0
+      bytes: 0,
+      idleTimer: null
     }
     this.#cache.charge(window, bytes)
     return window
@@ -196,6 +201,11 @@ export class ShareLogReader {
     }
   }
 
+  #evictWhenIdle(window: ReadWindow): void {
+    window.idleTimer?.cancel()
+    window.idleTimer = this.#replica.clock.after(OVERSIZED_IDLE_MS, () => this.#cache.evict(window))
+  }
+
   #corruptionError(problem: string, endOffset: number): LogCorrupt {
     const replica = this.#replica
     const error = new LogCorrupt({
@@ -239,6 +249,7 @@ export interface ReadWindow {
   /** All cached windows of the same reader. */
   readonly siblings: Set<ReadWindow>
   bytes: number
+  idleTimer: Timer | null
 }
 
 /**
@@ -265,5 +276,9 @@ export class WindowCache {
     this.#windows.delete(window)
     window.siblings.delete(window)
     this.#bytes -= window.bytes
+    window.idleTimer?.cancel()
+    // The reader may still refer to the window as its latest.
+    window.indexedBatches.clear()
+    if (window.bytes > CACHE_BYTES_MAX) reportGarbage(window.bytes)
   }
 }

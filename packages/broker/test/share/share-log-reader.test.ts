@@ -1,9 +1,17 @@
 // How a share partition handles corrupt, aborted and scattered batches.
 import { withFile } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
-import { ATTRIBUTES_AT, CONTROL_BIT, RECORDS_START, readBaseOffset, walkBatches } from '@streambus/protocol/records'
+import {
+  ATTRIBUTES_AT,
+  CONTROL_BIT,
+  RECORDS_START,
+  readBaseOffset,
+  recompressBatch,
+  walkBatches
+} from '@streambus/protocol/records'
 import { expect, test, vi } from 'vitest'
 import { ShareLogReader, WindowCache } from '../../src/share/share-log-reader.ts'
+import { batchOf } from '../replica/replication/replicas.ts'
 import { firstOf, openShareFixture, plain, range } from './share-fixture.ts'
 
 test.each([
@@ -110,4 +118,22 @@ test('a search moves past offsets at the log end that no segment has', async () 
   const emptyRead = { buffer: null, late: null, bytes: 0, nextOffset: 0, release() {} }
   vi.spyOn(replica.log, 'read').mockReturnValue(emptyRead)
   expect(new ShareLogReader(replica, new WindowCache()).from(0, false)).toEqual({ first: null, nextOffset: 4 })
+})
+
+test('a batch above the cache limit stays cached only while it is being read', async () => {
+  const fixture = await openShareFixture()
+  const { replica } = fixture.plane.leader('t')
+  const large = recompressBatch(batchOf('x'.repeat(17 * 1024 * 1024)), 'zstd', Number.MAX_SAFE_INTEGER)
+  await fixture.plane
+    .leader('t')
+    .appendLarge(large, 12, async () => ({ checkedMaxTimestamp: 0, recompressed: undefined }))
+  const reader = new ShareLogReader(replica, new WindowCache())
+  const cached = reader.find(0)?.batch
+  for (const _ of range(0, 4)) {
+    await fixture.advance(4000)
+    expect(reader.find(0)?.batch === cached).toBe(true)
+  }
+  await fixture.advance(5000)
+  expect(reader.find(0)?.batch === cached).toBe(false)
+  reader.clear()
 })

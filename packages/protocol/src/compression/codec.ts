@@ -1,6 +1,8 @@
 // The compression codecs: their names and ids, and compression and decompression with an output limit.
-import { unreachable } from '@streambus/base'
+import { reportGarbage, unreachable } from '@streambus/base'
+import { DecompressedTooLarge } from './compression-error.ts'
 import { lz4Compress, lz4Decompress } from './lz4.ts'
+import { REPORTED_BYTES_MIN } from './output-buffer.ts'
 import { snappyCompress, snappyDecompress } from './snappy.ts'
 import { gunzip, gzip, zstdCompress, zstdDecompress } from './zlib.ts'
 
@@ -49,9 +51,22 @@ export function compress(codec: CodecName, bytes: Buffer): Buffer {
  * for anything that is not exactly what the codec writes. `none` returns the bytes themselves.
  */
 export function decompress(codec: CodecName, bytes: Buffer, outputBytesMax: number): Buffer {
+  if (codec === 'none') return bytes
+  let outputBytes = 0
+  try {
+    const output = decompressWith(codec, bytes, outputBytesMax)
+    outputBytes = output.length
+    return output
+  } catch (error) {
+    if (error instanceof DecompressedTooLarge) outputBytes = outputBytesMax
+    throw error
+  } finally {
+    if (outputBytes >= REPORTED_BYTES_MIN) reportGarbage(outputBytes)
+  }
+}
+
+function decompressWith(codec: Exclude<CodecName, 'none'>, bytes: Buffer, outputBytesMax: number): Buffer {
   switch (codec) {
-    case 'none':
-      return bytes
     case 'gzip':
       return gunzip(bytes, outputBytesMax)
     case 'snappy':

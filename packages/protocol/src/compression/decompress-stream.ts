@@ -1,6 +1,7 @@
 // Decompresses large batches in chunks, so that they neither fill the memory nor block the event loop. gzip and zstd
 // run in the thread pool; lz4 and snappy run on the calling thread, one block at a time.
 import type { Transform } from 'node:stream'
+import { reportGarbage } from '@streambus/base'
 import type { CodecName } from './codec.ts'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
 import { lz4Blocks } from './lz4.ts'
@@ -21,6 +22,7 @@ export async function* decompressStream(
   if (codec === 'none') return yield bytes
   let bytesLeft = bytesMax
   for await (const part of partsFrom(codec, bytes)) {
+    reportGarbage(part.length)
     bytesLeft -= part.length
     if (bytesLeft < 0) throw new DecompressedTooLarge(codec, bytesMax)
     yield part

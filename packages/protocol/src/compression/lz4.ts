@@ -17,6 +17,11 @@ const JAVA_BLOCK_BYTES = 64 * 1024
 /** LZ4's maximum compression ratio: one length byte adds 255 output bytes. The slack covers tiny blocks. */
 const RATIO_MAX = 255
 const RATIO_SLACK_BYTES = 64
+/**
+ * From this size, a frame is decompressed in place by our own code. The native package is faster, but returns a buffer
+ * for each block, and none of them is freed before the next event loop turn.
+ */
+const IN_PLACE_BYTES_MIN = 32 * 1024 * 1024
 
 interface FrameHeader {
   readonly isIndependent: boolean
@@ -118,7 +123,10 @@ class FrameReader {
     if (!isLz4Frame(this.#bytes, frameAt)) throw dataError(`no frame begins at byte ${frameAt}`)
     const header = this.#header()
     const start = this.#output.length
-    while (this.#readBlock(header, start)) continue
+    const boundBytes = Math.min(this.#boundOfBlocks(header), this.#output.bytesLeft)
+    const isInPlace = boundBytes >= IN_PLACE_BYTES_MIN
+    if (isInPlace) this.#output.reserve(boundBytes)
+    while (this.#readBlock(header, start, isInPlace)) continue
     const contentBytes = this.#output.length - start
     if (header.contentBytes >= 0 && header.contentBytes !== contentBytes) {
       throw dataError(`the frame declares ${header.contentBytes} bytes, but contains ${contentBytes}`)
@@ -153,12 +161,27 @@ class FrameReader {
     }
   }
 
+  /** An upper bound on the decompressed size of the frame's blocks, which it neither consumes nor validates. */
+  #boundOfBlocks(header: FrameHeader): number {
+    let totalBytes = 0
+    for (let position = this.#position; position + 4 <= this.#bytes.length; ) {
+      const lengthField = this.#bytes.readUInt32LE(position)
+      if (lengthField === 0) break
+      const length = lengthField % STORED_BIT
+      totalBytes += boundOf(length, header)
+      position += 4 + length + (header.hasBlockChecksums ? 4 : 0)
+    }
+    return totalBytes
+  }
+
   /** Returns false at the frame's EndMark. */
-  #readBlock(header: FrameHeader, frameStart: number): boolean {
+  #readBlock(header: FrameHeader, frameStart: number, isInPlace: boolean): boolean {
     const block = this.#nextBlock(header)
     if (block === null) return false
+    const windowStart = header.isIndependent ? this.#output.length : frameStart
     if (block.isStored) this.#output.append(block.bytes)
-    else this.#decompress(block.bytes, header, frameStart)
+    else if (isInPlace || windowStart < this.#output.length) this.#decompress(block.bytes, header, windowStart)
+    else this.#output.append(this.#decompressIndependent(block.bytes, header))
     return true
   }
 
@@ -177,12 +200,9 @@ class FrameReader {
     return { bytes: block, isStored }
   }
 
-  #decompress(block: Buffer, header: FrameHeader, frameStart: number): void {
-    if (header.isIndependent || this.#output.length === frameStart) {
-      return this.#output.append(this.#decompressIndependent(block, header))
-    }
+  #decompress(block: Buffer, header: FrameHeader, windowStart: number): void {
     try {
-      this.#decompressDependent(block, boundOf(block, header), frameStart)
+      this.#decompressInPlace(block, boundOf(block.length, header), windowStart)
     } catch (error) {
       if (error instanceof DecompressedTooLarge) throw error
       throw dataError(error instanceof Error ? error.message : 'unreadable block', error)
@@ -191,21 +211,21 @@ class FrameReader {
 
   #decompressIndependent(block: Buffer, header: FrameHeader): Buffer {
     try {
-      return this.#blocks.decompress(block, boundOf(block, header))
+      return this.#blocks.decompress(block, boundOf(block.length, header))
     } catch (error) {
       throw dataError(error instanceof Error ? error.message : 'unreadable block', error)
     }
   }
 
-  /** Decompresses directly after the frame's earlier output, because matches may refer up to 64 KiB back into it. */
-  #decompressDependent(block: Buffer, boundBytes: number, frameStart: number): void {
+  /** Decompresses directly after the earlier output. Matches may refer back into it as far as `windowStart`. */
+  #decompressInPlace(block: Buffer, boundBytes: number, windowStart: number): void {
     const output = this.#output
     const capacityBytes = Math.min(boundBytes, output.bytesLeft)
     output.reserve(capacityBytes)
-    const start = output.length - frameStart
+    const start = output.length - windowStart
     try {
       output.length =
-        frameStart + decompressBlock(block, output.bytes.subarray(frameStart), start, start + capacityBytes)
+        windowStart + decompressBlock(block, output.bytes.subarray(windowStart), start, start + capacityBytes)
     } catch (error) {
       // The block exceeded the caller's limit, not the frame's, so make `reserve` throw DecompressedTooLarge.
       if (error instanceof OutputFull && capacityBytes < boundBytes) output.reserve(boundBytes)
@@ -226,9 +246,9 @@ class FrameReader {
   }
 }
 
-/** An upper bound on the block's decompressed size. */
-function boundOf(block: Buffer, { blockBytesMax }: FrameHeader): number {
-  return Math.min(blockBytesMax, block.length * RATIO_MAX + RATIO_SLACK_BYTES)
+/** An upper bound on the decompressed size of a block of `length` bytes. */
+function boundOf(length: number, { blockBytesMax }: FrameHeader): number {
+  return Math.min(blockBytesMax, length * RATIO_MAX + RATIO_SLACK_BYTES)
 }
 
 function uint32(value: number): Buffer {

@@ -1,6 +1,9 @@
 // A buffer for decompressed bytes that grows as they arrive, up to a limit.
 import { DecompressedTooLarge } from './compression-error.ts'
 
+/** Outputs from this size are reported as garbage. Smaller ones are ordinary traffic, which V8 collects soon enough. */
+export const REPORTED_BYTES_MIN = 4 * 1024 * 1024
+
 /** A contiguous buffer that grows with the decompressed output, up to a limit. */
 export class OutputBuffer {
   bytes: Buffer

@@ -1,6 +1,8 @@
 // Compresses and decompresses snappy, as a raw block or in the framing of Java clients.
 import { createRequire } from 'node:module'
+import { reportGarbage } from '@streambus/base'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
+import { REPORTED_BYTES_MIN } from './output-buffer.ts'
 
 /** A codec for raw snappy blocks. Both methods throw on invalid input. */
 export interface SnappyBlocks {
@@ -49,7 +51,11 @@ export function snappyDecompress(bytes: Buffer, outputBytesMax: number, blocks =
   checkOutput(outputBytes, outputBytesMax)
   const output = Buffer.allocUnsafe(outputBytes)
   let position = 0
-  for (const block of rawBlocks) position += decompressBlock(block, blocks).copy(output, position)
+  for (const block of rawBlocks) {
+    const blockBytes = decompressBlock(block, blocks).copy(output, position)
+    position += blockBytes
+    if (outputBytes >= REPORTED_BYTES_MIN) reportGarbage(blockBytes)
+  }
   return output
 }
 

@@ -1,6 +1,7 @@
 // Compresses and decompresses gzip and zstd through node:zlib.
 import type * as zlibModule from 'node:zlib'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
+import { expectedGzipBytes, expectedZstdBytes } from './expected-size.ts'
 
 type Zlib = typeof zlibModule
 
@@ -18,9 +19,19 @@ export interface ZlibResult {
   readonly engine: { readonly bytesWritten: number }
 }
 
-/** Sizes zlib's output chunks: large ones need less concatenation, and small ones waste less on a small batch. */
-function outputChunkBytes(inputBytes: number, outputBytesMax: number): number {
-  return Math.min(Math.max(inputBytes * 4, 4096), Math.max(outputBytesMax, 4096), 1024 * 1024)
+const CHUNK_BYTES_MAX = 1024 * 1024
+/** An expected size may be wrong, so it reserves at most this much address space at once. */
+const EXPECTED_BYTES_MAX = 256 * 1024 * 1024
+
+/**
+ * Sizes zlib's output chunks: large ones need less concatenation, and small ones waste less on a small batch. A large
+ * output gets a single chunk, because glibc returns a large buffer to the operating system, but keeps many small ones.
+ */
+function outputChunkBytes(inputBytes: number, expectedBytes: number, outputBytesMax: number): number {
+  const largeBytes = Math.min(expectedBytes, outputBytesMax, EXPECTED_BYTES_MAX)
+  // Node allocates another chunk when one is full.
+  if (largeBytes > CHUNK_BYTES_MAX) return largeBytes + 1
+  return Math.min(Math.max(inputBytes * 4, 4096), Math.max(outputBytesMax, 4096), CHUNK_BYTES_MAX)
 }
 
 export function gzip(bytes: Buffer): Buffer {
@@ -41,7 +52,7 @@ function gunzipLeading(bytes: Buffer, outputBytesMax: number): ZlibResult {
   try {
     return zlib().gunzipSync(bytes, {
       maxOutputLength: Math.max(outputBytesMax, 1),
-      chunkSize: outputChunkBytes(bytes.length, outputBytesMax),
+      chunkSize: outputChunkBytes(bytes.length, expectedGzipBytes(bytes), outputBytesMax),
       info: true
     }) as unknown as ZlibResult
   } catch (error) {
@@ -87,7 +98,7 @@ function decompressFrame(bytes: Buffer, outputBytesMax: number): ZlibResult {
   try {
     return zlib().zstdDecompressSync(bytes, {
       maxOutputLength: Math.max(outputBytesMax, 1),
-      chunkSize: outputChunkBytes(bytes.length, outputBytesMax),
+      chunkSize: outputChunkBytes(bytes.length, expectedZstdBytes(bytes), outputBytesMax),
       info: true
     }) as unknown as ZlibResult
   } catch (error) {

@@ -3,7 +3,7 @@
 import { availableParallelism } from 'node:os'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { gcFunction } from '@streambus/base/node'
 
 /** Up to this many cores, a single scavenger thread is faster than parallel ones that wait for a core. */
 const SERIAL_SCAVENGE_CORES_MAX = 2
@@ -27,16 +27,7 @@ export function tuneGc(nodeOptions: string): void {
  */
 export function releaseStartupMemory(): void {
   if (getHeapStatistics().used_heap_size > COMPACTED_HEAP_BYTES_MAX) return
-  const gc = globalThis.gc ?? exposeGc()
-  gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })
-}
-
-/** V8 defines `gc` only in a context that is created while the flag is set. */
-function exposeGc(): NodeJS.GCFunction {
-  setFlagsFromString('--expose-gc')
-  const gc = runInNewContext('gc') as NodeJS.GCFunction
-  setFlagsFromString('--no-expose-gc')
-  return gc
+  gcFunction()({ type: 'major', execution: 'sync', flavor: 'last-resort' })
 }
 
 /**

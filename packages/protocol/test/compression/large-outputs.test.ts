@@ -1,0 +1,43 @@
+import * as fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { expectedGzipBytes, expectedZstdBytes } from '../../src/compression/expected-size.ts'
+import { lz4Decompress } from '../../src/compression/lz4.ts'
+import { javascriptLz4 } from '../../src/compression/lz4-block.ts'
+import { CorruptCompressedData, compress, DecompressedTooLarge, decompress } from '../../src/records/index.ts'
+import { anyInput, largeInput } from './inputs.ts'
+
+const SIZE = 34_000_000
+const INPUT = (): Buffer => Buffer.alloc(SIZE, largeInput(1000))
+
+describe.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)('%s', codec => {
+  test('a large output is complete, and its limit is exact', () => {
+    const input = INPUT()
+    const compressed = compress(codec, input)
+    for (const limit of [SIZE, 2 ** 30]) {
+      const output = decompress(codec, compressed, limit)
+      expect(output.equals(input)).toBe(true)
+      expect(output.buffer.byteLength).toBeLessThan(SIZE + 256 * 1024)
+    }
+    expect(() => decompress(codec, compressed, SIZE - 1)).toThrow(DecompressedTooLarge)
+    expect(() => decompress(codec, compressed.subarray(0, -9), SIZE)).toThrow(CorruptCompressedData)
+  })
+})
+
+test('a large LZ4 frame allocates no buffer for each block', () => {
+  const blocks = { ...javascriptLz4(), decompress: () => expect.unreachable() }
+  expect(lz4Decompress(compress('lz4', INPUT()), SIZE, blocks)).toHaveLength(SIZE)
+})
+
+test('the expected size is exact for gzip, and at most a block too high for zstd', () => {
+  fc.assert(
+    fc.property(anyInput, input => {
+      expect(expectedGzipBytes(compress('gzip', input))).toBe(input.length)
+      const excess = expectedZstdBytes(compress('zstd', input)) - input.length
+      expect(excess).toSatisfy(bytes => bytes >= 0 && bytes < 128 * 1024)
+    })
+  )
+})
+
+test('a gzip trailer cannot declare more than its member can hold', () => {
+  expect(expectedGzipBytes(Buffer.alloc(20, 0xff))).toBe(20 * 1032)
+})
