@@ -21,6 +21,8 @@ const XERIAL_VERSION = 1
 const XERIAL_BLOCK_BYTES = 32 * 1024
 /** Snappy's maximum compression ratio: a three-byte element copies 64 bytes. */
 const RATIO_MAX = 22
+/** The native package's allocator keeps the memory of its largest output, so larger blocks use our own code. */
+const NATIVE_OUTPUT_BYTES_MAX = 8 * 1024 * 1024
 
 let cachedCodec: SnappyBlocks | undefined
 
@@ -77,7 +79,10 @@ export function nativeSnappy(): SnappyBlocks {
   const options = { copyOutputData: true }
   return {
     compress: bytes => native.compressSync(bytes, options),
-    decompress: block => native.uncompressSync(block, options)
+    decompress: block =>
+      blockLength(block).length > NATIVE_OUTPUT_BYTES_MAX
+        ? decompressInJavascript(block)
+        : native.uncompressSync(block, options)
   }
 }
 
@@ -89,13 +94,15 @@ export function javascriptSnappy(): SnappyBlocks {
       snappyjs ??= createRequire(import.meta.url)('snappyjs') as Pick<SnappyBlocks, 'compress'>
       return snappyjs.compress(bytes)
     },
-    decompress: block => {
-      const { length, from } = blockLength(block)
-      const output = Buffer.allocUnsafe(length)
-      decompressSnappyBlock(block, from, output)
-      return output
-    }
+    decompress: decompressInJavascript
   }
+}
+
+function decompressInJavascript(block: Buffer): Buffer {
+  const { length, from } = blockLength(block)
+  const output = Buffer.allocUnsafe(length)
+  decompressSnappyBlock(block, from, output)
+  return output
 }
 
 function loadSnappy(): SnappyBlocks {

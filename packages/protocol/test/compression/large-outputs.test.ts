@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { expectedGzipBytes, expectedZstdBytes } from '../../src/compression/expected-size.ts'
 import { lz4Decompress } from '../../src/compression/lz4.ts'
 import { javascriptLz4 } from '../../src/compression/lz4-block.ts'
+import { nativeSnappy } from '../../src/compression/snappy.ts'
 import { CorruptCompressedData, compress, DecompressedTooLarge, decompress } from '../../src/records/index.ts'
 import { anyInput, largeInput } from './inputs.ts'
 
@@ -26,6 +27,13 @@ describe.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)('%s', codec => {
 test('a large LZ4 frame allocates no buffer for each block', () => {
   const blocks = { ...javascriptLz4(), decompress: () => expect.unreachable() }
   expect(lz4Decompress(compress('lz4', INPUT()), SIZE, blocks)).toHaveLength(SIZE)
+})
+
+test('a large raw snappy block, as librdkafka writes it, is complete', () => {
+  const input = INPUT()
+  const block = nativeSnappy().compress(input)
+  expect(decompress('snappy', block, SIZE).equals(input)).toBe(true)
+  expect(() => decompress('snappy', block.subarray(0, -9), SIZE)).toThrow(CorruptCompressedData)
 })
 
 test('the expected size is exact for gzip, and at most a block too high for zstd', () => {
