@@ -2,7 +2,7 @@
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
 import { decompressBlock, javascriptLz4, type Lz4Blocks, nativeLz4, OutputFull } from './lz4-block.ts'
 import { isLz4Frame, isSkippableFrame, Lz4Flags } from './lz4-format.ts'
-import { OutputBuffer } from './output-buffer.ts'
+import { LARGE_OUTPUT_BYTES, OutputBuffer } from './output-buffer.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 // This file parses the frames, because the native package's frame decoder has no output limit and reads only the first
@@ -17,11 +17,6 @@ const JAVA_BLOCK_BYTES = 64 * 1024
 /** LZ4's maximum compression ratio: one length byte adds 255 output bytes. The slack covers tiny blocks. */
 const RATIO_MAX = 255
 const RATIO_SLACK_BYTES = 64
-/**
- * From this size, a frame is decompressed in place by our own code. The native package is faster, but returns a buffer
- * for each block, and none of them is freed before the next event loop turn.
- */
-const IN_PLACE_BYTES_MIN = 32 * 1024 * 1024
 
 interface FrameHeader {
   readonly isIndependent: boolean
@@ -124,7 +119,8 @@ class FrameReader {
     const header = this.#header()
     const start = this.#output.length
     const boundBytes = Math.min(this.#boundOfBlocks(header), this.#output.bytesLeft)
-    const isInPlace = boundBytes >= IN_PLACE_BYTES_MIN
+    // The native package is faster, but its buffer for each block is not freed before the next event loop turn.
+    const isInPlace = boundBytes >= LARGE_OUTPUT_BYTES
     if (isInPlace) this.#output.reserve(boundBytes)
     while (this.#readBlock(header, start, isInPlace)) continue
     const contentBytes = this.#output.length - start

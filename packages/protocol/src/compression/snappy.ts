@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module'
 import { reportGarbage } from '@streambus/base'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
-import { REPORTED_BYTES_MIN } from './output-buffer.ts'
+import { allocateOutput, LARGE_OUTPUT_BYTES, REPORTED_BYTES_MIN } from './output-buffer.ts'
 
 /** A codec for raw snappy blocks. Both methods throw on invalid input. */
 export interface SnappyBlocks {
@@ -21,8 +21,6 @@ const XERIAL_VERSION = 1
 const XERIAL_BLOCK_BYTES = 32 * 1024
 /** Snappy's maximum compression ratio: a three-byte element copies 64 bytes. */
 const RATIO_MAX = 22
-/** The native package's allocator keeps the memory of its largest output, so larger blocks use our own code. */
-const NATIVE_OUTPUT_BYTES_MAX = 8 * 1024 * 1024
 
 let cachedCodec: SnappyBlocks | undefined
 
@@ -51,7 +49,7 @@ export function snappyDecompress(bytes: Buffer, outputBytesMax: number, blocks =
   let outputBytes = 0
   for (const block of rawBlocks) outputBytes += uncompressedLength(block)
   checkOutput(outputBytes, outputBytesMax)
-  const output = Buffer.allocUnsafe(outputBytes)
+  const output = allocateOutput(outputBytes)
   let position = 0
   for (const block of rawBlocks) {
     const blockBytes = decompressBlock(block, blocks).copy(output, position)
@@ -79,8 +77,9 @@ export function nativeSnappy(): SnappyBlocks {
   const options = { copyOutputData: true }
   return {
     compress: bytes => native.compressSync(bytes, options),
+    // The native package's allocator would keep the memory of its largest output.
     decompress: block =>
-      blockLength(block).length > NATIVE_OUTPUT_BYTES_MAX
+      blockLength(block).length >= LARGE_OUTPUT_BYTES
         ? decompressInJavascript(block)
         : native.uncompressSync(block, options)
   }
@@ -100,7 +99,7 @@ export function javascriptSnappy(): SnappyBlocks {
 
 function decompressInJavascript(block: Buffer): Buffer {
   const { length, from } = blockLength(block)
-  const output = Buffer.allocUnsafe(length)
+  const output = allocateOutput(length)
   decompressSnappyBlock(block, from, output)
   return output
 }

@@ -2,6 +2,7 @@
 import type * as zlibModule from 'node:zlib'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
 import { expectedGzipBytes, expectedZstdBytes } from './expected-size.ts'
+import { capacityFor } from './output-buffer.ts'
 
 type Zlib = typeof zlibModule
 
@@ -30,7 +31,7 @@ const EXPECTED_BYTES_MAX = 256 * 1024 * 1024
 function outputChunkBytes(inputBytes: number, expectedBytes: number, outputBytesMax: number): number {
   const largeBytes = Math.min(expectedBytes, outputBytesMax, EXPECTED_BYTES_MAX)
   // Node allocates another chunk when one is full.
-  if (largeBytes > CHUNK_BYTES_MAX) return largeBytes + 1
+  if (largeBytes > CHUNK_BYTES_MAX) return capacityFor(largeBytes + 1)
   return Math.min(Math.max(inputBytes * 4, 4096), Math.max(outputBytesMax, 4096), CHUNK_BYTES_MAX)
 }
 

@@ -1,6 +1,7 @@
 // Builds record batches: from single records as a producer does, as transaction markers, or with another codec.
 import { assert } from '@streambus/base'
 import { type CodecName, codecId, compress } from '../compression/codec.ts'
+import { allocateOutput } from '../compression/output-buffer.ts'
 import { varintSize } from '../primitives/wire-writer.ts'
 import * as header from './batch-header.ts'
 import { decompressOrReject } from './invalid-record-error.ts'
@@ -162,7 +163,7 @@ export function recompressBatch(batch: Buffer, codec: CodecName, decompressedByt
     codec,
     decompressOrReject(sourceCodec, batch.subarray(header.RECORDS_START), decompressedBytesMax)
   )
-  const result = Buffer.allocUnsafe(header.HEADER_BYTES + records.length)
+  const result = allocateOutput(header.HEADER_BYTES + records.length)
   batch.copy(result, 0, 0, header.HEADER_BYTES)
   records.copy(result, header.RECORDS_START)
   result.writeInt32BE(result.length - header.PREFIX_BYTES, header.LENGTH_AT)

@@ -22,6 +22,13 @@ describe.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)('%s', codec => {
     expect(() => decompress(codec, compressed, SIZE - 1)).toThrow(DecompressedTooLarge)
     expect(() => decompress(codec, compressed.subarray(0, -9), SIZE)).toThrow(CorruptCompressedData)
   })
+
+  test('an output of 8 MiB gets a buffer that glibc maps separately', () => {
+    const input = Buffer.alloc(8 * 1024 * 1024, 'abc')
+    const output = decompress(codec, compress(codec, input), SIZE)
+    expect(output.equals(input)).toBe(true)
+    expect(output.buffer.byteLength).toBe(32 * 1024 * 1024)
+  })
 })
 
 test('a large LZ4 frame allocates no buffer for each block', () => {
