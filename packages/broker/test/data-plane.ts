@@ -293,12 +293,13 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     onBug: (_api, error) => bugs.push(error)
   })
 
-  function inject<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>): Reply<Res> {
+  /** `on`: an element of `sessions`, to send another request on that connection. */
+  function inject<Req, Res>(api: ApiSchema<Req, Res>, version: number, body: Input<Req>, on?: Session): Reply<Res> {
     const frame = Buffer.concat(encodeRequestFrame({ api, version, correlationId: 7, clientId: 'test', body }))
-    return injectFrame(api, version, frame.subarray(4))
+    return injectFrame(api, version, frame.subarray(4), on)
   }
 
-  function injectFrame<Req, Res>(api: ApiSchema<Req, Res>, version: number, frame: Buffer): Reply<Res> {
+  function injectFrame<Req, Res>(api: ApiSchema<Req, Res>, version: number, frame: Buffer, on?: Session): Reply<Res> {
     let holdsBack = false
     const reply = {
       outcome: 'pending',
@@ -334,7 +335,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
         reply.closeReason = detail
       }
     }
-    const session: Session = (who.keepsSession ? sessions.at(-1) : undefined) ?? {
+    const kept = on ?? (who.keepsSession ? sessions.at(-1) : undefined)
+    const session: Session = kept ?? {
       connectionId: who.connectionId,
       host: '10.0.0.9',
       port: 50_000,

@@ -37,6 +37,8 @@ export type {
 export { ControllerApis } from '../../../packages/broker/src/controller/controller-apis.ts'
 export type { ControllerEvent } from '../../../packages/broker/src/controller/controller-reporter.ts'
 export { parseNodeIdRequest } from '../../../packages/broker/src/controller/node-ids.ts'
+export { PartitionReads } from '../../../packages/broker/src/handlers/fetch/partition-reads.ts'
+export { RememberedFetch } from '../../../packages/broker/src/handlers/fetch/remembered-fetch.ts'
 export {
   abortTransaction,
   commitOffsets,

@@ -4,7 +4,7 @@
 import { Errors, type FetchRequest, fetchApi } from '@streambus/protocol'
 import { FetchCall } from './fetch/fetch-call.ts'
 import { replicaIdOf } from './fetch/fetch-partition.ts'
-import { type FetchScope, SessionlessScope } from './fetch/fetch-scope.ts'
+import type { FetchScope } from './fetch/fetch-scope.ts'
 import type { SessionError } from './fetch/fetch-sessions.ts'
 import type { FetchServices } from './fetch/response-builder.ts'
 import type { HandlerOf, RequestContext } from './handler.ts'
@@ -40,5 +40,5 @@ function scopeOf(
 ): FetchScope | Rejection {
   if (replicaIdOf(request) >= 0) return 'CLUSTER_AUTHORIZATION_FAILED'
   if (request.minBytes < 0 || request.maxBytes < 0) return 'INVALID_REQUEST'
-  return sessions.sessionFor(request, context) ?? new SessionlessScope(request)
+  return sessions.scopeFor(request, context)
 }

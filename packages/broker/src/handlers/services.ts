@@ -77,7 +77,7 @@ export interface HandlerServices {
   readonly mover: Pick<ReplicaMover, 'move' | 'sync'>
 
   readonly parked: DelayedFetches
-  readonly fetchSessions: Pick<FetchSessions, 'sessionFor'>
+  readonly fetchSessions: Pick<FetchSessions, 'scopeFor'>
   readonly fetchPositions: Pick<FetchPositions, 'record'>
   readonly followers: FollowerFetches
   /** The preferred read replica for a consumer in `rack`, or −1 for this broker (KIP-392). */

@@ -478,6 +478,7 @@ export class Replica extends ReplicaState {
     this.#unread = null
     this.#log.truncateTo(offset)
     this.watermark.truncated(this.#log.logEndOffset)
+    this.#boundsMoved()
   }
 
   /** Drops all records and continues at `offset`. Durable when it returns. Throws DiskError. */

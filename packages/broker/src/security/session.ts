@@ -32,10 +32,19 @@ export interface Session {
   software: ClientSoftware | null
   /** Null or absent for the brokers' own connections, and if client accounting is disabled. */
   client?: ClientReporter | null
-  /** Called, possibly twice, when no further request can come. Responses may still be pending. */
+  /** Called, possibly twice, when no further request can come. Responses may still be pending. See `whenEnded`. */
   onEnded?: (() => void) | null
   /** The address under which clients of this session's listener reach the broker. */
   readonly advertised: { readonly host: string; readonly port: number }
+}
+
+/** Adds `listener` to the session's `onEnded`, which several handlers may use. */
+export function whenEnded(session: Session, listener: () => void): void {
+  const { onEnded } = session
+  session.onEnded = () => {
+    onEnded?.()
+    listener()
+  }
 }
 
 /** The prefix that Node gives the address of an IPv4 client on a dual-stack listener. */

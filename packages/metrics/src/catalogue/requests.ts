@@ -83,7 +83,7 @@ export const waitMetrics = ownedBy('waits', {
   ),
   purgatoryWatchKeys: gauge(
     'streambus_purgatory_watch_keys',
-    'Watch keys of delayed requests, one for each partition that can complete one. Fetch sessions keep theirs between requests.',
+    'Watch keys of delayed requests, one for each partition that can complete one. Fetch sessions and remembered sessionless fetches keep theirs between requests.',
     operation
   ),
   purgatoryCompleted: counter(

@@ -33,10 +33,14 @@ export function readClampedInt64(bytes: Uint8Array, offset: number): number {
 
 /** Writes eight bytes big-endian, without a bounds check. Throws EncodeError unless `value` is a safe integer. */
 export function writeInt64(bytes: Uint8Array, offset: number, value: number): void {
-  if (!Number.isSafeInteger(value)) throw new EncodeError(`${value} is not an integer within ±(2^53 − 1)`)
-  writeInt32(bytes, offset, Math.floor(value / TWO_32))
+  writeInt32(bytes, offset, (value | 0) === value ? value >> 31 : highWordOf(value))
   // ToInt32 takes the value modulo 2^32, which is the low word for negative numbers too.
   writeInt32(bytes, offset + 4, value | 0)
+}
+
+function highWordOf(value: number): number {
+  if (!Number.isSafeInteger(value)) throw new EncodeError(`${value} is not an integer within ±(2^53 − 1)`)
+  return Math.floor(value / TWO_32)
 }
 
 /** Joins two words of a two's complement 64-bit integer, `low` unsigned. Throws DecodeError outside ±(2^53 − 1). */

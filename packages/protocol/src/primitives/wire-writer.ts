@@ -162,12 +162,14 @@ export class WireWriter {
   /** Writes the bytes with an int32 length prefix. Several buffers are written as one value. */
   records(value: RecordBytes | null): void {
     if (value === null) return this.int32(-1)
+    if (value.length === 0) return this.int32(0)
     this.int32(byteLengthOf(value))
     this.#writeRecordBytes(value)
   }
 
   compactRecords(value: RecordBytes | null): void {
     if (value === null) return this.#varint32(0)
+    if (value.length === 0) return this.#byte(1)
     this.unsignedVarint(byteLengthOf(value) + 1)
     this.#writeRecordBytes(value)
   }

@@ -12,6 +12,7 @@ import type { ClientProcess } from '../sim-cluster.ts'
 import type { Context } from './context.ts'
 import { sendInvalidRequests } from './invalid-requests.ts'
 import { SessionConsumer } from './session-consumer.ts'
+import { SessionlessConsumer } from './sessionless-consumer.ts'
 import { Tasks } from './tasks.ts'
 
 /** More partitions than a broker reads without yielding to the event loop. */
@@ -40,6 +41,8 @@ export class Workload {
   /** Whether a producer identifies topics by name, and so would write to a re-created topic. */
   readonly writesByName: boolean
   readonly #consumers = new Map<PartitionLedger, SessionConsumer>()
+  /** By broker id. */
+  readonly #sessionlessConsumers = new Map<number, SessionlessConsumer>()
   readonly #bulkWritten = new Set<PartitionLedger>()
   /** Far above the ids that the cluster assigns, also after a restore. */
   #nextProducerId = 2 ** 40
@@ -76,6 +79,9 @@ export class Workload {
 
   consume(ledger: PartitionLedger): void {
     if (!this.#consumers.has(ledger)) this.#consumers.set(ledger, new SessionConsumer(this.#context, ledger))
+    const consumers = this.#sessionlessConsumers
+    for (const id of this.#context.cluster.ids)
+      if (!consumers.has(id)) consumers.set(id, new SessionlessConsumer(this.#context, id))
   }
 
   /**

@@ -209,7 +209,7 @@ export const SERVER_SETTINGS = {
   'max.incremental.fetch.session.cache.slots': int({
     default: 1000,
     min: 0,
-    doc: "Maximum number of consumers' incremental fetch sessions; 0 turns them off. A consumer without a session lists all its partitions in every fetch. Followers' sessions do not count."
+    doc: "Maximum number of consumers' incremental fetch sessions; 0 turns them off, and also the cache of sessionless requests. A consumer without a session lists all its partitions in every fetch. Followers' sessions do not count."
   }),
   'auto.create.topics.enable': boolean({
     default: true,

@@ -83,6 +83,7 @@ export class FetchCall implements ParkedFetch {
   }
 
   #countReadyBytes(partition: FetchPartition): void {
+    if (partition.quietResponse !== null) return
     const bytes = this.#bytesLoadedIn(partition)
     if (bytes === 0) return
     this.#missingBytes -= bytes - (this.#readyBytes?.get(partition) ?? 0)
@@ -144,8 +145,10 @@ export class FetchCall implements ParkedFetch {
   }
 }
 
-function isRemote({ reader, request }: FetchPartition): boolean {
-  return typeof reader !== 'string' && remoteRange(reader.replica, request.fetchOffset) !== null
+function isRemote({ reader, request, quietResponse }: FetchPartition): boolean {
+  return (
+    quietResponse === null && typeof reader !== 'string' && remoteRange(reader.replica, request.fetchOffset) !== null
+  )
 }
 
 /** Sets the reader and the preferred read replica of each partition. Adjacent partitions share a topic's ACL check. */

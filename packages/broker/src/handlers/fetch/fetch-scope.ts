@@ -1,8 +1,6 @@
 // The partitions that one Fetch request reads: all that it names, or those of its session that may have changed.
-import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
-import { FetchPartition, type PartitionListener } from './fetch-partition.ts'
-
-export type PartitionResponse = Input<FetchResponse>['responses'][number]['partitions'][number]
+import type { FetchRequest } from '@streambus/protocol'
+import { FetchPartition, type PartitionListener, type PartitionResponse } from './fetch-partition.ts'
 
 export interface ParkedFetch extends PartitionListener {
   /** Ends the wait and sends the response. */

@@ -9,10 +9,12 @@ import {
   isolationOf,
   type PartitionListener,
   type PartitionRequest,
+  type PartitionResponse,
   replicaIdOf,
+  topicKeyOf,
   usesTopicIds
 } from './fetch-partition.ts'
-import type { FetchScope, ParkedFetch, PartitionResponse } from './fetch-scope.ts'
+import type { FetchScope, ParkedFetch } from './fetch-scope.ts'
 
 const EPOCH_MAX = 0x7fff_ffff
 
@@ -102,7 +104,7 @@ export class FetchSession implements FetchScope, PartitionListener {
   topicsAfter(request: FetchRequest): TopicRequest[] {
     const topics = new Map<string, FetchTopic & { readonly requests: Map<number, PartitionRequest> }>()
     const set = ({ topic, topicId }: FetchTopic, partition: PartitionRequest): void => {
-      const key = this.#keyOf({ topic, topicId })
+      const key = topicKeyOf({ topic, topicId })
       const entry = topics.get(key) ?? { topic, topicId, requests: new Map() }
       topics.set(key, entry)
       entry.requests.set(partition.partition, partition)
@@ -110,7 +112,7 @@ export class FetchSession implements FetchScope, PartitionListener {
     for (const topic of this.#topics.values()) for (const each of topic.partitions.values()) set(topic, each.request)
     for (const topic of request.topics) for (const partition of topic.partitions) set(topic, partition)
     for (const topic of request.forgottenTopicsData) {
-      for (const index of topic.partitions) topics.get(this.#keyOf(topic))?.requests.delete(index)
+      for (const index of topic.partitions) topics.get(topicKeyOf(topic))?.requests.delete(index)
     }
     return Array.from(topics.values(), ({ requests, ...topic }) => ({
       ...topic,
@@ -189,7 +191,7 @@ export class FetchSession implements FetchScope, PartitionListener {
   }
 
   #setPartition(requestedTopic: FetchTopic, request: PartitionRequest): void {
-    const key = this.#keyOf(requestedTopic)
+    const key = topicKeyOf(requestedTopic)
     let topic = this.#topics.get(key)
     if (topic === undefined) {
       topic = { topic: requestedTopic.topic, topicId: requestedTopic.topicId, partitions: new Map() }
@@ -206,7 +208,7 @@ export class FetchSession implements FetchScope, PartitionListener {
   }
 
   #forget(requestedTopic: FetchTopic, index: number): void {
-    const key = this.#keyOf(requestedTopic)
+    const key = topicKeyOf(requestedTopic)
     const partitions = this.#topics.get(key)?.partitions
     const partition = partitions?.get(index)
     if (partitions === undefined || partition === undefined) return
@@ -215,10 +217,6 @@ export class FetchSession implements FetchScope, PartitionListener {
     partitions.delete(index)
     this.partitionCount--
     if (partitions.size === 0) this.#topics.delete(key)
-  }
-
-  #keyOf({ topic, topicId }: FetchTopic): string {
-    return this.usesTopicIds ? topicId : topic
   }
 }
 

@@ -1,12 +1,15 @@
-// The bounded cache of consumers' fetch sessions: opens, finds, closes and evicts them.
+// The bounded cache of consumers' fetch sessions: opens, finds, closes and evicts them. Remembered sessionless requests
+// get the capacity that the sessions leave.
 import type { Clock, Prng } from '@streambus/base'
 import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { FetchRequest } from '@streambus/protocol'
 import type { RequestContext } from '../handler.ts'
-import { usesTopicIds } from './fetch-partition.ts'
+import { hasShortNames, partitionCountOf, usesTopicIds } from './fetch-partition.ts'
+import { type FetchScope, SessionlessScope } from './fetch-scope.ts'
 import { FetchSession, type TopicRequest } from './fetch-session.ts'
+import { RememberedFetches } from './remembered-fetches.ts'
 
-/** The maximum number of partitions in all sessions together. */
+/** The maximum number of partitions in all sessions and remembered requests together. */
 export const CACHED_PARTITIONS_MAX = 50_000
 /** Limits the sessions of clients that open a new one with every request and never close any. */
 export const SESSIONS_PER_CONNECTION_MAX = 4
@@ -15,8 +18,6 @@ export const EVICTABLE_MS = 120_000
 /** An idle session is removed after this time even if the cache is not full. */
 export const EXPIRY_MS = 600_000
 const EXPIRY_CHECK_MS = 60_000
-/** The longest topic name or rack id that is cached. No valid topic name is longer. */
-const NAME_LENGTH_MAX = 255
 const OPENING_EPOCH = 0
 const SESSIONLESS_EPOCH = -1
 
@@ -51,6 +52,7 @@ export class FetchSessions {
   readonly #options: FetchSessionsOptions
   readonly #partitionsMax: number
   readonly #sessions = new Map<number, FetchSession>()
+  readonly #remembered: RememberedFetches
   #partitionCount = 0
   #expiryTask: PeriodicTask | null = null
   #isClosed = false
@@ -58,14 +60,18 @@ export class FetchSessions {
   constructor(options: FetchSessionsOptions) {
     this.#options = options
     this.#partitionsMax = options.partitionsMax ?? CACHED_PARTITIONS_MAX
+    this.#remembered = new RememberedFetches(options.clock, () =>
+      options.slots === 0 || this.#isClosed ? 0 : this.#partitionsMax - this.#partitionCount
+    )
   }
 
-  /** Applies `request` to its session and returns the session to respond from, or null for a sessionless fetch. */
-  sessionFor(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
-    if (isIncremental(request)) return this.#continueSession(request, context)
-    const previousSession = this.#find(request, context)
-    if (previousSession !== undefined) this.#remove(previousSession)
-    return request.sessionEpoch === OPENING_EPOCH ? this.#open(request, context) : null
+  /** Applies `request` to its session, or else to its connection's remembered request. Returns what to read. */
+  scopeFor(request: FetchRequest, context: RequestContext): FetchScope | SessionError {
+    const scope = this.#sessionFor(request, context) ?? this.#remembered.scopeFor(request, context)
+    if (scope === null) return new SessionlessScope(request)
+    this.#remembered.trim()
+    if (typeof scope !== 'string') this.#startExpiry()
+    return scope
   }
 
   /** The partitions that an incremental request would fetch, or null on a session error. Changes no state. */
@@ -77,6 +83,16 @@ export class FetchSessions {
   close(): void {
     this.#isClosed = true
     for (const session of this.#sessions.values()) this.#remove(session)
+    this.#remembered.trim()
+    this.#stopExpiryIfEmpty()
+  }
+
+  /** Null for a sessionless fetch. */
+  #sessionFor(request: FetchRequest, context: RequestContext): FetchSession | SessionError | null {
+    if (isIncremental(request)) return this.#continueSession(request, context)
+    const previousSession = this.#find(request, context)
+    if (previousSession !== undefined) this.#remove(previousSession)
+    return request.sessionEpoch === OPENING_EPOCH ? this.#open(request, context) : null
   }
 
   /** A principal can find only its own sessions. */
@@ -108,7 +124,7 @@ export class FetchSessions {
 
   #open(request: FetchRequest, context: RequestContext): FetchSession | null {
     const { clock, reporter, slots } = this.#options
-    const partitionCount = request.topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
+    const partitionCount = partitionCountOf(request)
     if (slots === 0 || this.#isClosed || partitionCount === 0 || !hasShortNames(request)) return null
     this.#limitConnection(context.session.connectionId)
     if (!this.#evictIdle(1, partitionCount) && !this.#evictSmaller(partitionCount)) {
@@ -119,10 +135,6 @@ export class FetchSessions {
     this.#sessions.set(session.sessionId, session)
     // A full fetch request ignores forgotten topics.
     this.#update(session, { ...request, forgottenTopicsData: [] }, context)
-    this.#expiryTask ??= this.#options.tasks.repeat(
-      { name: 'fetch_sessions', isCritical: false, intervalMs: EXPIRY_CHECK_MS },
-      () => this.#expire()
-    )
     return session
   }
 
@@ -164,10 +176,25 @@ export class FetchSessions {
     return smallestSession !== null
   }
 
+  #startExpiry(): void {
+    this.#expiryTask ??= this.#options.tasks.repeat(
+      { name: 'fetch_sessions', isCritical: false, intervalMs: EXPIRY_CHECK_MS },
+      () => this.#expire()
+    )
+  }
+
+  #stopExpiryIfEmpty(): void {
+    if (this.#sessions.size > 0 || !this.#remembered.isEmpty) return
+    this.#expiryTask?.stop()
+    this.#expiryTask = null
+  }
+
   #expire(): void {
     for (const session of this.#idlestFirst((each, nowMs) => each.idleMs(nowMs) >= EXPIRY_MS)) {
       this.#evict(session, 'expired')
     }
+    this.#remembered.expire(EVICTABLE_MS)
+    this.#stopExpiryIfEmpty()
   }
 
   #idlestFirst(isIncluded: (session: FetchSession, nowMs: number) => boolean): FetchSession[] {
@@ -187,9 +214,7 @@ export class FetchSessions {
     this.#sessions.delete(session.sessionId)
     this.#partitionCount -= session.partitionCount
     this.#options.reporter.resized(this.#sessions.size, this.#partitionCount)
-    if (this.#sessions.size > 0) return
-    this.#expiryTask?.stop()
-    this.#expiryTask = null
+    this.#stopExpiryIfEmpty()
   }
 
   /** Ids are random, so that an id from before a restart does not match another consumer's session. */
@@ -199,8 +224,4 @@ export class FetchSessions {
       if (id !== 0 && !this.#sessions.has(id)) return id
     }
   }
-}
-
-function hasShortNames({ rackId, topics }: FetchRequest): boolean {
-  return rackId.length <= NAME_LENGTH_MAX && topics.every(({ topic }) => topic.length <= NAME_LENGTH_MAX)
 }

@@ -8,8 +8,13 @@ import type { ReplicaReader } from '../../replica/follower-reader.ts'
 import type { RemoteBatches } from '../../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../../replica/replica.ts'
 import type { Services } from '../services.ts'
-import { divergingEpochOf, type FetchPartition, isOutOfRange, type PartitionRequest } from './fetch-partition.ts'
-import type { PartitionResponse } from './fetch-scope.ts'
+import {
+  divergingEpochOf,
+  type FetchPartition,
+  isOutOfRange,
+  type PartitionRequest,
+  type PartitionResponse
+} from './fetch-partition.ts'
 
 /** Clients expect records of length 0, never null. */
 const NO_RECORDS = Buffer.alloc(0)

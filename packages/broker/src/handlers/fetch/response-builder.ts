@@ -8,8 +8,8 @@ import { confirmLeaders, delayLeaderHint, isNotLeaderError, type UnconfirmedResp
 import type { RequestContext } from '../handler.ts'
 import type { Services } from '../services.ts'
 import { TURN_MS } from '../time-slicing.ts'
-import { type FetchPartition, type FetchTopic, isolationOf } from './fetch-partition.ts'
-import type { FetchScope, PartitionResponse } from './fetch-scope.ts'
+import { type FetchPartition, type FetchTopic, isolationOf, type PartitionResponse } from './fetch-partition.ts'
+import type { FetchScope } from './fetch-scope.ts'
 import { PartitionReads } from './partition-reads.ts'
 
 /**
@@ -56,6 +56,9 @@ export class ResponseBuilder {
   readonly #topics = new Map<FetchTopic, TopicResponse>()
   /** Out-of-range and diverging-epoch responses, which are valid only if this broker is still the leader. */
   readonly #unconfirmedResponses: UnconfirmedResponse[] = []
+  /** The topic of the last partition and its responses, because most partitions follow one of the same topic. */
+  #lastTopic: FetchTopic | null = null
+  #lastPartitions: PartitionResponse[] = []
   #hasMovedLeaders = false
 
   constructor(services: FetchServices, fetch: ConsumerFetch) {
@@ -111,7 +114,7 @@ export class ResponseBuilder {
     let index = start
     for (let cost = 0; cost < STEP_COST && index < partitions.length; index++) {
       const partition = partitions[index] as FetchPartition
-      const response = this.#reads.read(partition)
+      const response = partition.quietResponse ?? this.#reads.read(partition)
       if (response.errorCode === Errors.NONE.code) this.#recordPosition(partition)
       if (this.#fetch.scope.report(partition, response)) this.#add(partition, response)
       cost += response.errorCode === Errors.NONE.code && response.records?.length === 0 ? 1 : BUSY_COST
@@ -119,10 +122,14 @@ export class ResponseBuilder {
     return index
   }
 
-  #recordPosition({ reader, request, preferredReadReplica }: FetchPartition): void {
+  #recordPosition(partition: FetchPartition): void {
+    const { reader, request, preferredReadReplica } = partition
     if (typeof reader === 'string') return
     const isFromLeader = reader instanceof Leadership && preferredReadReplica < 0
-    this.#services.fetchPositions.record(reader.replica, this.#fetcher, isFromLeader ? request.fetchOffset : -1)
+    const offset = isFromLeader ? request.fetchOffset : -1
+    // A quiet partition has the replica and the client of its last response.
+    const known = partition.quietResponse === null ? null : partition.position
+    partition.position = this.#services.fetchPositions.record(reader.replica, this.#fetcher, offset, known)
   }
 
   #add(partition: FetchPartition, response: PartitionResponse): void {
@@ -130,9 +137,15 @@ export class ResponseBuilder {
     if (reportsMissingRecords(response)) this.#verifyMissingRecords(partition, response)
     this.#hasMovedLeaders ||= isNotLeaderError(response)
     if (typeof reader !== 'string') reader.replica.reporter.fetchResponded(response.errorCode)
-    const topicResponse = this.#topics.get(topic)
-    if (topicResponse !== undefined) topicResponse.partitions.push(response)
-    else this.#topics.set(topic, { topic: topic.topic, topicId: topic.topicId, partitions: [response] })
+    if (topic !== this.#lastTopic) this.#selectTopic(topic)
+    this.#lastPartitions.push(response)
+  }
+
+  #selectTopic(topic: FetchTopic): void {
+    const response = this.#topics.get(topic) ?? { topic: topic.topic, topicId: topic.topicId, partitions: [] }
+    this.#topics.set(topic, response)
+    this.#lastTopic = topic
+    this.#lastPartitions = response.partitions
   }
 
   /**

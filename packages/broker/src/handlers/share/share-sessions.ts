@@ -1,7 +1,7 @@
 // Opens, continues and closes the share sessions of this broker.
 import type { ShareFetchRequest } from '@streambus/protocol'
 import { MEMBER_ID_LENGTH_MAX } from '../../coordinator/group/share/membership.ts'
-import type { Session } from '../../security/session.ts'
+import { type Session, whenEnded } from '../../security/session.ts'
 import { invalidRequest, type ShareError } from '../../share/acknowledge.ts'
 import type { SharePartitions } from '../../share/share-partitions.ts'
 import type { RequestContext } from '../handler.ts'
@@ -21,6 +21,8 @@ export class ShareSessions {
   readonly #shares: SharePartitions
   readonly #sessionsMax: () => number
   readonly #sessions = new Map<string, ShareSession>()
+  /** The connections whose end closes their sessions. */
+  readonly #connections = new WeakSet<Session>()
   #partitionCount = 0
 
   constructor(shares: SharePartitions, sessionsMax: () => number) {
@@ -79,13 +81,15 @@ export class ShareSessions {
 
   #bindToConnection(session: ShareSession, connection: Session): void {
     session.connection = connection
-    connection.onEnded ??= () => {
+    if (this.#connections.has(connection)) return
+    this.#connections.add(connection)
+    whenEnded(connection, () => {
       for (const [key, openSession] of this.#sessions) {
         if (openSession.connection !== connection) continue
         this.#remove(key)
         openSession.releaseLocks(true)
       }
-    }
+    })
   }
 
   #remove(key: string): void {

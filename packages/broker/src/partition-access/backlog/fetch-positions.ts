@@ -31,8 +31,12 @@ export interface Fetcher {
   readonly atMs: number
 }
 
-class Position {
-  fetcher: Fetcher
+export class Position {
+  // The last Fetcher's fields are copied, because storing a new object in many old ones costs GC work.
+  readonly host: string
+  connectionId: number
+  isolation: Isolation
+  atMs: number
   /** −1 if the client fetches from a follower. */
   offset: number
   /** The first offset that the current connection fetched; −1 if unknown. */
@@ -46,9 +50,13 @@ class Position {
   claimedMs = NEVER
   /** When two consumers last appeared to share the client id and host. */
   sharedMs = NEVER
+  isExpired = false
 
   constructor(fetcher: Fetcher, offset: number) {
-    this.fetcher = fetcher
+    this.host = fetcher.host
+    this.connectionId = fetcher.connectionId
+    this.isolation = fetcher.isolation
+    this.atMs = fetcher.atMs
     this.offset = offset
     this.firstOffset = offset
   }
@@ -56,8 +64,8 @@ class Position {
   update(fetcher: Fetcher, offset: number): void {
     const { connectionId, atMs } = fetcher
     // A client that reconnects never uses its earlier connection again, so this is a second consumer.
-    if (connectionId < this.fetcher.connectionId) this.sharedMs = atMs
-    if (connectionId !== this.fetcher.connectionId) this.firstOffset = atMs - this.sharedMs < CLAIM_MS ? -1 : offset
+    if (connectionId < this.connectionId) this.sharedMs = atMs
+    if (connectionId !== this.connectionId) this.firstOffset = atMs - this.sharedMs < CLAIM_MS ? -1 : offset
     if (offset < this.offset) {
       const intervalMs = atMs - this.rewindMs
       const isRetry = offset === this.rewindOffset && intervalMs < CLAIM_MS
@@ -66,13 +74,15 @@ class Position {
       this.rewindOffset = offset
       this.rewindMs = atMs
     }
-    this.fetcher = fetcher
+    this.connectionId = connectionId
+    this.isolation = fetcher.isolation
+    this.atMs = atMs
     this.offset = offset
   }
 
   /** A fetch session skips the partitions without new records, so a client at the end offset is never idle. */
   isIdle(replica: FetchedReplica, nowMs: number): boolean {
-    const { atMs, isolation } = this.fetcher
+    const { atMs, isolation } = this
     return this.offset >= 0 && nowMs - atMs >= IDLE_MS && this.offset < replica.readableEndOffset(isolation)
   }
 }
@@ -95,20 +105,31 @@ export class FetchPositions {
     this.#clock = clock
   }
 
-  /** Records a successful fetch. `offset` is −1 if the client fetches from a follower, or is redirected to one. */
-  record(replica: FetchedReplica, fetcher: Fetcher, offset: number): void {
+  /**
+   * Records a successful fetch. `offset` is −1 if the client fetches from a follower, or is redirected to one. Returns
+   * the client's position, or null at a limit. Passing it as `known` for the same replica and client saves the lookup.
+   */
+  record(replica: FetchedReplica, fetcher: Fetcher, offset: number, known: Position | null = null): Position | null {
+    if (offset < 0) this.#recordRedirect(fetcher.clientId, fetcher.atMs + REDIRECT_MS)
+    const position = known === null || known.isExpired ? this.#positionOf(replica, fetcher, offset) : known
+    position?.update(fetcher, offset)
+    return position
+  }
+
+  #positionOf(replica: FetchedReplica, fetcher: Fetcher, offset: number): Position | null {
     const { clientId, host, atMs } = fetcher
-    if (offset < 0) this.#recordRedirect(clientId, atMs + REDIRECT_MS)
     let clients = this.#positions.get(replica)
     if (clients === undefined) this.#positions.set(replica, (clients = new Map()))
     const positions = clients.get(clientId) ?? []
-    for (const position of positions) if (position.fetcher.host === host) return position.update(fetcher, offset)
+    for (const position of positions) if (position.host === host) return position
     if (this.#count >= POSITIONS_MAX || positions.length >= HOSTS_MAX || clientId.length >= CLIENT_ID_LENGTH_MAX) {
       this.#incompleteUntilMs = atMs + REDIRECT_MS
-      return
+      return null
     }
-    clients.set(clientId, positions.concat(new Position(fetcher, offset)))
+    const position = new Position(fetcher, offset)
+    clients.set(clientId, positions.concat(position))
     this.#count++
+    return position
   }
 
   #recordRedirect(clientId: string, untilMs: number): void {
@@ -137,14 +158,14 @@ export class FetchPositions {
       return absent
     }
     const positions = clients?.get(consumer.clientId) ?? []
-    const position = positions.find(({ fetcher }) => memberHost(fetcher.host) === consumer.host)
+    const position = positions.find(({ host }) => memberHost(host) === consumer.host)
     // Behind NAT, the coordinator and the leader may see different addresses of one consumer.
     if (position === undefined) return positions.some(mayBeOwn) ? null : absent
     if (isForeign(position)) position.sharedMs = nowMs
     position.group = group
     position.claimedMs = nowMs
     if (isShared(position) || position.offset < 0) return null
-    const firstOffset = nowMs - position.fetcher.atMs <= consumer.assignedAgoMs ? position.firstOffset : -1
+    const firstOffset = nowMs - position.atMs <= consumer.assignedAgoMs ? position.firstOffset : -1
     if (nowMs < position.retryingUntilMs) return { state: 'retrying', offset: position.rewindOffset, firstOffset }
     return { state: position.isIdle(replica, nowMs) ? 'idle' : 'fetching', offset: position.offset, firstOffset }
   }
@@ -167,7 +188,8 @@ export class FetchPositions {
       const clients = this.#positions.get(replica)
       if (clients === undefined) continue
       for (const [clientId, positions] of clients) {
-        const kept = positions.filter(({ fetcher, claimedMs }) => Math.max(fetcher.atMs, claimedMs) > sinceMs)
+        for (const each of positions) each.isExpired = Math.max(each.atMs, each.claimedMs) <= sinceMs
+        const kept = positions.filter(({ isExpired }) => !isExpired)
         if (kept.length === 0) clients.delete(clientId)
         else if (kept.length < positions.length) clients.set(clientId, kept)
         keptCount += kept.length

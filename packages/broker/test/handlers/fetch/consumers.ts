@@ -1,6 +1,8 @@
-// A consumer that keeps a fetch session as Kafka's Java client does, and the changes that its tests make to a topic.
+// Consumers with and without a fetch session, and the changes that their tests make to a topic.
 import { errorByCode, type FetchRequest, type FetchResponse, fetchApi, type Input } from '@streambus/protocol'
 import type { MetadataImage, PartitionImage } from '../../../src/metadata/image.ts'
+import type { Leadership } from '../../../src/replica/leadership.ts'
+import type { Session } from '../../../src/security/session.ts'
 import {
   batchOf,
   type DataPlane,
@@ -11,7 +13,7 @@ import {
 } from '../../data-plane.ts'
 
 export type Overrides = Partial<Input<FetchRequest>>
-type Position = Input<FetchRequest>['topics'][number]['partitions'][number]
+export type Position = Input<FetchRequest>['topics'][number]['partitions'][number]
 export type PartitionResult = FetchResponse['responses'][number]['partitions'][number]
 
 export async function openWith(partitionCount: number, options: DataPlaneOptions = {}): Promise<DataPlane> {
@@ -20,7 +22,7 @@ export async function openWith(partitionCount: number, options: DataPlaneOptions
   return plane
 }
 
-/** Consumes topic `t`. */
+/** Consumes topic `t`, and keeps a fetch session as Kafka's Java client does. */
 export class SessionConsumer {
   sessionId = 0
   epoch = 0
@@ -82,6 +84,52 @@ export class SessionConsumer {
 
   #inject(overrides: Overrides): Reply<FetchResponse> {
     return this.#plane.inject(fetchApi, this.#version, { maxWaitMs: 0, minBytes: 1, topics: [], ...overrides })
+  }
+}
+
+/** Sends full requests on one connection, as librdkafka does. */
+export class SessionlessConnection {
+  readonly #plane: DataPlane
+  #session: Session | undefined
+
+  constructor(plane: DataPlane) {
+    this.#plane = plane
+  }
+
+  send(request: Overrides, version = 12): Reply<FetchResponse> {
+    const body = { maxWaitMs: 0, minBytes: 1, topics: [], ...request }
+    const reply = this.#plane.inject(fetchApi, version, body, this.#session)
+    this.#session = this.#plane.sessions.at(-1)
+    return reply
+  }
+
+  close(): void {
+    this.#session?.onEnded?.()
+  }
+}
+
+export const WRITES = ['append', 'append', 'transactional', 'commit', 'abort', 'deleteRecords'] as const
+
+/** Makes the changes of WRITES, with at most one open transaction per partition. Ignores other kinds. */
+export class Writer {
+  /** By topic id and index, the producer of the partition's open transaction. */
+  readonly #open = new Map<string, number>()
+  #producerId = 0
+
+  write(leader: Leadership, kind: string, amount: number): void {
+    const key = `${leader.replica.topicId}/${leader.replica.index}`
+    const producerId = this.#open.get(key)
+    if (kind === 'append') leader.commitLater(leader.appendInternal(batchOf([`v${amount}`])))
+    else if (kind === 'deleteRecords') leader.deleteRecordsBefore(Math.min(amount, leader.replica.highWatermark))
+    else if (kind === 'transactional' && producerId === undefined) {
+      this.#open.set(key, ++this.#producerId)
+      const producer = { producerId: this.#producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true }
+      leader.commitLater(leader.appendInternal(batchOf(['t'], producer)))
+    } else if ((kind === 'commit' || kind === 'abort') && producerId !== undefined) {
+      this.#open.delete(key)
+      const marker = { producerId, producerEpoch: 0, isCommit: kind === 'commit', coordinatorEpoch: 0, timestamp: 0 }
+      leader.commitLater(leader.appendMarker(marker))
+    }
   }
 }
 

@@ -1,8 +1,7 @@
 // The model of a session is the sessionless fetch: both must leave a consumer with the same records and offsets.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Leadership } from '../../../src/replica/leadership.ts'
-import { batchOf, type DataPlane, valuesIn } from '../../data-plane.ts'
+import { type DataPlane, valuesIn } from '../../data-plane.ts'
 import {
   applyRoles,
   openWith,
@@ -10,12 +9,13 @@ import {
   partitionsOf,
   SessionConsumer,
   summaryOf,
+  WRITES,
+  Writer,
   watcherCount
 } from './consumers.ts'
 
 const INDEXES = [0, 1, 2]
 const WAIT_MS = 100
-const WRITES = ['append', 'append', 'transactional', 'commit', 'abort', 'deleteRecords'] as const
 const KINDS = [...WRITES, 'elect', 'resign', 'forget', 'seek', 'consume', 'fetch', 'fetch', 'park', 'park'] as const
 const step = fc.record({ kind: fc.constantFrom(...KINDS), index: fc.constantFrom(...INDEXES), amount: fc.nat(3) })
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never
@@ -25,11 +25,9 @@ class Run {
   readonly #consumer: SessionConsumer
   readonly #isolationLevel: number
   readonly #roles = new Map(INDEXES.map(index => [index, { leader: 1, leaderEpoch: 0 }]))
-  /** By partition, the producer of its open transaction. */
-  readonly #open = new Map<number, number>()
+  readonly #writer = new Writer()
   /** The latest report of each partition. */
   readonly #known = new Map<number, PartitionResult>()
-  #producerId = 0
 
   constructor(plane: DataPlane, version: number, isolationLevel: number) {
     this.#plane = plane
@@ -102,23 +100,8 @@ class Run {
       const leaderEpoch = (this.#roles.get(index)?.leaderEpoch ?? 0) + 1
       this.#roles.set(index, { leader: kind === 'elect' ? 1 : -1, leaderEpoch })
       applyRoles(this.#plane, this.#roles)
-    } else if (typeof leader !== 'string') this.#write(leader, { kind, index, amount })
+    } else if (typeof leader !== 'string') this.#writer.write(leader, kind, amount)
     await this.#plane.settle()
-  }
-
-  #write(leader: Leadership, { kind, index, amount }: Step): void {
-    const producerId = this.#open.get(index)
-    if (kind === 'append') leader.commitLater(leader.appendInternal(batchOf([`v${amount}`])))
-    else if (kind === 'deleteRecords') leader.deleteRecordsBefore(Math.min(amount, leader.replica.highWatermark))
-    else if (kind === 'transactional' && producerId === undefined) {
-      this.#open.set(index, ++this.#producerId)
-      const producer = { producerId: this.#producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true }
-      leader.commitLater(leader.appendInternal(batchOf(['t'], producer)))
-    } else if ((kind === 'commit' || kind === 'abort') && producerId !== undefined) {
-      this.#open.delete(index)
-      const marker = { producerId, producerEpoch: 0, isCommit: kind === 'commit', coordinatorEpoch: 0, timestamp: 0 }
-      leader.commitLater(leader.appendMarker(marker))
-    }
   }
 }
 

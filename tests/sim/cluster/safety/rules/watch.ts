@@ -11,6 +11,8 @@ import { FetcherRules } from './fetcher-rules.ts'
 import { FollowerRules } from './follower-rules.ts'
 import { LeaderRules } from './leader-rules.ts'
 import { watchPushes } from './push-rules.ts'
+// oxlint-disable-next-line import/no-unassigned-import -- it applies its rule to every broker
+import './quiet-rules.ts'
 import { watchLostRanges } from './read-rules.ts'
 import { checkResignation, watchResignations } from './repair-rules.ts'
 // oxlint-disable-next-line import/no-unassigned-import -- it applies its rule to every broker
