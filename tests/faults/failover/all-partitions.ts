@@ -53,17 +53,22 @@ export class AllPartitions {
 
   async #byLeader(places: Iterable<TopicPartition>): Promise<Map<number, TopicPartition[]>> {
     const byLeader = new Map<number, TopicPartition[]>()
-    const topics = new Map<string, readonly { readonly partitionIndex: number; readonly leaderId: number }[]>()
+    const topics = new Map<string, ReadonlyMap<number, number>>()
     for (const place of places) {
-      const known = topics.get(place.topic) ?? (await this.#client.topic(place.topic)).partitions
-      topics.set(place.topic, known)
-      const leader = known.find(({ partitionIndex }) => partitionIndex === place.index)?.leaderId ?? -1
+      const leaders = topics.get(place.topic) ?? (await this.#leadersOf(place.topic))
+      topics.set(place.topic, leaders)
+      const leader = leaders.get(place.index) ?? -1
       const mine = byLeader.get(leader) ?? []
       byLeader.set(leader, mine)
       mine.push(place)
     }
     byLeader.delete(-1)
     return byLeader
+  }
+
+  async #leadersOf(topic: string): Promise<ReadonlyMap<number, number>> {
+    const { partitions } = await this.#client.topic(topic)
+    return new Map(partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
   }
 
   async #writeTo(
@@ -80,8 +85,9 @@ export class AllPartitions {
     const request = { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
     const { responses } = await connection.send(produceApi, request, { version: PRODUCE_VERSION })
     for (const [at, { partitionResponses }] of responses.entries()) {
+      const byIndex = new Map(topics[at]?.[1].map(place => [place.index, place]))
       for (const { index, errorCode } of partitionResponses) {
-        const place = topics[at]?.[1].find(each => each.index === index)
+        const place = byIndex.get(index)
         if (errorCode === Errors.NONE.code && place !== undefined) acknowledged(place)
       }
     }
