@@ -7,6 +7,7 @@ import os from 'node:os'
 import path from 'node:path'
 import type { Disk } from '@streambus/base'
 import {
+  afterAbout,
   collectReportedGarbage,
   type LineOutput,
   lineOutput,
@@ -194,7 +195,7 @@ function createBroker(
   const broker: Broker = create({
     config,
     disk: nodeDisk,
-    clock: nodeClock,
+    clock: { ...nodeClock, afterAbout },
     prng: nodePrng,
     log,
     logControl: control,

@@ -6,8 +6,10 @@ import type { BrokerMetrics } from './broker-metrics.ts'
 import type { Cells } from './catalogue.ts'
 import { ProcessCollectors } from './process-collectors.ts'
 
-/** The sampling interval of event loop delay. Its cost is negligible, and it detects any stall that clients notice. */
+/** The sampling interval of event loop delay. It detects any stall that clients notice. */
 const TICK_MS = 20
+/** While the event loop is less busy than this, samples are rarer, and share their wakeups with other timers. */
+const IDLE = { utilizationMax: 0.05, tickMs: 50 }
 
 const GC_KINDS: ReadonlyMap<number, string> = new Map([
   [constants.NODE_PERFORMANCE_GC_MINOR, 'minor'],
@@ -43,6 +45,7 @@ export class RuntimeMonitor {
   readonly #observer: PerformanceObserver
   readonly #compatibility: CompatibilityMetrics
   #timer: Timer | null = null
+  #activeMs = 0
 
   constructor(metrics: BrokerMetrics, options: RuntimeOptions) {
     this.#cells = metrics.cells
@@ -73,12 +76,23 @@ export class RuntimeMonitor {
   #scheduleTick(): void {
     const { clock } = this.#options
     const expectedMs = clock.monotonicMs() + TICK_MS
-    this.#timer = clock.after(TICK_MS, () => {
-      const delay = Math.max(0, clock.monotonicMs() - expectedMs) / 1000
-      this.#cells.eventLoopDelay.observe(delay)
-      this.#compatibility.recordLoopDelay(delay)
-      this.#scheduleTick()
-    })
+    this.#timer =
+      clock.afterAbout !== undefined && this.#wasIdle()
+        ? clock.afterAbout(IDLE.tickMs, lateMs => this.#onTick(lateMs))
+        : clock.after(TICK_MS, () => this.#onTick(Math.max(0, clock.monotonicMs() - expectedMs)))
+  }
+
+  /** Whether the event loop has done little since the last call. */
+  #wasIdle(): boolean {
+    const beforeMs = this.#activeMs
+    this.#activeMs = performance.eventLoopUtilization().active
+    return this.#activeMs - beforeMs < IDLE.tickMs * IDLE.utilizationMax
+  }
+
+  #onTick(lateMs: number): void {
+    this.#cells.eventLoopDelay.observe(lateMs / 1000)
+    this.#compatibility.recordLoopDelay(lateMs / 1000)
+    this.#scheduleTick()
   }
 
   #onPauses(entries: readonly GcEntry[]): void {
@@ -103,7 +117,7 @@ export class RuntimeMonitor {
   }
 }
 
-/** Five seconds of event loop delay samples. */
+/** Five seconds of event loop delay samples, or more while the broker is idle. */
 const WINDOW_SAMPLES = 250
 
 /** Copies runtime metrics to the names that dashboards for other software expect. */

@@ -33,7 +33,7 @@ export interface TaskFailure {
 }
 
 export interface PeriodicTasksOptions {
-  readonly clock: Pick<Clock, 'after' | 'monotonicMs'>
+  readonly clock: Pick<Clock, 'after' | 'afterAbout' | 'monotonicMs'>
   readonly onFailure: (failure: TaskFailure) => void
 }
 
@@ -113,9 +113,11 @@ class ScheduledTask implements PeriodicTask {
     return typeof intervalMs === 'number' ? intervalMs : intervalMs()
   }
 
-  #setTimer(delayMs: number): void {
+  #setTimer(delayMs: number, isExact = true): void {
+    const { clock } = this.#options
+    const run = (): void => this.#startRun()
     this.#timer?.cancel()
-    if (!this.#isStopped) this.#timer = this.#options.clock.after(delayMs, () => this.#startRun())
+    if (!this.#isStopped) this.#timer = (isExact ? null : clock.afterAbout?.(delayMs, run)) ?? clock.after(delayMs, run)
   }
 
   #startRun(): void {
@@ -142,7 +144,8 @@ class ScheduledTask implements PeriodicTask {
   #endRun(): void {
     if (this.#isStopped) return
     const elapsedMs = this.#schedule.isFixedRate === true ? this.#options.clock.monotonicMs() - this.#startedMs : 0
-    this.#setTimer(this.#requestedDelayMs ?? Math.max(0, this.#intervalMs() - elapsedMs))
+    if (this.#requestedDelayMs !== null) this.#setTimer(this.#requestedDelayMs)
+    else this.#setTimer(Math.max(0, this.#intervalMs() - elapsedMs), false)
     this.#requestedDelayMs = null
   }
 }

@@ -24,7 +24,7 @@ import { booleanOf, textOf } from './options.ts'
 import type { ConnectionOptions, SaslOptions } from './types.ts'
 
 interface Runtime extends Pick<ClientOptions, 'dial'> {
-  readonly clock: Required<Omit<Clock, 'skips'>>
+  readonly clock: Required<Omit<Clock, 'skips' | 'afterAbout'>>
   readonly prng: Prng
 }
 

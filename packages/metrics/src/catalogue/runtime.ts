@@ -32,7 +32,7 @@ export const runtimeMetrics = {
     processOpenDescriptors: gauge('process_open_fds', 'Open file descriptors.'),
     arrayBuffers: gauge('nodejs_arraybuffers_bytes', 'Memory of Buffers and ArrayBuffers.'),
     heapLimit: gauge('nodejs_heap_limit_bytes', 'V8 heap limit, at which the process crashes.'),
-    eventLoopDelay: histogram('nodejs_eventloop_delay_seconds', 'Event loop delay: how late a 20 ms timer fires.', {
+    eventLoopDelay: histogram('nodejs_eventloop_delay_seconds', 'Event loop delay: how late a periodic timer fires.', {
       buckets: 'loopSeconds'
     }),
     eventLoopTime: counter(
