@@ -26,10 +26,15 @@ export function connectionsThatFit(configuredMax: number, filesMax: number | nul
   return Math.max(1, Math.min(configuredMax, filesMax - reservedDescriptors(filesMax)))
 }
 
-/** How many segment files may be open: the reserved descriptors, minus some for startup, shutdown and admin port. */
-export function segmentFilesThatFit(filesMax: number | null): number {
+/**
+ * How many segment files may be open: the reserved descriptors, minus some for startup, shutdown and admin port, plus
+ * most of those that `connectionsMax` client sockets leave unused.
+ */
+export function segmentFilesThatFit(filesMax: number | null, connectionsMax: number): number {
   if (filesMax === null) return SEGMENT_FILES_MAX
-  return Math.min(SEGMENT_FILES_MAX, reservedDescriptors(filesMax) - RESERVED_MIN / 2)
+  const reserved = reservedDescriptors(filesMax)
+  const unused = Math.max(0, filesMax - reserved - connectionsMax)
+  return Math.min(SEGMENT_FILES_MAX, reserved - RESERVED_MIN / 2 + Math.floor(unused * (1 - RESERVED_SHARE)))
 }
 
 function reservedDescriptors(filesMax: number): number {

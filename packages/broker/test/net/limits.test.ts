@@ -4,7 +4,7 @@ import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { type Acceptor, adopt } from '../../src/net/acceptor.ts'
 import { ConnectionScheduler } from '../../src/net/connection-scheduler.ts'
-import { connectionsThatFit } from '../../src/net/descriptor-limit.ts'
+import { connectionsThatFit, segmentFilesThatFit } from '../../src/net/descriptor-limit.ts'
 import { MemoryBudget } from '../../src/net/memory-budget.ts'
 import type { Exchange, ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
@@ -56,6 +56,12 @@ test.for([
 test('connections take three quarters of the open files, and leave at least 64', () => {
   const fitting = [13_335, 13_334, 13_333, 256, 255].map(filesMax => connectionsThatFit(10_000, filesMax))
   expect(fitting).toEqual([10_000, 10_000, 9_999, 192, 191])
+})
+
+test('segment files get most of the descriptors that connections cannot use', () => {
+  const fitting = [1_024, 13_334, 20_000, 65_536].map(filesMax => segmentFilesThatFit(filesMax, 10_000))
+  expect(fitting).toEqual([224, 3_302, 8_718, 16_384])
+  expect(segmentFilesThatFit(20_000, 20_000)).toBe(4_968)
 })
 
 test('a third of the stall time applies while other connections wait for memory', async () => {

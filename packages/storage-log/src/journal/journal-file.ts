@@ -33,9 +33,35 @@ export interface JournaledLog {
   flushSegment(done: (error: DiskError | null) => void): boolean
 }
 
+/** For each log, the number of journal files that have it in `unflushedLogs`. A log in neither file is absent. */
+export type UnflushedCounts = Map<JournaledLog, number>
+
+/** A set that keeps `UnflushedCounts` up to date, so that the size of the union of two such sets is known. */
+class CountedLogs extends Set<JournaledLog> {
+  readonly #counts: UnflushedCounts
+
+  constructor(counts: UnflushedCounts) {
+    super()
+    this.#counts = counts
+  }
+
+  override add(log: JournaledLog): this {
+    if (this.has(log)) return this
+    this.#counts.set(log, (this.#counts.get(log) ?? 0) + 1)
+    return super.add(log)
+  }
+
+  override delete(log: JournaledLog): boolean {
+    if (!super.delete(log)) return false
+    if (this.#counts.get(log) === 1) this.#counts.delete(log)
+    else this.#counts.set(log, 1)
+    return true
+  }
+}
+
 export class JournalFile {
   /** The logs that have entries in this file and whose segments may not be fsynced yet. */
-  readonly unflushedLogs = new Set<JournaledLog>()
+  readonly unflushedLogs: Set<JournaledLog>
   /** The names of the logs that have entries in this file but have not been opened since startup. */
   readonly unopenedLogs: Set<string>
   readonly #disk: Disk
@@ -54,7 +80,8 @@ export class JournalFile {
   #previousLogNames: ReadonlySet<string> = new Set()
   #isReplaced: boolean
 
-  constructor(disk: Disk, directory: string, recoveredFile: RecoveredJournalFile) {
+  constructor(disk: Disk, directory: string, recoveredFile: RecoveredJournalFile, counts: UnflushedCounts) {
+    this.unflushedLogs = new CountedLogs(counts)
     this.#disk = disk
     this.#directory = directory
     this.#name = recoveredFile.file
@@ -96,12 +123,12 @@ export class JournalFile {
   }
 
   /** Stops tracking these logs, whose entries were invalidated. */
-  invalidate(names: readonly string[]): void {
+  invalidate(names: ReadonlySet<string>): void {
     for (const name of names) {
       this.#logNames.delete(name)
       this.unopenedLogs.delete(name)
     }
-    for (const log of this.unflushedLogs) if (names.includes(log.name)) this.unflushedLogs.delete(log)
+    for (const log of this.unflushedLogs) if (names.has(log.name)) this.unflushedLogs.delete(log)
   }
 
   /** Starts a new generation, which overwrites the file from its beginning. */

@@ -1,7 +1,7 @@
 // The write-ahead journal of a log directory: one fsync makes the recent writes of many logs durable.
 import { type Clock, type Disk, DiskError } from '@streambus/base'
 import { isResourceExhausted } from '../errors.ts'
-import { type JournaledLog, JournalFile } from './journal-file.ts'
+import { type JournaledLog, JournalFile, type UnflushedCounts } from './journal-file.ts'
 import { entryBytes, FrameBuilder } from './journal-frame.ts'
 import { type RecoveredJournalFiles, syncLastSegment } from './replay-journal.ts'
 import { SegmentSyncPacer } from './segment-sync-pacer.ts'
@@ -36,6 +36,7 @@ export class Journal {
   readonly #onBegin: () => void
   readonly #frame = new FrameBuilder()
   readonly #topicIds = new WeakMap<JournaledLog, Buffer>()
+  readonly #unflushed: UnflushedCounts = new Map()
   #current: JournalFile
   #other: JournalFile
   /** Fsyncs the segments that have entries in `#other`. */
@@ -55,8 +56,8 @@ export class Journal {
     this.#disk = disk
     this.#directory = directory
     this.#onBegin = onBegin
-    this.#other = new JournalFile(disk, directory, older)
-    this.#current = new JournalFile(disk, directory, newer)
+    this.#other = new JournalFile(disk, directory, older, this.#unflushed)
+    this.#current = new JournalFile(disk, directory, newer, this.#unflushed)
     if (newer.generation === 0) this.#current.begin(1)
   }
 
@@ -122,8 +123,9 @@ export class Journal {
    * Throws DiskError.
    */
   invalidate(names: readonly string[]): void {
-    const queuedLogs = this.#queuedLogs.filter(({ name }) => names.includes(name))
-    this.#queuedLogs = this.#queuedLogs.filter(log => !queuedLogs.includes(log))
+    const nameSet = new Set(names)
+    const queuedLogs = this.#queuedLogs.filter(({ name }) => nameSet.has(name))
+    this.#queuedLogs = this.#queuedLogs.filter(({ name }) => !nameSet.has(name))
     for (const log of queuedLogs) log.syncFile()
     const journaledNames = names.filter(name => this.has(name))
     if (journaledNames.length === 0) return
@@ -131,7 +133,7 @@ export class Journal {
     for (const name of journaledNames) this.#frame.addInvalidation(name)
     this.#current.write(this.#frame, [])
     this.#current.syncNow()
-    for (const file of [this.#current, this.#other]) file.invalidate(journaledNames)
+    for (const file of [this.#current, this.#other]) file.invalidate(new Set(journaledNames))
   }
 
   /**
@@ -147,9 +149,8 @@ export class Journal {
    * Fsyncs the segments of all journaled logs concurrently. Call it before closing them, which would fsync serially.
    */
   async flushLogs(): Promise<void> {
-    const logs = new Set([...this.#current.unflushedLogs, ...this.#other.unflushedLogs])
     const flushes = Array.from(
-      logs,
+      this.#unflushed.keys(),
       log => new Promise<void>(resolve => log.flushSegment(() => resolve()) || resolve())
     )
     await Promise.all(flushes)
@@ -169,13 +170,7 @@ export class Journal {
   }
 
   #exceedsLogLimit(log: JournaledLog): boolean {
-    const currentLogs = this.#current.unflushedLogs
-    const otherLogs = this.#other.unflushedLogs
-    if (currentLogs.has(log) || otherLogs.has(log)) return false
-    let count = currentLogs.size + this.#queuedLogs.length
-    if (count + otherLogs.size < this.#logsMax) return false
-    for (const otherLog of otherLogs) if (!currentLogs.has(otherLog)) count++
-    return count >= this.#logsMax
+    return !this.#unflushed.has(log) && this.#unflushed.size + this.#queuedLogs.length >= this.#logsMax
   }
 
   /** The current generation's size, as a fraction of the size at which the journal rotates. */

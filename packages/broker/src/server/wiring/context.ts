@@ -144,6 +144,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
   const { events, addEvent, log } = createEventHistory(options, state, tasks)
   const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { clock, log, metrics, repeated })
   const auditTrail = new AuditTrail({ disk, clock, tasks, log, values: config.values, metrics, repeated })
+  const connectionsMax = config.values['max.connections'] * config.listeners.length
   return {
     options,
     config,
@@ -166,7 +167,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
     audit: auditTrail.events,
     pool: new BufferPool(IDLE_BUFFER_BYTES_MAX),
     fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
-    openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax()), new TailCache())
+    openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax(), connectionsMax), new TailCache())
   }
 }
 
