@@ -63,11 +63,10 @@ export function electionRule(
   configs: ReadonlyMap<string, string>,
   broker: ConfigValues
 ): { readonly isUncleanAllowed: boolean; readonly mayLoseUnflushed: boolean; readonly isCompacted: boolean } {
-  const values = topicValues(configs, broker)
   return {
-    isUncleanAllowed: values['unclean.leader.election.enable'],
-    mayLoseUnflushed: values['flush.policy'] === 'os',
-    isCompacted: values['cleanup.policy'].includes('compact')
+    isUncleanAllowed: topicValue('unclean.leader.election.enable', configs, broker),
+    mayLoseUnflushed: topicValue('flush.policy', configs, broker) === 'os',
+    isCompacted: topicValue('cleanup.policy', configs, broker).includes('compact')
   }
 }
 
@@ -111,12 +110,17 @@ function inheritsFrom(topicSetting: TopicSettingName, name: string): boolean {
 
 /** Resolves every topic setting from the overrides and `broker`. An override that cannot be parsed is ignored. */
 export function topicValues(configs: ReadonlyMap<string, string>, broker: ConfigValues): TopicValues {
-  const entries = TOPIC_SETTING_NAMES.map(name => {
-    const text = configs.get(name)
-    const parsed = text === undefined ? null : TOPIC_SETTINGS[name].setting.parse(text)
-    return [name, parsed !== null && 'value' in parsed ? parsed.value : inheritedValue(name, broker)]
-  })
-  return Object.fromEntries(entries) as TopicValues
+  return Object.fromEntries(TOPIC_SETTING_NAMES.map(name => [name, topicValue(name, configs, broker)])) as TopicValues
+}
+
+function topicValue<Name extends keyof TopicValues>(
+  name: Name,
+  configs: ReadonlyMap<string, string>,
+  broker: ConfigValues
+): TopicValues[Name] {
+  const text = configs.get(name)
+  const parsed = text === undefined ? null : TOPIC_SETTINGS[name].setting.parse(text)
+  return (parsed !== null && 'value' in parsed ? parsed.value : inheritedValue(name, broker)) as TopicValues[Name]
 }
 
 /** Applies a topic's overrides to the broker's defaults. */

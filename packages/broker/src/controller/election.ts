@@ -132,5 +132,6 @@ export function withChange(partition: PartitionImage, change: PartitionChange): 
 }
 
 function isSame(a: number | readonly number[], b: number | readonly number[]): boolean {
-  return String(a) === String(b)
+  if (typeof a === 'number' || typeof b === 'number') return a === b
+  return a.length === b.length && a.every((each, index) => each === b[index])
 }
