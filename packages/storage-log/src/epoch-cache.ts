@@ -225,8 +225,8 @@ export class EpochCache {
     // Drop the epochs that start at or after `startOffset`, because they never wrote a record.
     const retainedCount = this.#countBelow(startOffset)
     return {
-      epochs: [...this.#epochs.slice(0, retainedCount), epoch],
-      starts: [...this.#startOffsets.slice(0, retainedCount), startOffset]
+      epochs: this.#epochs.slice(0, retainedCount).concat(epoch),
+      starts: this.#startOffsets.slice(0, retainedCount).concat(startOffset)
     }
   }
 

@@ -37,7 +37,6 @@ export class LogTail {
   readonly #layout: LogLayout
   readonly #rollPolicy: RollPolicy
   readonly #unsyncedWrites = new UnsyncedWrites()
-  readonly #writeParts: Uint8Array[] = [Buffer.alloc(0)]
   #config: LogConfig
   #endOffset: number
   #state: 'open' | 'failed' | 'closed' = 'open'
@@ -243,6 +242,7 @@ export class LogTail {
   }
 
   roll(nowMs: number): void {
+    this.flusher.onActivity?.()
     this.guarded(() => this.rolls.roll(nowMs))
     this.#reporter.rolled()
   }
@@ -300,9 +300,8 @@ export class LogTail {
   }
 
   #write(bytes: Buffer, start: number, end: number, origin: AppendOrigin): void {
-    this.#writeParts[0] = start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end)
     try {
-      this.#layout.active.write(this.#writeParts)
+      this.#layout.active.write([start === 0 && end === bytes.length ? bytes : bytes.subarray(start, end)])
     } catch (error) {
       const appendError = this.#handleWriteError(error)
       if (origin === 'client' || !this.#tryReleaseReserve(error)) throw appendError

@@ -324,6 +324,16 @@ export class Log {
     this.#flusher.onDurable(listener)
   }
 
+  /** Sets the function that is called for each append, truncation, segment roll and group commit. */
+  onActivity(listener: () => void): void {
+    this.#flusher.onActivity = listener
+  }
+
+  /** Whether a group commit or a segment roll is unfinished. */
+  get isSyncing(): boolean {
+    return this.#flusher.isRunning || this.#layout.pendingRolls.length > 0
+  }
+
   /** The monotonic time of the oldest unsynced write, or −1 if all writes are durable. */
   get unsyncedSinceMs(): number {
     return this.#flusher.unsyncedSinceMs

@@ -258,13 +258,23 @@ export class LocalView implements BrokerView {
     const { directories, claimed, partitions, quorum, diskWatch } = this.#parts
     const onlineViews = directories.map(directory => {
       const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
-      let usedBytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
-      for (const { log } of partitions.in(directory)) usedBytes += log.sizeBytes + log.indexFiles.indexFileBytes
       const { rejection, failing, warning, isStalled } = diskWatch.stateOf(directory)
       const { space, error } = this.#diskSpaceOf(directory.path, isStalled)
       const { path } = directory
       const state = { refusal: rejection ?? failing, warning, isStalled }
-      return { path, isNew: claimed.newPaths.has(path), usedBytes, space, error, ...state }
+      return {
+        path,
+        isNew: claimed.newPaths.has(path),
+        // A getter, because it visits every log, and health checks do not need it.
+        get usedBytes(): number {
+          let bytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
+          for (const { log } of partitions.in(directory)) bytes += log.sizeBytes + log.indexFiles.indexFileBytes
+          return bytes
+        },
+        space,
+        error,
+        ...state
+      }
     })
     const offlineViews = claimed.failedDirectories.map(({ path, error }) => {
       return { path, usedBytes: 0, space: null, error, refusal: null, warning: null, isStalled: false }

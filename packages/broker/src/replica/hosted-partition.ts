@@ -3,6 +3,7 @@
 import { assert, DiskError, mark } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
 import { isUnreadable, LogCorrupt } from '@streambus/storage-log'
+import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
 import { catchUpLogStart } from './bounds/enforce.ts'
@@ -194,6 +195,8 @@ export interface TopicEntry {
   readonly name: string
   /** The image that was applied last. */
   image: TopicImage
+  /** The settings that were applied last. */
+  settings?: TopicSettings
   readonly reporter: TopicReporter
   /**
    * The replicas by partition index. An entry is null if the log is corrupt or missing, and undefined if this broker
@@ -225,11 +228,9 @@ export function offlineLeaders(
   entries: Iterable<TopicEntry>,
   nodeId: number
 ): { topicId: string; image: PartitionImage }[] {
-  return [...entries]
-    .filter(({ partitions }) => partitions.includes(null))
-    .flatMap(({ id: topicId, image: topic, partitions }) =>
-      topic.partitions
-        .filter(({ index, leader }) => partitions[index] === null && leader === nodeId)
-        .map(image => ({ topicId, image }))
-    )
+  return [...entries].flatMap(({ id: topicId, image: topic, partitions }) =>
+    topic.partitions
+      .filter(({ index, leader }) => partitions[index] === null && leader === nodeId)
+      .map(image => ({ topicId, image }))
+  )
 }

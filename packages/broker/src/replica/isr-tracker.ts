@@ -75,6 +75,8 @@ export interface IsrTrackerOptions {
   readonly startOffset: number
   /** Called when the high watermark may be able to advance. */
   readonly onChange: () => void
+  /** Called when `tick` is needed again after `tryQuiesce`. */
+  readonly onActive?: () => void
 }
 
 export interface LeaderOffsets {
@@ -132,6 +134,14 @@ function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }:
   return follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset
 }
 
+/** Whether a follower broker has been silent for so long that even its caught-up replicas are out of sync. */
+export function isOverdue(
+  { brokerId, lastContactMs }: FollowerContact,
+  { clock, lagMsMax, sessionTimeoutMs }: Pick<IsrHost, 'clock' | 'lagMsMax' | 'sessionTimeoutMs'>
+): boolean {
+  return clock.monotonicMs() - lastContactMs > Math.min(lagMsMax(brokerId), sessionTimeoutMs())
+}
+
 /**
  * A partition's followers, as its leader sees them in one epoch. While an ISR change is pending, both the old and the
  * proposed ISR count, so that whichever the controller elects from has all acknowledged records (KIP-497).
@@ -139,7 +149,6 @@ function hasCommitted(follower: Follower, { highWatermark, logStartOffset = 0 }:
 export class IsrTracker {
   readonly #options: IsrTrackerOptions
   readonly #host: IsrHost
-  readonly #leaderSinceMs: number
   #followers: readonly Follower[] = []
   #roles: ReplicaRoles
   #proposed: IsrProposal | null = null
@@ -147,11 +156,15 @@ export class IsrTracker {
   #possibleElr: readonly number[]
   /** The earliest time to resend a proposal without a response, or to propose again after a rejection. */
   #nextProposalMs = 0
+  /** The log end offset at `tryQuiesce`, or −1 if the partition is not quiet. */
+  #quietEndOffset = -1
+  /** Since when this leader has had records to replicate. Infinity while its log has never had any. */
+  #firstRecordMs: number
 
   constructor(roles: ReplicaRoles, options: IsrTrackerOptions) {
     this.#options = options
     this.#host = options.host
-    this.#leaderSinceMs = options.host.clock.monotonicMs()
+    this.#firstRecordMs = options.startOffset > 0 ? options.host.clock.monotonicMs() : Number.POSITIVE_INFINITY
     this.#roles = roles
     this.#possibleElr = roles.eligible ?? []
     this.#applyRoles(roles)
@@ -176,6 +189,7 @@ export class IsrTracker {
 
   /** Adopts the state from the metadata, if it is newer. */
   update(roles: ReplicaRoles): void {
+    this.#wake()
     if (roles.partitionEpoch >= this.#roles.partitionEpoch) this.#possibleElr = roles.eligible ?? []
     if (roles.partitionEpoch <= this.#roles.partitionEpoch) return
     this.#applyRoles(roles)
@@ -280,6 +294,7 @@ export class IsrTracker {
     if (follower === undefined) return false
     // Ignore a request that the follower sent before its restart.
     if (contact.brokerEpoch < (follower.contact?.brokerEpoch ?? -1)) return true
+    this.#wake()
     const nowMs = this.#host.clock.monotonicMs()
     const isAlmostCaughtUp = offset >= follower.lastFetchLeaderEndOffset && nowMs - follower.lastFetchMs <= JOIN_WAIT_MS
     follower.almostCaughtUpUntilMs =
@@ -308,18 +323,61 @@ export class IsrTracker {
 
   /** Called when the follower has not appended the records sent to it, or has stopped fetching this partition. */
   markStuck(brokerId: number): void {
+    this.#wake()
     const follower = this.#followers.find(each => each.brokerId === brokerId)
     if (follower !== undefined) follower.stuckSinceMs = Math.min(follower.stuckSinceMs, this.#host.clock.monotonicMs())
+  }
+
+  /** Called after each append. */
+  appended(): void {
+    this.#wake()
+    if (this.#firstRecordMs === Number.POSITIVE_INFINITY) this.#firstRecordMs = this.#host.clock.monotonicMs()
+  }
+
+  /**
+   * Returns the followers' contacts if the partition is quiet, and otherwise null. `tick` may then be omitted until
+   * `onActive` is called, or `isOverdue` changes for one of these contacts.
+   */
+  tryQuiesce(leader: LeaderOffsets, isCompacted: boolean): FollowerContact[] | null {
+    const { logEndOffset, highWatermark, logStartOffset = 0 } = leader
+    if (highWatermark < logEndOffset || this.#proposed !== null || this.#hasEligible) return null
+    const contacts: FollowerContact[] = []
+    for (const follower of this.#followers) {
+      const { brokerId, contact, endOffset, stuckSinceMs, isJoining } = follower
+      const isAbsent = contact === null || isOverdue(contact, this.#host)
+      const isAtEnd = endOffset >= logEndOffset && follower.logStartOffset >= logStartOffset
+      // Compaction's wait for an absent follower ends with time alone.
+      const isQuiet = this.members.includes(brokerId)
+        ? !isAbsent && isAtEnd && stuckSinceMs === Number.POSITIVE_INFINITY
+        : isAbsent && !isJoining && !isCompacted
+      if (!isQuiet) return null
+      if (contact !== null) contacts.push(contact)
+    }
+    this.#quietEndOffset = logEndOffset
+    return contacts
+  }
+
+  /** Makes up for the ticks that were omitted while the partition was quiet. */
+  #wake(): void {
+    if (this.#quietEndOffset < 0) return
+    this.#renewCaughtUp(this.#quietEndOffset)
+    this.#quietEndOffset = -1
+    this.#options.onActive?.()
+  }
+
+  /** Any fetch keeps a follower at the log end caught up, because it omits partitions that have no new records. */
+  #renewCaughtUp(logEndOffset: number): void {
+    for (const follower of this.#followers) {
+      if (follower.contact !== null && follower.endOffset >= logEndOffset)
+        follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
+    }
   }
 
   /** Called a few times a second. Removes followers that lag or have stopped fetching from the ISR. */
   tick(leader: LeaderOffsets): void {
     const nowMs = this.#host.clock.monotonicMs()
+    this.#renewCaughtUp(leader.logEndOffset)
     for (const follower of this.#followers) {
-      // Any fetch keeps a follower at the log end caught up, because it omits partitions that have no new records.
-      if (follower.contact !== null && follower.endOffset >= leader.logEndOffset) {
-        follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.contact.lastContactMs)
-      }
       this.#updateJoining(follower, leader, nowMs)
       // A corrupt leader's compaction keeps waiting. Otherwise the follower might have to resync, discarding a log that
       // the leader's repair needs.
@@ -405,7 +463,8 @@ export class IsrTracker {
   }
 
   #isOutOfSync({ brokerId, contact, caughtUpMs, stuckSinceMs }: Follower, nowMs: number): boolean {
-    const activeMs = Math.min(contact?.lastContactMs ?? this.#leaderSinceMs, stuckSinceMs)
+    // A follower may need many seconds to create the replicas of a large topic. That delays nothing before a write.
+    const activeMs = Math.min(contact?.lastContactMs ?? this.#firstRecordMs, stuckSinceMs)
     const lastContactMs = Math.max(activeMs, this.#host.lastPauseEndMs())
     return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
   }

@@ -175,7 +175,9 @@ export class Leadership {
     else if (roles.replicas.length > 1) {
       const { topicId, index, log } = this.replica
       const onChange = (): void => this.#onIsrChanged()
-      this.#isr = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange })
+      const onActive = (): void => this.replica.markActive()
+      this.#isr = new IsrTracker(roles, { host, topicId, index, startOffset: this.#startOffset, onChange, onActive })
+      if (log.logEndOffset > this.#startOffset) this.#isr.appended()
       // Fsync the records replicated from the previous leader, because no Produce request will trigger that fsync.
       log.requestSync()
       this.replica.limitPurgedOffset(Math.max(this.#startOffset, this.replica.highWatermark))
@@ -197,6 +199,13 @@ export class Leadership {
     this.#isr?.tick(this.#offsets)
     if (this.replica.needsRepair && this.#isr?.size === 1) this.replica.abandonLostRanges(this.#isr.furthestFollowerEnd)
     for (const watcher of this.#logEndWatchers) watcher.tick()
+  }
+
+  /** Null if `checkFollowers` must be called again. See IsrTracker.tryQuiesce. */
+  tryQuiesce(): readonly FollowerContact[] | null {
+    if (this.#isr === null) return []
+    const isHealthy = !this.isAppendFailing && !this.replica.needsRepair && this.inSyncCount >= this.minInSync
+    return isHealthy ? this.#isr.tryQuiesce(this.#offsets, this.replica.settings.isCompacted) : null
   }
 
   /** How far behind each follower is. */
@@ -323,6 +332,7 @@ export class Leadership {
     } catch (error) {
       if (error instanceof AppendError && isDiskFull(error.cause)) directory.writeFailed()
       else if (error instanceof AppendError && error.errorName === 'KAFKA_STORAGE_ERROR') this.#isAppendFailing = true
+      this.replica.markActive()
       throw error
     }
   }
@@ -507,6 +517,7 @@ export class Leadership {
   }
 
   #notifyFollowers(batch: Buffer | null): void {
+    this.#isr?.appended()
     for (const watcher of this.#logEndWatchers) watcher.appended(batch)
   }
 

@@ -1,11 +1,13 @@
 // All replicas on this broker: looks them up, and opens, reconfigures and closes them as the metadata changes.
 
+import { isDeepStrictEqual } from 'node:util'
 import { DiskError, mark, runBlocking } from '@streambus/base'
 import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import { isHidden } from '../metadata/hidden-topics.ts'
 import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
+import { ActiveReplicas, type Worklist } from './active-replicas.ts'
 import { type ApplySteps, withBlockingWaits } from './apply-steps.ts'
 import { limitsOf } from './bounds/limits.ts'
 import type { NotLeaderError } from './commit-queue.ts'
@@ -86,6 +88,11 @@ export class ReplicaManager {
   readonly #leadersWithWaiters = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
   readonly #topicsWithFlushMs = new Set<TopicEntry>()
+  /** Topics that have had an offline replica. */
+  readonly #topicsWithOffline = new Set<TopicEntry>()
+  readonly #active: ActiveReplicas<Replica>
+  /** The replicas that may have an fsync in flight. */
+  readonly #syncing: Worklist<Replica>
   readonly #opener: ReplicaOpener
   readonly #remover: ReplicaRemover
   readonly #applier: TopicApplier
@@ -95,6 +102,8 @@ export class ReplicaManager {
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options
+    this.#active = new ActiveReplicas(options.clock, () => this.all())
+    this.#syncing = this.worklist()
     this.#remover = new ReplicaRemover(options)
     this.retained = new RetainedReplicas(options, this.#remover, ({ logDir, topic, partition }) => {
       return this.find(topic, partition)?.log.directory === logDir.partitionPath(topic, partition)
@@ -176,6 +185,11 @@ export class ReplicaManager {
     }
   }
 
+  /** A new worklist for a periodic check, which then need not visit idle replicas. */
+  worklist(): Worklist<Replica> {
+    return this.#active.worklist()
+  }
+
   /** The partitions that may have a batch that is not yet committed. */
   get leadershipsWithWaiters(): Iterable<Leadership> {
     return this.#leadersWithWaiters
@@ -198,13 +212,19 @@ export class ReplicaManager {
 
   /** Partitions that exist and whose log cannot be used. */
   *offline(): IterableIterator<{ topic: string; index: number }> {
-    for (const { name, partitions } of this.#topicsByName.values()) {
+    for (const { name, partitions } of this.#offlineTopics()) {
       for (const [index, partition] of partitions.entries()) if (partition === null) yield { topic: name, index }
     }
   }
 
+  #offlineTopics(): Iterable<TopicEntry> {
+    for (const entry of this.#topicsWithOffline)
+      if (!entry.partitions.includes(null)) this.#topicsWithOffline.delete(entry)
+    return this.#topicsWithOffline
+  }
+
   offlineLeaders(): Pick<CorruptPartition, 'topicId' | 'image'>[] {
-    const leaders = offlineLeaders(this.#topicsByName.values(), this.#options.nodeId)
+    const leaders = offlineLeaders(this.#offlineTopics(), this.#options.nodeId)
     return leaders.filter(({ topicId, image }) => !this.#corruptLogs.has(partitionKey({ id: topicId }, image)))
   }
 
@@ -285,6 +305,11 @@ export class ReplicaManager {
     return directories.some(directory => stateOf(directory).isOutOfSpace)
   }
 
+  get hasStalledDirectory(): boolean {
+    const { directories, stateOf } = this.#options
+    return directories.some(directory => stateOf(directory).isStalled)
+  }
+
   /** Deleted topics and replicas that still have files on this broker. */
   get pendingDeletion(): { readonly topics: number; readonly replicas: number } {
     return this.#remover.pending
@@ -293,7 +318,11 @@ export class ReplicaManager {
   /** The duration of the oldest pending fsync in `directory`; 0 if there is none. */
   syncRunningMs(directory: LogDirectory, nowMs: number): number {
     let longestMs = 0
-    for (const { log } of this.in(directory)) longestMs = Math.max(longestMs, log.syncRunningMs(nowMs))
+    for (const replica of this.#syncing) {
+      const { log } = replica
+      if (!log.isSyncing) this.#syncing.settle(replica)
+      else if (this.logDirOf(replica) === directory) longestMs = Math.max(longestMs, log.syncRunningMs(nowMs))
+    }
     return longestMs
   }
 
@@ -400,6 +429,7 @@ export class ReplicaManager {
       this.#topicsById.set(topic.id, entry)
     }
     const before = entry.image
+    const isUnchanged = this.#unchangedPartitions(entry, topic, settings)
     entry.image = topic
     entry.partitionCount = topic.partitions.length
     if (settings.log.flushMs < LOG_CONFIG_DEFAULTS.flushMs) this.#topicsWithFlushMs.add(entry)
@@ -407,6 +437,7 @@ export class ReplicaManager {
     for (const partition of topic.partitions) {
       const { index } = partition
       const open = entry.partitions[index]
+      if (open != null && isUnchanged(open, partition)) continue
       // Rewind an open replica in steps, because saving its void records may take long.
       if (topic.rewinds !== undefined && open != null && !this.#isClosed) yield* tryRewind(open, topic, this.#options)
       if (this.#isClosed) return
@@ -429,6 +460,24 @@ export class ReplicaManager {
       }
       yield
     }
+  }
+
+  /** Finds the open replicas that a change of `topic` does not affect, so that one ISR change costs one replica. */
+  #unchangedPartitions(
+    entry: TopicEntry,
+    topic: TopicImage,
+    settings: TopicSettings
+  ): (hosted: HostedPartition, partition: PartitionImage) => boolean {
+    const before = entry.image
+    const previous = { ...before, partitions: null, settings: entry.settings }
+    entry.settings = settings
+    // A rewind that has failed is repeated with each change.
+    if (topic.rewinds !== undefined || !isDeepStrictEqual(previous, { ...topic, partitions: null, settings }))
+      return () => false
+    return ({ replica }, partition) =>
+      partition === before.partitions[partition.index] &&
+      replica.remote === this.#remoteOf(topic.id, partition.index) &&
+      !replica.needsResync
   }
 
   /** Deletes a replica that was reassigned, or quarantines it if the other replicas may lack its records. */
@@ -473,7 +522,7 @@ export class ReplicaManager {
     try {
       const remote = this.#remoteOf(entry.id, index)
       for (const undeleted of this.retained.reinstate(entry.image, index)) this.#opener.recoverUndeleted(...undeleted)
-      const replica = this.#opener.open(entry, image, settings, { remote, onCorruption })
+      const replica = this.#opener.open(entry, image, settings, { remote, onCorruption, onActive: this.#active.add })
       const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
       return this.#tryApplyRole(entry, hosted, image)
     } catch (error) {
@@ -483,6 +532,7 @@ export class ReplicaManager {
       if (error instanceof LogCorrupt || error instanceof ReplicaLost) this.#markUnreadable(entry, image)
       mark('a replica cannot be opened')
       this.#options.onOffline(entry.name, index, error)
+      this.#topicsWithOffline.add(entry)
       return null
     }
   }
@@ -526,6 +576,7 @@ export class ReplicaManager {
     this.#opener.requireRecovery(hosted.replica)
     this.#topicsToRetry.add(entry.id)
     this.#options.onOffline(entry.name, hosted.replica.index, error)
+    this.#topicsWithOffline.add(entry)
   }
 
   /** Closes all replicas of the topic before the generator first yields, then retains or deletes their files. */
@@ -533,6 +584,7 @@ export class ReplicaManager {
     this.#topicsByName.delete(entry.name)
     this.#topicsById.delete(entry.id)
     this.#topicsWithFlushMs.delete(entry)
+    this.#topicsWithOffline.delete(entry)
     entry.reporter.gone()
     for (const partition of entry.image.partitions) this.#corruptLogs.delete(partitionKey(entry, partition))
     const open = entry.partitions.filter(hosted => hosted != null)
@@ -572,6 +624,7 @@ export class ReplicaManager {
     const hosted = entry.partitions[index]
     const paths = this.#remover.removablePathsOf(entry, index)
     entry.partitions[index] = state
+    if (state === null) this.#topicsWithOffline.add(entry)
     if (hosted != null) this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
     return paths
   }
@@ -580,6 +633,7 @@ export class ReplicaManager {
     const { replica, leadership } = hosted
     endFollowerReader(hosted, error)
     this.#opener.forget(replica)
+    this.#active.remove(replica)
     this.retained.addCandidate(replica.topic, replica.index)
     replica.markClosed()
     leadership?.end(error)

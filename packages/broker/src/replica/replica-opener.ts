@@ -57,6 +57,9 @@ export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly checkedLog?: (directory: string) => CheckedLog | null
 }
 
+/** The share of the open files that journaled logs may keep open. The rest is for reads of other segments. */
+const JOURNALED_FILES_SHARE = 0.75
+
 /** See `onTruncationFailed` in LogOptions. */
 type TruncationListener = (topic: string, index: number, error: Error) => void
 
@@ -84,7 +87,7 @@ export class ReplicaOpener {
     this.#locator = new PartitionLocator(options, deletions)
     this.#replicasByDir = new Map(directories.map(directory => [directory, new Set()]))
     for (const { journal } of directories) {
-      journal.limitTo(openFiles.max / 2 / directories.length)
+      journal.limitTo((openFiles.max * JOURNALED_FILES_SHARE) / directories.length)
       journal.paceWith(options.clock)
       journal.batchWith(write => afterTurn(options.clock, write))
     }
@@ -95,7 +98,7 @@ export class ReplicaOpener {
     { image: topic, reporter }: TopicEntry,
     image: PartitionImage,
     settings: TopicSettings,
-    options: Pick<ReplicaOptions, 'remote' | 'onCorruption'>
+    options: Pick<ReplicaOptions, 'remote' | 'onCorruption' | 'onActive'>
   ): Replica {
     const { disk, clock, nodeId } = this.#options
     const { index } = image

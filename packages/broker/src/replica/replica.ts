@@ -53,6 +53,8 @@ export interface ReplicaOptions {
   readonly onDeletable?: () => void
   /** Called each time that corruption is found. Default: it is not repaired. */
   readonly onCorruption?: () => void
+  /** Called when the replica has changed in a way that a periodic check may have to see. */
+  readonly onActive?: (replica: Replica) => void
   /** The segments in the object store when the replica is opened. Default: none. */
   readonly remote?: RemoteLog | null
   /** Reads remote segments. Default: reads of them fail. */
@@ -82,6 +84,7 @@ export class Replica extends ReplicaState {
   readonly #disk: Disk | null
   readonly #onDeletable: () => void
   readonly #onCorruption: () => void
+  readonly #onActive: ReplicaOptions['onActive']
   #log: Log
   #directory: DirectoryState
   #remote: RemoteLog | null
@@ -117,7 +120,18 @@ export class Replica extends ReplicaState {
     this.#onDeletable = options.onDeletable ?? (() => {})
     this.#onCorruption = options.onCorruption ?? (() => {})
     this.watermark = initialWatermark(options.log, options.committedOffset)
-    options.log.onDurable(() => this.#onDurable?.())
+    this.#onActive = options.onActive
+    this.#listenTo(options.log)
+  }
+
+  #listenTo(log: Log): void {
+    log.onDurable(() => this.#onDurable?.())
+    log.onActivity(() => this.markActive())
+  }
+
+  /** Puts the replica on the worklists of the periodic checks. See active-replicas.ts. */
+  markActive(): void {
+    this.#onActive?.(this)
   }
 
   /** `replaceLog` replaces the log and `directory`: do not keep either across turns of the event loop. */
@@ -195,7 +209,8 @@ export class Replica extends ReplicaState {
     this.#directory = directory
     this.#truncationCount++
     this.#unread = null
-    log.onDurable(() => this.#onDurable?.())
+    this.#listenTo(log)
+    this.markActive()
     if (!this.isSoleReplica) this.watchCorruption()
     // The reopened log starts later if a pending DeleteRecords request had already stored its new log start.
     if (log.logStartOffset > logStartOffset) this.#onRecordsDeleted()
@@ -305,6 +320,7 @@ export class Replica extends ReplicaState {
   /** Applies the partition's metadata and, if there are other replicas, starts the repair of lost ranges. */
   override updateRoles(roles: PartitionImage, nodeId: number): void {
     super.updateRoles(roles, nodeId)
+    this.markActive()
     if (this.isSoleReplica) return
     this.watchCorruption()
     const lostRange = this.#log.lostRanges.at(-1)
@@ -337,6 +353,7 @@ export class Replica extends ReplicaState {
   /** Requests a resync as for corruption below `endOffset`, but does not report a fault of the disk. */
   markForResync(endOffset: number): void {
     this.#corruptUntilOffset = Math.max(this.#corruptUntilOffset, endOffset)
+    this.markActive()
     this.#onCorruption()
   }
 
@@ -491,6 +508,7 @@ export class Replica extends ReplicaState {
   }
 
   #boundsMoved(): void {
+    this.markActive()
     this.#onLogStart?.()
     this.#onCommitted?.()
   }

@@ -10,12 +10,16 @@ export const PURGED_OFFSET_FILE = 'purged-offset'
 /** The offset below which tombstones may be gone. Loaded lazily, because only replicated or compacted logs need it. */
 export class PurgedOffset {
   readonly #disk: Disk
-  readonly #path: string
+  readonly #directory: string
   #offset: number | null | undefined
 
   constructor(disk: Disk, directory: string) {
     this.#disk = disk
-    this.#path = `${directory}/${PURGED_OFFSET_FILE}`
+    this.#directory = directory
+  }
+
+  get #path(): string {
+    return `${this.#directory}/${PURGED_OFFSET_FILE}`
   }
 
   /** Returns the offset, or null if the file is corrupt. Throws DiskError. */

@@ -34,12 +34,14 @@ export class Flusher implements JournaledLog {
   segment: Segment
   fromBytes = 0
   untilBytes = 0
+  /** See Log.onActivity. */
+  onActivity: (() => void) | null = null
   readonly #journal: Journal | null
   readonly #source: FlushSource
   readonly #clock: Clock
   readonly #reporter: LogReporter
   readonly #onFatal: (error: DiskError) => void
-  readonly #listeners: ((durableEndOffset: number) => void)[] = []
+  #listeners: readonly ((durableEndOffset: number) => void)[] = []
   readonly #fileSynced = (error: DiskError | null): void => {
     this.synced(error)
     this.notifyListeners()
@@ -85,6 +87,10 @@ export class Flusher implements JournaledLog {
     return !this.#isRunning ? 0 : Math.max(0, nowMonotonicMs - this.#startedMs)
   }
 
+  get isRunning(): boolean {
+    return this.#isRunning
+  }
+
   /** The time of the oldest unsynced write, or −1 if all writes are durable. */
   get unsyncedSinceMs(): number {
     return this.#unsyncedSinceMs
@@ -92,6 +98,7 @@ export class Flusher implements JournaledLog {
 
   /** Must be called after each write to the log. */
   wrote(nowMonotonicMs: number): void {
+    this.onActivity?.()
     if (this.#unsyncedSinceMs < 0) this.#unsyncedSinceMs = nowMonotonicMs
     if (this.#isRunning && this.#nextUnsyncedSinceMs < 0) this.#nextUnsyncedSinceMs = nowMonotonicMs
   }
@@ -107,7 +114,8 @@ export class Flusher implements JournaledLog {
   }
 
   onDurable(listener: (durableEndOffset: number) => void): void {
-    this.#listeners.push(listener)
+    // Unlike `push`, `concat` leaves no spare capacity, of which each log would keep 128 bytes.
+    this.#listeners = this.#listeners.concat(listener)
   }
 
   /**
@@ -129,6 +137,7 @@ export class Flusher implements JournaledLog {
 
   /** Called after the log was durably truncated or reset to `endOffset`. */
   truncatedTo(endOffset: number): void {
+    this.onActivity?.()
     this.#durable = endOffset
     this.#notified = Math.min(this.#notified, endOffset)
     // An fsync in flight must not report truncated offsets as durable.
@@ -225,6 +234,7 @@ export class Flusher implements JournaledLog {
   }
 
   #start(trigger: FlushTrigger): void {
+    this.onActivity?.()
     this.#trigger = trigger
     this.#coverAll()
     this.#isRunning = true

@@ -1,6 +1,7 @@
 // The sparse index of a segment that maps offsets to file positions (.index).
 const ENTRY_BYTES = 8
 const INITIAL_CAPACITY = 16
+const NO_PAIRS = new Int32Array(0)
 
 /**
  * Sparse map from offsets to file positions of one segment, held in memory and written out when the segment closes.
@@ -12,7 +13,7 @@ const INITIAL_CAPACITY = 16
 export class OffsetIndex {
   #count = 0
   /** Pairs of relative offset and position. The array is allocated on demand. */
-  #pairs = new Int32Array(0)
+  #pairs = NO_PAIRS
 
   get count(): number {
     return this.#count

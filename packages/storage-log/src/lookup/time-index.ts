@@ -1,6 +1,8 @@
 // The time index of a segment: maps timestamps to offsets, in Kafka's `.timeindex` format.
 const ENTRY_BYTES = 12
 const INITIAL_CAPACITY = 8
+const NO_TIMESTAMPS = new Float64Array(0)
+const NO_OFFSETS = new Int32Array(0)
 
 /**
  * Sparse map from timestamps to offsets of one segment, held in memory and written out when the segment closes.
@@ -11,8 +13,8 @@ const INITIAL_CAPACITY = 8
  */
 export class TimeIndex {
   #count = 0
-  #timestamps = new Float64Array(0)
-  #relativeOffsets = new Int32Array(0)
+  #timestamps = NO_TIMESTAMPS
+  #relativeOffsets = NO_OFFSETS
 
   get count(): number {
     return this.#count

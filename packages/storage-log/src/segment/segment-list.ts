@@ -18,7 +18,7 @@ export interface IndexFiles {
 export class SegmentList implements IndexFiles {
   readonly #segments: Segment[]
   /** Segments that could not be read, with the cause and the monotonic time at which reads may be retried. */
-  readonly #offlineSegments = new Map<Segment, { cause: Error; untilMs: number }>()
+  #offlineSegments: Map<Segment, { cause: Error; untilMs: number }> | null = null
   readonly #clock: Clock
   #inactiveBytes = 0
 
@@ -73,7 +73,7 @@ export class SegmentList implements IndexFiles {
   /** Returns the segment at `index` for reading. Throws SegmentOffline after a recent read error. */
   use(index: number): Segment {
     const segment = this.#segments[index] as Segment
-    if (this.#offlineSegments.size > 0) this.#checkOnline(segment)
+    if (this.#offlineSegments !== null) this.#checkOnline(segment)
     return segment
   }
 
@@ -81,6 +81,7 @@ export class SegmentList implements IndexFiles {
   takeOffline(path: string, cause: Error): Segment | null {
     const segment = this.#segments.find(candidate => candidate.path === path)
     if (segment === undefined) return null
+    this.#offlineSegments ??= new Map()
     this.#offlineSegments.set(segment, { cause, untilMs: this.#clock.monotonicMs() + OFFLINE_MS })
     return segment
   }
@@ -96,7 +97,7 @@ export class SegmentList implements IndexFiles {
   removeFirst(): void {
     assert(this.#segments.length > 1, 'the active segment stays')
     const removedSegment = this.#segments.shift() as Segment
-    this.#offlineSegments.delete(removedSegment)
+    this.#offlineSegments?.delete(removedSegment)
     this.#inactiveBytes -= removedSegment.sizeBytes
   }
 
@@ -123,14 +124,14 @@ export class SegmentList implements IndexFiles {
   }
 
   #checkOnline(segment: Segment): void {
-    const offlineState = this.#offlineSegments.get(segment)
+    const offlineState = this.#offlineSegments?.get(segment)
     if (offlineState === undefined) return
     if (this.#clock.monotonicMs() < offlineState.untilMs) throw new SegmentOffline(segment.path, offlineState.cause)
-    this.#offlineSegments.delete(segment)
+    this.#offlineSegments?.delete(segment)
   }
 
   #handleRemoved(removedSegments: readonly Segment[]): void {
-    for (const segment of removedSegments) this.#offlineSegments.delete(segment)
+    for (const segment of removedSegments) this.#offlineSegments?.delete(segment)
     this.#updateInactiveBytes()
   }
 

@@ -195,11 +195,14 @@ export class LocalFindings {
     const [directories, nowMs] = [view.logDirectories(), clock.monotonicMs()]
     const free = directories.map(({ space }) => space?.availableBytes ?? null)
     const earlier = this.#freeBytes.add(nowMs, free)
-    return directories.map((directory, index) => {
+    return directories.map(({ path, error, refusal, warning, isStalled }, index) => {
       const freeBytes = free[index] ?? null
       return {
-        ...directory,
-        error: directory.error ?? (directory.isStalled ? null : writeError(directory.path)),
+        path,
+        refusal,
+        warning,
+        isStalled,
+        error: error ?? (isStalled ? null : writeError(path)),
         freeBytes,
         fullInMs:
           earlier && fullInMs({ times: [earlier.atMs, nowMs], values: [earlier.value[index] ?? null, freeBytes] })

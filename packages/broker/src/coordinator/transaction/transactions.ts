@@ -61,6 +61,8 @@ export class Transactions {
   readonly #clock: Clock
   readonly #options: TransactionsOptions
   readonly #partitions: ReplicaManager
+  /** The replicas that may have an open transaction. */
+  readonly #worklist: ReturnType<ReplicaManager['worklist']>
   readonly #hangingSearch: HangingSearch
   #lastOutcomeWrite = Promise.resolve(true)
 
@@ -69,6 +71,7 @@ export class Transactions {
     this.#clock = clock
     this.#options = options
     this.#partitions = partitions
+    this.#worklist = partitions.worklist()
     this.hold = new CommitHold(clock)
     this.producerIds = new ProducerIds(() => controller.allocateProducerIds())
     this.topic = new InternalTopic(TRANSACTIONS_TOPIC, controller, () => ({
@@ -190,9 +193,9 @@ export class Transactions {
   }
 
   #unknownToLocalCoordinator(): readonly HangingTransaction[] {
-    const leaders = Array.from(this.#partitions.leaderships(), ({ replica }) => replica)
+    for (const replica of this.#worklist) if (replica.log.firstUndecidedOffset < 0) this.#worklist.settle(replica)
     // `leader` does not find hidden topics, whose open transactions the restore ends.
-    const visibleLeaders = leaders.filter(
+    const visibleLeaders = [...this.#worklist].filter(
       ({ topic, index }) => typeof this.#partitions.leader(topic, index) !== 'string'
     )
     return [...findHangingTransactions(visibleLeaders, this.all())]

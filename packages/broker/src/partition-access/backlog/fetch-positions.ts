@@ -181,6 +181,7 @@ export class FetchPositions {
   *expire(replicas: Iterable<FetchedReplica>): Generator<void, void> {
     const nowMs = this.#clock.monotonicMs()
     for (const [id, untilMs] of this.#redirectedUntilMs) if (untilMs <= nowMs) this.#redirectedUntilMs.delete(id)
+    if (this.#count === 0) return
     const sinceMs = nowMs - EXPIRY_MS
     const countBefore = this.#count
     let keptCount = 0

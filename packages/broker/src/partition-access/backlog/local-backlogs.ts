@@ -5,6 +5,7 @@ import type { Clock } from '@streambus/base'
 import { runSliced, slicedResult } from '@streambus/base/scheduling'
 import type { RetainedSegment, Unread } from '@streambus/storage-log'
 import { remoteRange } from '../../replica/across-tiers.ts'
+import type { Worklist } from '../../replica/active-replicas.ts'
 import { isExpirable, isJobExpirable } from '../../replica/bounds/bounds.ts'
 import { tryRead } from '../../replica/log-dirs/disk-failure.ts'
 import type { Replica } from '../../replica/replica.ts'
@@ -36,7 +37,7 @@ const CACHE_PERIOD_MS = 300_000
 const NO_RECORDS = { records: 0, isExact: true }
 
 export interface LocalBacklogsOptions {
-  readonly partitions: Pick<ReplicaManager, 'leader' | 'all'>
+  readonly partitions: Pick<ReplicaManager, 'leader' | 'all' | 'worklist'>
   readonly clock: Clock
   /** The clock that retention uses. */
   readonly retentionNowMs: () => number
@@ -51,6 +52,8 @@ type OffsetRange = Pick<Backlog, 'logStartOffset' | 'endOffset'>
 interface OffsetHistories {
   readonly ends: EndOffsetHistory
   readonly starts: StartOffsetHistory
+  /** The replica is off the worklist, so the rounds since the last sample have found it unchanged. */
+  isIdle: boolean
 }
 
 interface Search extends UnreadQuery<Unread> {
@@ -63,6 +66,7 @@ export class LocalBacklogs {
   readonly #unreadAges = new UnreadAges<Unread>({ entriesMax: CACHE_ENTRIES_MAX })
   readonly #remoteAges = new RemoteAges()
   readonly #histories = new WeakMap<Replica, OffsetHistories>()
+  readonly #worklist: Worklist<Replica>
   #cacheSweptMs: number
   /** The wall time at which the last complete round of samples began. A replica without a history was empty then. */
   #sampledMs: number
@@ -72,6 +76,7 @@ export class LocalBacklogs {
   constructor(options: LocalBacklogsOptions) {
     this.#options = options
     this.fetchPositions = new FetchPositions(options.clock)
+    this.#worklist = options.partitions.worklist()
     this.#cacheSweptMs = options.clock.monotonicMs()
     this.#sampledMs = options.clock.wallMs()
   }
@@ -128,13 +133,12 @@ export class LocalBacklogs {
   *#sampleSteps(): Generator<void, void> {
     const { clock, partitions } = this.#options
     const startedMs = clock.wallMs()
-    for (const replica of partitions.all()) {
+    // The wall clock has jumped back, which invalidates the samples of idle replicas too.
+    if (startedMs < this.#sampledMs) this.#worklist.addAll()
+    for (const replica of this.#worklist) {
       if (this.#isStopped) return
-      if (replica.log.logEndOffset > 0 || this.#histories.has(replica)) {
-        const { ends, starts } = this.#historyOf(replica)
-        ends.add(clock.wallMs(), endOffsetsOf(replica))
-        starts.add(clock.wallMs(), replica.clientLogStart)
-      }
+      const isEmpty = replica.log.logEndOffset === 0 && !this.#histories.has(replica)
+      if (isEmpty || this.#addSample(replica)) this.#worklist.settle(replica)
       yield
     }
     this.#sampledMs = startedMs
@@ -144,6 +148,16 @@ export class LocalBacklogs {
     this.#cacheSweptMs = clock.monotonicMs()
     this.#unreadAges.endRound()
     this.#remoteAges.endRound()
+  }
+
+  /** Returns true if the replica is idle. */
+  #addSample(replica: Replica): boolean {
+    const [history, offsets, nowMs] = [this.#historyOf(replica), endOffsetsOf(replica), this.#options.clock.wallMs()]
+    history.ends.add(nowMs, offsets)
+    history.starts.add(nowMs, replica.clientLogStart)
+    // A follower's high watermark can move without putting the replica on the worklist.
+    history.isIdle = offsets.highWatermark === offsets.logEndOffset && history.ends.isIdleAt(offsets)
+    return history.isIdle
   }
 
   *#measureAll(queries: readonly BacklogQuery[], options: MeasureOptions): Generator<void, (Backlog | null)[]> {
@@ -284,15 +298,18 @@ export class LocalBacklogs {
   #historyOf(replica: Replica): OffsetHistories {
     const history = this.#histories.get(replica) ?? this.#startHistory(replica)
     history.ends.inSyncFromOffset = replica.inSyncFromOffset
+    if (history.isIdle) history.ends.extendTo(this.#sampledMs)
     return history
   }
 
   #startHistory(replica: Replica): OffsetHistories {
     const nowMs = this.#options.clock.wallMs()
-    const history = { ends: new EndOffsetHistory(), starts: new StartOffsetHistory(nowMs, replica.clientLogStart) }
+    const starts = new StartOffsetHistory(nowMs, replica.clientLogStart)
+    const history = { ends: new EndOffsetHistory(), starts, isIdle: false }
     if (replica.inSyncFromOffset === 0) history.ends.emptyMs = this.#sampledMs
     history.ends.add(nowMs, endOffsetsOf(replica))
     this.#histories.set(replica, history)
+    replica.markActive()
     return history
   }
 }

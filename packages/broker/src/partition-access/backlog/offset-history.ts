@@ -17,7 +17,7 @@ export class EndOffsetHistory {
   /** A time before the first sample at which the log was empty; −Infinity if unknown. */
   emptyMs = Number.NEGATIVE_INFINITY
   /** Triples of (time in ms, log end offset, high watermark). All three ascend. */
-  readonly #samples: Float64Array
+  #samples: number[] = []
   readonly #samplesMax: number
   #count = 0
 
@@ -25,7 +25,6 @@ export class EndOffsetHistory {
   constructor(samplesMax = 24) {
     if (samplesMax < 4) throw new RangeError(`samplesMax must be at least 4, got ${samplesMax}`)
     this.#samplesMax = samplesMax
-    this.#samples = new Float64Array(samplesMax * FIELDS_PER_SAMPLE)
   }
 
   get count(): number {
@@ -37,10 +36,27 @@ export class EndOffsetHistory {
    */
   add(timeMs: number, { logEndOffset, highWatermark }: EndOffsets): void {
     while (this.#count > 0 && this.#precedesLastSample(timeMs, logEndOffset, highWatermark)) this.#count--
-    if (this.#isIdle(logEndOffset, highWatermark)) this.#count--
+    if (this.isIdleAt({ logEndOffset, highWatermark })) this.#count--
     else if (this.#count === this.#samplesMax) this.#downsample(timeMs)
-    this.#samples.set([timeMs, logEndOffset, highWatermark], this.#count * FIELDS_PER_SAMPLE)
+    // A new array has no spare capacity, which keeps the history of an idle partition small.
+    const kept = this.#samples.slice(0, this.#count * FIELDS_PER_SAMPLE)
+    this.#samples = kept.concat(timeMs, logEndOffset, highWatermark)
     this.#count++
+  }
+
+  /** Whether the last two samples have these offsets, so that another sample would only replace the last one's time. */
+  isIdleAt({ logEndOffset, highWatermark }: EndOffsets): boolean {
+    for (let i = this.#count - 1; i >= this.#count - 2; i--) {
+      if (i < 0 || this.#field(i, 1) !== logEndOffset || this.#field(i, 2) !== highWatermark) return false
+    }
+    return true
+  }
+
+  /** Stands for the samples up to `timeMs` that were omitted while the partition was idle. */
+  extendTo(timeMs: number): void {
+    const last = this.#count - 1
+    if (timeMs > this.#field(last, 0))
+      this.add(timeMs, { logEndOffset: this.#field(last, 1), highWatermark: this.#field(last, 2) })
   }
 
   /** A lower bound on the append time of the record at `offset`; −Infinity if unknown. */
@@ -90,14 +106,6 @@ export class EndOffsetHistory {
   #precedesLastSample(timeMs: number, logEndOffset: number, highWatermark: number): boolean {
     const last = this.#count - 1
     return this.#field(last, 0) > timeMs || this.#field(last, 1) > logEndOffset || this.#field(last, 2) > highWatermark
-  }
-
-  /** Whether the last two samples have these offsets, in which case the new sample replaces the last one. */
-  #isIdle(logEndOffset: number, highWatermark: number): boolean {
-    for (let i = this.#count - 1; i >= this.#count - 2; i--) {
-      if (i < 0 || this.#field(i, 1) !== logEndOffset || this.#field(i, 2) !== highWatermark) return false
-    }
-    return true
   }
 
   /** Drops the sample that leaves the smallest gap relative to its age, but never the first or the last sample. */

@@ -21,6 +21,7 @@ import { Fetcher, type LeaderLink } from './fetcher.ts'
 import { type FollowerEvents, FollowerFetchState } from './follower-fetch-state.ts'
 import type { ResponseContext } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
+import { LeaderChecks } from './leader-checks.ts'
 import type { PushConnection } from './push-connection.ts'
 import { PushConnections, type PushNetwork } from './push-connections.ts'
 import type { SubscribeMessage } from './push-messages.ts'
@@ -173,13 +174,12 @@ export class Replication implements ReplicationHost {
       },
       onYield: ({ replica }, reason) => this.#events.yielded?.(replica, reason)
     })
+    const { lagMsMax, sessionTimeoutMs } = this
+    const leaderChecks = new LeaderChecks({ clock, partitions, stuckLeaders, lagMsMax, sessionTimeoutMs })
     this.#task = this.#options.tasks.repeat({ name: 'replication', isCritical: true, intervalMs: TICK_MS }, () => {
       this.#pauseDetector.tick()
       fetchingByBroker.clear()
-      for (const leadership of partitions.leaderships()) {
-        leadership.checkFollowers()
-        stuckLeaders.check(leadership)
-      }
+      leaderChecks.tick()
       const followerIds = this.#sessions?.followersSince(clock.monotonicMs() - this.sessionTimeoutMs()) ?? []
       this.#pushConnections?.tick([...this.#fetchers.keys(), ...followerIds])
       repair.tick()

@@ -8,6 +8,7 @@ import type { GroupLag } from '../../../src/cluster-view/lag/group-lag.ts'
 import { createLag, type LagMonitor } from '../../../src/cluster-view/lag/lag-monitor.ts'
 import type { GroupLagView } from '../../../src/cluster-view/lag/lag-view.ts'
 import { bindLag } from '../../../src/observability/metrics/lag.ts'
+import { EndOffsetHistory } from '../../../src/partition-access/backlog/offset-history.ts'
 import { Replica } from '../../../src/replica/replica.ts'
 import { NO_OTHER_BROKERS } from '../../../src/rpc/other-brokers.ts'
 import { BusyClock } from '../../busy-clock.ts'
@@ -207,6 +208,27 @@ test('partitions are sampled in time slices, and sampling runs do not overlap', 
   commit('group-39', 't', [0])
   await plane.settle()
   expect((await finish(lag.one('group-39'))).result?.trend).toBeNull()
+})
+
+test('sampling skips idle partitions, whose rounds still bound the time of the next append', async () => {
+  vi.restoreAllMocks()
+  const { local } = lagBy(plane.clock)
+  const rounds = (count: number): void => {
+    for (let i = 0; i < count; i++) {
+      plane.clock.advance(10_000)
+      local.sample()
+    }
+  }
+  plane.lag.stop()
+  await produce('t', 0, 1)
+  rounds(3)
+  const samples = vi.spyOn(EndOffsetHistory.prototype, 'add')
+  rounds(20)
+  expect(samples).not.toHaveBeenCalled()
+  const idleUntilMs = plane.clock.wallMs()
+  await produce('t', 0, 1)
+  rounds(1)
+  expect((samples.mock.contexts[0] as EndOffsetHistory).appendedAfterMs(1)).toBe(idleUntilMs)
 })
 
 test('concurrent and closely following callers share one result, without deleted groups', async () => {

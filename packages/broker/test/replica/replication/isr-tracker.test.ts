@@ -252,3 +252,24 @@ test.each([
   onFetch(2, nextOffset, leader)
   expect(proposals.map(membersOf)).toEqual(proposed)
 })
+
+test('a follower that has not created its replica yet leaves the ISR only after a write, or the maximum lag', () => {
+  for (const [hasWrite, leavesAtMs] of [
+    [true, 12_000],
+    [false, 31_000]
+  ] as const) {
+    const { clock, proposals, inSync, onFetch } = setup()
+    const startMs = clock.monotonicMs()
+    const leader = { logEndOffset: 0, highWatermark: 0 }
+    while (proposals.length === 0) {
+      clock.advance(1_000)
+      if (hasWrite && clock.monotonicMs() - startMs === 10_000) {
+        leader.logEndOffset = 1
+        inSync.appended()
+      }
+      onFetch(2, leader.logEndOffset, leader)
+      inSync.tick(leader)
+    }
+    expect(clock.monotonicMs() - startMs).toBe(leavesAtMs)
+  }
+})

@@ -46,6 +46,7 @@ export class LeaderRules {
   #proposedIds: readonly number[] = []
   /** When the leader last checked its followers. */
   #reviewedMs = 0
+  #isReviewedInTick = false
   readonly #stuckRules: StuckRules
   /** Whether each follower was live at its last fetch or at the leader's last periodic check. */
   readonly #wasLive = new Map<number, boolean>()
@@ -88,10 +89,34 @@ export class LeaderRules {
     })
     intercept(leadership, 'checkFollowers', review => {
       this.#reviewedMs = this.#nowMs
+      this.#isReviewedInTick = true
       for (const id of this.#wasLive.keys()) this.#wasLive.set(id, isLive(broker, id))
       this.#stuckRules.review(review, id => this.#reports.get(id)?.offset ?? -1)
       broker.check(() => this.#checkFollowers())
     })
+  }
+
+  /** A leader may omit its periodic check only if the check would find nothing to do. */
+  tickEnded(): void {
+    const { inSync, replica, endedBy, isAppendFailing } = this.leadership
+    const wasReviewed = this.#isReviewedInTick
+    this.#isReviewedInTick = false
+    if (wasReviewed || inSync === null || endedBy !== null) return
+    const { logEndOffset } = replica.log
+    const isWorking = !isAppendFailing && !replica.directory.isStalled && !replica.needsRepair
+    const isSettled = isWorking && replica.highWatermark === logEndOffset && !hasElr(inSync)
+    this.#rule(isSettled, 'QUIET', 'omits the check of a partition with unfinished work')
+    const { replication } = this.#broker
+    for (const id of inSync.followerIds) {
+      const { offset = -1, logStartOffset = -1, contact = null } = this.#reports.get(id) ?? {}
+      const silentMs = this.#nowMs - (contact?.lastContactMs ?? Number.NEGATIVE_INFINITY)
+      const limitMs = Math.min(replication.sessionTimeoutMs(), replication.lagMsMax(id))
+      const isQuiet = inSync.members.includes(id)
+        ? offset >= logEndOffset && logStartOffset >= replica.sharedLogStart && silentMs <= limitMs + SLACK_MS
+        : silentMs >= limitMs - SLACK_MS
+      this.#rule(isQuiet, 'QUIET', `omits the check of ${nameOf(id)}, at ${offset} and silent for ${silentMs} ms`)
+    }
+    this.#checkFollowers()
   }
 
   proposed(proposal: IsrProposal, response: Promise<IsrResponse>): void {

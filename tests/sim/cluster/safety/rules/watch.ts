@@ -81,6 +81,14 @@ function watch({ context, processes }: WatchedCluster, peers: NetworkPeers, loca
     watchWrites(broker, leadership)
     return rules
   })
+  intercept(replication, 'start', (start, partitions) => {
+    // Replica repair follows the leader's checks in each tick.
+    intercept(partitions, 'resetCorruptReplicas', reset => {
+      for (const rules of leaders.values()) check(() => rules.tickEnded())
+      reset()
+    })
+    start(partitions)
+  })
   intercept(replication, 'alterIsr', (alterIsr, proposal) => {
     const response = alterIsr(proposal)
     oracle.proposed(proposal, response)

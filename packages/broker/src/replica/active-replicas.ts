@@ -1,0 +1,58 @@
+// Tells each periodic check which replicas have changed, so that idle partitions cost nothing.
+import type { Clock } from '@streambus/base'
+
+/** Each check visits all replicas this often, for what changes only with time. */
+const SWEEP_MS = 300_000
+
+/** The replicas that one periodic check has to visit. */
+export interface Worklist<Replica> extends Iterable<Replica> {
+  /** Omits the replica until it changes again. */
+  settle(replica: Replica): void
+  /** Lists all replicas, after an event that concerns them all. */
+  addAll(): void
+}
+
+/** A replica that changes enters every worklist, and stays in each until that check has nothing more to do for it. */
+export class ActiveReplicas<Replica extends object> {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #all: () => Iterable<Replica>
+  readonly #lists: Set<Replica>[] = []
+  /** The replicas that are in every list, so that an append to a busy partition costs one lookup. */
+  readonly #listedEverywhere = new WeakSet<Replica>()
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>, all: () => Iterable<Replica>) {
+    this.#clock = clock
+    this.#all = all
+  }
+
+  readonly add = (replica: Replica): void => {
+    if (this.#listedEverywhere.has(replica)) return
+    this.#listedEverywhere.add(replica)
+    for (const list of this.#lists) list.add(replica)
+  }
+
+  /** Called when the replica is closed. Later changes of it are ignored. */
+  remove(replica: Replica): void {
+    this.#listedEverywhere.add(replica)
+    for (const list of this.#lists) list.delete(replica)
+  }
+
+  /** A new worklist, which begins with all replicas. */
+  worklist(): Worklist<Replica> {
+    const list = new Set(this.#all())
+    let sweptMs = this.#clock.monotonicMs()
+    const addAll = (): void => {
+      sweptMs = this.#clock.monotonicMs()
+      for (const replica of this.#all()) list.add(replica)
+    }
+    this.#lists.push(list)
+    return {
+      addAll,
+      settle: replica => void (list.delete(replica) && this.#listedEverywhere.delete(replica)),
+      [Symbol.iterator]: () => {
+        if (this.#clock.monotonicMs() - sweptMs >= SWEEP_MS) addAll()
+        return list.values()
+      }
+    }
+  }
+}
