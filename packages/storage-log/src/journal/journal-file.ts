@@ -8,6 +8,8 @@ import type { RecoveredJournalFile } from './replay-journal.ts'
 /** The file is preallocated in steps that double up to this size, so that most fsyncs need not update the file size. */
 const PREALLOCATE_BYTES_MAX = 256 * 1024
 const PREALLOCATE_BYTES_MIN = 2 * 1024
+/** The block size of common file systems. */
+const BLOCK_BYTES = 4096
 const ZEROS = Buffer.alloc(PREALLOCATE_BYTES_MAX)
 
 /** The journal's view of a log with unsynced writes. */
@@ -150,12 +152,23 @@ export class JournalFile {
       handle.write([ZEROS.subarray(0, stepBytes)], this.#allocatedBytes)
       this.#allocatedBytes += stepBytes
     }
-    handle.write([bytes], endBytes)
+    const padding = this.#paddingBytes(endBytes, frameEnd)
+    handle.write(padding === 0 ? [bytes] : [bytes, ZEROS.subarray(0, padding)], endBytes)
     this.#end = { generation, endBytes: frameEnd, lastCrc: crc }
     for (const log of logs) {
       this.#logNames.add(log.name)
       this.unflushedLogs.add(log)
     }
+  }
+
+  /**
+   * The zeros that fill the last block of a frame. To overwrite part of a block that has left the page cache, the
+   * kernel must read it first, which blocks the event loop. The older generation stays whole until it is replaced.
+   */
+  #paddingBytes(frameStart: number, frameEnd: number): number {
+    const blockEnd = Math.ceil(frameEnd / BLOCK_BYTES) * BLOCK_BYTES
+    const isNewBlock = blockEnd - BLOCK_BYTES >= frameStart
+    return this.#isReplaced && isNewBlock ? Math.min(blockEnd, this.#allocatedBytes) - frameEnd : 0
   }
 
   sync(done: (error: DiskError | null) => void): void {
