@@ -99,6 +99,16 @@ function levelBinaries(folder, isInstalled) {
   }
 }
 
+/** V8 keeps each module's source, and needs two bytes per character for all of it if one character does. */
+const ASCII_ONLY = {
+  name: 'ascii-only',
+  generateBundle(_options, files) {
+    const escaped = character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+    for (const file of Object.values(files))
+      if (file.type === 'chunk') file.code = file.code.replace(/[\u0080-\uffff]/g, escaped)
+  }
+}
+
 /** Bundles these sources, each named by its place in `packages/`, into files of the same names below `folder`, with the parts that they share. What they find beside them is below `home`. */
 export async function bundle(sources, folder, home = folder, plugins = []) {
   const { rolldown } = await import('rolldown')
@@ -109,7 +119,7 @@ export async function bundle(sources, folder, home = folder, plugins = []) {
     // What a carried library needs comes with it.
     external: (id, importer = '', isResolved) =>
       !isResolved && importer.startsWith(PACKAGES) && !OURS.test(id) && !path.isAbsolute(id) && !CARRIED.test(id),
-    plugins: [places(folder, home, sources), levelBinaries(folder, folder === home), ...plugins]
+    plugins: [places(folder, home, sources), levelBinaries(folder, folder === home), ASCII_ONLY, ...plugins]
   })
   // A clone gets new files beside those that its brokers run from. for-clone.mjs writes them.
   const ending = folder === home ? '.js' : '-[hash].js'
