@@ -11,6 +11,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/mirror': 'A mirror of Apache Kafka, against MirrorMaker 2',
   'bench/recovery': 'Topic restore and undelete on five secured brokers',
   'bench/remote': 'Tiered storage and the continuous backup, on MinIO',
+  'bench/partitions': 'What thousands of partitions cost',
   'bench/scale': 'Latency while a cluster grows and shrinks',
   'bench/schemas': 'The schema registry with many subjects',
   'bench/scrape': 'The cost of scraping many series',

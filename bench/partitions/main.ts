@@ -11,14 +11,15 @@ import { measure, type Plan } from './measure.ts'
 
 const HELP = `usage: npm run bench partitions -- [options]
 
-Creates a topic with replication factor 3 on three new brokers, writes a record to each partition, lets the brokers idle,
+Creates a topic with replication factor 3 on three new brokers, writes a record to each partition, rests,
 kills and restarts the first broker, and deletes the topic. Runs on all systems are interleaved. Needs Linux.
 
   --partitions N    default 5000
   --kafka VERSION   also starts this release of Apache Kafka, such as 4.3.1; needs Java and Maven
   --checkout PATH   another installed checkout of StreamBus; repeatable
-  --idle-seconds N  of the rest before each idle measurement, and of that measurement (default 60, the
-                    interval of checkpoints)
+  --rest-seconds N  between the writes and the idle measurement (default 150, after which the writes are in the
+                    segments and checkpoints); a new cluster rests a fifth of that
+  --idle-seconds N  of each idle measurement (default 60, the interval of checkpoints)
   --repeats N       default 1`
 
 const AIMS: readonly Aim[] = [
@@ -42,6 +43,7 @@ function readOptions(): Options | null {
       partitions: { type: 'string', default: '5000' },
       kafka: { type: 'string' },
       checkout: { type: 'string', multiple: true, default: [] },
+      'rest-seconds': { type: 'string', default: '150' },
       'idle-seconds': { type: 'string', default: '60' },
       repeats: { type: 'string', default: '1' },
       help: { type: 'boolean', default: false }
@@ -52,6 +54,7 @@ function readOptions(): Options | null {
     partitions: count('partitions', values.partitions),
     kafka: values.kafka,
     checkouts: values.checkout.map(checkout => path.resolve(checkout)),
+    restSeconds: count('rest-seconds', values['rest-seconds']),
     idleSeconds: count('idle-seconds', values['idle-seconds']),
     repeats: count('repeats', values.repeats)
   }

@@ -14,21 +14,26 @@ const STEP_MS_MAX = 600_000
 
 export interface Plan {
   readonly partitions: number
-  /** How long the brokers rest before their idle cost is measured, and for how long it is measured. */
+  /** How long the brokers rest after the writes, and how long their idle cost is measured. */
+  readonly restSeconds: number
   readonly idleSeconds: number
 }
 
 export type Note = (figure: string, unit: string, value: number) => void
 
-export async function measure(cluster: Cluster, { partitions, idleSeconds }: Plan, note: Note): Promise<void> {
+export async function measure(
+  cluster: Cluster,
+  { partitions, restSeconds, idleSeconds }: Plan,
+  note: Note
+): Promise<void> {
   const client = clientOf(cluster.bootstrap)
   const timed = async (figure: string, run: () => Promise<unknown>): Promise<void> => {
     const startMs = performance.now()
     await run()
     note(figure, 's', (performance.now() - startMs) / 1000)
   }
-  const idle = async (figure: string): Promise<void> => {
-    await sleep(idleSeconds * 1000)
+  const idle = async (figure: string, afterSeconds: number): Promise<void> => {
+    await sleep(afterSeconds * 1000)
     const before = cluster.pids().map(runMsOf)
     await sleep(idleSeconds * 1000)
     const spentMs = cluster.pids().map((pid, index) => runMsOf(pid) - (before[index] as number))
@@ -36,7 +41,7 @@ export async function measure(cluster: Cluster, { partitions, idleSeconds }: Pla
     note(`${figure}, memory of the largest broker`, 'MB', Math.max(...cluster.pids().map(rssMib)) * 1.048576)
   }
   try {
-    await idle('empty')
+    await idle('empty', restSeconds / 5)
     await timed('create a tenth', () => create(cluster, client, 'tenth', Math.ceil(partitions / 10)))
     await remove(cluster, client, 'tenth')
     const all = new AllPartitions(client, new Map([['large', partitions]]))
@@ -46,7 +51,7 @@ export async function measure(cluster: Cluster, { partitions, idleSeconds }: Pla
     })
     await timed('second write', () => all.write())
     note('ISR shrinks', 'replicas', await cluster.isrShrinks())
-    await idle('idle')
+    await idle('idle', restSeconds)
     await timed('failover', () => cluster.kill().then(() => all.write()))
     await timed('restart until in sync', () => cluster.restart().then(() => allInSync(client, 'large')))
     await timed('delete', () => remove(cluster, client, 'large'))
