@@ -317,9 +317,7 @@ export class Log {
     this.#flusher.request('append')
   }
 
-  /**
-   * `listener` receives the new durable end offset after each group commit that moved it. Never called inside `append`.
-   */
+  /** `listener` receives the durable end offset after each group commit that moved it, never inside `append`. */
   onDurable(listener: (durableEndOffset: number) => void): void {
     this.#flusher.onDurable(listener)
   }
@@ -364,10 +362,7 @@ export class Log {
     return this.#reader.attempt(() => find(this.#layout.segments))
   }
 
-  /**
-   * The aborted transactions with records in [fromOffset, untilOffset), for consumers with read_committed. Throws
-   * LogCorrupt, DiskError.
-   */
+  /** The aborted transactions with records in [fromOffset, untilOffset). Throws LogCorrupt, DiskError. */
   abortedTransactions(fromOffset: number, untilOffset: number): AbortedTransaction[] {
     return this.#reader.attempt(() => this.#layout.abortedBetween(fromOffset, untilOffset))
   }
@@ -394,10 +389,7 @@ export class Log {
     this.#tail.guarded(() => this.#layout.epochs.assign(epoch, this.logEndOffset))
   }
 
-  /**
-   * Like `assignEpoch`, but persisted only some time after the epoch's first record, so that becoming leader of
-   * thousands of partitions costs no fsyncs.
-   */
+  /** Like `assignEpoch`, but stored some time after the epoch's first record, so that a failover costs no fsyncs. */
   assignEpochStartOffset(epoch: number): void {
     this.#layout.epochs.assignInMemory(epoch, this.logEndOffset)
   }

@@ -222,15 +222,3 @@ export function leaderIn(
   if (epoch < 0 || epoch === leadership.epoch) return leadership
   return epoch < leadership.epoch ? 'FENCED_LEADER_EPOCH' : 'UNKNOWN_LEADER_EPOCH'
 }
-
-/** The partitions whose leader is an offline replica on broker `nodeId`. */
-export function offlineLeaders(
-  entries: Iterable<TopicEntry>,
-  nodeId: number
-): { topicId: string; image: PartitionImage }[] {
-  return [...entries].flatMap(({ id: topicId, image: topic, partitions }) =>
-    topic.partitions
-      .filter(({ index, leader }) => partitions[index] === null && leader === nodeId)
-      .map(image => ({ topicId, image }))
-  )
-}

@@ -11,9 +11,9 @@ import { ActiveReplicas, type Worklist } from './active-replicas.ts'
 import { type ApplySteps, withBlockingWaits } from './apply-steps.ts'
 import { limitsOf } from './bounds/limits.ts'
 import type { NotLeaderError } from './commit-queue.ts'
-import { nextRepairStep, type RepairStep } from './corruption.ts'
 import { DeltaRunner } from './delta-runner.ts'
 import { predatesUncleanElection } from './discarded-records.ts'
+import { type CorruptPartition, FaultyReplicas, type FaultyReplicasOptions } from './faulty-replicas.ts'
 import { FollowerReader } from './follower-reader.ts'
 import {
   applyRewind,
@@ -21,7 +21,6 @@ import {
   endFollowerReader,
   type HostedPartition,
   leaderIn,
-  offlineLeaders,
   type ReplicationHost,
   type RoleHost,
   type TopicEntry,
@@ -44,31 +43,13 @@ export type { ReplicationHost }
 
 export interface ReplicaManagerOptions
   extends RetainedReplicasOptions,
+    FaultyReplicasOptions,
     Pick<RewindHost, 'onRewound'>,
     Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
   readonly reporter: PartitionReporter
-  /** A topic's effective settings. */
-  readonly settingsOf: (topic: TopicImage) => TopicSettings
   readonly onOffline: (topic: string, partition: number, error: Error) => void
   /** Undefined if this broker has no inter-broker listener. */
   readonly replication?: ReplicationHost
-}
-
-/** A partition whose local log is corrupt, with its next repair step. */
-export interface CorruptPartition {
-  readonly topicId: string
-  readonly image: PartitionImage
-  /** The open replica, or null if its log cannot be opened. */
-  readonly replica: Replica | null
-  readonly step: RepairStep
-}
-
-interface CorruptLog {
-  readonly topicId: string
-  readonly index: number
-  /** The leader epoch in which the log could not be opened. */
-  readonly unreadableEpoch?: number
-  report?: LogReport
 }
 
 export class ReplicaManager {
@@ -82,14 +63,11 @@ export class ReplicaManager {
   readonly #topicsById = new Map<string, TopicEntry>()
   /** Ids of topics with partitions that could not be opened for lack of disk space. */
   readonly #topicsToRetry = new Set<string>()
-  /** Partitions with corrupt logs, by topic id and index. */
-  readonly #corruptLogs = new Map<string, CorruptLog>()
   /** The leaderships on which requests are waiting, or recently were. */
   readonly #leadersWithWaiters = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
   readonly #topicsWithFlushMs = new Set<TopicEntry>()
-  /** Topics that have had an offline replica. */
-  readonly #topicsWithOffline = new Set<TopicEntry>()
+  readonly #faulty: FaultyReplicas
   readonly #active: ActiveReplicas<Replica>
   /** The replicas that may have an fsync in flight. */
   readonly #syncing: Worklist<Replica>
@@ -102,6 +80,7 @@ export class ReplicaManager {
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options
+    this.#faulty = new FaultyReplicas(options, this.#topicsById)
     this.#active = new ActiveReplicas(options.clock, () => this.all())
     this.#syncing = this.worklist()
     this.#remover = new ReplicaRemover(options)
@@ -122,7 +101,7 @@ export class ReplicaManager {
       remover: this.#remover,
       retained: this.retained,
       isClosed: () => this.#isClosed,
-      hasCorruptReplica: topic => this.#corruptLogs.size > 0 && topic.partitions.some(p => this.#isCorrupt(topic, p)),
+      hasCorruptReplica: topic => topic.partitions.some(p => this.#isCorrupt(topic, p)),
       update: topic => this.#update(topic),
       deleteTopic: (entry, isRetained) => this.#deleteTopic(entry, isRetained)
     })
@@ -212,39 +191,16 @@ export class ReplicaManager {
 
   /** Partitions that exist and whose log cannot be used. */
   *offline(): IterableIterator<{ topic: string; index: number }> {
-    for (const { name, partitions } of this.#offlineTopics()) {
-      for (const [index, partition] of partitions.entries()) if (partition === null) yield { topic: name, index }
-    }
-  }
-
-  #offlineTopics(): Iterable<TopicEntry> {
-    for (const entry of this.#topicsWithOffline)
-      if (!entry.partitions.includes(null)) this.#topicsWithOffline.delete(entry)
-    return this.#topicsWithOffline
+    for (const { entry, index } of this.#faulty.offline()) yield { topic: entry.name, index }
   }
 
   offlineLeaders(): Pick<CorruptPartition, 'topicId' | 'image'>[] {
-    const leaders = offlineLeaders(this.#offlineTopics(), this.#options.nodeId)
-    return leaders.filter(({ topicId, image }) => !this.#corruptLogs.has(partitionKey({ id: topicId }, image)))
+    return this.#faulty.offlineLeaders()
   }
 
   /** Replicated partitions whose local log is corrupt. */
-  *corruptPartitions(): IterableIterator<CorruptPartition> {
-    for (const [key, { topicId, index }] of this.#corruptLogs) {
-      const entry = this.#topicsById.get(topicId)
-      const hosted = entry?.partitions[index]
-      const image = entry?.image.partitions[index]
-      const isRepaired = hosted === undefined || hosted?.replica.needsResync === false
-      if (entry === undefined || image === undefined || isRepaired) this.#corruptLogs.delete(key)
-      else if (image.replicas.length > 1) {
-        yield {
-          topicId,
-          image,
-          replica: hosted?.replica ?? null,
-          step: this.#repairStepFor(entry.image, image, hosted)
-        }
-      }
-    }
+  corruptPartitions(): IterableIterator<CorruptPartition> {
+    return this.#faulty.corrupt()
   }
 
   /**
@@ -259,7 +215,7 @@ export class ReplicaManager {
     if (hosted !== null && pendingRewind(hosted, entry.image, this.#options.nodeId) !== null) return null
     if (hosted !== null)
       return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
-    const corruptLog = this.#corruptLogs.get(partitionKey(entry, { index }))
+    const corruptLog = this.#faulty.corruptLog(topicId, index)
     if (corruptLog === undefined)
       return this.#opener.isLogDirLost(image) ? { ...OFFLINE_REPORT, isDirectoryLost: true } : OFFLINE_REPORT
     try {
@@ -446,7 +402,7 @@ export class ReplicaManager {
         if (hosted !== undefined) yield* this.#remove(entry, partition, hosted)
       } else if (hosted === undefined) {
         entry.partitions[index] = this.#open(entry, partition, settings)
-      } else if (this.#isCorrupt(topic, partition) && this.#repairStepFor(topic, partition, hosted) === 'replace') {
+      } else if (this.#isCorrupt(topic, partition) && this.#faulty.repairStep(topic, partition, hosted) === 'replace') {
         this.#resetReplica(entry, partition)
       } else if (hosted === null) {
         entry.partitions[index] = this.#reopenElsewhere(entry, partition, settings)
@@ -516,23 +472,22 @@ export class ReplicaManager {
   /** Opens a replica and applies its role. Returns null if the replica is offline. */
   #open(entry: TopicEntry, image: PartitionImage, settings: TopicSettings): HostedPartition | null {
     const { index } = image
-    const onCorruption = (): void =>
-      void this.#corruptLogs.set(partitionKey(entry, image), { topicId: entry.id, index })
     this.retained.addCandidate(entry.name, index)
     try {
       const remote = this.#remoteOf(entry.id, index)
       for (const undeleted of this.retained.reinstate(entry.image, index)) this.#opener.recoverUndeleted(...undeleted)
-      const replica = this.#opener.open(entry, image, settings, { remote, onCorruption, onActive: this.#active.add })
+      const options = { remote, onCorruption: this.#faulty.addCorrupt, onActive: this.#active.add }
+      const replica = this.#opener.open(entry, image, settings, options)
       const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
       return this.#tryApplyRole(entry, hosted, image)
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#topicsToRetry.add(entry.id)
-      if (error instanceof LogCorrupt || error instanceof ReplicaLost) this.#markUnreadable(entry, image)
+      if (error instanceof LogCorrupt || error instanceof ReplicaLost) this.#faulty.addUnreadable(entry.id, image)
       mark('a replica cannot be opened')
       this.#options.onOffline(entry.name, index, error)
-      this.#topicsWithOffline.add(entry)
+      this.#faulty.addOffline(entry)
       return null
     }
   }
@@ -548,15 +503,11 @@ export class ReplicaManager {
       return hosted
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
-      if (error instanceof LogCorrupt) this.#markUnreadable(entry, image)
+      if (error instanceof LogCorrupt) this.#faulty.addUnreadable(entry.id, image)
       // A failed truncation may have closed the replica already.
       if (!hosted.replica.isClosed) this.#closeForRecovery(entry, hosted, error)
       return null
     }
-  }
-
-  #markUnreadable(entry: TopicEntry, { index, leaderEpoch }: PartitionImage): void {
-    this.#corruptLogs.set(partitionKey(entry, { index }), { topicId: entry.id, index, unreadableEpoch: leaderEpoch })
   }
 
   #takeOffline(topic: string, index: number, error: Error): void {
@@ -576,7 +527,7 @@ export class ReplicaManager {
     this.#opener.requireRecovery(hosted.replica)
     this.#topicsToRetry.add(entry.id)
     this.#options.onOffline(entry.name, hosted.replica.index, error)
-    this.#topicsWithOffline.add(entry)
+    this.#faulty.addOffline(entry)
   }
 
   /** Closes all replicas of the topic before the generator first yields, then retains or deletes their files. */
@@ -584,9 +535,8 @@ export class ReplicaManager {
     this.#topicsByName.delete(entry.name)
     this.#topicsById.delete(entry.id)
     this.#topicsWithFlushMs.delete(entry)
-    this.#topicsWithOffline.delete(entry)
     entry.reporter.gone()
-    for (const partition of entry.image.partitions) this.#corruptLogs.delete(partitionKey(entry, partition))
+    this.#faulty.forgetTopic(entry)
     const open = entry.partitions.filter(hosted => hosted != null)
     for (const hosted of open) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION', isRetained)
     if (!isRetained) return yield* this.#remover.deleteTopic(entry)
@@ -595,19 +545,7 @@ export class ReplicaManager {
   }
 
   #isCorrupt(topic: TopicImage, partition: PartitionImage): boolean {
-    return this.#options.replication !== undefined && this.#corruptLogs.has(partitionKey(topic, partition))
-  }
-
-  #repairStepFor(topic: TopicImage, partition: PartitionImage, hosted: HostedPartition | null): RepairStep {
-    const { nodeId, settingsOf } = this.#options
-    const repairState = hosted?.replica.repairState ?? 'not-fetched'
-    return nextRepairStep(partition, {
-      nodeId,
-      repairState,
-      isUnreadable: hosted === null,
-      unreadableEpoch: this.#corruptLogs.get(partitionKey(topic, partition))?.unreadableEpoch,
-      minInSync: settingsOf(topic).minInsyncReplicas
-    })
+    return this.#options.replication !== undefined && this.#faulty.corruptLog(topic.id, partition.index) !== undefined
   }
 
   /** Quarantines a corrupt log and opens an empty one, which resyncs from the leader. */
@@ -615,7 +553,7 @@ export class ReplicaManager {
     const { index } = partition
     mark('a corrupt replica is reset')
     this.#remover.quarantine(entry, index, this.#detach(entry, index, null))
-    this.#corruptLogs.delete(partitionKey(entry, partition))
+    this.#faulty.forgetCorrupt(entry.id, index)
     entry.partitions[index] = this.#open(entry, partition, this.#options.settingsOf(entry.image))
   }
 
@@ -624,7 +562,7 @@ export class ReplicaManager {
     const hosted = entry.partitions[index]
     const paths = this.#remover.removablePathsOf(entry, index)
     entry.partitions[index] = state
-    if (state === null) this.#topicsWithOffline.add(entry)
+    if (state === null) this.#faulty.addOffline(entry)
     if (hosted != null) this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
     return paths
   }
@@ -640,8 +578,4 @@ export class ReplicaManager {
     this.#options.replication?.unfollow(replica)
     if (!keepsLogOpen) replica.log.closeUnclean()
   }
-}
-
-function partitionKey({ id }: { readonly id: string }, { index }: { readonly index: number }): string {
-  return `${id}/${index}`
 }

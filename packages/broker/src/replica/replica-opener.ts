@@ -100,7 +100,7 @@ export class ReplicaOpener {
     settings: TopicSettings,
     options: Pick<ReplicaOptions, 'remote' | 'onCorruption' | 'onActive'>
   ): Replica {
-    const { disk, clock, nodeId } = this.#options
+    const { disk, clock, nodeId, onDeletable } = this.#options
     const { index } = image
     const { directory: logDir, exists, hasTopicId } = this.#locate(topic, image)
     const directory = logDir.partitionPath(topic.name, index)
@@ -129,7 +129,7 @@ export class ReplicaOpener {
     dropStaleCleanerCheckpoint(logDir, topic.name, index, log)
     if (!hasTopicId) writeTopicId(disk, directory, topic.id)
     if (isOnlyCopy(image, nodeId)) logDir.soleReplicas.add({ topicId: topic.id, index })
-    const replica: Replica = new Replica({
+    const replica = new Replica({
       topic: topic.name,
       topicId: topic.id,
       index,
@@ -142,7 +142,7 @@ export class ReplicaOpener {
       ...(image.replicas.length > 1 && {
         committedOffset: undeleted?.highWatermark ?? logDir.highWatermarkOf(topic.name, index)
       }),
-      onDeletable: () => this.#options.onDeletable?.(replica),
+      ...(onDeletable && { onDeletable }),
       ...options,
       tier: this.#options.remoteTier?.()
     })

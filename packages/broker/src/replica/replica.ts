@@ -50,9 +50,9 @@ export interface ReplicaOptions {
   /** The initial high watermark. Default: the log end, which is correct for a sole replica. */
   readonly committedOffset?: number
   /** Called when retention may have new segments to delete. By default, the next retention check finds them. */
-  readonly onDeletable?: () => void
+  readonly onDeletable?: (replica: Replica) => void
   /** Called each time that corruption is found. Default: it is not repaired. */
-  readonly onCorruption?: () => void
+  readonly onCorruption?: (replica: Replica) => void
   /** Called when the replica has changed in a way that a periodic check may have to see. */
   readonly onActive?: (replica: Replica) => void
   /** The segments in the object store when the replica is opened. Default: none. */
@@ -82,8 +82,8 @@ export class Replica extends ReplicaState {
   /** Reads the remote segments; see across-tiers.ts. */
   readonly tier: RemoteTier
   readonly #disk: Disk | null
-  readonly #onDeletable: () => void
-  readonly #onCorruption: () => void
+  readonly #onDeletable: ReplicaOptions['onDeletable']
+  readonly #onCorruption: ReplicaOptions['onCorruption']
   readonly #onActive: ReplicaOptions['onActive']
   #log: Log
   #directory: DirectoryState
@@ -117,8 +117,8 @@ export class Replica extends ReplicaState {
     this.#remote = options.remote ?? null
     this.#settings = options.settings
     this.#disk = options.disk ?? null
-    this.#onDeletable = options.onDeletable ?? (() => {})
-    this.#onCorruption = options.onCorruption ?? (() => {})
+    this.#onDeletable = options.onDeletable
+    this.#onCorruption = options.onCorruption
     this.watermark = initialWatermark(options.log, options.committedOffset)
     this.#onActive = options.onActive
     this.#listenTo(options.log)
@@ -354,7 +354,7 @@ export class Replica extends ReplicaState {
   markForResync(endOffset: number): void {
     this.#corruptUntilOffset = Math.max(this.#corruptUntilOffset, endOffset)
     this.markActive()
-    this.#onCorruption()
+    this.#onCorruption?.(this)
   }
 
   /**
@@ -423,7 +423,7 @@ export class Replica extends ReplicaState {
     this.#remote = remote
     this.#isRollPostponed = true
     if (this.clientLogStart !== clientLogStart) this.#boundsMoved()
-    this.#onDeletable()
+    this.#onDeletable?.(this)
   }
 
   /** The offset at which a consumer's read ends. */
@@ -440,7 +440,7 @@ export class Replica extends ReplicaState {
 
   #applyRetentionSoon(): void {
     this.#isRollPostponed = false
-    this.#onDeletable()
+    this.#onDeletable?.(this)
   }
 
   /** Appends what the leader of `leaderEpoch` has sent. Throws AppendError; see Log. */
@@ -532,7 +532,7 @@ export class Replica extends ReplicaState {
     // Write a second copy of the log start offset file: a replica that lost the file could be elected and serve the
     // deleted records again.
     if (!this.isSoleReplica) this.#log.copyLogStart()
-    this.#onDeletable()
+    this.#onDeletable?.(this)
   }
 
   /**

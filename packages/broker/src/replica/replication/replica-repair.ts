@@ -1,9 +1,10 @@
 // Removes corrupt replicas from the ISR and resyncs them from intact ones. Also ends the leadership of offline ones.
 import { type Clock, mark } from '@streambus/base'
 import type { PartitionImage } from '../../metadata/image.ts'
+import type { CorruptPartition } from '../faulty-replicas.ts'
 import type { IsrProposal, IsrResponse } from '../isr-tracker.ts'
 import type { Replica } from '../replica.ts'
-import type { CorruptPartition, ReplicaManager } from '../replica-manager.ts'
+import type { ReplicaManager } from '../replica-manager.ts'
 
 /** The retry interval of a corrupt replica's request to leave the ISR. */
 const RETRY_MS = 1_000

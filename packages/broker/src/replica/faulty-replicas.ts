@@ -1,0 +1,114 @@
+// Keeps track of this broker's offline and corrupt replicas, so that finding them does not visit the healthy ones.
+import type { TopicSettings } from '../config/topic.ts'
+import type { PartitionImage, TopicImage } from '../metadata/image.ts'
+import type { LogReport } from '../rpc/log-report.ts'
+import { nextRepairStep, type RepairStep } from './corruption.ts'
+import type { HostedPartition, TopicEntry } from './hosted-partition.ts'
+import type { Replica } from './replica.ts'
+
+/** A partition whose local log is corrupt, with its next repair step. */
+export interface CorruptPartition {
+  readonly topicId: string
+  readonly image: PartitionImage
+  /** The open replica, or null if its log cannot be opened. */
+  readonly replica: Replica | null
+  readonly step: RepairStep
+}
+
+interface CorruptLog {
+  readonly topicId: string
+  readonly index: number
+  /** The leader epoch in which the log could not be opened. */
+  readonly unreadableEpoch?: number
+  report?: LogReport
+}
+
+export interface FaultyReplicasOptions {
+  readonly nodeId: number
+  /** A topic's effective settings. */
+  readonly settingsOf: (topic: TopicImage) => TopicSettings
+}
+
+export class FaultyReplicas {
+  readonly #options: FaultyReplicasOptions
+  readonly #topicsById: ReadonlyMap<string, TopicEntry>
+  /** By topic id and index. */
+  readonly #corruptLogs = new Map<string, CorruptLog>()
+  /** Topics that have had an offline replica. */
+  readonly #offlineTopics = new Set<TopicEntry>()
+
+  constructor(options: FaultyReplicasOptions, topicsById: ReadonlyMap<string, TopicEntry>) {
+    this.#options = options
+    this.#topicsById = topicsById
+  }
+
+  /** Called when a replica of the topic goes offline. */
+  addOffline(entry: TopicEntry): void {
+    this.#offlineTopics.add(entry)
+  }
+
+  readonly addCorrupt = ({ topicId, index }: Replica): void => {
+    this.#corruptLogs.set(keyOf(topicId, index), { topicId, index })
+  }
+
+  addUnreadable(topicId: string, { index, leaderEpoch }: PartitionImage): void {
+    this.#corruptLogs.set(keyOf(topicId, index), { topicId, index, unreadableEpoch: leaderEpoch })
+  }
+
+  corruptLog(topicId: string, index: number): CorruptLog | undefined {
+    return this.#corruptLogs.size === 0 ? undefined : this.#corruptLogs.get(keyOf(topicId, index))
+  }
+
+  forgetCorrupt(topicId: string, index: number): void {
+    this.#corruptLogs.delete(keyOf(topicId, index))
+  }
+
+  forgetTopic(entry: TopicEntry): void {
+    this.#offlineTopics.delete(entry)
+    for (const { index } of entry.image.partitions) this.forgetCorrupt(entry.id, index)
+  }
+
+  /** The replicas whose log cannot be used. */
+  *offline(): IterableIterator<{ readonly entry: TopicEntry; readonly index: number }> {
+    for (const entry of this.#offlineTopics) {
+      if (!entry.partitions.includes(null)) this.#offlineTopics.delete(entry)
+      else for (const [index, partition] of entry.partitions.entries()) if (partition === null) yield { entry, index }
+    }
+  }
+
+  /** The partitions whose leader is an offline replica on this broker that is not corrupt. */
+  offlineLeaders(): Pick<CorruptPartition, 'topicId' | 'image'>[] {
+    return [...this.offline()].flatMap(({ entry: { id: topicId, image: topic }, index }) => {
+      const image = topic.partitions[index]
+      return image?.leader === this.#options.nodeId && !this.corruptLog(topicId, index) ? [{ topicId, image }] : []
+    })
+  }
+
+  /** Replicated partitions whose local log is corrupt. */
+  *corrupt(): IterableIterator<CorruptPartition> {
+    for (const [key, { topicId, index }] of this.#corruptLogs) {
+      const entry = this.#topicsById.get(topicId)
+      const hosted = entry?.partitions[index]
+      const image = entry?.image.partitions[index]
+      const isRepaired = hosted === undefined || hosted?.replica.needsResync === false
+      if (entry === undefined || image === undefined || isRepaired) this.#corruptLogs.delete(key)
+      else if (image.replicas.length > 1)
+        yield { topicId, image, replica: hosted?.replica ?? null, step: this.repairStep(entry.image, image, hosted) }
+    }
+  }
+
+  repairStep(topic: TopicImage, partition: PartitionImage, hosted: HostedPartition | null): RepairStep {
+    const { nodeId, settingsOf } = this.#options
+    return nextRepairStep(partition, {
+      nodeId,
+      repairState: hosted?.replica.repairState ?? 'not-fetched',
+      isUnreadable: hosted === null,
+      unreadableEpoch: this.corruptLog(topic.id, partition.index)?.unreadableEpoch,
+      minInSync: settingsOf(topic).minInsyncReplicas
+    })
+  }
+}
+
+function keyOf(topicId: string, index: number): string {
+  return `${topicId}/${index}`
+}
