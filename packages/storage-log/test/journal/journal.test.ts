@@ -549,6 +549,31 @@ test('logs queued for the journal count towards the limit', () => {
   expect([third.durableEndOffset, third.activeSegment.isSynced]).toEqual([1, true])
 })
 
+test('a frame that enters a new block of the journal file writes all of that block', () => {
+  const disk = newDisk({ syncs: 'manual' })
+  const writes: { from: number; until: number }[] = []
+  const open = disk.open.bind(disk)
+  disk.open = (path, options) => {
+    const file = open(path, options)
+    const write = file.write.bind(file)
+    file.write = (parts, from) => {
+      const isFrame = path.includes('.journal') && parts[0]?.[0] !== 0
+      if (isFrame) writes.push({ from, until: parts.reduce((end, part) => end + part.length, from) })
+      write(parts, from)
+    }
+    return file
+  }
+  const { log } = openLog(disk, { directory: '/data/a-0', journal: LogDirectory.open(disk, '/data').journal })
+  for (let i = 0; i < 200; i++) {
+    append(log)
+    log.requestSync()
+    disk.completeSyncs()
+  }
+  const entering = writes.slice(1).filter(({ from, until }) => Math.ceil(from / 4096) < Math.ceil(until / 4096))
+  expect(entering.length).toBeGreaterThan(2)
+  expect(entering.filter(({ until }) => until % 4096 !== 0)).toEqual([])
+})
+
 test('before shutdown, the logs fsync their segments concurrently', async () => {
   const { disk, directory, first, second, write } = twoLogs()
   for (const log of [first, second]) {
