@@ -23,6 +23,7 @@ export interface ZlibResult {
 const CHUNK_BYTES_MAX = 1024 * 1024
 /** An expected size may be wrong, so it reserves at most this much address space at once. */
 const EXPECTED_BYTES_MAX = 256 * 1024 * 1024
+const TRUSTED_RATIO_MAX = 32
 
 /**
  * Sizes zlib's output chunks: large ones need less concatenation, and small ones waste less on a small batch. A large
@@ -86,7 +87,10 @@ export function zstdDecompress(bytes: Buffer, outputBytesMax: number): Buffer {
   do {
     if (frames.length === ZSTD_FRAMES_MAX)
       throw new CorruptCompressedData('zstd', `more than ${ZSTD_FRAMES_MAX} frames`)
-    const { buffer, engine } = decompressFrame(bytes.subarray(position), outputBytesMax)
+    const { buffer, engine } =
+      position === 0
+        ? decompressFirstFrame(bytes, outputBytesMax)
+        : decompressFrame(bytes.subarray(position), outputBytesMax)
     position += engine.bytesWritten
     outputBytes += buffer.length
     if (outputBytes > outputBytesMax) throw new DecompressedTooLarge('zstd', outputBytesMax)
@@ -95,11 +99,24 @@ export function zstdDecompress(bytes: Buffer, outputBytesMax: number): Buffer {
   return frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames, outputBytes)
 }
 
-function decompressFrame(bytes: Buffer, outputBytesMax: number): ZlibResult {
+/** The expected size is far too high if the producer has flushed after each record, so a high ratio is verified. */
+function decompressFirstFrame(bytes: Buffer, outputBytesMax: number): ZlibResult {
+  const expectedBytes = expectedZstdBytes(bytes)
+  if (expectedBytes > bytes.length * TRUSTED_RATIO_MAX && outputBytesMax > CHUNK_BYTES_MAX) {
+    try {
+      return decompressFrame(bytes, CHUNK_BYTES_MAX)
+    } catch (error) {
+      if (!(error instanceof DecompressedTooLarge)) throw error
+    }
+  }
+  return decompressFrame(bytes, outputBytesMax, expectedBytes)
+}
+
+function decompressFrame(bytes: Buffer, outputBytesMax: number, expectedBytes = 0): ZlibResult {
   try {
     return zlib().zstdDecompressSync(bytes, {
       maxOutputLength: Math.max(outputBytesMax, 1),
-      chunkSize: outputChunkBytes(bytes.length, expectedZstdBytes(bytes), outputBytesMax),
+      chunkSize: outputChunkBytes(bytes.length, expectedBytes, outputBytesMax),
       info: true
     }) as unknown as ZlibResult
   } catch (error) {

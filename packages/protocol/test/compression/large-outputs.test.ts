@@ -1,3 +1,5 @@
+import { buffer } from 'node:stream/consumers'
+import { createZstdCompress } from 'node:zlib'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { expectedGzipBytes, expectedZstdBytes } from '../../src/compression/expected-size.ts'
@@ -55,4 +57,17 @@ test('the expected size is exact for gzip, and at most a block too high for zstd
 
 test('a gzip trailer cannot declare more than its member can hold', () => {
   expect(expectedGzipBytes(Buffer.alloc(20, 0xff))).toBe(20 * 1032)
+})
+
+test('zstd frames of many small blocks get no large buffer', async () => {
+  const stream = createZstdCompress()
+  const frame = buffer(stream)
+  for (let i = 0; i < 100; i++) {
+    stream.write(`record ${i} `.repeat(20))
+    await new Promise<void>(resolve => stream.flush(resolve))
+  }
+  stream.end()
+  const bytes = await frame
+  expect(expectedZstdBytes(bytes)).toBeGreaterThan(8 * 1024 * 1024)
+  expect(decompress('zstd', bytes, 2 ** 30).buffer.byteLength).toBeLessThan(1024 * 1024)
 })
