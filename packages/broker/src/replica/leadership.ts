@@ -204,8 +204,11 @@ export class Leadership {
   /** Null if `checkFollowers` must be called again. See IsrTracker.tryQuiesce. */
   tryQuiesce(): readonly FollowerContact[] | null {
     if (this.#isr === null) return []
-    const isHealthy = !this.isAppendFailing && !this.replica.needsRepair && this.inSyncCount >= this.minInSync
-    return isHealthy ? this.#isr.tryQuiesce(this.#offsets, this.replica.settings.isCompacted) : null
+    const { log, directory, needsRepair, settings } = this.replica
+    // An unfinished segment roll may still fail.
+    const mayBeStuck = this.isAppendFailing || log.isSyncing || directory.isStalled || needsRepair
+    if (mayBeStuck || this.inSyncCount < this.minInSync) return null
+    return this.#isr.tryQuiesce(this.#offsets, settings.isCompacted)
   }
 
   /** How far behind each follower is. */

@@ -1,5 +1,5 @@
 import { stampOffsetAndEpoch } from '@streambus/protocol/records'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { IsrProposal } from '../../../src/replica/isr-tracker.ts'
 import { StuckLeaders } from '../../../src/replica/replication/stuck-leaders.ts'
 import { batchOf, hostOf, Leadership, ManualClock, newReplica, rolesOf } from './replicas.ts'
@@ -64,4 +64,22 @@ test('a leader whose fsync is already overdue yields at once, but only the first
   const { replica, lead } = setup({ ...CUT_OFF, isr: [1, 2, 3], eligible: [] })
   replica.directory.setStall('an fsync has been pending for 5 s', null)
   expect([lead(), lead()]).toEqual([0, 4_000])
+})
+
+test('an idle leader is checked until a stall of its disk or a segment roll has ended', () => {
+  const clock = new ManualClock()
+  const { replica } = newReplica(clock)
+  const leadership = new Leadership(replica, 1)
+  leadership.update(rolesOf([1, 2, 3]), hostOf(clock))
+  for (const brokerId of [2, 3])
+    leadership.onFollowerFetch({ brokerId, brokerEpoch: 1, lastContactMs: clock.monotonicMs() }, 0)
+  for (const unfinished of [
+    vi.spyOn(replica.directory, 'isStalled', 'get'),
+    vi.spyOn(replica.log, 'isSyncing', 'get')
+  ]) {
+    expect(leadership.tryQuiesce()).toHaveLength(2)
+    unfinished.mockReturnValue(true)
+    expect(leadership.tryQuiesce()).toBeNull()
+    unfinished.mockRestore()
+  }
 })
