@@ -103,8 +103,9 @@ export class Uploader {
 
   async #scanPeriodically(): Promise<void> {
     const { clock, settings } = this.#options
-    const isRetentionDue =
-      clock.monotonicMs() - this.#lastRetentionCheckMs >= settings()['remote.log.manager.task.interval.ms']
+    const intervalMs = settings()['remote.log.manager.task.interval.ms']
+    // A short interval is also that of the scans, which may start slightly early.
+    const isRetentionDue = intervalMs <= SCAN_MS || clock.monotonicMs() - this.#lastRetentionCheckMs >= intervalMs
     if (isRetentionDue) {
       this.#lastRetentionCheckMs = clock.monotonicMs()
       this.#buffers = new BufferPool(IDLE_BYTES_MAX)
