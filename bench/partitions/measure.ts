@@ -1,13 +1,13 @@
 // One run on a new cluster: creates a large topic, writes to it, idles, fails over and deletes it.
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createTopics, deleteTopic } from '@streambus/client'
+import { createClient, createTopics, deleteTopic, LATEST, listOffsets } from '@streambus/client'
 import { Errors } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { AllPartitions } from '../../tests/faults/failover/all-partitions.ts'
-import { allInSync, clientOf } from '../../tests/faults/failover/partitions.ts'
+import { allInSync } from '../../tests/faults/failover/partitions.ts'
 import { eventually } from '../../tools/wait.ts'
-import { rssMib } from '../broker-process.ts'
+import { cpuMsOf, rssMib } from '../broker-process.ts'
 import type { Cluster } from './clusters.ts'
 
 const STEP_MS_MAX = 600_000
@@ -26,7 +26,8 @@ export async function measure(
   { partitions, restSeconds, idleSeconds }: Plan,
   note: Note
 ): Promise<void> {
-  const client = clientOf(cluster.bootstrap)
+  const retry = { totalMs: STEP_MS_MAX, pauseMs: 50, pauseMsMax: 100 }
+  const client = createClient({ bootstrap: cluster.bootstrap, clientId: 'bench', requestTimeoutMs: STEP_MS_MAX, retry })
   const timed = async (figure: string, run: () => Promise<unknown>): Promise<void> => {
     const startMs = performance.now()
     await run()
@@ -34,9 +35,9 @@ export async function measure(
   }
   const idle = async (figure: string, afterSeconds: number): Promise<void> => {
     await sleep(afterSeconds * 1000)
-    const before = cluster.pids().map(runMsOf)
+    const before = cluster.pids().map(pid => cpuMsOf(pid))
     await sleep(idleSeconds * 1000)
-    const spentMs = cluster.pids().map((pid, index) => runMsOf(pid) - (before[index] as number))
+    const spentMs = cluster.pids().map((pid, index) => cpuMsOf(pid) - (before[index] as number))
     note(`${figure}, CPU of the busiest broker`, '% of a core', Math.max(...spentMs) / idleSeconds / 10)
     note(`${figure}, memory of the largest broker`, 'MB', Math.max(...cluster.pids().map(rssMib)) * 1.048576)
   }
@@ -60,11 +61,13 @@ export async function measure(
   }
 }
 
-/** Kafka responds before its brokers have the replicas, so this waits until each broker has all their directories. */
+/** Kafka responds before its brokers have the replicas, so this waits for all directories and all leaders. */
 async function create(cluster: Cluster, client: ClusterClient, name: string, partitions: number): Promise<void> {
   const [result] = await createTopics(client, [{ name, partitions, replicationFactor: 3 }], { timeoutMs: STEP_MS_MAX })
   if (result?.errorCode !== Errors.NONE.code) throw new Error(`topic ${name} was not created: ${result?.errorMessage}`)
   await untilReplicas(cluster, name, partitions)
+  const all = Array.from({ length: partitions }, (_, index) => index)
+  await listOffsets(client, name, { partitions: all, timestampMs: LATEST })
 }
 
 /** Both systems rename the directories first, and delete their files later. */
@@ -83,11 +86,4 @@ function untilReplicas({ directories }: Cluster, topic: string, count: number): 
       throw new Error(`${directory} has ${found} replicas of ${topic} instead of ${count}`)
     }
   }, STEP_MS_MAX)
-}
-
-/** The CPU time of a process's threads. Unlike `cpuMsOf`, it resolves less than 10 ms, but omits ended threads. */
-function runMsOf(pid: number): number {
-  const nsOf = (thread: string): number =>
-    Number.parseInt(fs.readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1'), 10)
-  return fs.readdirSync(`/proc/${pid}/task`).reduce((ms, thread) => ms + nsOf(thread) / 1e6, 0)
 }
