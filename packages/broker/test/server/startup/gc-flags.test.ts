@@ -24,7 +24,8 @@ function youngMib(nodeOptions: string, steps: readonly ('allocate' | 'releaseSta
       sizes.push(getHeapSpaceStatistics().find(space => space.space_name === 'new_space').space_size / 2 ** 20)
     }
     console.log(JSON.stringify(sizes))`
-  const args = ['--expose-gc', '--input-type=module', '-e', program]
+  // With pretenuring, V8 may put the objects directly into the old generation, depending on what was loaded before.
+  const args = ['--expose-gc', '--no-allocation-site-pretenuring', '--input-type=module', '-e', program]
   return JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' })) as number[]
 }
 
