@@ -146,6 +146,26 @@ test('after a switch and after a rejoin, the old primary follows the users of th
     expect(await reported(target)).toEqual({ problems: [], warnings: ['user-local joe', 'user-local late'] })
   }))
 
+test('a switch is blocked before the promotion if copying the first user would lock out the reverse mirror', () => {
+  const settings: Record<string, string> = {}
+  return withSimMirror({ source: SINGLE, target: { brokers: 1, settings } }, async sim => {
+    const { source, target } = sim
+    await source.admin.createTopic({ name: 'orders', assignment: [[1]] })
+    await sim.createMirror(STANDBY)
+    await target.sleep(3_000)
+    await setPassword(source, 'ann', 'right before the switch')
+    expect(await runCommand(target, mirrorSwitch)).toMatch(/the switch is blocked: .* to its super.users/)
+    expect(target.image.topicByName('orders')?.mirror?.state).toBe('mirroring')
+
+    await target.stop('graceful', 1)
+    Object.assign(settings, EXPORT_SETTINGS)
+    target.start(1)
+    await target.healed()
+    await target.sleep(3_000)
+    expect(await runCommand(target, mirrorSwitch)).toContain('this cluster is the primary')
+  })
+})
+
 test.each(['a switch', 'a forced failover'])('a switch back after %s keeps the users', first =>
   withSimMirror(OPTIONS, async sim => {
     const { source, target } = sim

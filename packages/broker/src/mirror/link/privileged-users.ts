@@ -1,5 +1,5 @@
 // Finds the usernames that have rights through a broker's settings, and not through ACLs.
-import { readAcls, readOpenAccess, viaAnyBroker } from '@streambus/admin'
+import { ConfigResourceType, describeConfigs, readAcls, readOpenAccess, viaAnyBroker } from '@streambus/admin'
 import { superUsersOf } from '../../config/settings/access.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import type { MirrorContext } from '../context.ts'
@@ -24,13 +24,34 @@ export async function readPrivilegedUsers(context: MirrorContext): Promise<Set<s
   return new Set([...localPrivilegedUsers(context), ...lists.flat()])
 }
 
-/** Whether a user without ACLs has rights in this cluster that it may lack at the source. */
-export async function isMorePermissive({ settings, source }: MirrorContext, link: MirrorLink): Promise<boolean> {
-  const hasAuthorizer = settings()['authorizer.class.name'] !== ''
-  if (hasAuthorizer && !settings()['allow.everyone.if.no.acl.found']) return false
-  const rules = await readAcls(viaAnyBroker(source(link))).catch((error: unknown) => {
+/**
+ * Whether the source of a reverse mirror will reject its cuts once it has copied this cluster's SCRAM users, as its
+ * promotion does. Without an authorizer, a cluster that stores secrets exports its metadata only to a super user.
+ */
+export async function willNeedSuperUser(
+  { settings, image, source }: MirrorContext,
+  link: MirrorLink
+): Promise<boolean> {
+  // A standby without an authorizer copies no users from a primary that has one.
+  if (settings()['authorizer.class.name'] !== '' || image.scramUsers.size === 0 || !link.copiesAcls) return false
+  const client = source(link)
+  if (await hasAuthorizer(client)) return false
+  const [broker] = (await client.retry(() => client.metadata([]))).brokers
+  const entries = await describeConfigs(client, { type: ConfigResourceType.broker, name: String(broker?.nodeId) })
+  return superUsersOf(entries.find(({ name }) => name === 'super.users')?.value ?? '').size === 0
+}
+
+async function hasAuthorizer(cluster: ReturnType<MirrorContext['source']>): Promise<boolean> {
+  const rules = await readAcls(viaAnyBroker(cluster)).catch((error: unknown) => {
     if (isDenied(error)) return []
     throw error
   })
-  return rules !== null && !(hasAuthorizer && (await readOpenAccess(source(link))) === true)
+  return rules !== null
+}
+
+/** Whether a user without ACLs has rights in this cluster that it may lack at the source. */
+export async function isMorePermissive({ settings, source }: MirrorContext, link: MirrorLink): Promise<boolean> {
+  const authorizes = settings()['authorizer.class.name'] !== ''
+  if (authorizes && !settings()['allow.everyone.if.no.acl.found']) return false
+  return (await hasAuthorizer(source(link))) && !(authorizes && (await readOpenAccess(source(link))) === true)
 }

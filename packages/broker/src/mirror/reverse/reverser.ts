@@ -12,6 +12,7 @@ import type { Copier } from '../copy/copier.ts'
 import { type CopyResult, errorText } from '../link/copy-result.ts'
 import { unknownMirror } from '../link/definition.ts'
 import type { Links } from '../link/links.ts'
+import { willNeedSuperUser } from '../link/privileged-users.ts'
 import { deniedTopics, topicSelector } from '../link/topics.ts'
 import { readInheritedUsers } from '../link/users.ts'
 import { indexProgress } from '../promotion/checks.ts'
@@ -19,6 +20,9 @@ import { type Comparison, changeOf, compare, continuationRecords, type TopicChan
 import { demotedTopics, demotionRecords, isReversed, isReversing, releaseRecord, unsettledReason } from './demotion.ts'
 import { groupOffsetHandlers, lowerGroupOffsets } from './group-offsets.ts'
 import { describeTopics, type StandbyTopic } from './standby-topics.ts'
+
+const NEEDS_SUPER_USER =
+  "the standby has no authorizer, and will store the primary's SCRAM users; add the mirror's user to its super.users"
 
 interface ReverserParts {
   readonly copier: Copier
@@ -94,6 +98,9 @@ export class Reverser {
       const denied = await deniedTopics(this.#context.source(link), names).catch(errorText)
       if (typeof denied === 'string') return waitFor(`the standby's topics cannot be read: ${denied}`)
       const denials = [...findings, ...denied].filter(({ outcome }) => outcome === 'denied').map(reverseDenial)
+      const needsSuperUser = !isPromoted && (await willNeedSuperUser(this.#context, link).catch(errorText))
+      if (typeof needsSuperUser === 'string') return waitFor(`the standby's settings cannot be read: ${needsSuperUser}`)
+      if (needsSuperUser) denials.push(reverseDenial({ message: NEEDS_SUPER_USER }))
       const errors = 'errorCode' in plan ? [plan, ...denials] : denials
       if (errors[0] !== undefined)
         return { ...errors[0], blockers: [...new Set(errors.map(each => each.errorMessage ?? ''))] }
