@@ -23,6 +23,7 @@ export interface ZlibResult {
 const CHUNK_BYTES_MAX = 1024 * 1024
 /** An expected size may be wrong, so it reserves at most this much address space at once. */
 const EXPECTED_BYTES_MAX = 256 * 1024 * 1024
+/** Up to this compression ratio, the expected size of zstd data is used without a check. */
 const TRUSTED_RATIO_MAX = 32
 
 /**
