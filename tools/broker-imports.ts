@@ -50,6 +50,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'console/history',
     'controller',
     'coordinator',
+    'gateway',
     'handlers',
     'metadata',
     'metrics',

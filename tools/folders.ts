@@ -125,6 +125,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/replica/mirrored':
     "Replicas of a mirror's topics: imported batches, read-only checks and rewinds",
   'packages/broker/src/replica/replication': 'Followers fetch from leaders',
+  'packages/broker/src/http/gateway': "The HTTP gateway's port, logins, ACLs and quotas",
   'packages/broker/src/http/schema-registry': 'Schemas: the registry on its topic',
   'packages/broker/src/server/secure-setup': 'The generated certificates, credentials and settings of --secure',
   'packages/broker/src/security': 'Sessions and principals',
@@ -185,6 +186,9 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/raft/src/node': 'Executes the actions of the algorithm in a safe order',
   'packages/raft/src/storage': 'Vote, log and snapshots on disk',
   'packages/raft/src/transport': 'Messages over TCP, plain or with TLS',
+  'packages/gateway/src': 'The HTTP gateway: routes, origins, signed URLs and responses',
+  'packages/gateway/src/produce': 'POST: body formats, batching and idempotency keys',
+  'packages/gateway/src/read': 'GET: positions, pages, event streams and shared reads',
   'packages/schema-registry/src': "Schemas by subject, version and id, with the REST API of Confluent's registry",
   'packages/schema-registry/src/codec': 'Records as JSON and back',
   'packages/schema-registry/src/http': 'REST routes, independent of the HTTP server',

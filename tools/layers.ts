@@ -40,6 +40,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'wire-client'
   ],
+  // Reaches the broker only through its interface GatewayHost.
+  gateway: ['base', 'base/scheduling', 'protocol', 'protocol/records'],
   // Reads the broker through interfaces of its own.
   console: [
     'admin/changes',
@@ -100,6 +102,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     // The console is loaded on the first browser request, and its metrics history at startup.
     'console',
     'console/history',
+    // Loaded if `http.listener` is set.
+    'gateway',
     'metrics',
     'protocol',
     'protocol/cleanup-pause',

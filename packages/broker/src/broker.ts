@@ -27,7 +27,8 @@ import { announcePorts, warnOfUnreachable } from './server/startup/open-ports.ts
 import { StartCancelled, throwIfAborted } from './server/startup/start-failure.ts'
 import { BrokerHistory } from './server/wiring/broker-history.ts'
 import { type BrokerContext, type BrokerOptions, createContext, type Monitoring } from './server/wiring/context.ts'
-import { createAdminServer, createSchemaService } from './server/wiring/http.ts'
+import type { GatewayServer } from './http/gateway/gateway-server.ts'
+import { createAdminServer, createGateway, createSchemaService } from './server/wiring/http.ts'
 import { createEndToEndProbe, createHistoryArchive, createMonitoring } from './server/wiring/monitoring.ts'
 import {
   type BrokerListener,
@@ -52,6 +53,8 @@ export interface Addresses {
   readonly admin: BoundHttpAddress | null
   /** Null when the schema registry has no port of its own. */
   readonly schemaRegistry: BoundHttpAddress | null
+  /** Null when the HTTP gateway is disabled. */
+  readonly http: BoundHttpAddress | null
   /** The entries of `log.dirs`, and whether each was empty when the broker started. */
   readonly logDirs: readonly { readonly path: string; readonly isNew: boolean }[]
 }
@@ -77,6 +80,7 @@ export class Broker {
   /** Whether this broker's previous process exited without a graceful shutdown. */
   #isAfterCrash = false
   #admin: AdminServer | null = null
+  #gateway: GatewayServer | null = null
   /** Records the history that the console shows. Null without an admin port. */
   #recorder: HistoryRecorder | null = null
   #subsystems: (RunningSubsystems & ReleasedNames) | null = null
@@ -137,10 +141,11 @@ export class Broker {
       throwIfAborted(signal)
       const kafka = await this.#startListeners(subsystems)
       const schemaRegistry = await this.schemas.start()
-      await subsystems.peers.ready(connectionsOf(this.#listeners))
+      const http = (await this.#gateway?.start()) ?? null
+      await subsystems.peers.ready(connectionsOf(this.#listeners, this.#gateway))
       view.setStatus('running')
       const logDirs = view.logDirectories().map(({ path, isNew = false }) => ({ path, isNew }))
-      this.#ports = announcePorts(context, { kafka, admin, schemaRegistry }, subsystems)
+      this.#ports = announcePorts(context, { kafka, admin, schemaRegistry, http }, subsystems)
       this.#lifecycleLog.started({
         kafka: kafka.map(addressText),
         admin: admin === null ? null : addressText(admin),
@@ -155,7 +160,7 @@ export class Broker {
       this.#history.start(this.#recorder, createArchive, this.#isAfterCrash)
       const consoleUrl = consoleUrlOf(context.config, admin, context.kafkaAddress())
       notifier.start({ clusterId: this.#clusterId ?? '', consoleUrl })
-      return { kafka, admin, schemaRegistry, logDirs }
+      return { kafka, admin, schemaRegistry, http, logDirs }
     } catch (error) {
       if (error instanceof StartCancelled) this.#lifecycleLog.cancelled()
       else this.#lifecycleLog.notStarted(error as Error)
@@ -169,6 +174,8 @@ export class Broker {
     const { auditTrail, repeated, settings } = this.#context
     const { view, runtime, diagnosis, notifier } = this.#monitoring
     const graceMs = isClean ? settings()['shutdown.grace.ms'] : 0
+    // The gateway is a client of the cluster, so its writes can finish only while this broker is running.
+    if (this.#gateway !== null) await this.#gateway.stop(graceMs)
     view.setStatus('stopping')
     this.#lifecycleLog.stopping()
     this.#options.testHooks?.stopping()
@@ -213,6 +220,7 @@ export class Broker {
   disconnect(): void {
     for (const { listener } of this.#listeners) listener.disconnect()
     this.#admin?.disconnect()
+    this.#gateway?.disconnect()
     this.schemas.disconnect()
   }
 
@@ -320,6 +328,8 @@ export class Broker {
       security,
       clusterAddress: subsystems.peers.address
     })
+    const gatewayNeeds = { instruments, security, requests: this.#requests, schemas: this.schemas }
+    this.#gateway = await createGateway(context, subsystems, gatewayNeeds)
     const boundAddresses = await Promise.all(
       this.#listeners.map(({ listener }) => listenOrReclaim(() => listener.start(), clock))
     )

@@ -1,6 +1,7 @@
 // The catalogue of all metrics, assembled from its sections. The types of the metric objects are derived from it.
 
 import { adminMetrics } from './catalogue/admin.ts'
+import { gatewayMetrics } from './catalogue/gateway.ts'
 import { brokerMetrics } from './catalogue/broker.ts'
 import { clientMetrics } from './catalogue/clients.ts'
 import { connectionMetrics } from './catalogue/connections.ts'
@@ -52,6 +53,7 @@ export const catalogue = {
   ...accessMetrics,
   ...schemaMetrics,
   ...probeMetrics,
+  ...gatewayMetrics,
   ...adminMetrics,
   ...runtimeMetrics,
   ...hostMetrics,
@@ -84,6 +86,7 @@ export const sections: readonly { readonly title: string; readonly metrics: Read
   { title: 'ACLs, quotas and audit log', metrics: accessMetrics },
   { title: 'Schema registry', metrics: schemaMetrics },
   { title: 'End-to-end probe', metrics: probeMetrics },
+  { title: 'HTTP gateway', metrics: gatewayMetrics },
   { title: 'Admin port, logging and tracing', metrics: adminMetrics },
   { title: 'Process and runtime', metrics: runtimeMetrics },
   { title: 'Host', metrics: hostMetrics },

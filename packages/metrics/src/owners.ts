@@ -21,6 +21,7 @@ export const owners = {
   health: source('broker/src/observability/metrics/broker.ts', 'before a scrape and on a health request'),
   diagnosis: source('broker/src/observability/metrics/diagnosis.ts', 'at a scrape'),
   http: source('broker/src/http/server.ts', 'after each HTTP response'),
+  gateway: source('broker/src/http/gateway/reporter.ts', 'after each request or event'),
   logging: source('broker/src/observability/metrics/broker.ts', 'when a line is logged'),
   tasks: source('broker/src/observability/metrics/tasks.ts', 'when a periodic task fails'),
   tracing: source('broker/src/observability/traces/tracing.ts', 'when spans are sent'),

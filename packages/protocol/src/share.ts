@@ -44,3 +44,10 @@ export const JOB_ID_HEADER = 'streambus.job.id'
  * of such a record is the job's due time, so that retention counts from then.
  */
 export const ADDED_HEADER = 'streambus.added.ms'
+
+/** The HTTP gateway adds two headers with this prefix to the first record of a request that has an Idempotency-Key. */
+export const IDEMPOTENCY_HEADER_PREFIX = 'streambus.idempotency.'
+/** A hash of the key, which the leader indexes like a job id. */
+export const IDEMPOTENCY_KEY_HEADER = `${IDEMPOTENCY_HEADER_PREFIX}key`
+/** A hash of the request, which shows whether a repeated key is a retry. */
+export const IDEMPOTENCY_DIGEST_HEADER = `${IDEMPOTENCY_HEADER_PREFIX}digest`

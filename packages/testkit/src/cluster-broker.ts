@@ -11,6 +11,8 @@ export interface ClusterBroker {
   readonly bootstrap: string
   /** 'http://host:port' of the admin port. */
   readonly adminUrl: string
+  /** The HTTP gateway's URL if `config` has `http.listener`, or else ''. */
+  readonly httpUrl: string
   /** False if the broker is stopped or paused. */
   readonly isRunning: boolean
   /**
@@ -35,12 +37,13 @@ export interface ClusterBroker {
 
 /** @internal */
 export function clusterBroker(nodeId: number, node: BrokerNode, setup: Setup): ClusterBroker {
-  const { kafka, adminUrl } = urlsOf(node)
+  const { kafka, adminUrl, httpUrl } = urlsOf(node)
   const processNode = node instanceof ProcessNode ? node : null
   return {
     nodeId,
     bootstrap: kafka.join(','),
     adminUrl,
+    httpUrl,
     get agent() {
       return node.agent
     },

@@ -27,7 +27,7 @@ const START_ATTEMPTS_MAX = 3
 /** Matches Node's error from a broker in this process, and the output of a broker in a child process. */
 const PORT_IN_USE = /EADDRINUSE|cannot start: port \d+ is in use/
 const ASSIGNED_SETTINGS = ['node.id', 'cluster.listener']
-const UNSHARED_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener']
+const UNSHARED_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener', 'http.listener']
 
 export class TestCluster extends TestSetup {
   readonly brokers: readonly ClusterBroker[]

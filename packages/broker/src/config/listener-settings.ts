@@ -22,10 +22,11 @@ export interface ListenerConfig {
 
 /** The dynamic settings from the metadata log: this broker's own, and the cluster-wide defaults. */
 export type DynamicLayers = Readonly<Record<'broker' | 'clusterDefault', ReadonlyMap<string, string>>>
-type HttpPorts = Readonly<Record<'adminListener' | 'schemaRegistryListener', { readonly isTls: boolean } | null>>
+type HttpPortName = 'adminListener' | 'schemaRegistryListener' | 'httpListener'
+type HttpPorts = Readonly<Record<HttpPortName, { readonly isTls: boolean } | null>>
 
 /** The names of the HTTP ports in `listener.name.…`. */
-const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY'] as const
+const HTTP_LISTENERS = ['ADMIN', 'SCHEMA_REGISTRY', 'HTTP'] as const
 export const MECHANISM_PREFIXES = ['plain', 'scram-sha-256', 'scram-sha-512', 'oauthbearer', 'gssapi'] as const
 
 const LISTENER_SETTING_NAMES = Object.keys(LISTENER_SETTINGS) as readonly ListenerSettingName[]
@@ -85,11 +86,26 @@ export function protocolOf({ listeners, protocols }: ListenerConfig, listener: s
 
 /** The names of all listeners and HTTP ports that use TLS. */
 export function tlsListenersOf(config: ListenerConfig & HttpPorts): readonly string[] {
-  const ports = [config.adminListener, config.schemaRegistryListener]
+  const ports = [config.adminListener, config.schemaRegistryListener, config.httpListener]
   return [
     ...config.listeners.map(({ name }) => name).filter(name => protocolOf(config, name)?.endsWith('SSL')),
     ...HTTP_LISTENERS.filter((_, i) => ports[i]?.isTls)
   ]
+}
+
+export interface GatewayLoginRules {
+  readonly isLoginRequired: boolean
+  /** Whether a client certificate alone names the principal. */
+  readonly acceptsCertificates: boolean
+}
+
+/** The HTTP gateway requires a login if any Kafka listener does, so that enabling it never opens a secured broker. */
+export function gatewayLoginRules(config: ListenerConfig, layers: DynamicLayers): GatewayLoginRules {
+  const clientAuths = config.listeners
+    .filter(({ name }) => protocolOf(config, name) === 'SSL')
+    .map(({ name }) => resolveListener(config, layers, name)['ssl.client.auth'])
+  const isLoginRequired = clientAuths.includes('required') || config.protocols.some(each => each.startsWith('SASL_'))
+  return { isLoginRequired, acceptsCertificates: !isLoginRequired || clientAuths.some(each => each !== 'none') }
 }
 
 /** A value and its precedence. The lower rank wins. */

@@ -45,6 +45,8 @@ export interface Config {
   readonly adminListener: HttpAddress | null
   /** The schema registry's own port, or null if the registry is served only on the admin port. */
   readonly schemaRegistryListener: SchemaRegistryListener | null
+  /** The address of the HTTP gateway, or null if it is disabled. */
+  readonly httpListener: HttpAddress | null
   readonly cluster: ClusterConfig
   /** Initial SCRAM users from the variables of a Kafka image, as lines in the format of `scram.users.file`. */
   readonly scramUsers?: readonly string[]
@@ -203,6 +205,9 @@ function buildConfig(
   const otherListeners = listeners.map(({ name, ...address }) => ({ owner: `listener ${name}`, ...address }))
   checkPort('admin.listener', adminListener, otherListeners, problems)
   if (adminListener !== null) otherListeners.push({ owner: 'admin.listener', ...adminListener })
+  const httpListener = parseHttpListener('http.listener', values, problems)
+  checkPort('http.listener', httpListener, otherListeners, problems)
+  if (httpListener !== null) otherListeners.push({ owner: 'http.listener', ...httpListener })
   if (schemaRegistryListener?.isPreset === false) {
     checkPort('schema.registry.listener', schemaRegistryListener, otherListeners, problems)
   }
@@ -237,6 +242,7 @@ function buildConfig(
     advertised,
     adminListener,
     schemaRegistryListener,
+    httpListener,
     cluster
   })
 }
@@ -287,7 +293,7 @@ function valueOf(setting: Setting<unknown>, rawValue: RawValue | undefined): unk
   return 'value' in parsed ? parsed.value : setting.default
 }
 
-type HttpListener = 'admin.listener' | 'schema.registry.listener'
+type HttpListener = 'admin.listener' | 'schema.registry.listener' | 'http.listener'
 
 function parseHttpListener(name: HttpListener, values: ConfigValues, problems: string[]): HttpAddress | null {
   const text = values[name]
@@ -295,7 +301,7 @@ function parseHttpListener(name: HttpListener, values: ConfigValues, problems: s
   const [, protocol = '', hostAndPort = ''] = /^(https?:\/\/)?(.*)$/is.exec(text) ?? []
   const address = parseAddress(hostAndPort)
   if (address === null) {
-    const example = SETTINGS[name].default
+    const example = name === 'http.listener' ? '127.0.0.1:8082' : SETTINGS[name].default
     problems.push(
       `${name} is "${text}": must be host:port, such as ${example}, with https:// before it for TLS, or none; port 0 … 65535`
     )

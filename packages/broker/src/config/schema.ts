@@ -1,6 +1,7 @@
 // The table of all broker settings, and the names of their environment variables.
 import type { ValueOf } from './setting.ts'
 import { ACCESS_SETTINGS } from './settings/access.ts'
+import { GATEWAY_SETTINGS } from './settings/gateway.ts'
 import { ADMIN_SETTINGS } from './settings/admin.ts'
 import { DISK_SETTINGS } from './settings/disk.ts'
 import { GROUP_SETTINGS } from './settings/groups.ts'
@@ -31,6 +32,7 @@ export const SETTINGS = {
   ...METRICS_SETTINGS,
   ...NOTIFY_SETTINGS,
   ...PROBE_SETTINGS,
+  ...GATEWAY_SETTINGS,
   ...ADMIN_SETTINGS,
   ...TRACING_SETTINGS
 } as const
@@ -50,6 +52,7 @@ export const SETTINGS_BY_SUBJECT = [
   ['Metrics', METRICS_SETTINGS],
   ['Notifications', NOTIFY_SETTINGS],
   ['End-to-end probe', PROBE_SETTINGS],
+  ['HTTP gateway', GATEWAY_SETTINGS],
   ['Admin port', ADMIN_SETTINGS],
   ['Tracing', TRACING_SETTINGS]
 ] as const

@@ -153,6 +153,13 @@ export const TOPIC_SETTINGS = {
       doc: 'Rejects the deletion of the topic, and DeleteRecords, with POLICY_VIOLATION. Retention and compaction still apply.'
     })
   ),
+  'streambus.idempotency.window.ms': topicOnly(
+    long({
+      default: 600_000,
+      min: 1000,
+      doc: 'How long the Idempotency-Key of an HTTP request prevents duplicates. Keys have the limits of job ids.'
+    })
+  ),
   'streambus.job.id.count.max': topicOnly(
     long({
       default: 50_000_000,
@@ -164,7 +171,7 @@ export const TOPIC_SETTINGS = {
     long({
       default: 0,
       min: 0,
-      doc: 'The number of partitions over which the ids of keyless jobs are hashed. The first such job replaces 0 with the partition count. After a change, earlier ids may be added again.'
+      doc: 'The number of partitions over which the ids of keyless jobs, and the idempotency keys of keyless HTTP requests, are hashed. The first such job replaces 0 with the partition count. After a change, earlier ids may be added again.'
     })
   ),
   'streambus.job.id.window.ms': topicOnly(

@@ -28,6 +28,8 @@ export interface TopicSettings {
   readonly messageTimestampBeforeMaxMs: number
   readonly messageTimestampAfterMaxMs: number
   readonly jobIds: { readonly windowMs: number; readonly countMax: number }
+  /** How long the idempotency key of an HTTP request prevents duplicates. */
+  readonly idempotencyWindowMs: number
   /** The configured min.insync.replicas, or null if unset. `effectiveMinInSync` gives the enforced value. */
   readonly minInsyncReplicas: number | null
   /** Whether cleanup.policy includes `delete`. Otherwise retention removes nothing. */
@@ -51,6 +53,25 @@ export interface SchemaRules {
 export interface TopicConfigProblem {
   readonly name: string
   readonly message: string
+}
+
+/** The rules that a producer's batch must meet. `inlineBytesMax` limits what is decompressed at once. */
+export function batchRulesOf(
+  settings: TopicSettings,
+  { apiVersion, nowMs, inlineBytesMax }: Readonly<Record<'apiVersion' | 'nowMs' | 'inlineBytesMax', number>>
+): BatchRules {
+  return {
+    maxMessageBytes: settings.maxMessageBytes,
+    isCompacted: settings.isCompacted,
+    timestampType: settings.messageTimestampType,
+    nowMs,
+    timestampBeforeMaxMs: settings.messageTimestampBeforeMaxMs,
+    timestampAfterMaxMs: settings.messageTimestampAfterMaxMs,
+    apiVersion,
+    checkRecords: true,
+    targetCodec: settings.compressionType,
+    decompressedBytesMax: Math.min(settings.unpackedBytesMax, inlineBytesMax)
+  }
 }
 
 /** Whether backups leave out the records of a topic with these settings. */
@@ -174,6 +195,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     messageTimestampBeforeMaxMs: values['message.timestamp.before.max.ms'],
     messageTimestampAfterMaxMs: values['message.timestamp.after.max.ms'],
     jobIds: { windowMs: values['streambus.job.id.window.ms'], countMax: values['streambus.job.id.count.max'] },
+    idempotencyWindowMs: values['streambus.idempotency.window.ms'],
     minInsyncReplicas: values['min.insync.replicas'],
     retentionDeletes,
     tiering,

@@ -5,8 +5,7 @@ import {
   addJobsApi,
   type ErrorName,
   Errors,
-  type Input,
-  JOB_ID_PARTITIONS_SETTING
+  type Input
 } from '@streambus/protocol'
 import { InvalidRecordError } from '@streambus/protocol/records'
 import type { IdIndex } from '../job-ids/id-index.ts'
@@ -23,6 +22,7 @@ import {
   type PartitionWrite,
   throwIfEnded
 } from './batch-writes.ts'
+import { storedIdPartitionCount } from './id-partitions.ts'
 import { type HandlerOf, pipelinedHandler, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -87,7 +87,7 @@ class AddJobsCall implements Appender {
       await schemas.checkLater(topic, settings.schemaRules, bytes)
     }
     try {
-      const idPartitionCount = batch.hasKeylessIds ? await this.#idPartitionCount(leader) : 0
+      const idPartitionCount = batch.hasKeylessIds ? await storedIdPartitionCount(this.#services, leader.replica.topicId) : 0
       const append = (index: IdIndex | null): AppendedBatch => this.#appendIfNew(leader, batch, index, idPartitionCount)
       const hasIds = batch.ids.some(id => id !== null)
       throwIfEnded(leader)
@@ -122,26 +122,5 @@ class AddJobsCall implements Appender {
     this.#conflict = conflict
     const lastOffset = (conflict.duplicates ?? []).reduce((max, { offset }) => Math.max(max, offset), -1)
     return { isDuplicate: true, baseOffset: 0, lastOffset, logAppendTimeMs: -1 }
-  }
-
-  /** Stores the topic's partition count on first use, so that adding partitions does not move ids. */
-  async #idPartitionCount({ replica }: Leadership): Promise<number> {
-    const { image, controller } = this.#services
-    const topicPartitionCount = (): number => image.topicById(replica.topicId)?.partitions.length ?? 0
-    const storedCount = (): number =>
-      Math.min(
-        Number(image.topicById(replica.topicId)?.configs.get(JOB_ID_PARTITIONS_SETTING) ?? 0),
-        topicPartitionCount()
-      )
-    if (storedCount() === 0) {
-      const isReset = image.topicById(replica.topicId)?.configs.has(JOB_ID_PARTITIONS_SETTING)
-      const operations = [
-        { name: JOB_ID_PARTITIONS_SETTING, do: isReset ? 'set' : 'set-if-unset', value: String(topicPartitionCount()) }
-      ] as const
-      const change = { name: replica.topic, operations, validateOnly: false, isReplacement: false }
-      await controller.alterAllConfigs([{ resource: 'topic', ...change }])
-    }
-    if (storedCount() > 0) return storedCount()
-    throw new CoordinatorError('REQUEST_TIMED_OUT', `the controller has not stored ${JOB_ID_PARTITIONS_SETTING} yet`)
   }
 }

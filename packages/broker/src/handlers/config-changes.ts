@@ -1,5 +1,6 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
 
+import { SIGNING_KEYS_SETTING } from '../config/settings/gateway.ts'
 import { JOB_ID_PARTITIONS_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { canonicalValue } from '../config/canonical.ts'
 import type { DescribedSetting } from '../config/describe.ts'
@@ -11,6 +12,9 @@ import type { ApiError, ConfigAlteration, ConfigChanges, ConfigOperation } from 
 import type { ConfigResource } from '../metadata/records.ts'
 import { type ConfigCatalogue, describeSettings, LIST_TYPE } from './config-catalogue.ts'
 import { invalidConfig } from './errors.ts'
+
+/** The broker or a queue stores these settings itself, so a tool that omits them must not remove them. */
+const SELF_STORED_SETTINGS = [JOB_ID_PARTITIONS_SETTING, KEEP_JOBS_SETTING, SIGNING_KEYS_SETTING]
 
 export function configChanges(
   configs: ConfigCatalogue,
@@ -27,9 +31,7 @@ export function configChanges(
     if (value !== null && typeof value !== 'string') return value
     changes.set(name, value)
   }
-  // The broker or a queue stores these two settings itself, so a tool that omits them must not remove them.
-  const isOmitted = (key: string): boolean =>
-    !changes.has(key) && key !== JOB_ID_PARTITIONS_SETTING && key !== KEEP_JOBS_SETTING
+  const isOmitted = (key: string): boolean => !changes.has(key) && !SELF_STORED_SETTINGS.includes(key)
   if (isReplacement) for (const key of overrides.keys()) if (isOmitted(key)) changes.set(key, null)
   return validateChanges({ configs, resource }, overrides, changes)
 }

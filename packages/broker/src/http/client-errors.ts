@@ -1,4 +1,4 @@
-// Handles connections to the admin port that do not send valid HTTP, such as Kafka clients on the wrong port.
+// Handles connections to an HTTP port that do not send valid HTTP, such as Kafka clients on the wrong port.
 import type { Duplex } from 'node:stream'
 import type { Prng } from '@streambus/base'
 import { clientText } from '../observability/logs/log.ts'
@@ -19,7 +19,7 @@ const STATUS_LINES: ReadonlyMap<string, readonly [number, string]> = new Map([
 /** How long the socket stays open so that the client can receive the response. */
 const LINGER_MS = 500
 
-type ClientErrorsOptions = Telemetry & { readonly prng: Prng; readonly kafkaAddress: () => string }
+type ClientErrorsOptions = Telemetry & { readonly title?: string; readonly prng: Prng; readonly kafkaAddress: () => string }
 
 /** Responds to invalid HTTP. Kafka and TLS clients are detected, so that the log can explain their mistake. */
 export class ClientErrors {
@@ -56,12 +56,12 @@ export class ClientErrors {
   }
 
   #report(protocol: 'kafka' | 'tls', socket: Duplex): void {
-    const { log, repeated, kafkaAddress } = this.#options
+    const { log, repeated, kafkaAddress, title = 'admin port' } = this.#options
     const host = 'remoteAddress' in socket ? clientText(String(socket.remoteAddress)) : 'unknown'
     const message =
       protocol === 'kafka'
-        ? `a Kafka client connected to the admin port; Kafka clients connect to ${kafkaAddress()}`
-        : 'a TLS client connected to the admin port, which speaks plain HTTP'
+        ? `a Kafka client connected to the ${title}; Kafka clients connect to ${kafkaAddress()}`
+        : `a TLS client connected to the ${title}, which speaks plain HTTP`
     const fields = { event: 'wrong_port', protocol, client_host: host }
     repeated.remind(`admin-${protocol} ${host}`, { log, level: 'warn', message, fields })
   }

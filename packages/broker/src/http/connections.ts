@@ -1,8 +1,8 @@
-// Limits the connections to the admin port by closing the one that has been idle longest.
+// Limits the connections to an HTTP port by closing the one that has been idle longest.
 import type { Socket } from 'node:net'
 
 /**
- * The connections of the admin port, in LRU order. A new connection evicts an idle one. Otherwise a client with many
+ * The connections of an HTTP port, in LRU order. A new connection evicts an idle one. Otherwise a client with many
  * idle connections could make liveness probes fail, and so get the broker restarted.
  */
 export class AdminConnections {

@@ -1,6 +1,5 @@
 // The HTTP server of the admin port, with its limits, metrics and error handling.
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { AddressInfo, Socket } from 'node:net'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CLUSTER_NAME, type RequestOrigin } from '@streambus/admin/acl'
 import { AssertionError, type Prng } from '@streambus/base'
 import type { Counter } from '@streambus/metrics'
@@ -11,26 +10,17 @@ import { type HttpAccess, TOKEN_PRINCIPAL } from '../security/acl/http-access.ts
 import { ANONYMOUS } from '../security/session.ts'
 import { type TokenCheck, tokenError } from './access.ts'
 import { readJson, send } from './body.ts'
-import { ClientErrors } from './client-errors.ts'
-import { AdminConnections } from './connections.ts'
+import { type AdminTls, type BoundHttpAddress, HttpPort, PORT_LIMITS } from './port.ts'
 import { handleMounted, type MountedApi, READ_METHODS } from './mounted.ts'
 import { type AdminResponse, correlationId, failure, type Route, type RouteMatch, Router } from './route.ts'
-import { isEncrypted, TlsDetectingAcceptor, type TlsHandshaker } from './tls-detecting-acceptor.ts'
+import { isEncrypted } from './tls-detecting-acceptor.ts'
 import type { Tokens } from './tokens.ts'
 import { type AdminUsers, type Login, permissionsOf } from './users.ts'
 
 const LIMITS = {
-  /** At this limit, the longest idle connection is closed. */
-  connections: 256,
+  ...PORT_LIMITS,
   /** Higher than the connection limit, because clients may pipeline requests. */
-  inFlight: 512,
-  headerBytes: 16 * 1024,
-  headersMs: 10_000,
-  requestMs: 30_000,
-  keepAliveMs: 75_000,
-  idleMs: 90_000,
-  /** How often Node checks the header and request timeouts. With its default, a 10 s timeout could take 40 s. */
-  checkMs: 1_000
+  inFlight: 512
 }
 
 /** The HTTP statuses of denied and rate-limited requests. */
@@ -67,21 +57,7 @@ export interface AdminServerOptions extends Telemetry {
   readonly limits?: Partial<AdminLimits>
 }
 
-export interface BoundHttpAddress {
-  readonly host: string
-  readonly port: number
-  readonly isTls: boolean
-}
-
-export interface AdminTls {
-  readonly handshaker: TlsHandshaker
-  /** Whether a path is also served in plaintext. Other plaintext requests are redirected to https. */
-  readonly isOpen: (path: string) => boolean
-  /** Whether the socket's handshake used static TLS settings that dynamic ones have since replaced. Default: false. */
-  readonly isOutdated?: (socket: Socket) => boolean
-  /** Called when the server stops. */
-  readonly close: () => void
-}
+export type { AdminTls, BoundHttpAddress }
 
 type RouteTarget = RouteMatch | { readonly kind: 'mounted'; readonly api: MountedApi }
 
@@ -101,121 +77,41 @@ interface HttpExchange {
 export class AdminServer {
   readonly #options: AdminServerOptions
   readonly #router: Router
-  readonly #server: Server
+  readonly #port: HttpPort
+  readonly #title: string
   readonly #limits: AdminLimits
-  readonly #connections: AdminConnections
-  readonly #rateLimitCounters: { readonly requests: Counter; readonly connections: Counter }
-  readonly #acceptor: TlsDetectingAcceptor | null
+  readonly #rejectedRequests: Counter
   #inFlightCount = 0
 
   constructor(options: AdminServerOptions) {
     this.#options = options
-    const limits = { ...LIMITS, ...options.limits }
-    this.#limits = limits
-    this.#connections = new AdminConnections(limits.connections)
+    this.#limits = { ...LIMITS, ...options.limits }
     this.#router = new Router(options.routes)
-    // An import would evaluate every export of node:http, including WebSocket, which loads undici (25 ms and 11 MB
-    // instead of 3 ms and 4 MB, on Node 24).
-    const { createServer } = process.getBuiltinModule('node:http')
-    this.#server = createServer(
-      {
-        maxHeaderSize: limits.headerBytes,
-        headersTimeout: limits.headersMs,
-        requestTimeout: limits.requestMs,
-        keepAliveTimeout: limits.keepAliveMs,
-        connectionsCheckingInterval: limits.checkMs
-      },
-      (request, response) => void this.#handleRequest(request, response)
-    )
-    this.#server.timeout = limits.idleMs
-    this.#acceptor = this.#createAcceptor(options)
-    const { httpRateLimited } = options.metrics.cells
-    this.#rateLimitCounters = {
-      requests: httpRateLimited.child('requests'),
-      connections: httpRateLimited.child('connections')
-    }
-    const clientErrors = new ClientErrors(options)
-    this.#server.on('clientError', (error, socket) => clientErrors.handle(error, socket))
-    this.#server.on('connection', (socket: Socket) => {
-      if (!this.#connections.add(socket)) return
-      this.#rateLimitCounters.connections.add(1)
-      this.#reportFull()
+    this.#title = options.title ?? 'admin port'
+    this.#rejectedRequests = options.metrics.cells.httpRateLimited.child('requests')
+    this.#port = new HttpPort({ ...options, title: this.#title, limits: this.#limits }, (request, response) => {
+      void this.#handleRequest(request, response)
     })
   }
 
   /** The number of open connections, including half-closed ones. */
   get connectionCount(): number {
-    return this.#connections.count
-  }
-
-  #createAcceptor({ tls = null, clock }: AdminServerOptions): TlsDetectingAcceptor | null {
-    if (tls === null) return null
-    return new TlsDetectingAcceptor(this.#server, {
-      handshaker: tls.handshaker,
-      clock,
-      limitMs: this.#limits.headersMs,
-      onSecure: (tcpSocket, socket) => this.#connections.replace(tcpSocket, socket),
-      onHandshakeFailed: (tcpSocket, reason) => this.#reportHandshakeFailure(tcpSocket, reason)
-    })
-  }
-
-  get #title(): string {
-    return this.#options.title ?? 'admin port'
-  }
-
-  #reportAccept(error: Error): void {
-    const { log, repeated } = this.#options
-    const fields = { event: 'admin_accept_failed', err: error }
-    repeated.remind('admin-accept', { log, level: 'warn', message: `${this.#title}: accept failed`, fields })
-  }
-
-  #reportHandshakeFailure({ remoteAddress }: Socket, reason: string): void {
-    const { log, repeated } = this.#options
-    const host = clientText(String(remoteAddress))
-    const message = `${this.#title}: TLS handshake failed`
-    const fields = { event: 'admin_tls_failed', client_host: host, reason }
-    repeated.remind(`admin-tls ${host} ${reason}`, { log, level: 'warn', message, fields })
-  }
-
-  #reportFull(): void {
-    const { log, repeated } = this.#options
-    const message = `${this.#title}: more than ${this.#limits.connections} connections; closing the longest idle`
-    const fields = { event: 'admin_connections_full' }
-    repeated.remind('admin-connections', { log, level: 'warn', message, fields })
+    return this.#port.connections.count
   }
 
   /** Rejects with the system's error when the address cannot be bound. */
   start(): Promise<BoundHttpAddress> {
-    const { promise, resolve, reject } = Promise.withResolvers<BoundHttpAddress>()
-    this.#server.once('error', reject)
-    this.#server.listen({ host: this.#options.host, port: this.#options.port }, () => {
-      this.#server.off('error', reject)
-      // The event loop retries a failed accept, but without a listener the error would crash the process.
-      this.#server.on('error', error => this.#reportAccept(error))
-      const { address, port } = this.#server.address() as AddressInfo
-      resolve({ host: address, port, isTls: this.#acceptor !== null })
-    })
-    return promise
+    return this.#port.start()
   }
 
   /** Requests in flight get `graceMs` to finish. Releases all handles, and is safe if the server never started. */
-  async stop(graceMs: number): Promise<void> {
-    this.#options.tls?.close()
-    if (!this.#server.listening) return
-    const { promise, resolve } = Promise.withResolvers<void>()
-    this.#server.close(() => resolve())
-    this.#server.closeIdleConnections()
-    this.#acceptor?.close()
-    const timer = this.#options.clock.after(graceMs, () => this.#server.closeAllConnections())
-    await promise
-    timer.cancel()
+  stop(graceMs: number): Promise<void> {
+    return this.#port.stop(graceMs)
   }
 
   /** Synchronously closes the port and all connections. */
   disconnect(): void {
-    this.#server.close()
-    this.#server.closeAllConnections()
-    this.#acceptor?.close()
+    this.#port.disconnect()
   }
 
   async #handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -229,9 +125,9 @@ export class AdminServer {
     const result = await this.#respondOrFail(target, exchange)
     // Audit before sending, while the client's address is still available.
     this.#audit(exchange, target, result)
-    const closesConnection = !this.#server.listening
+    const closesConnection = !this.#port.isListening
     const bodyBytes = await send({ request, response, correlationId: id, closesConnection }, result)
-    if (exchange.isBeingHandled) this.#connections.requestEnded(request.socket)
+    if (exchange.isBeingHandled) this.#port.connections.requestEnded(request.socket)
     this.#addInFlight(-1)
     this.#report(exchange, target, { ...result, bodyBytes })
   }
@@ -275,7 +171,7 @@ export class AdminServer {
     if (tls?.isOutdated?.(request.socket)) return reconnectResponse()
     const isLivenessProbe = target.kind === 'route' && target.route.isLivenessProbe === true
     if (!isLivenessProbe && this.#inFlightCount > this.#limits.inFlight) {
-      this.#rateLimitCounters.requests.add(1)
+      this.#rejectedRequests.add(1)
       const busyResponse = failure(
         503,
         'too_many_requests',
@@ -290,7 +186,7 @@ export class AdminServer {
     const access = this.#options.isOpen?.(path) ? undefined : this.#accessOf(exchange)
     if (target.kind === 'mounted') {
       exchange.isBeingHandled = true
-      this.#connections.requestStarted(request.socket)
+      this.#port.connections.requestStarted(request.socket)
       const isAdmin = exchange.login === null || exchange.login.result === 'admin'
       const identity = { caller, access, isAdmin, principal: this.#principalOf(exchange) }
       return handleMounted(
@@ -329,7 +225,7 @@ export class AdminServer {
       body = parsedBody.value
     }
     exchange.isBeingHandled = true
-    this.#connections.requestStarted(request.socket)
+    this.#port.connections.requestStarted(request.socket)
     return target.route.handle({ ...routeRequest, body })
   }
 
@@ -357,7 +253,7 @@ export class AdminServer {
   #principalOf({ request: { headers, socket }, login }: HttpExchange): string {
     if (login !== null) return `User:${login.user}`
     if (this.#options.tokens.accepts(headers.authorization)) return TOKEN_PRINCIPAL
-    return this.#acceptor?.principalOf(socket) ?? ANONYMOUS
+    return this.#port.principalOf(socket) ?? ANONYMOUS
   }
 
   #callerOf({ request, login }: HttpExchange): Caller {

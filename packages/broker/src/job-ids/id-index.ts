@@ -1,12 +1,13 @@
 // The job ids within the deduplication window of one partition, which its leader reads from the log.
 import { ageMs, type Clock, skippedMs } from '@streambus/base'
-import { ADDED_HEADER, JOB_ID_HEADER } from '@streambus/protocol'
+import { ADDED_HEADER } from '@streambus/protocol'
 import { forEachRecord, isTransactional, readMaxTimestamp } from '@streambus/protocol/records'
 import { offsetForTimestamp } from '../replica/across-tiers.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { firstWhere } from '../share/binary-search.ts'
 import { ShareLogReader, WindowCache } from '../share/share-log-reader.ts'
+import { type IdKind, JOB_IDS } from './id-kinds.ts'
 import { IdTable } from './id-table.ts'
 import { IndexLoader, type IndexOptions } from './index-loader.ts'
 
@@ -16,6 +17,7 @@ const EXPIRIES_PER_WINDOW = 16
 /** A leader never truncates its log, so an index is valid for one leadership. It includes uncommitted records. */
 export class IdIndex {
   readonly windowMs: number
+  readonly #kind: IdKind
   readonly #leader: Leadership
   readonly #clock: Clock
   readonly #loader: IndexLoader
@@ -30,8 +32,9 @@ export class IdIndex {
   /** The latest time at which the index has skipped or freed expired ids. */
   #latestMs = 0
 
-  constructor(leader: Leadership, options: IndexOptions) {
-    this.windowMs = leader.replica.settings.jobIds.windowMs
+  constructor(leader: Leadership, options: IndexOptions, kind = JOB_IDS) {
+    this.windowMs = kind.windowMsOf(leader.replica.settings)
+    this.#kind = kind
     this.#leader = leader
     this.#clock = options.clock
     this.#loader = new IndexLoader(options, {
@@ -50,7 +53,7 @@ export class IdIndex {
 
   /** True if the window has changed or the clock has moved back. The index may then lack ids that are valid again. */
   get isObsolete(): boolean {
-    const { windowMs } = this.#leader.replica.settings.jobIds
+    const windowMs = this.#kind.windowMsOf(this.#leader.replica.settings)
     return windowMs !== this.windowMs || this.#latestMs - this.#nowMs() > windowMs / EXPIRIES_PER_WINDOW
   }
 
@@ -130,7 +133,7 @@ export class IdIndex {
     const { skips } = this.#clock
     const oldestMs = this.#nowMs() - this.windowMs
     forEachRecord(batch, {}, record => {
-      const id = record.header(JOB_ID_HEADER)
+      const id = record.header(this.#kind.header)
       if (id === null) return
       let timeMs = record.timestamp
       if (skips !== undefined && skips.length > 0) {

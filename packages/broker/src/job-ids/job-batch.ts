@@ -4,8 +4,7 @@ import {
   type ErrorName,
   Errors,
   JOB_ID_BYTES_MAX,
-  JOB_ID_HEADER,
-  JOB_ID_WINDOW_SETTING
+  JOB_ID_HEADER
 } from '@streambus/protocol'
 import {
   type BatchSummary,
@@ -20,11 +19,11 @@ import {
   readCodec
 } from '@streambus/protocol/records'
 import type { TopicSettings } from '../config/topic.ts'
-import { expectedRetention, type PartitionLimits } from '../replica/bounds/limits.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
 import { firstWhere } from '../share/binary-search.ts'
 import { recordTimes } from '../share/record-times.ts'
+import { JOB_IDS, windowProblem } from './id-kinds.ts'
 
 /** Bounds the work and the response of one request. A client's batches of 256 KiB have fewer jobs. */
 export const JOBS_MAX = 40_000
@@ -82,7 +81,7 @@ export class JobBatch {
       const seenCount = seenIds.size
       return seenIds.add(id.toString('latin1')).size > seenCount ? null : 'the job id appears twice in the batch'
     })
-    const problem = windowProblem(settings, limits)
+    const problem = windowProblem(JOB_IDS, { settings, limits })
     this.#rejectAny('POLICY_VIOLATION', ({ id }) => (id === null ? null : problem))
     this.#rejectAny('INVALID_TIMESTAMP', record => {
       if (record.hasDueTime) return dueTimeProblem(record, nowMs, settings)
@@ -119,19 +118,6 @@ export class JobBatch {
     }
     if (errors[0] !== undefined) throw new InvalidRecordError(Errors[errorName], errors[0].message, errors)
   }
-}
-
-/** The log is the only store of ids, so it must keep its records for the whole window. */
-function windowProblem(
-  { log, isCompacted, jobIds: { windowMs } }: TopicSettings,
-  limits: PartitionLimits
-): string | null {
-  const { retentionMs } = expectedRetention(limits, { log })
-  const isDeletedEarly = retentionMs >= 0 && retentionMs < windowMs
-  if (!isDeletedEarly && !(isCompacted && log.minCompactionLagMs < windowMs)) return null
-  const setting = isDeletedEarly ? 'retention.ms' : 'min.compaction.lag.ms'
-  const reason = `the topic may delete a job id within the deduplication window of ${windowMs} ms`
-  return `${reason}; raise its ${setting} to that, or lower its ${JOB_ID_WINDOW_SETTING}`
 }
 
 /** The topic's timestamp limits guard against wrong clocks, so they apply to the time of the add, not the due time. */

@@ -1,11 +1,11 @@
 // Keeps the indexes of job ids, for deduplication and for lookups, of the partitions that this broker leads.
 import type { Clock, Prng } from '@streambus/base'
-import { JOB_ID_WINDOW_SETTING } from '@streambus/protocol'
 import { KeyHash } from '@streambus/storage-log'
 import { type Leadership, type LogEndWatcher, untilAllCommitted } from '../replica/leadership.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
 import { accessErrorOf, type SharePartition } from '../share/share-partition.ts'
 import { IdIndex } from './id-index.ts'
+import { type IdKind, JOB_IDS } from './id-kinds.ts'
 import type { IndexOptions } from './index-loader.ts'
 import { JOBS_MAX } from './job-batch.ts'
 import { SharedSlicer } from './shared-slicer.ts'
@@ -50,6 +50,7 @@ interface UnfinishedEntry {
 export class JobIds {
   /** The clock by which ids expire. */
   readonly clock: Clock
+  readonly #kind: IdKind
   readonly #prng: Prng
   readonly #brokerCountMax: () => number
   readonly #slicer: SharedSlicer
@@ -58,7 +59,8 @@ export class JobIds {
   #cleanup: Promise<void> | null = null
   #lastCleanupMs = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Clock, prng: Prng, brokerCountMax: () => number) {
+  constructor(clock: Clock, prng: Prng, brokerCountMax: () => number, kind = JOB_IDS) {
+    this.#kind = kind
     this.clock = clock
     this.#prng = prng
     this.#brokerCountMax = brokerCountMax
@@ -98,10 +100,11 @@ export class JobIds {
   limitProblem(leader: Leadership, newCount: number, factor = 1): string | null {
     const count = (this.#entries.get(leader)?.index.size ?? 0) + newCount
     const { countMax } = leader.replica.settings.jobIds
-    if (count > factor * countMax) return limitMessage('partition', countMax, "topic's streambus.job.id.count.max")
+    if (count > factor * countMax) 
+      return limitMessage(this.#kind, 'partition', countMax, "topic's streambus.job.id.count.max")
     const brokerMax = this.#brokerCountMax()
-    if (count <= brokerMax * EXEMPT_FRACTION || this.#totalCount() + newCount <= factor * brokerMax) return null
-    return limitMessage('broker', brokerMax, "broker's job.id.count.max")
+    if (count <= brokerMax * EXEMPT_FRACTION || this.totalCount() + newCount <= factor * brokerMax) return null
+    return limitMessage(this.#kind, 'broker', brokerMax, "broker's job.id.count.max")
   }
 
   /** The highest used fraction of the broker's limit or of a partition's limit. */
@@ -117,10 +120,10 @@ export class JobIds {
       count: index.size,
       countMax: replica.settings.jobIds.countMax
     }))
-    return [{ partition: null, count: this.#totalCount(), countMax: this.#brokerCountMax() }, ...partitions]
+    return [{ partition: null, count: this.totalCount(), countMax: this.#brokerCountMax() }, ...partitions]
   }
 
-  #totalCount(): number {
+  totalCount(): number {
     let count = 0
     for (const { index } of this.#entries.values()) count += index.size
     return count
@@ -147,7 +150,7 @@ export class JobIds {
 
   /** Lookups use only the memory that deduplication leaves, so that they never make `add` fail. */
   #lookupProblem(): string | null {
-    let count = this.#totalCount()
+    let count = this.totalCount()
     for (const { index } of this.#unfinished.values()) count += index.size
     if (count <= OVERLOAD_FACTOR * this.#brokerCountMax()) return null
     const remedy = "raise the broker's job.id.count.max, or refer to the job by its partition and offset"
@@ -169,7 +172,7 @@ export class JobIds {
 
   #open(leader: Leadership): Entry {
     const options = this.#indexOptions(() => this.limitProblem(leader, 0, OVERLOAD_FACTOR))
-    const index = new IdIndex(leader, options)
+    const index = new IdIndex(leader, options, this.#kind)
     const watcher = { appended() {}, committed() {}, tick() {}, ended: () => this.#free(leader) }
     const entry = { index, watcher, usedMs: 0 }
     leader.watchLogEnd(watcher)
@@ -206,7 +209,7 @@ export class JobIds {
   }
 }
 
-function limitMessage(owner: string, countMax: number, setting: string): string {
-  const remedy = `raise the ${setting}, or lower the topic's ${JOB_ID_WINDOW_SETTING}`
-  return `the ${owner} has reached its limit of ${countMax} job ids; ${remedy}`
+function limitMessage({ noun, windowSetting }: IdKind, owner: string, countMax: number, setting: string): string {
+  const remedy = `raise the ${setting}, or lower the topic's ${windowSetting}`
+  return `the ${owner} has reached its limit of ${countMax} ${noun}s; ${remedy}`
 }

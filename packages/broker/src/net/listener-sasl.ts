@@ -15,6 +15,8 @@ import type { OauthOptions } from './listener-oauth.ts'
 export interface SaslOptions extends OauthOptions {
   readonly config: Config
   readonly image: MetadataImage
+  /** Whether SCRAM also enables PLAIN for its users, because HTTP clients can only send their password. */
+  readonly isHttp?: boolean
   /** Creates the callbacks that report one connection's authentication. `isUser` tests whether a username exists. */
   readonly reporterOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationReporter
 }
@@ -28,9 +30,11 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
   const layers = dynamicLayers(config, image)
   const listenerSettings = resolveListener(config, layers, listener)
   const settingsOf = (mechanism: MechanismName) => resolveListener(config, layers, listener, mechanism)
-  const mechanisms = listenerSettings['sasl.enabled.mechanisms']
+  const enabled = listenerSettings['sasl.enabled.mechanisms']
+  const addsPlain = options.isHttp === true && enabled.some(each => each.startsWith('SCRAM-'))
+  const mechanisms = addsPlain ? [...enabled, 'PLAIN' as const] : enabled
   if (mechanisms.length === 0) throw new Error(`listener ${listener}: sasl.enabled.mechanisms is empty`)
-  const listed = jaasUsers(listener, mechanisms.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
+  const listed = jaasUsers(listener, enabled.includes('PLAIN') ? settingsOf('PLAIN')['sasl.jaas.config'] : '')
   const verifyToken = mechanisms.includes('OAUTHBEARER')
     ? await (await import('./listener-oauth.ts')).openTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
     : null

@@ -10,7 +10,10 @@ import type { PeerCallFailed } from '../rpc/peer-calls.ts'
 import type { RpcResponse } from '../rpc/table.ts'
 import { readReplica, replicaOffsets } from './local-access.ts'
 import {
+  type AppendedOnce,
   type AppendRequest,
+  type FollowRequest,
+  type PartitionState,
   DataAccessError,
   type OffsetsRequest,
   type Outcome,
@@ -94,6 +97,16 @@ export class ClusterReader implements PartitionReader {
     }
   }
 
+  follow({ topic, places, waitMs }: FollowRequest, options: ReadOptions = {}): Promise<Outcome<PartitionState>[]> {
+    const { image, router } = this.#options
+    const timeoutMs = (options.timeoutMs ?? READ_TIMEOUT_MS) + waitMs
+    return router.each(
+      places,
+      { locate: ({ partition }) => leaderOf(image, topic, partition), timeoutMs },
+      (brokerId, brokerPlaces) => this.#forBroker(brokerId).follow({ topic, places: brokerPlaces, waitMs })
+    )
+  }
+
   #forBroker(brokerId: number): PartitionReader {
     return brokerId === this.#options.nodeId ? this.#localReader : peerAccess(this.#options.peer(brokerId))
   }
@@ -126,15 +139,24 @@ export class ClusterWriter implements PartitionWriter {
 
   /** Every attempt sends the same producer id and sequence, so the leader recognizes a retry. */
   append(request: AppendRequest): Promise<number> {
-    const { topic, partition, batch } = request
+    const { batch } = request
+    const isIdempotent = readProducerId(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 0) >= 0
+    return this.#send(request, isIdempotent, writer => writer.append(request))
+  }
+
+  appendOnce(request: AppendRequest): Promise<AppendedOnce> {
+    return this.#send(request, true, writer => writer.appendOnce(request))
+  }
+
+  #send<T>(request: AppendRequest, isIdempotent: boolean, send: (writer: PartitionWriter) => Promise<T>): Promise<T> {
     const route = {
-      locate: () => leaderOf(this.#options.image, topic, partition),
+      locate: () => leaderOf(this.#options.image, request.topic, request.partition),
       timeoutMs: WRITE_TIMEOUT_MS,
       leaderlessMs: WRITE_LEADERLESS_MS,
-      isIdempotent: readProducerId(Buffer.from(batch.buffer, batch.byteOffset, batch.length), 0) >= 0,
+      isIdempotent,
       limitOf: this.#limitOf
     }
-    return this.#options.router.one(route, brokerId => this.#forBroker(brokerId).append(request))
+    return this.#options.router.one(route, brokerId => send(this.#forBroker(brokerId)))
   }
 
   producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {

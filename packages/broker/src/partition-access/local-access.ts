@@ -3,7 +3,7 @@ import { DiskError } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import { isTransactional, readProducerId, walkBatches } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
-import { isLoading, localOffset, offsetForTimestamp, readRemote, whenLoaded } from '../replica/across-tiers.ts'
+import { epochEnd, isLoading, localOffset, offsetForTimestamp, readRemote, whenLoaded } from '../replica/across-tiers.ts'
 import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import { untilAllCommitted } from '../replica/leadership.ts'
@@ -11,7 +11,11 @@ import type { RemoteBatches } from '../replica/remote-tier.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import {
+  type AppendedOnce,
   type AppendRequest,
+  type FollowRequest,
+  type PartitionState,
+  type ReaderPlace,
   asOutcome,
   DataAccessError,
   type LogOffsets,
@@ -71,6 +75,53 @@ export class LocalReader implements PartitionReader {
       await untilAllCommitted([leader], NEW_LEADER_WAIT_MS)
     return readWhenLoaded(leader, () => batchesOf(leader.replica, leader.epoch, request))
   }
+
+  follow({ topic, places, waitMs }: FollowRequest): Promise<readonly Outcome<PartitionState>[]> {
+    const follow = async (place: ReaderPlace): Promise<PartitionState> => {
+      const leader = this.#partitions.leader(topic, place.partition)
+      if (typeof leader === 'string') throw leaderError(leader)
+      await checkPlace(leader, place)
+      if (waitMs > 0) await untilRecordsAt(leader, place.offset, waitMs)
+      if (leader.endedBy !== null) throw leaderError(leader.endedBy)
+      const { logStartOffset, highWatermark, lastStableOffset } = leaderOffsets(leader, null)
+      const { topicId } = leader.replica
+      return { topicId, leaderEpoch: leader.epoch, logStartOffset, highWatermark, lastStableOffset }
+    }
+    return Promise.all(places.map(place => follow(place).catch(asOutcome)))
+  }
+}
+
+/** The check that a Kafka consumer makes after a failover (KIP-320): the log must have all that the reader has read. */
+async function checkPlace(leader: Leadership, { offset, leaderEpoch }: ReaderPlace): Promise<void> {
+  const { replica, epoch } = leader
+  const isEarlierEpoch = leaderEpoch >= 0 && leaderEpoch < epoch
+  const epochEndOffset = isEarlierEpoch ? await readWhenLoaded(leader, () => epochEnd(replica, leaderEpoch).endOffset) : -1
+  const endOffset = epochEndOffset >= 0 ? epochEndOffset : replica.log.logEndOffset
+  if (offset <= endOffset && leaderEpoch <= epoch) return
+  // A newer leader may have that place.
+  const endedBy = await leader.confirmLeadership()
+  if (endedBy !== null) throw new DataAccessError(endedBy, 'the controller has not confirmed its leader')
+  const message =
+    leaderEpoch < 0
+      ? `offset ${offset} is beyond its end, ${endOffset}`
+      : `its log was truncated or restored, and may have other records before offset ${offset}`
+  throw new DataAccessError('OFFSET_OUT_OF_RANGE', message)
+}
+
+/** Resolves once a read_committed consumer at `offset` has records, the leadership has ended, or the time is over. */
+function untilRecordsAt(leader: Leadership, offset: number, waitMs: number): Promise<void> | null {
+  const isOver = (): boolean => leader.endedBy !== null || leader.replica.lastStableOffset > offset
+  if (isOver()) return null
+  return new Promise(resolve => {
+    const finish = (): void => {
+      timer.cancel()
+      leader.unwatch(watcher)
+      resolve()
+    }
+    const watcher = { wake: () => (isOver() ? finish() : undefined) }
+    const timer = leader.replica.clock.after(waitMs, finish)
+    leader.watch(watcher)
+  })
 }
 
 function leaderOffsets(leader: Leadership, timestamp: number | null): PartitionOffsets {
@@ -186,6 +237,7 @@ export interface LocalWriterOptions {
   readonly partitions: Pick<ReplicaManager, 'leader'>
   /** The Produce handler, so that these appends have the same checks and metrics as Produce requests. */
   readonly produce: (topic: string, partition: number, batch: Buffer, timeoutMs: number) => Promise<ProduceResult>
+  readonly produceOnce: (request: AppendRequest, timeoutMs: number) => Promise<ProduceResult & AppendedOnce>
 }
 
 export class LocalWriter implements PartitionWriter {
@@ -197,14 +249,13 @@ export class LocalWriter implements PartitionWriter {
 
   async append({ topic, partition, batch }: AppendRequest): Promise<number> {
     // An append modifies the batch header in place, and a retry needs the original.
-    const result = await this.#options
-      .produce(topic, partition, Buffer.from(batch), APPEND_COMMIT_WAIT_MS)
-      .catch((error: unknown) => {
-        throw error instanceof DiskError ? new DataAccessError('KAFKA_STORAGE_ERROR', error.message, true) : error
-      })
-    const { name, message } = errorByCode(result.errorCode)
-    if (name === 'NONE' || name === 'DUPLICATE_SEQUENCE_NUMBER') return result.baseOffset
-    throw new DataAccessError(name, result.errorMessage ?? message, result.isAppended)
+    const producing = this.#options.produce(topic, partition, Buffer.from(batch), APPEND_COMMIT_WAIT_MS)
+    return (await successOf(producing)).baseOffset
+  }
+
+  async appendOnce(request: AppendRequest): Promise<AppendedOnce> {
+    const { baseOffset, duplicates } = await successOf(this.#options.produceOnce(request, APPEND_COMMIT_WAIT_MS))
+    return { baseOffset, duplicates }
   }
 
   async producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]> {
@@ -217,6 +268,15 @@ export class LocalWriter implements PartitionWriter {
     // Confirm the leadership for every result, because a deposed leader may lack the producer's latest batches.
     return confirmLeaderships(leaders, outcomes, () => true)
   }
+}
+
+async function successOf<Result extends ProduceResult>(producing: Promise<Result>): Promise<Result> {
+  const result = await producing.catch((error: unknown) => {
+    throw error instanceof DiskError ? new DataAccessError('KAFKA_STORAGE_ERROR', error.message, true) : error
+  })
+  const { name, message } = errorByCode(result.errorCode)
+  if (name === 'NONE' || name === 'DUPLICATE_SEQUENCE_NUMBER') return result
+  throw new DataAccessError(name, result.errorMessage ?? message, result.isAppended)
 }
 
 async function committedPosition(leader: Leadership, producerId: number): Promise<Outcome<ProducerPosition | null>> {

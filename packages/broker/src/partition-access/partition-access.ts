@@ -42,14 +42,31 @@ export interface UncommittedTransaction {
   readonly abortedAt: number | null
 }
 
-export interface PartitionBatches extends LogOffsets {
-  readonly topicId: string
-  readonly leaderEpoch: number
+export interface PartitionBatches extends PartitionState {
   /** Whole batches, owned by the caller. The first one may begin before `fromOffset`. */
   readonly batches: Uint8Array
   readonly nextOffset: number
   /** The aborted and open transactions of the producers in `batches`. */
   readonly uncommitted: readonly UncommittedTransaction[]
+}
+
+/** A reader's next offset, and the leader epoch in which it got there. Either is negative if it is unknown. */
+export interface ReaderPlace {
+  readonly partition: number
+  readonly offset: number
+  readonly leaderEpoch: number
+}
+
+export interface FollowRequest {
+  readonly topic: string
+  readonly places: readonly ReaderPlace[]
+  /** How long to wait for committed records at each place. Must be shorter than the inter-broker RPC timeout. */
+  readonly waitMs: number
+}
+
+export interface PartitionState extends LogOffsets {
+  readonly topicId: string
+  readonly leaderEpoch: number
 }
 
 export interface ReadOptions {
@@ -64,11 +81,22 @@ export interface PartitionReader {
   /** One outcome for each partition, in order. */
   offsets(request: OffsetsRequest, options?: ReadOptions): Promise<readonly Outcome<PartitionOffsets>[]>
   read(request: ReadRequest, options?: ReadOptions): Promise<PartitionBatches>
+  /**
+   * One outcome for each place, in order. OFFSET_OUT_OF_RANGE means that the log does not continue from that place, as
+   * after an unclean election or a restore.
+   */
+  follow(request: FollowRequest, options?: ReadOptions): Promise<readonly Outcome<PartitionState>[]>
 }
 
 export interface AppendRequest extends PartitionName {
   /** One non-transactional batch. With a producer id and a sequence it is written at most once. */
   readonly batch: Uint8Array
+}
+
+/** If a batch has known idempotency keys, nothing is appended, and `duplicates` has the committed originals. */
+export interface AppendedOnce {
+  readonly baseOffset: number
+  readonly duplicates: readonly { readonly batchIndex: number; readonly offset: number }[]
 }
 
 export interface ProducerRequest {
@@ -87,6 +115,8 @@ export interface ProducerPosition {
 export interface PartitionWriter {
   /** Appends with acks=all and the checks of Produce. Resolves with the base offset; −1 for an old duplicate. */
   append(request: AppendRequest): Promise<number>
+  /** Like `append`, for an uncompressed batch whose first record has an idempotency key, and in which none repeats. */
+  appendOnce(request: AppendRequest): Promise<AppendedOnce>
   /** The position at which a producer resumes in each partition, in order. Null where the producer is unknown. */
   producerPositions(request: ProducerRequest): Promise<readonly Outcome<ProducerPosition | null>[]>
 }

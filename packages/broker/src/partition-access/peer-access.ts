@@ -25,6 +25,11 @@ export function peerAccess(call: PeerCall): PartitionReader & PartitionWriter {
   return {
     offsets: async request => (await call('partitionOffsets', [request])).map(fromWire),
     read: request => call('readPartition', [request]),
+    follow: async request => (await call('followPartitions', [request])).map(fromWire),
+    async appendOnce(request) {
+      checkSize(request.batch)
+      return unwrap(fromWire(await call('appendOnce', [request])))
+    },
     async append(request) {
       checkSize(request.batch)
       return unwrap(fromWire(await call('appendPartition', [request])))
@@ -36,7 +41,7 @@ export function peerAccess(call: PeerCall): PartitionReader & PartitionWriter {
 export function partitionRpcHandlers(
   reader: PartitionReader,
   writer: PartitionWriter
-): RpcHandlers<'partitionOffsets' | 'readPartition' | 'appendPartition' | 'producerPositions'> {
+): RpcHandlers<'partitionOffsets' | 'readPartition' | 'followPartitions' | 'appendPartition' | 'appendOnce' | 'producerPositions'> {
   return {
     partitionOffsets: async request => (await reader.offsets(request)).map(toWire),
     async readPartition(request) {
@@ -45,6 +50,8 @@ export function partitionRpcHandlers(
       return result
     },
     appendPartition: async request => toWire(await writer.append(request).catch(asOutcome)),
+    followPartitions: async request => (await reader.follow(request)).map(toWire),
+    appendOnce: async request => toWire(await writer.appendOnce(request).catch(asOutcome)),
     producerPositions: async request => (await writer.producerPositions(request)).map(toWire)
   }
 }

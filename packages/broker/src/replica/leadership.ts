@@ -18,6 +18,7 @@ import {
   type ReadOptions,
   type ReadResult
 } from '@streambus/storage-log'
+import { batchRulesOf } from '../config/topic.ts'
 import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-queue.ts'
 import { checkDuplicate } from './duplicate-check.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
@@ -541,18 +542,7 @@ export class Leadership {
 
   #batchRules(apiVersion: number): BatchRules {
     const { settings, clock } = this.replica
-    return {
-      maxMessageBytes: settings.maxMessageBytes,
-      isCompacted: settings.isCompacted,
-      timestampType: settings.messageTimestampType,
-      nowMs: clock.wallMs(),
-      timestampBeforeMaxMs: settings.messageTimestampBeforeMaxMs,
-      timestampAfterMaxMs: settings.messageTimestampAfterMaxMs,
-      apiVersion,
-      checkRecords: true,
-      targetCodec: settings.compressionType,
-      decompressedBytesMax: Math.min(settings.unpackedBytesMax, INLINE_VALIDATION_BYTES_MAX)
-    }
+    return batchRulesOf(settings, { apiVersion, nowMs: clock.wallMs(), inlineBytesMax: INLINE_VALIDATION_BYTES_MAX })
   }
 }
 

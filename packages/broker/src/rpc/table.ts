@@ -437,6 +437,18 @@ export const RPCS = {
     SINCE_1
   ),
   appendPartition: rpc('appendPartition', [struct({ ...topicPartition, batch: bytes })], result(number), SINCE_1),
+  followPartitions: rpc(
+    'followPartitions',
+    [struct({ topic: string, places: array(struct({ partition: number, offset: number, leaderEpoch: number })), waitMs: number })],
+    array(result(struct({ ...logOffsets, topicId: string, leaderEpoch: number }))),
+    OPTIONAL_RPC
+  ),
+  appendOnce: rpc(
+    'appendOnce',
+    [struct({ ...topicPartition, batch: bytes })],
+    result(struct({ baseOffset: number, duplicates: array(struct({ batchIndex: number, offset: number })) })),
+    OPTIONAL_RPC
+  ),
   appendOccurrences: rpc('appendOccurrences', [occurrences], addedOccurrences, { since: JOB_CONTROL_VERSION }),
   isOccurrenceUnfinished: rpc('isOccurrenceUnfinished', [occurrence], boolean, {
     ...IDEMPOTENT,

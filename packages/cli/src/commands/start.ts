@@ -17,6 +17,7 @@ export interface StartOptions {
   readonly set?: readonly string[]
   readonly listeners?: string
   readonly adminListener?: string
+  readonly httpListener?: string
   readonly logDirs?: string
   readonly join?: string
   readonly brokers?: number
@@ -48,7 +49,7 @@ export async function start(call: Call<StartOptions>): Promise<number> {
     return await runBroker({
       ...runOptions,
       ...hook,
-      greeting: (config, { admin }) => greeting({ config, admin, workingDirectory: process.cwd() })
+      greeting: (config, { admin, http }) => greeting({ config, admin, http, workingDirectory: process.cwd() })
     })
   } catch (error) {
     const { ConfigErrors } = await import('@streambus/broker/config')
@@ -116,6 +117,7 @@ export function settingsFromFlags(options: StartOptions, onWarning?: (message: s
   const dedicatedFlags = [
     ['--listeners', 'listeners', options.listeners],
     ['--admin-listener', 'admin.listener', options.adminListener],
+    ['--http-listener', 'http.listener', options.httpListener],
     ['--log-dirs', 'log.dirs', options.logDirs],
     ['--join', 'cluster.join', options.join],
     ['--require-data', 'log.dirs.require.data', options.requireData === true ? 'true' : undefined]

@@ -15,6 +15,7 @@ export function defineStart(definition: Definition): void {
     .option('--set <key=value>', 'a setting, such as num.partitions=4 (repeatable)', collect)
     .option('--listeners <list>', 'client listeners, such as PLAINTEXT://127.0.0.1:9092')
     .option('--admin-listener <host:port>', 'listener for metrics, health checks, the admin API and the console')
+    .option('--http-listener <host:port>', 'write and read records over HTTP on this address, such as 127.0.0.1:8082')
     .option('--log-dirs <directories>', 'comma-separated log directories')
     .option(
       '--join <host:port,…>',

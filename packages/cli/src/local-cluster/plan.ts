@@ -14,13 +14,13 @@ export const PORT_STEP = 100
 
 /** Each broker gets its own ports and log directory. Throws UsageError if the settings cannot be shared. */
 export function planBrokers(count: number, config: Config): readonly BrokerPlan[] {
-  const { listeners, advertised, protocols, adminListener, values, sources } = config
+  const { listeners, advertised, protocols, adminListener, httpListener, values, sources } = config
   const [listener] = listeners
   if (listener === undefined || listeners.length > 1) {
     throw new UsageError("--brokers requires exactly one listener, from which the other brokers' ports are derived")
   }
   const { name, host, port } = listener
-  const highestPort = Math.max(port + 1, adminListener?.port ?? 0) + (count - 1) * PORT_STEP
+  const highestPort = Math.max(port + 1, adminListener?.port ?? 0, httpListener?.port ?? 0) + (count - 1) * PORT_STEP
   if (port === 0 || highestPort > 65_535)
     throw new UsageError(`--brokers ${count} requires a fixed listener port low enough for all brokers, not ${port}`)
   const isSecured = protocols.some(protocol => protocol !== 'PLAINTEXT') || values['authorizer.class.name'] !== ''
@@ -41,7 +41,8 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
         }),
         'cluster.listener': addressOf(peerHost, peer),
         'cluster.join': count === 1 ? '' : seeds,
-        'admin.listener': adminOf(adminListener, i),
+        'admin.listener': httpAddressOf(adminListener, i),
+        ...(httpListener !== null && { 'http.listener': httpAddressOf(httpListener, i) }),
         // Only the first broker opens the registry listener. Every admin port also serves the registry.
         ...(i > 0 && { 'schema.registry.listener': 'none' }),
         // Each broker needs its own audit log, because a hash chain can have only one writer.
@@ -59,7 +60,7 @@ function withNodeId(file: string, nodeId: number): string {
   return path.join(dir, `${name}-${nodeId}${ext}`)
 }
 
-function adminOf(listener: Config['adminListener'], index: number): string {
+function httpAddressOf(listener: Config['adminListener'], index: number): string {
   if (listener === null) return 'none'
   const address = addressOf(listener.host, listener.port === 0 ? 0 : listener.port + index * PORT_STEP)
   return `${listener.isTls ? 'https://' : ''}${address}`

@@ -34,7 +34,8 @@ export class ClusterTerminal {
     // A smaller cluster does not tolerate a failure. Broker 1 serves the console.
     if (pids.length >= 3) rows.push(['Failover', `${kill} ${pids[1]}    (crashes broker 2)`])
     const admin = config.adminListener?.port === 0 ? null : config.adminListener
-    return greeting({ config, admin, workingDirectory: process.cwd(), rows })
+    const http = config.httpListener?.port === 0 ? null : config.httpListener
+    return greeting({ config, admin, http, workingDirectory: process.cwd(), rows })
   }
 }
 

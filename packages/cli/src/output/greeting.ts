@@ -10,6 +10,8 @@ export interface GreetingOptions {
   readonly config: Config
   /** The bound address of the admin port; null if it is disabled. */
   readonly admin: Config['adminListener']
+  /** The bound address of the HTTP gateway, if it is enabled. */
+  readonly http?: Config['httpListener']
   readonly workingDirectory: string
   /** Further rows, about a local cluster. */
   readonly rows?: readonly GreetingRow[]
@@ -20,9 +22,10 @@ const WILDCARD_HOSTS = ['', '0.0.0.0', '::']
 /** The address to which the example connects. */
 const EXAMPLE_ADDRESS = { host: '127.0.0.1', port: 9092 }
 
-export function greeting({ config, admin, workingDirectory, rows = [] }: GreetingOptions): string[] {
+export function greeting({ config, admin, http = null, workingDirectory, rows = [] }: GreetingOptions): string[] {
   const allRows: GreetingRow[] = []
   if (admin !== null) allRows.push(['Console', localUrlOf(admin)])
+  if (http !== null) allRows.push(['HTTP', `${localUrlOf(http)}/topics/NAME`])
   // `npm run example` and the tutorial need a clone.
   const isInClone = ['examples/shop/main.js', 'packages/cli/bin/streambus.js'].every(file =>
     existsSync(path.join(workingDirectory, file))

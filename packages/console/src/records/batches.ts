@@ -4,13 +4,12 @@ import {
   DecompressedTooLarge,
   forEachRecord,
   isControl,
-  isTransactional,
   MalformedRecords,
   type RecordView,
   readBaseOffset,
   readCodec,
   readLastOffset,
-  readProducerId,
+  uncommittedTransactionOf,
   walkBatches
 } from '@streambus/protocol/records'
 import { canMatch, type Visibility } from './query.ts'
@@ -60,15 +59,7 @@ export function visitBatches(read: Batches, visit: Visit): number | string {
 /** The transaction status of all records in a batch. Null if they are committed or not transactional. */
 function transactionStatusOf(batch: Buffer, uncommitted: readonly UncommittedTransaction[]): TransactionStatus | null {
   if (isControl(batch, 0)) return 'marker'
-  if (!isTransactional(batch, 0)) return null
-  const producerId = readProducerId(batch, 0)
-  const offset = readBaseOffset(batch, 0)
-  const transaction = uncommitted.find(
-    each =>
-      each.producerId === producerId &&
-      each.firstOffset <= offset &&
-      (each.abortedAt === null || offset < each.abortedAt)
-  )
+  const transaction = uncommittedTransactionOf(batch, uncommitted)
   if (transaction === undefined) return null
   return transaction.abortedAt === null ? 'open' : 'aborted'
 }

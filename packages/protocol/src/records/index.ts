@@ -43,5 +43,6 @@ export {
   readRecords
 } from './record-iterator.ts'
 export type { RecordInput } from './record-writer.ts'
+export { uncommittedTransactionOf } from './uncommitted.ts'
 export { type BatchRules, type BatchSummary, checkLargeBatch, validateBatch } from './validate-batch.ts'
 export { countRecords, RecordCounter, walkBatches } from './walk-batches.ts'

@@ -35,14 +35,16 @@ export interface Urls {
   /** The URL of the admin port, or an empty string if there is none. */
   readonly adminUrl: string
   readonly schemaRegistryUrl: string
+  /** The URL of the HTTP gateway, or an empty string if there is none. */
+  readonly httpUrl: string
 }
 
 export function urlsOf({ addresses }: BrokerNode): Urls {
   if (addresses === null) throw new Error('the broker has not started')
-  const { kafka, admin, schemaRegistry } = addresses
+  const { kafka, admin, schemaRegistry, http: gateway } = addresses
   const urlOf = (http: Addresses['admin']): string =>
     http === null ? '' : `${http.isTls ? 'https' : 'http'}://${addressText(http)}`
-  return { kafka: kafka.map(addressText), adminUrl: urlOf(admin), schemaRegistryUrl: urlOf(schemaRegistry ?? admin) }
+  return { kafka: kafka.map(addressText), adminUrl: urlOf(admin), schemaRegistryUrl: urlOf(schemaRegistry ?? admin), httpUrl: urlOf(gateway) }
 }
 
 function addressText({ host, port }: Addresses['kafka'][number]): string {

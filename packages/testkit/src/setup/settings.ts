@@ -5,7 +5,7 @@ import type { Addresses } from '@streambus/broker'
 
 export type Settings = Readonly<Record<string, string>>
 
-const LISTENER_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener'] as const
+const LISTENER_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener', 'http.listener'] as const
 const ANY_PORT = /:0\s*$/
 
 export function testDefaults(host: string): Settings {
@@ -35,15 +35,15 @@ export async function withFreePorts(settings: Settings): Promise<Settings> {
 }
 
 /** Replaces each port 0 with the port that the broker has bound. */
-export function withBoundPorts(settings: Settings, { kafka, admin, schemaRegistry }: Addresses): Settings {
-  const boundAddresses = { listeners: kafka, 'admin.listener': [admin], 'schema.registry.listener': [schemaRegistry] }
+export function withBoundPorts(settings: Settings, { kafka, admin, schemaRegistry, http }: Addresses): Settings {
+  const boundAddresses = { listeners: kafka, 'admin.listener': [admin], 'schema.registry.listener': [schemaRegistry], 'http.listener': [http] }
   return withPorts(settings, (name, index) => boundAddresses[name][index]?.port)
 }
 
 type PortOf = (name: (typeof LISTENER_SETTINGS)[number], index: number) => number | undefined
 
 function withPorts(settings: Settings, portOf: PortOf): Settings {
-  const listenerEntries = LISTENER_SETTINGS.map(name => {
+  const listenerEntries = LISTENER_SETTINGS.filter(name => name in settings).map(name => {
     const items = settings[name]?.split(',') ?? []
     return [name, items.map((item, index) => item.replace(ANY_PORT, () => `:${portOf(name, index) ?? 0}`)).join(',')]
   })

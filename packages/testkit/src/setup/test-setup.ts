@@ -18,6 +18,8 @@ export abstract class TestSetup extends Controls {
   readonly adminUrl: string
   /** The base URL for schema registry clients. */
   readonly schemaRegistryUrl: string
+  /** The HTTP gateway's URL if `config` has `http.listener`, or else ''. In a cluster, it is the first broker's. */
+  readonly httpUrl: string
   /** The data directory. In a cluster, it has one subdirectory per broker. */
   readonly dataDir: string
   /** Connection settings by client library, with TLS and SASL if `secure` is set. */
@@ -42,6 +44,7 @@ export abstract class TestSetup extends Controls {
     this.bootstrap = kafka.flat().join(',')
     this.adminUrl = firstBrokerUrls.adminUrl
     this.schemaRegistryUrl = firstBrokerUrls.schemaRegistryUrl
+    this.httpUrl = firstBrokerUrls.httpUrl
     this.dataDir = setup.dataDir
     this.credentials = secured?.credentials ?? null
     const addresses = kafka.map(listeners => listeners[secured?.listener ?? 0] as string)

@@ -30,6 +30,7 @@ export function secureSettings(config: Config, files: SecureFiles): Readonly<Rec
     ...(isRegistrySecured && { [REGISTRY_LISTENER]: withHttps(values[REGISTRY_LISTENER]) }),
     listeners: withSaslSsl(values.listeners),
     'admin.listener': withHttps(values['admin.listener']),
+    ...(config.httpListener !== null && { 'http.listener': withHttps(values['http.listener']) }),
     'advertised.listeners': withSaslSsl(values['advertised.listeners'])
   }
 }

@@ -13,9 +13,11 @@ export async function checkPorts(config: Config, clock: Clock): Promise<void> {
 }
 
 /** As `checkPorts`, for the ports that open last, when the broker has already registered. */
-export async function checkClientPorts({ listeners, schemaRegistryListener }: Config, clock: Clock): Promise<void> {
+export async function checkClientPorts(config: Config, clock: Clock): Promise<void> {
+  const { listeners, schemaRegistryListener, httpListener } = config
   for (const listener of listeners) await listenOrReclaim(() => tryBind(listener), clock)
   if (schemaRegistryListener?.isPreset === false) await tryBind(schemaRegistryListener)
+  if (httpListener !== null) await tryBind(httpListener)
 }
 
 const RESPONSE_TIMEOUT_MS = 500

@@ -23,7 +23,7 @@ export class ListenerSecurity {
 
   /** Rejects with a message for the operator. The TLS and SASL code is loaded only if a listener needs it. */
   async open(): Promise<void> {
-    const { config, disk, clock, tasks, log, metrics, repeated, audit } = this.#context
+    const { config, disk, clock, tasks, log, metrics } = this.#context
     const controller = this.#controller
     for (const warning of clientAuthWarnings(config, dynamicLayers(config, controller.image))) {
       log.named('security').warn(warning, { event: 'client_auth_ignored' })
@@ -31,17 +31,7 @@ export class ListenerSecurity {
     if (config.values['scram.users.file'] !== '' || (config.scramUsers ?? []).length > 0)
       await (await import('./seed-users.ts')).seedUsers({ config, disk, log, controller })
     for (const { name } of this.#listeners(protocol => protocol.startsWith('SASL_'))) {
-      const { createSasl } = await import('../../net/listener-sasl.ts')
-      const authenticate = await createSasl(name, {
-        config,
-        disk,
-        clock,
-        image: controller.image,
-        onJwksFailure: jwksFailureLines({ clock, log, metrics, repeated }, name),
-        reporterOf: (session, isUser) =>
-          bindAuthentication(metrics, { log, repeated, audit }, { ...session, listener: name, isUser })
-      })
-      this.#authenticators.set(name, authenticate)
+      this.#authenticators.set(name, await this.openSasl(name, { isHttp: false }))
       bindScramUsers(metrics, () => controller.image.scramUsers.size)
     }
     for (const { name } of this.#listeners(protocol => protocol.endsWith('SSL'))) {
@@ -49,6 +39,22 @@ export class ListenerSecurity {
       const options = { config, disk, clock, tasks, reporter, image: () => controller.image }
       this.#certificateReloaders.set(name, await CertificateReloader.open(name, options))
     }
+  }
+
+  /** Rejects with a message for the operator. */
+  async openSasl(listener: string, { isHttp }: { readonly isHttp: boolean }): Promise<Authenticate> {
+    const { config, disk, clock, log, metrics, repeated, audit } = this.#context
+    const { createSasl } = await import('../../net/listener-sasl.ts')
+    return createSasl(listener, {
+      config,
+      disk,
+      clock,
+      isHttp,
+      image: this.#controller.image,
+      onJwksFailure: jwksFailureLines({ clock, log, metrics, repeated }, listener),
+      reporterOf: (session, isUser) =>
+        bindAuthentication(metrics, { log, repeated, audit }, { ...session, listener, isUser })
+    })
   }
 
   #listeners(matches: (protocol: Protocol) => boolean): readonly ListenerAddress[] {

@@ -2,7 +2,7 @@
 import type { Clock } from '@streambus/base'
 import type { OpenPort } from '../../cluster-view/broker-view.ts'
 import { dynamicLayers } from '../../config/dynamic.ts'
-import { resolveListener } from '../../config/listener-settings.ts'
+import { gatewayLoginRules, resolveListener } from '../../config/listener-settings.ts'
 import { type Address, addressText, isLoopback, parseAddress } from '../../config/listeners.ts'
 import type { Config } from '../../config/load.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
@@ -14,6 +14,7 @@ export interface BoundPorts {
   readonly kafka: readonly Address[]
   readonly admin: Address | null
   readonly schemaRegistry: Address | null
+  readonly http?: Address | null
 }
 
 export interface PortSources {
@@ -75,6 +76,10 @@ function openPorts(config: Config, boundPorts: BoundPorts, { controller, peers }
     const isTls = config.schemaRegistryListener?.isTls === true
     const authMethods = values['schema.registry.login.required'] ? login : null
     ports.push(describePort('SCHEMA_REGISTRY', boundPorts.schemaRegistry, isTls, authMethods))
+  }
+  if (boundPorts.http) {
+    const { isLoginRequired } = gatewayLoginRules(config, layers)
+    ports.push(describePort('HTTP', boundPorts.http, config.httpListener?.isTls === true, isLoginRequired ? login : null))
   }
   return ports
 }

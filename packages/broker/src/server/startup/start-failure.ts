@@ -7,7 +7,7 @@ export interface SocketError extends NodeJS.ErrnoException {
   readonly port?: number
 }
 
-type HttpListeners = Pick<Config, 'adminListener' | 'schemaRegistryListener'> & Partial<Pick<Config, 'cluster'>>
+type HttpListeners = Pick<Config, 'adminListener' | 'schemaRegistryListener'> & Partial<Pick<Config, 'cluster' | 'httpListener'>>
 
 export function startFailure(error: unknown, config: HttpListeners): string {
   return `the broker cannot start: ${error instanceof DiskError ? error.message : socketErrorMessage(error as SocketError, config)}`
@@ -16,9 +16,10 @@ export function startFailure(error: unknown, config: HttpListeners): string {
 /** The option that sets `port`, and the separator between that option and the address. */
 function optionOf(
   port: number,
-  { adminListener, schemaRegistryListener, cluster }: HttpListeners
+  { adminListener, schemaRegistryListener, httpListener, cluster }: HttpListeners
 ): readonly [string, string] {
   if (port === adminListener?.port) return ['--admin-listener', ' ']
+  if (port === httpListener?.port) return ['--http-listener', ' ']
   if (port === schemaRegistryListener?.port) return ['--set schema.registry.listener', '=']
   if (port === cluster?.listener?.port) return ['--set cluster.listener', '=']
   return ['--listeners', ' PLAINTEXT://']

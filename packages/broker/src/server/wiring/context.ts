@@ -144,7 +144,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
   const { events, addEvent, log } = createEventHistory(options, state, tasks)
   const disk = measuredDisk(options.testHooks?.disk(options.disk) ?? options.disk, { clock, log, metrics, repeated })
   const auditTrail = new AuditTrail({ disk, clock, tasks, log, values: config.values, metrics, repeated })
-  const connectionsMax = config.values['max.connections'] * config.listeners.length
+  const connectionsMax = config.values['max.connections'] * (config.listeners.length + (config.httpListener ? 1 : 0))
   return {
     options,
     config,

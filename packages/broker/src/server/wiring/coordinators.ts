@@ -12,6 +12,7 @@ import { isOccurrenceOf, OccurrenceAppender } from '../../coordinator/group/sche
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
+import { appendOnce } from '../../handlers/append-once.ts'
 import { produceBatch } from '../../handlers/00-produce.ts'
 import type { SchemaChecks } from '../../handlers/services.ts'
 import {
@@ -91,11 +92,11 @@ export function createDeletedTopics(
 /** Creates the cluster-wide PartitionReader and PartitionWriter, and the RPC handlers that serve other brokers. */
 export function createDataAccess(
   context: BrokerContext,
-  needs: Needs<'controller' | 'partitions' | 'coordinators' | 'peers'>,
+  needs: Needs<'controller' | 'partitions' | 'coordinators' | 'peers' | 'idempotencyKeys'>,
   schemas: SchemaChecks
 ): DataAccess {
   const { nodeId, clock } = context
-  const { partitions, coordinators, peers } = needs
+  const { partitions, coordinators, peers, idempotencyKeys } = needs
   const { image } = needs.controller
   const { groups, transactions } = coordinators
   // Topic metrics count these appends; the metrics of Produce requests do not.
@@ -110,7 +111,8 @@ export function createDataAccess(
   const localReader = new LocalReader(partitions)
   const localWriter = new LocalWriter({
     partitions,
-    produce: (topic, index, ...batch) => produceBatch(produceContext, { topic, index }, ...batch)
+    produce: (topic, index, ...batch) => produceBatch(produceContext, { topic, index }, ...batch),
+    produceOnce: (request, timeoutMs) => appendOnce({ partitions, schemas, idempotencyKeys }, request, timeoutMs)
   })
   const occurrences = new OccurrenceAppender({ image, partitions, reader: localReader, writer: localWriter })
   const handlers = {

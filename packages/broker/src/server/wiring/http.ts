@@ -1,9 +1,13 @@
-// Creates the admin server with its routes, tokens and console, and the schema registry.
+// Creates the admin server with its routes, tokens and console, the schema registry and the HTTP gateway.
 
 import type { History } from '@streambus/console/history'
 import type { OpenPort } from '../../cluster-view/broker-view.ts'
 import { isLoopback } from '../../config/listeners.ts'
 import type { HttpAddress } from '../../config/load.ts'
+import type { GatewayServer } from '../../http/gateway/gateway-server.ts'
+import type { ListenerSecurity } from '../startup/listener-security.ts'
+import type { RequestPipeline } from './network.ts'
+import type { RunningSubsystems } from './running.ts'
 import { adminRoutes } from '../../http/routes/index.ts'
 import type { MirrorReader } from '../../http/routes/mirrors.ts'
 import { SchemaService } from '../../http/schema-registry/schema-service.ts'
@@ -124,6 +128,37 @@ export function createSchemaService(context: BrokerContext): SchemaService {
     version,
     hasSchemaThread,
     refreshMirrored: async name => (await parts()?.mirrors.load())?.links.refreshSchemas(name) ?? false
+  })
+}
+
+interface GatewayNeeds extends Pick<Monitoring, 'instruments'> {
+  readonly security: ListenerSecurity
+  readonly requests: RequestPipeline
+  readonly schemas: SchemaService
+}
+
+/** Without `http.listener`, the gateway's code is not loaded. Rejects with a message for the operator. */
+export async function createGateway(
+  context: BrokerContext,
+  broker: RunningSubsystems,
+  { instruments, security, requests, schemas }: GatewayNeeds
+): Promise<GatewayServer | null> {
+  const { config, running } = context
+  const address = config.httpListener
+  if (address === null) return null
+  const { GatewayServer, LISTENER } = await import('../../http/gateway/gateway-server.ts')
+  return new GatewayServer({
+    ...context,
+    address,
+    broker,
+    version: context.options.version,
+    isRunning: () => running() !== null,
+    schemas: schemas.checks,
+    accessOf: requests.accessOf,
+    quotas: requests.quotas,
+    track: session => instruments.clients?.track(session) ?? null,
+    authenticate: await security.openSasl(LISTENER, { isHttp: true }),
+    tls: address.isTls ? await httpsOf(LISTENER, { ...context, running: context.parts, isOpen: () => false }) : null
   })
 }
 

@@ -8,6 +8,7 @@ import type { AnyHandler } from '../../handlers/handler.ts'
 import { createRegistry } from '../../handlers/index.ts'
 import { logDirViews } from '../../handlers/log-dir-views.ts'
 import { HandlerRegistry } from '../../handlers/registry.ts'
+import type { GatewayServer } from '../../http/gateway/gateway-server.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { handoffAcceptor } from '../../net/acceptor.ts'
@@ -56,14 +57,17 @@ export interface BrokerListener {
   readonly hasAdvertisedHost: boolean
 }
 
-export function connectionsOf(listeners: readonly BrokerListener[]): Connections {
+/** `gateway` is the HTTP gateway, whose clients are treated like those of the listeners. */
+export function connectionsOf(listeners: readonly BrokerListener[], gateway: GatewayServer | null): Connections {
   return {
     take: (socket, brokerId) => listeners.at(-1)?.listener.take(socket, brokerId),
     restrictTo(brokerIds) {
       for (const { listener } of listeners) listener.restrictTo(brokerIds)
+      gateway?.setMetadataStale(brokerIds !== null)
     },
     disconnectClients() {
       for (const { name, listener } of listeners) if (name !== INTER_BROKER_LISTENER) listener.closeConnections()
+      gateway?.releaseReaders()
     }
   }
 }
@@ -129,6 +133,8 @@ export function createListeners(context: BrokerContext, needs: ListenersNeeds): 
 
 export interface RequestPipeline {
   readonly execute: ExecuteRequest
+  readonly accessOf: (session: Session) => Access
+  readonly quotas: Quotas
   readonly close: RequestWatch['close']
 }
 
@@ -162,12 +168,13 @@ export async function createRequestPipeline(
     topicNames: id => image.topicById(id)?.name
   })
   const auditedReporter = context.auditTrail.withRequestAudit(requestWatch.reporter, registry.apis(), image)
+  const quotas = new Quotas(image.quotas, bindQuotas(metrics, image))
   const pipeline = new Pipeline({
     registry: hookedRegistry(registry, context.options.testHooks),
     reporter: withChangeReporter(auditedReporter, context, running, registry.apis()),
     clock: instruments.requestClock,
     accessOf,
-    quotas: new Quotas(image.quotas, bindQuotas(metrics, image)),
+    quotas,
     onBug: (api, error, { session, correlationId, clientId }) => {
       log.error('a request handler failed', {
         event: 'handler_failed',
@@ -181,6 +188,8 @@ export async function createRequestPipeline(
   running.connector.attach(pipeline)
   return {
     execute: (frame, session, exchange) => pipeline.execute(frame, session, exchange),
+    accessOf: session => pipeline.accessOf(session),
+    quotas,
     close(shutdown) {
       instruments.clients?.stop()
       return requestWatch.close(shutdown)

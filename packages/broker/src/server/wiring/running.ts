@@ -50,6 +50,7 @@ export interface RunningSubsystems extends StorageParts {
   readonly deletedTopics: DeletedTopics
   readonly shares: SharePartitions
   readonly jobIds: JobIds
+  readonly idempotencyKeys: JobIds
   readonly jobRetention: JobRetention
   readonly queues: GroupQueues
   readonly leaderQueues: LeaderQueues

@@ -11,6 +11,7 @@ import { configChanges } from '../../handlers/config-changes.ts'
 import { FetchSessions } from '../../handlers/fetch/fetch-sessions.ts'
 import { settingsServices } from '../../http/console/broker-settings.ts'
 import type { SchemaService } from '../../http/schema-registry/schema-service.ts'
+import { IDEMPOTENCY_KEYS } from '../../job-ids/id-kinds.ts'
 import { countMaxFor, JobIds } from '../../job-ids/job-ids.ts'
 import { LocalConnector } from '../../net/pipeline/local-connection.ts'
 import { bindJobIds } from '../../observability/metrics/queues.ts'
@@ -70,7 +71,8 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
     admit: async use => (await mirrors.load()).groups.admit(use),
     onScheduleTick: store => scheduler.tick(store)
   })
-  const data = createDataAccess(context, { controller, partitions, coordinators, peers }, schemas.checks)
+  const ids = createIdIndexes(context, peers.clock, monitoring.memoryBytes)
+  const data = createDataAccess(context, { controller, partitions, coordinators, peers, ...ids }, schemas.checks)
   const deletedTopics = createDeletedTopics(context, storage, coordinators)
   const scheduler: Scheduler = createScheduler(context, { controller, settingsOf, peers, coordinators, data })
   const mirrors = new MirrorLoader(image, async () =>
@@ -90,7 +92,7 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
     connector: new LocalConnector(),
     ...createQueues(context, { controller, partitions, peers, coordinators, data, configs, lag }),
     jobRetention: createJobRetention(context, storage, coordinators),
-    jobIds: createJobIds(context, peers.clock, monitoring.memoryBytes),
+    ...ids,
     timelines: lag.timelines,
     clusterView: monitoring.clusterView
   }
@@ -171,11 +173,14 @@ function serveMonitoring(
   peers.serve(servicesOf(fetchServices({ partitions, lag })))
 }
 
-function createJobIds({ prng, settings, metrics }: BrokerContext, clock: Clock, memoryBytes: number): JobIds {
+function createIdIndexes({ prng, settings, metrics }: BrokerContext, clock: Clock, memoryBytes: number): Needs<'jobIds' | 'idempotencyKeys'> {
   const defaultCountMax = countMaxFor(memoryBytes)
-  const jobIds = new JobIds(clock, prng, () => settings()['job.id.count.max'] ?? defaultCountMax)
-  bindJobIds(metrics, () => jobIds.usageRatio())
-  return jobIds
+  const countMax = (): number => settings()['job.id.count.max'] ?? defaultCountMax
+  const jobIds = new JobIds(clock, prng, countMax)
+  // Idempotency keys use only the memory that job ids leave, so that they never make a queue's `add` fail.
+  const idempotencyKeys = new JobIds(clock, prng, () => Math.max(1, countMax() - jobIds.totalCount()), IDEMPOTENCY_KEYS)
+  bindJobIds(metrics, () => Math.max(jobIds.usageRatio(), idempotencyKeys.usageRatio()))
+  return { jobIds, idempotencyKeys }
 }
 
 function createFetchSessions({ config, clock, prng, metrics, tasks }: BrokerContext): FetchSessions {

@@ -1,0 +1,115 @@
+// Authenticates HTTP requests with the SASL code of the Kafka listeners, so that they have the same users and reports.
+import { hash } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import type { Clock } from '@streambus/base'
+import type { GatewayReporter, Identity } from '@streambus/gateway'
+import { dynamicLayers } from '../../config/dynamic.ts'
+import { type GatewayLoginRules, gatewayLoginRules } from '../../config/listener-settings.ts'
+import type { Config } from '../../config/load.ts'
+import type { ConfigValues } from '../../config/schema.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Authenticate } from '../../net/listener-sasl.ts'
+import type { MechanismName } from '../../security/sasl/mechanism.ts'
+import { ANONYMOUS } from '../../security/session.ts'
+import { type CallOptions, openSession } from './callers.ts'
+
+/** Checking a password takes milliseconds. A changed password therefore stays valid for this long. */
+const CACHE_MS = 10_000
+const CACHE_MAX = 10_000
+
+export interface LoginOptions extends Pick<CallOptions, 'track'> {
+  readonly config: Config
+  readonly settings: () => ConfigValues
+  readonly clock: Clock
+  readonly authenticate: Authenticate
+  readonly broker: { readonly controller: { readonly image: MetadataImage } }
+}
+
+type User = Omit<Identity, 'host'>
+
+export class Logins {
+  readonly #options: LoginOptions
+  /** By the hash of the Authorization header. Concurrent requests share one check. */
+  readonly #cache = new Map<string, { readonly user: Promise<User | null>; readonly untilMs: number }>()
+  #rules: { readonly settings: ConfigValues; readonly value: GatewayLoginRules } | null = null
+
+  constructor(options: LoginOptions) {
+    this.#options = options
+  }
+
+  /** They depend on `ssl.client.auth`, which can change at run time. */
+  get rules(): GatewayLoginRules {
+    const { config, settings, broker } = this.#options
+    if (this.#rules?.settings !== settings()) {
+      const value = gatewayLoginRules(config, dynamicLayers(config, broker.controller.image))
+      this.#rules = { settings: settings(), value }
+    }
+    return this.#rules.value
+  }
+
+  /** `certified` is the principal of the client's certificate. */
+  logIn(
+    request: IncomingMessage,
+    certified: string | undefined,
+    reporter: Pick<GatewayReporter, 'denied'>
+  ): Identity | Promise<Identity | null> {
+    const { isLoginRequired, acceptsCertificates } = this.rules
+    const { authorization } = request.headers
+    const host = request.socket.remoteAddress ?? ''
+    if (isLoginRequired && authorization !== undefined) {
+      const deny = (reason: string): void => reporter.denied(request, 'none', reason)
+      return this.#userOf(authorization, host, deny).then(user => user && { ...user, host })
+    }
+    const principal = (acceptsCertificates && certified) || ANONYMOUS
+    if (!isLoginRequired || principal !== ANONYMOUS) return { principal, host, expiresMs: null }
+    reporter.denied(request, 'none', 'the request has no Authorization header')
+    return Promise.resolve(null)
+  }
+
+  async #userOf(authorization: string, host: string, deny: (reason: string) => void): Promise<User | null> {
+    const { clock } = this.#options
+    const key = hash('sha256', authorization, 'base64')
+    let entry = this.#cache.get(key)
+    if (entry === undefined || clock.monotonicMs() >= entry.untilMs) {
+      if (this.#cache.size >= CACHE_MAX) this.#cache.clear()
+      entry = { user: this.#authenticate(authorization, host, deny), untilMs: clock.monotonicMs() + CACHE_MS }
+      this.#cache.set(key, entry)
+    }
+    const user = await entry.user
+    if (user !== null && (user.expiresMs === null || clock.wallMs() < user.expiresMs)) return user
+    this.#cache.delete(key)
+    return null
+  }
+
+  async #authenticate(authorization: string, host: string, deny: (reason: string) => void): Promise<User | null> {
+    const { authenticate, clock } = this.#options
+    const session = openSession(this.#options, { principal: ANONYMOUS, host })
+    const authentication = authenticate(session)
+    session.authentication = authentication
+    try {
+      const login = saslLoginOf(authorization)
+      if (login === null || authentication.choose(login.mechanism, 1) !== 'chosen') {
+        deny('the Authorization header must be Basic with PLAIN or SCRAM enabled, or Bearer with OAUTHBEARER enabled')
+        return null
+      }
+      const result = await authentication.authenticate(login.message)
+      // OAUTHBEARER reports a rejected token only after the client's next message.
+      if (authentication.isPending) await authentication.authenticate(Buffer.alloc(0))
+      if (authentication.isPending || result === null) return null
+      const expiresMs = result.lifetimeMs === 0 ? null : clock.wallMs() + result.lifetimeMs
+      return { principal: session.principal, expiresMs }
+    } finally {
+      session.client?.closed('shutdown', '', undefined)
+    }
+  }
+}
+
+/** The first SASL message that has the same credentials as the header. */
+function saslLoginOf(authorization: string): { readonly mechanism: MechanismName; readonly message: Buffer } | null {
+  const [, scheme = '', credentials = ''] = /^(basic|bearer) +(\S+)$/i.exec(authorization) ?? []
+  if (scheme === '') return null
+  if (scheme.toLowerCase() === 'bearer')
+    return { mechanism: 'OAUTHBEARER', message: Buffer.from(`n,,\x01auth=Bearer ${credentials}\x01\x01`) }
+  const userAndPassword = Buffer.from(credentials, 'base64').toString()
+  return { mechanism: 'PLAIN', message: Buffer.from(`\0${userAndPassword.replace(':', '\0')}`) }
+}

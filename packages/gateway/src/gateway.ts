@@ -1,0 +1,167 @@
+// Takes each request through its checks, in this order: origin, route, parameters, login, ACL, quota and topic.
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { AssertionError } from '@streambus/base'
+import type { ErrorName } from '@streambus/protocol'
+import type { Call, GatewayHost, Identity, Topic } from './host.ts'
+import { HttpError, quoted } from './http-error.ts'
+import { openApiDocument } from './openapi.ts'
+import { checkOrigin, preflightHeaders } from './origins.ts'
+import { ProduceRoute } from './produce/produce-route.ts'
+import { ReadRoute } from './read/read-route.ts'
+import { Responder, StalledResponses } from './responder.ts'
+import { findRoute, invalid, Query, ROUTES, type RouteMatch } from './routes.ts'
+import { type Scope, sign, signedUrl, verify } from './signed-urls.ts'
+import { forbidden, type TopicRequest } from './topic-request.ts'
+
+const DEFAULT_CLIENT_ID = 'http'
+const CLIENT_ID_LENGTH_MAX = 255
+const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="StreamBus", charset="UTF-8"' }
+
+export class Gateway {
+  readonly #host: GatewayHost
+  readonly #needsTls: boolean
+  readonly #stalled: StalledResponses
+  readonly #produce: ProduceRoute
+  readonly #read: ReadRoute
+
+  constructor(host: GatewayHost, { needsTls }: { readonly needsTls: boolean }) {
+    this.#host = host
+    this.#needsTls = needsTls
+    this.#stalled = new StalledResponses(host)
+    this.#produce = new ProduceRoute(host)
+    this.#read = new ReadRoute(host)
+  }
+
+  /** Rejects only with a failed assertion. */
+  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { clock, reporter } = this.#host
+    const startedMs = clock.monotonicMs()
+    const responder = new Responder(request, response, this.#stalled)
+    const { url = '/', method = '' } = request
+    const pathEnd = url.includes('?') ? url.indexOf('?') : url.length
+    let match: RouteMatch | null = null
+    try {
+      responder.headers = checkOrigin(this.#host, request)
+      if (this.#needsTls && !('encrypted' in request.socket))
+        throw new HttpError('tls_needed', 'this port requires TLS: use https')
+      if (method === 'OPTIONS') responder.send(204, '', preflightHeaders(request))
+      else {
+        match = findRoute(method, url.slice(0, pathEnd))
+        await this.#respond(match, new Query(match.route, url.slice(pathEnd + 1)), responder)
+      }
+    } catch (error) {
+      if (error instanceof AssertionError) throw error
+      if (!(error instanceof HttpError)) reporter.failed(error)
+      responder.fail(error instanceof HttpError ? error : new HttpError('internal_error', 'see the broker log'))
+    }
+    const durationMs = clock.monotonicMs() - startedMs
+    reporter.responded(match?.route.method ?? 'other', match?.route.path ?? 'unmatched', responder.status, durationMs)
+  }
+
+  /** Ends the streams and the waiting pages, so that their clients reconnect, perhaps to another broker. */
+  releaseReaders(): void {
+    this.#read.releaseAll()
+  }
+
+  async #respond(match: RouteMatch, query: Query, responder: Responder): Promise<void> {
+    const host = this.#host
+    const { action } = match.route
+    const reason = host.unavailableReason()
+    if (reason !== null) throw new HttpError('unavailable', reason)
+    if (action === 'openapi') return responder.json(200, openApiDocument(host.version))
+    if (action === 'describe') return this.#describe(responder)
+    const scope = { topic: match.topic, key: query.text('key'), clientId: query.text('client_id') }
+    const clientId = scope.clientId ?? DEFAULT_CLIENT_ID
+    if (clientId.length > CLIENT_ID_LENGTH_MAX) throw invalid(`client_id exceeds ${CLIENT_ID_LENGTH_MAX} characters`)
+    const identity = await this.#identify(responder.request, scope, query.text('signature'))
+    const operation = action === 'produce' ? 'WRITE' : 'READ'
+    const call = host.call({ identity, clientId, operation, topic: scope.topic })
+    let errorName: ErrorName | null = null
+    try {
+      if (!call.isAllowed()) throw forbidden(operation, scope.topic)
+      const retryMs = call.charge(0, 0)
+      if (retryMs > 0) throw new HttpError('too_many_requests', 'the client has exceeded its quota', { retryMs })
+      const partition = match.partition === null ? null : partitionOf(match.partition)
+      const topic = await this.#findTopic(scope.topic, partition, action === 'produce' ? call : null)
+      const topicRequest = { responder, query, identity, call, topic, partition }
+      if (action === 'sign') await this.#sign(topicRequest, scope)
+      else await (action === 'produce' ? this.#produce : this.#read).handle(topicRequest)
+    } catch (error) {
+      errorName = error instanceof HttpError ? error.errorName : 'UNKNOWN_SERVER_ERROR'
+      throw error
+    } finally {
+      call.end(errorName)
+    }
+  }
+
+  #describe(responder: Responder): void {
+    if (this.#host.isIsolated()) throw new HttpError('unavailable', 'this broker has lost contact with the controller')
+    const endpoints = ROUTES.map(({ method, path, summary }) => ({ method, path, summary }))
+    responder.json(200, { service: 'streambus', version: this.#host.version, endpoints })
+  }
+
+  async #identify(request: IncomingMessage, scope: Scope, signature: string | null): Promise<Identity> {
+    const host = this.#host
+    if (signature === null) {
+      const identity = await host.logIn(request)
+      if (identity !== null) return identity
+      throw new HttpError('unauthorized', 'the login is missing or wrong', { headers: CHALLENGE })
+    }
+    let signer = verify(host.signingKeys(), scope, signature)
+    // Another broker may have just created the key.
+    if (signer === null) {
+      await this.#awaitMetadata()
+      signer = verify(host.signingKeys(), scope, signature)
+    }
+    if (signer !== null && host.clock.wallMs() < (signer.expiresMs ?? 0)) return signer
+    const reason = signer === null ? 'the signature does not match the URL' : 'the signed URL has expired'
+    host.reporter.denied(request, 'signed URL', reason)
+    // Without a challenge, because a browser would ask its user for a password.
+    throw new HttpError('unauthorized', reason)
+  }
+
+  /** `creator` may create the topic. */
+  async #findTopic(name: string, partition: number | null, creator: Call | null): Promise<Topic> {
+    const host = this.#host
+    const knownTopic = host.topic(name)
+    if (knownTopic !== undefined && (partition ?? 0) < knownTopic.partitionCount) return knownTopic
+    await this.#awaitMetadata()
+    const errorName = creator !== null && host.topic(name) === undefined ? await creator.createTopic() : null
+    const topic = host.topic(name)
+    if (topic === undefined) throw missingTopicError(name, errorName)
+    if ((partition ?? 0) < topic.partitionCount) return topic
+    throw new HttpError('unknown_partition', `the partitions of topic ${name} are 0 to ${topic.partitionCount - 1}`)
+  }
+
+  /** Call before reporting that something does not exist, because this broker may not know of it yet. */
+  async #awaitMetadata(): Promise<void> {
+    if (!(await this.#host.isUpToDate())) throw new HttpError('unavailable', 'this broker cannot reach the controller')
+  }
+
+  async #sign({ responder, query, identity }: TopicRequest, scope: Scope): Promise<void> {
+    const host = this.#host
+    const requestedMs = host.clock.wallMs() + query.integer('expires_in_ms')
+    const problem = host.signingKeys().length === 0 ? await host.createSigningKey() : null
+    const [secret] = host.signingKeys()
+    if (secret === undefined) throw new HttpError('unavailable', `no signing key is stored yet: ${problem ?? 'retry'}`)
+    // A URL must not outlive the token with which it was obtained.
+    const expiresMs = Math.min(requestedMs, identity.expiresMs ?? requestedMs)
+    const url = signedUrl(scope, sign(secret, scope, { ...identity, expiresMs }))
+    responder.json(200, { url, expires_at_ms: expiresMs })
+  }
+}
+
+function partitionOf(text: string): number {
+  if (/^\d{1,10}$/.test(text)) return Number(text)
+  throw new HttpError('unknown_partition', `the partition is ${quoted(text)}: must be a number`)
+}
+
+function missingTopicError(name: string, creationError: ErrorName | null): HttpError {
+  const message = `topic ${quoted(name)} does not exist`
+  if (creationError === null || creationError === 'UNKNOWN_TOPIC_OR_PARTITION')
+    return new HttpError('unknown_topic', message)
+  if (creationError === 'TOPIC_AUTHORIZATION_FAILED')
+    return new HttpError('unknown_topic', `${message}, and the ACLs do not allow creating it`)
+  const code = creationError === 'INVALID_TOPIC_EXCEPTION' ? 'unknown_topic' : 'unavailable'
+  return new HttpError(code, `${message}, and was not created: ${creationError}`, { errorName: creationError })
+}

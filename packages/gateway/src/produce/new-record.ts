@@ -1,0 +1,37 @@
+// A record from a request body, and what the body formats share.
+import { decodeText, TextError } from '@streambus/base'
+import { HttpError } from '../http-error.ts'
+import { RECORDS_MAX } from '../limits.ts'
+
+export interface Header {
+  readonly key: string
+  readonly value: Buffer | null
+}
+
+export interface NewRecord {
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers: readonly Header[]
+  /** Null is the time of the request. */
+  readonly timestamp: number | null
+  /** Null leaves the choice to the gateway. */
+  readonly partition: number | null
+}
+
+export function invalidRecords(message: string): HttpError {
+  return new HttpError('invalid_records', message)
+}
+
+export function checkCount(recordCount: number): void {
+  if (recordCount > RECORDS_MAX)
+    throw new HttpError('too_large', `the body has more than ${RECORDS_MAX} records; send fewer per request`)
+}
+
+/** Decodes a body in any Unicode encoding. */
+export function textOf(body: Buffer): string {
+  try {
+    return decodeText(body)
+  } catch (error) {
+    throw error instanceof TextError ? invalidRecords(`the body: ${error.message}`) : error
+  }
+}

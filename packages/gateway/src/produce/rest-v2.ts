@@ -1,0 +1,89 @@
+// Parses the produce requests of Confluent's REST Proxy API v2, with Strimzi's text format, timestamps and headers.
+import { IDEMPOTENCY_HEADER_PREFIX } from '@streambus/protocol'
+import { quoted } from '../http-error.ts'
+import { compacted, itemsOf, membersOf } from './json-source.ts'
+import { checkCount, type Header, invalidRecords, type NewRecord } from './new-record.ts'
+
+export type V2Format = 'json' | 'binary' | 'text'
+
+type JsonObject = Readonly<Record<string, unknown>>
+
+const RECORD_FIELDS = ['key', 'value', 'partition', 'timestamp', 'headers']
+const BASE64 = /^[\w+/-]*={0,2}$/
+
+/** `pathPartition` is the partition in the URL. Throws HttpError. */
+export function v2Records(text: string, format: V2Format, pathPartition: number | null): NewRecord[] {
+  const { records } = objectOf(parse(text), 'the body', ['records'])
+  if (!Array.isArray(records)) throw invalidRecords('the body needs "records", an array')
+  checkCount(records.length)
+  const sources = format === 'json' ? itemsOf(membersOf(text).get('records') as string) : null
+  return records.map((item: unknown, index) => {
+    const where = `records[${index}]`
+    const record = objectOf(item, where, RECORD_FIELDS)
+    const source = sources === null ? null : membersOf(sources[index] as string)
+    const bytesOf = (name: 'key' | 'value'): Buffer | null => {
+      const field = record[name] ?? null
+      if (field === null) return null
+      if (source === null) return (format === 'text' ? utf8 : base64)(field, `${where}.${name}`)
+      // A key must hash to the same partition as with Confluent's proxy, which writes it without whitespace.
+      return Buffer.from(name === 'key' ? compacted(source.get(name) as string) : (source.get(name) as string))
+    }
+    const partition = naturalNumber(record['partition'], `${where}.partition`) ?? pathPartition
+    if (pathPartition !== null && partition !== pathPartition)
+      throw invalidRecords(`${where}.partition differs from the partition in the URL`)
+    return {
+      key: bytesOf('key'),
+      value: bytesOf('value'),
+      headers: headersOf(record['headers'] ?? [], `${where}.headers`),
+      timestamp: naturalNumber(record['timestamp'], `${where}.timestamp`),
+      partition
+    }
+  })
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    throw invalidRecords(`the body is not JSON: ${(error as Error).message}`)
+  }
+}
+
+/** Other fields must be null, as generated clients send `value_schema`. Ignoring one would lose its data. */
+function objectOf(value: unknown, where: string, fields: readonly string[]): JsonObject {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw invalidRecords(`${where} must be an object with ${fields.join(', ')}`)
+  for (const [name, field] of Object.entries(value)) {
+    if (field !== null && !fields.includes(name))
+      throw invalidRecords(`${where} has the field ${quoted(name)}; it may have only ${fields.join(', ')}`)
+  }
+  return value as JsonObject
+}
+
+function headersOf(headers: unknown, where: string): Header[] {
+  if (!Array.isArray(headers)) throw invalidRecords(`${where} must be an array`)
+  return headers.map((header: unknown, index) => {
+    const { key, value = null } = objectOf(header, `${where}[${index}]`, ['key', 'value'])
+    const name = utf8(key, `${where}[${index}].key`).toString()
+    if (name.startsWith(IDEMPOTENCY_HEADER_PREFIX)) throw invalidRecords(`the header ${quoted(name)} is reserved`)
+    return { key: name, value: value === null ? null : base64(value, `${where}[${index}].value`) }
+  })
+}
+
+function naturalNumber(value: unknown, where: string): number | null {
+  if (value === undefined || value === null) return null
+  if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number
+  throw invalidRecords(`${where} must be a whole number, 0 or more`)
+}
+
+function utf8(value: unknown, where: string): Buffer {
+  if (typeof value === 'string' && value.isWellFormed()) return Buffer.from(value)
+  throw invalidRecords(`${where} must be a string of valid Unicode`)
+}
+
+/** Buffer.from would skip invalid characters. Line breaks are allowed, because the `base64` command inserts them. */
+function base64(value: unknown, where: string): Buffer {
+  const text = typeof value === 'string' ? value.replaceAll(/[\r\n]/g, '') : null
+  if (text !== null && BASE64.test(text) && text.replace(/=+$/, '').length % 4 !== 1) return Buffer.from(text, 'base64')
+  throw invalidRecords(`${where} must be a string in base64`)
+}

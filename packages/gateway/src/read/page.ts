@@ -1,0 +1,48 @@
+// Responds with a page of records and the position after them.
+import { HttpError } from '../http-error.ts'
+import { PAGE_BYTES_MAX } from '../limits.ts'
+import type { ChunkRecord } from './chunk.ts'
+import type { Reader } from './reader.ts'
+
+/** A page of one key ends after this time, although the rest of the topic may have more records. */
+const SCAN_MS_MAX = 1000
+
+export interface PageOptions {
+  readonly limit: number
+  readonly waitMs: number
+}
+
+/** Rejects with HttpError. */
+export async function sendPage(reader: Reader, { limit, waitMs }: PageOptions): Promise<void> {
+  const { cursor, request, host } = reader
+  const startedMs = host.clock.monotonicMs()
+  const records: string[] = []
+  let length = 0
+  const hasRoom = (): boolean => records.length < limit && length < PAGE_BYTES_MAX
+  const accept = ({ json }: ChunkRecord): boolean => {
+    records.push(json)
+    length += json.length
+    return hasRoom()
+  }
+  if (waitMs > 0) cursor.follow(reader.wake)
+  try {
+    while (hasRoom() && !reader.isDone) {
+      const elapsedMs = host.clock.monotonicMs() - startedMs
+      const remainingMs = records.length === 0 ? waitMs - elapsedMs : 0
+      if (remainingMs > 0) reader.checkIfDue()
+      if (cursor.isDue && (elapsedMs < SCAN_MS_MAX || remainingMs > 0)) await cursor.take(accept)
+      else if (remainingMs > 0) await reader.wait(remainingMs)
+      else break
+    }
+  } catch (error) {
+    // The records before the problem are valid, and the next request reports it.
+    if (!(error instanceof HttpError) || records.length === 0) throw error
+  }
+  reader.checkAccess()
+  const { outage } = cursor
+  if (outage !== null && records.length === 0) throw outage
+  const fields = JSON.stringify({ next: cursor.position, ...reader.status() })
+  const body = `{"records":[${records.join(',')}],${fields.slice(1)}\n`
+  reader.charge(records.length, body)
+  request.responder.send(200, body)
+}

@@ -1,0 +1,91 @@
+// What a page and a stream share: waiting for records, and the checks that continue while a reader is connected.
+import type { Timer } from '@streambus/base'
+import type { GatewayHost } from '../host.ts'
+import { HttpError } from '../http-error.ts'
+import { forbidden, type TopicRequest } from '../topic-request.ts'
+import type { Cursor } from './cursor.ts'
+
+export class Reader {
+  readonly host: GatewayHost
+  readonly request: TopicRequest
+  readonly cursor: Cursor
+  /** The reader must respond now, so that its client reconnects. */
+  isReleased = false
+  #isTickDue = false
+  #wake: (() => void) | null = null
+
+  constructor(host: GatewayHost, request: TopicRequest, cursor: Cursor) {
+    this.host = host
+    this.request = request
+    this.cursor = cursor
+    // A pipelined request's response has no socket yet, and so would report no close.
+    request.responder.request.socket.on('close', this.wake)
+  }
+
+  get isDone(): boolean {
+    return this.isReleased || this.request.responder.isClosed
+  }
+
+  readonly wake = (): void => {
+    const wake = this.#wake
+    this.#wake = null
+    wake?.()
+  }
+
+  /** Called every second. */
+  tick(): void {
+    this.#isTickDue = true
+    this.wake()
+  }
+
+  /** Resolves on the next change, tick or disconnect, and at the latest after `timeoutMs`. */
+  wait(timeoutMs: number | null = null): Promise<void> {
+    return new Promise(resolve => {
+      const timer: Timer | null = timeoutMs === null ? null : this.host.clock.after(timeoutMs, this.wake)
+      this.#wake = () => {
+        timer?.cancel()
+        resolve()
+      }
+    })
+  }
+
+  /** Call before records are sent. Throws HttpError if the reader may no longer have them. */
+  checkAccess(): void {
+    const { call, identity, topic } = this.request
+    if (identity.expiresMs !== null && this.host.clock.wallMs() >= identity.expiresMs)
+      throw new HttpError('unauthorized', 'the token or signed URL has expired')
+    if (!call.isStillAllowed()) throw forbidden('READ', topic.name)
+  }
+
+  /** Runs the periodic checks if a tick is due, and returns whether it was. Throws HttpError. */
+  checkIfDue(): boolean {
+    if (!this.#isTickDue) return false
+    this.#isTickDue = false
+    this.checkAccess()
+    this.cursor.refresh(this.host.topic(this.request.topic.name))
+    const { outage } = this.cursor
+    if (outage !== null) throw outage
+    return true
+  }
+
+  /** The fields that tell a client whether it has everything. */
+  status(): { readonly up_to_date: boolean; readonly unavailable_partitions: readonly number[] } {
+    const { isDue, unavailablePartitions } = this.cursor
+    const isUpToDate = !isDue && unavailablePartitions.length === 0 && !this.host.isIsolated()
+    return { up_to_date: isUpToDate, unavailable_partitions: unavailablePartitions }
+  }
+
+  /** Counts records as sent. Returns the time for which the client's quota makes it wait. */
+  charge(recordCount: number, text: string): number {
+    const { call } = this.request
+    const bytes = Buffer.byteLength(text)
+    call.sent(bytes)
+    this.host.reporter.transferred('out', recordCount)
+    return call.charge(bytes, 0)
+  }
+
+  close(): void {
+    this.request.responder.request.socket.off('close', this.wake)
+    this.cursor.close()
+  }
+}

@@ -1,0 +1,92 @@
+// Streams records as Server-Sent Events. Each event's id is the position after it, so a client can resume anywhere.
+import { HttpError } from '../http-error.ts'
+import type { ChunkRecord } from './chunk.ts'
+import type { Reader } from './reader.ts'
+
+/** A write ends with the event that exceeds this length. A client that stops reading holds no more memory. */
+const WRITE_LENGTH = 64 * 1024
+/** Proxies close a connection that is silent for long, by default after 60 s. */
+const KEEP_ALIVE_MS = 15_000
+const RECONNECT_MS = 1000
+
+export class EventStream {
+  readonly #reader: Reader
+  #events = ''
+  #recordCount = 0
+  #sentStatus = ''
+  #isSentUpToDate = false
+  #sentPosition = ''
+  #keepAliveMs = 0
+  #throttledUntilMs = 0
+
+  constructor(reader: Reader) {
+    this.#reader = reader
+  }
+
+  /** Resolves when the client has disconnected. Rejects with HttpError if the broker ends the stream. */
+  async run(): Promise<void> {
+    const reader = this.#reader
+    const { cursor, request, host } = reader
+    cursor.follow(reader.wake)
+    request.responder.beginStream()
+    this.#keepAliveMs = host.clock.monotonicMs() + KEEP_ALIVE_MS
+    // The first event has the starting position, or a client that starts at `latest` would have a gap on reconnecting.
+    this.#events = `retry: ${RECONNECT_MS}\n`
+    this.#addStatus()
+    while (!reader.isDone) {
+      if (reader.checkIfDue()) this.#onTick()
+      const throttleMs = this.#throttledUntilMs === 0 ? 0 : this.#throttledUntilMs - host.clock.monotonicMs()
+      if (this.#events !== '') await this.#flush()
+      else if (throttleMs > 0) await reader.wait(throttleMs)
+      else if (!cursor.isDue) await reader.wait()
+      else {
+        await cursor.take(this.#accept)
+        if (!cursor.isDue && !this.#isSentUpToDate) this.#addStatus()
+      }
+    }
+    if (reader.isReleased) throw new HttpError('unavailable', host.unavailableReason() ?? 'reconnect to continue')
+  }
+
+  readonly #accept = ({ json }: ChunkRecord): boolean => {
+    this.#sentPosition = this.#reader.cursor.position
+    this.#events += `id: ${this.#sentPosition}\ndata: ${json}\n\n`
+    this.#recordCount++
+    return this.#events.length < WRITE_LENGTH
+  }
+
+  #onTick(): void {
+    const { host, cursor } = this.#reader
+    if (!cursor.isDue || cursor.unavailablePartitions.length > 0) this.#addStatus()
+    const nowMs = host.clock.monotonicMs()
+    if (nowMs < this.#keepAliveMs) return
+    this.#keepAliveMs = nowMs + KEEP_ALIVE_MS
+    if (host.isIsolated()) throw new HttpError('unavailable', 'this broker has lost contact with the controller')
+    this.#events += ':\n\n'
+    // The position also passes records that are not sent. If the client did not learn that, retention would delete it.
+    if (cursor.position !== this.#sentPosition) this.#addStatus({ isForced: true })
+  }
+
+  /** Adds a status event if the status has changed. Unlike a record, it does not reach `onmessage`. */
+  #addStatus({ isForced } = { isForced: false }): void {
+    const fields = this.#reader.status()
+    const status = JSON.stringify(fields)
+    if (status === this.#sentStatus && !isForced) return
+    this.#sentStatus = status
+    this.#isSentUpToDate = fields.up_to_date
+    this.#sentPosition = this.#reader.cursor.position
+    this.#events += `id: ${this.#sentPosition}\nevent: status\ndata: ${status}\n\n`
+  }
+
+  #flush(): Promise<void> | null {
+    const reader = this.#reader
+    const events = this.#events
+    if (this.#recordCount > 0) {
+      reader.checkAccess()
+      const throttleMs = reader.charge(this.#recordCount, events)
+      this.#throttledUntilMs = throttleMs === 0 ? 0 : reader.host.clock.monotonicMs() + throttleMs
+    }
+    this.#events = ''
+    this.#recordCount = 0
+    return reader.request.responder.write(events)
+  }
+}
