@@ -33,6 +33,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
     'remote-storage schemas',
   'packages/console/test/changes': 'admin-pages deleted-topics equivalent-commands group-deletion',
   'packages/console/test/records': 'serialize',
+  'packages/gateway/test': 'cluster security',
   'packages/protocol/test/compression': 'codec large-outputs tools',
   'packages/protocol/test/messages': 'abuse round-trip',
   'packages/protocol/test/records': 'bad-batches',

@@ -211,6 +211,14 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
   isOccurrenceUnfinished: [[{ groupId: 'g', topicId: 'T', name: 's', partition: 2, offset: 7 }], true],
   forwardRequest: [[{ principal: 'User:a', host: 'h', frame: Buffer.from('f') }], Buffer.from('r')],
   appendPartition: [[{ topic: 't', partition: 2, batch: Buffer.from('b') }], { value: 9 }],
+  followPartitions: [
+    [{ topic: 't', places: [{ partition: 2, offset: 4, leaderEpoch: 1 }], waitMs: 9 }],
+    [{ value: { logStartOffset: 1, highWatermark: 6, lastStableOffset: 5, topicId: 'i', leaderEpoch: 3 } }]
+  ],
+  appendOnce: [
+    [{ topic: 't', partition: 2, batch: Buffer.from('b') }],
+    { value: { baseOffset: 0, duplicates: [{ batchIndex: 1, offset: 7 }] } }
+  ],
   producerPositions: [
     [{ topic: 't', partitions: [0, 1], producerId: 7 }],
     [{ value: { lastSequence: 4, lastOffset: 8 } }, { value: null }]

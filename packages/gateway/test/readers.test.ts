@@ -1,0 +1,108 @@
+// Readers on a fake broker, whose clock and reads the tests control.
+import { once } from 'node:events'
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { Gateway, type GatewayHost } from '@streambus/gateway'
+import { RecordBatchBuilder } from '@streambus/protocol/records'
+import { ManualClock } from '@streambus/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+import { get, stream, valuesOf } from './http.ts'
+
+async function fakeBroker() {
+  const clock = new ManualClock()
+  const batches: Buffer[] = []
+  const counts = { reads: 0, readers: 0, disconnected: 0 }
+  let appended = Promise.withResolvers<void>()
+  const state = () => ({ topicId: 'id', leaderEpoch: 0, logStartOffset: 0, lastStableOffset: batches.length })
+  const host = {
+    clock: { after: clock.after.bind(clock), monotonicMs: () => clock.monotonicMs(), wallMs: () => clock.wallMs() },
+    partitions: {
+      async read({ fromOffset }: { fromOffset: number }) {
+        counts.reads++
+        return { ...state(), batches: batches[fromOffset], nextOffset: fromOffset + 1, uncommitted: [] }
+      },
+      async follow({ places, waitMs }: { places: { offset: number }[]; waitMs: number }) {
+        if (waitMs > 0 && places[0]!.offset >= batches.length) await appended.promise
+        return [state()]
+      }
+    },
+    reporter: {
+      responded() {},
+      transferred() {},
+      readersChanged: (count: number) => (counts.readers = count),
+      slowReaderDisconnected: () => counts.disconnected++,
+      failed: (error: unknown) => expect.unreachable(String(error))
+    },
+    ownHosts: [],
+    unavailableReason: () => null,
+    isIsolated: () => false,
+    isLoginRequired: () => false,
+    topic: (name: string) => ({ name, id: 'id', partitionCount: name === 'wide' ? 257 : 1 }),
+    logIn: () => ({ principal: '', host: '', expiresMs: null }),
+    call: () => ({ isAllowed: () => true, isStillAllowed: () => true, charge: () => 0, sent() {}, end() {} })
+  }
+  const gateway = new Gateway(host as unknown as GatewayHost, { needsTls: false })
+  const server = http.createServer((request, response) => void gateway.handle(request, response))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => server.close().closeAllConnections())
+  function append(value: string, key = 'k') {
+    const record = { key: Buffer.from(key), value: Buffer.from(value), timestamp: 0 }
+    batches.push(new RecordBatchBuilder().append(record).build({ baseOffset: batches.length, codec: 'zstd' }))
+    appended.resolve()
+    appended = Promise.withResolvers()
+  }
+  return { clock, counts, append, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/topics/t` }
+}
+
+test('the readers of one tail share one read', async () => {
+  const { url, counts, append } = await fakeBroker()
+  const streams = await Promise.all(Array.from({ length: 100 }, () => stream(url)))
+  for (const count of [1, 2, 3]) {
+    append('v')
+    await Promise.all(streams.map(each => each.until(count)))
+  }
+  expect(counts.reads).toBe(3)
+  for (const each of streams) each.close()
+  await expect.poll(() => counts.readers).toBe(0)
+})
+
+test('an idle stream gets a comment every 15 s, and its position after records of other keys', async () => {
+  const { url, clock, counts, append } = await fakeBroker()
+  const events = await stream(`${url}?key=mine`)
+  let text = ''
+  events.response.on('data', part => (text += part))
+  append('v', 'other')
+  await expect.poll(() => counts.reads).toBe(1)
+  clock.advance(15_000)
+  await expect.poll(events.lastId).toBe('id.all.1-1')
+  expect(text).toMatch(/^:$/m)
+})
+
+test('a client that stops reading causes no more reads, and is disconnected after 30 s', async () => {
+  const { url, clock, counts, append } = await fakeBroker()
+  for (let count = 0; count < 100; count++) append('x'.repeat(1_000_000))
+  const events = await stream(url)
+  events.response.pause()
+  let readCount = -1
+  await expect.poll(() => readCount === (readCount = counts.reads), { interval: 200 }).toBe(true)
+  expect(readCount).toBeLessThan(50)
+  clock.advance(29_000)
+  expect(counts.disconnected).toBe(0)
+  clock.advance(1000)
+  await expect.poll(() => counts).toEqual({ reads: readCount, readers: 0, disconnected: 1 })
+})
+
+test('a batch beyond the limit is an error, after the records before it', async () => {
+  const { url, append } = await fakeBroker()
+  append('small')
+  append('x'.repeat(17 * 1024 * 1024))
+  const page = await get(url)
+  expect([valuesOf(page), page.body.up_to_date]).toEqual([['small'], false])
+  expect(await get(`${url}?from=${page.body.next}`)).toMatchObject({ status: 422, body: { message: expect.stringContaining("offsets 1 to 1") } })
+})
+
+test('a topic with too many partitions for a position is read by partition', async () => {
+  const url = (await fakeBroker()).url.replace(/t$/, 'wide')
+  expect((await get(url)).body.message).toContain('read them separately')
+  expect((await get(`${url}/partitions/256`)).status).toBe(200)
+})
