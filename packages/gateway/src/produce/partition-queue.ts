@@ -27,10 +27,8 @@ interface WaitingPart extends Part {
   readonly settle: (result: StoredPart | HttpError) => void
 }
 
-const builder = new RecordBatchBuilder()
-
 export function batchOf(parts: readonly Part[]): Buffer {
-  builder.reset()
+  const builder = new RecordBatchBuilder()
   for (const { records } of parts) for (const record of records) builder.append(record)
   return builder.build()
 }

@@ -21,7 +21,7 @@ export interface CursorRequest {
 
 interface Track extends Place {
   readonly feed: Feed
-  /** Why the last read has failed, until the next attempt. */
+  /** Why the last read has failed, or null. */
   problem: HttpError | null
 }
 
@@ -122,10 +122,8 @@ export class Cursor implements FeedListener {
   }
 
   #retry(track: Track): void {
-    // A feed that has not heard from the leader yet cannot tell whether the problem is over.
-    if (track.problem !== null && !track.feed.isKnown) return
-    track.problem = null
     if (track.feed.isAhead(track)) this.#due.add(track)
+    else if (track.feed.isKnown) track.problem = null
   }
 
   /** Call periodically while following: retries failed reads, and adds new partitions. Throws HttpError. */
@@ -148,6 +146,7 @@ export class Cursor implements FeedListener {
     try {
       const { feed } = track
       const chunk = feed.isAhead(track) ? (feed.cached(track) ?? (await feed.read(track))) : null
+      track.problem = null
       if (chunk !== null) {
         const records = chunk.recordsOf(this.#key)
         for (let index = firstFrom(records, track.offset); index < records.length; index++) {

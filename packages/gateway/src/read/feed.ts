@@ -123,7 +123,7 @@ export class Feed {
 
   /** Whether `read` has work for a reader at this place. */
   isAhead({ offset, leaderEpoch }: Place): boolean {
-    return offset < this.#endOffset || leaderEpoch < this.#leaderEpoch
+    return this.isKnown && (offset < this.#endOffset || leaderEpoch !== this.#leaderEpoch)
   }
 
   listen(listener: FeedListener): void {
@@ -189,7 +189,7 @@ export class Feed {
   }
 
   async #load(place: Place): Promise<Chunk | null> {
-    if (place.leaderEpoch < this.#leaderEpoch) return this.#confirm(place)
+    if (place.leaderEpoch !== this.#leaderEpoch) return this.#confirm(place)
     const { partitions, clock } = this.#feeds.host
     const { offset } = place
     // Reads of a local partition wait for no I/O, so a reader that catches up would otherwise hold the event loop.
