@@ -27,8 +27,14 @@ interface WaitingPart extends Part {
   readonly settle: (result: StoredPart | HttpError) => void
 }
 
+/** A new builder costs more than a small batch, and a reused one keeps the memory of its largest batch. */
+const SMALL_BATCH_BYTES = 128 * 1024
+const smallBatchBuilder = new RecordBatchBuilder()
+
 export function batchOf(parts: readonly Part[]): Buffer {
-  const builder = new RecordBatchBuilder()
+  const isSmall = parts.reduce((sum, { bytes }) => sum + bytes, 0) <= SMALL_BATCH_BYTES
+  const builder = isSmall ? smallBatchBuilder : new RecordBatchBuilder()
+  builder.reset()
   for (const { records } of parts) for (const record of records) builder.append(record)
   return builder.build()
 }
