@@ -30,6 +30,7 @@ export const TOPIC_DEFAULTS: TopicSettings = {
   messageTimestampBeforeMaxMs: Number.MAX_SAFE_INTEGER,
   messageTimestampAfterMaxMs: 3_600_000,
   jobIds: { windowMs: 1000, countMax: 1 },
+  idempotencyWindowMs: 600_000,
   minInsyncReplicas: 1,
   retentionDeletes: true,
   tiering: null,

@@ -98,7 +98,10 @@ export const ROUTES: readonly Route[] = [
 ]
 
 const PATTERNS = ROUTES.map(route => {
-  const source = route.path.replace(/\/$/, '').replace('.', '\\.').replaceAll(/\{\w+\}/g, '([^/]+)')
+  const source = route.path
+    .replace(/\/$/, '')
+    .replace('.', '\\.')
+    .replaceAll(/\{\w+\}/g, '([^/]+)')
   return { route, pattern: new RegExp(`^${source}/?$`) }
 })
 

@@ -17,7 +17,7 @@ afterAll(() => cluster?.stop())
 const brokerOf = (nodeId: number) => cluster.brokers[nodeId - 1]!
 const urlOf = (nodeId: number, topic: string) => `${brokerOf(nodeId).httpUrl}/topics/${topic}`
 const create = (name: string, replicas: number[][], settings: Record<string, string> = {}) =>
-  withClient({ bootstrap: cluster.bootstrap }, async client => {
+  withClient({ bootstrap: cluster.bootstrap, clientId: 'test' }, async client => {
     const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }))
     const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }))
     const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }]
@@ -102,6 +102,9 @@ test('a position in records that an unclean election has lost is gone, although 
   const key = { 'Idempotency-Key': 'k' }
   await expect.poll(async () => (await post(urlOf(5, 'e'), 'new', key)).status).toBe(200)
   await post(urlOf(5, 'e'), 'newer')
-  expect(await get(`${urlOf(5, 'e')}?from=${lost}`)).toMatchObject({ status: 410, body: { message: expect.stringContaining("truncated") } })
+  expect(await get(`${urlOf(5, 'e')}?from=${lost}`)).toMatchObject({
+    status: 410,
+    body: { message: expect.stringContaining('truncated') }
+  })
   expect(valuesOf(await get(`${urlOf(5, 'e')}?from=${kept}`))).toEqual(['new', 'newer'])
 })

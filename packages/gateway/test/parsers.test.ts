@@ -28,7 +28,11 @@ test('of a repeated or escaped name, the last value is stored', () => {
 test('any v2 body gives records or an HttpError', () => {
   const fields = ['key', 'value', 'partition', 'timestamp', 'headers', '__proto__']
   const records = fc.array(fc.dictionary(fc.constantFrom(...fields), fc.oneof(json, fc.base64String(), fc.nat())))
-  const body = fc.oneof(fc.string(), fc.json(), records.map(each => JSON.stringify({ records: each })))
+  const body = fc.oneof(
+    fc.string(),
+    fc.json(),
+    records.map(each => JSON.stringify({ records: each }))
+  )
   const outcomes = new Set()
   const property = fc.property(body, fc.constantFrom('json', 'text', 'binary'), (text, format) => {
     try {
@@ -45,7 +49,11 @@ test('any v2 body gives records or an HttpError', () => {
 test('a position survives its text, which needs no escaping in a URL', () => {
   const place = fc.record({ offset: fc.nat().map(n => n * 1e6), leaderEpoch: fc.integer({ min: -1 }) })
   const property = fc.property(fc.array(place, { minLength: 1 }), all => {
-    const position = { topicId: 'a-_Z', partition: null, places: all.map((each, partition) => ({ ...each, partition })) }
+    const position = {
+      topicId: 'a-_Z',
+      partition: null,
+      places: all.map((each, partition) => ({ ...each, partition }))
+    }
     expect(parsePosition(encodeURIComponent(formatPosition(position)))).toEqual(position)
   })
   fc.assert(property, OPTIONS)

@@ -70,7 +70,10 @@ test.for([
 test('rejects an invalid topic name, an internal topic and another method', async () => {
   expect((await post(`${broker.httpUrl}/topics/a%20b`, 'v')).status).toBe(404)
   expect((await post(`${broker.httpUrl}/topics/__consumer_offsets`, 'v')).body.message).toContain('internal')
-  expect(await send('PUT', `${broker.httpUrl}/topics/a`)).toMatchObject({ status: 405, headers: { allow: expect.stringContaining("POST") } })
+  expect(await send('PUT', `${broker.httpUrl}/topics/a`)).toMatchObject({
+    status: 405,
+    headers: { allow: expect.stringContaining('POST') }
+  })
 })
 
 describe('newline-delimited JSON', () => {
@@ -110,7 +113,9 @@ describe('REST v2', () => {
     const body = '{"records":[{"key":"k","value":{"n": 9007199254740993}},{"key":{"a": "b c"},"value":null}]}'
     const response = await post(url, body, v2('json'))
     expect(response.headers['content-type']).toBe('application/vnd.kafka.v2+json')
-    expect(response.body.offsets).toEqual([0, 1].map(offset => ({ partition: 0, offset, error_code: null, error: null })))
+    expect(response.body.offsets).toEqual(
+      [0, 1].map(offset => ({ partition: 0, offset, error_code: null, error: null }))
+    )
     expect((await stored()).map(record => [String(record.key), textOf(record)])).toEqual([
       ['"k"', '{"n": 9007199254740993}'],
       ['{"a":"b c"}', null]

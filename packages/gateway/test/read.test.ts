@@ -19,7 +19,7 @@ async function newTopic(partitions = 1, options = '') {
 }
 
 function deleteRecords(name: string, offset: number) {
-  return withClient({ bootstrap: broker.bootstrap }, async cluster => {
+  return withClient({ bootstrap: broker.bootstrap, clientId: 'test' }, async cluster => {
     const { connection } = await cluster.leader(name, 0)
     const topics = [{ name, partitions: [{ partitionIndex: 0, offset }] }]
     await connection.send(deleteRecordsApi, { topics, timeoutMs: 10_000 })
@@ -159,7 +159,7 @@ describe('a stream', () => {
   test('resumes after any event, without a gap or duplicate', async () => {
     const { url } = await newTopic(3)
     const events = await stream(`${url}?from=latest`)
-    for (let index = 0; index < 6; index++) await post(`${url}/partitions/${index % 3}`, `${index}1\n${index}2`, NDJSON)
+    for (let index = 0; index < 6; index++) await post(`${url}/partitions/${index % 3}`, `1${index}\n2${index}`, NDJSON)
     await events.until(12)
     events.close()
     expect(events.events[0]).toMatchObject({ event: 'status', data: { up_to_date: true } })

@@ -98,7 +98,10 @@ test('a batch beyond the limit is an error, after the records before it', async 
   append('x'.repeat(17 * 1024 * 1024))
   const page = await get(url)
   expect([valuesOf(page), page.body.up_to_date]).toEqual([['small'], false])
-  expect(await get(`${url}?from=${page.body.next}`)).toMatchObject({ status: 422, body: { message: expect.stringContaining("offsets 1 to 1") } })
+  expect(await get(`${url}?from=${page.body.next}`)).toMatchObject({
+    status: 422,
+    body: { message: expect.stringContaining('offsets 1 to 1') }
+  })
 })
 
 test('a topic with too many partitions for a position is read by partition', async () => {

@@ -66,7 +66,10 @@ describe('with SASL and ACLs', () => {
     issuer = await generateKeyPair('ES256')
     const keys = [{ ...(await exportJWK(issuer.publicKey)), kid: 'k', alg: 'ES256' }]
     writeFileSync(`${directory.path}/jwks.json`, JSON.stringify({ keys }))
-    writeFileSync(`${directory.path}/users`, ['ann', 'bob'].map(name => `SCRAM-SHA-512=[name=${name},password=se:crét]\n`).join(''))
+    writeFileSync(
+      `${directory.path}/users`,
+      ['ann', 'bob'].map(name => `SCRAM-SHA-512=[name=${name},password=se:crét]\n`).join('')
+    )
     const config = {
       ...GATEWAY,
       listeners: 'PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0',
@@ -90,7 +93,7 @@ describe('with SASL and ACLs', () => {
     const logins = [{}, as('ann', 'wrong'), as('nobody'), { Authorization: 'Bearer x' }, { Authorization: 'Digest x' }]
     for (const login of [...logins, await bearer('ann', -60)]) {
       const response = await post(urlOf('orders'), 'v', login)
-      expect(response).toMatchObject({ status: 401, headers: { 'www-authenticate': expect.stringContaining("Basic") } })
+      expect(response).toMatchObject({ status: 401, headers: { 'www-authenticate': expect.stringContaining('Basic') } })
     }
     expect((await post(urlOf('orders'), 'v', as('ann'))).status).toBe(200)
     expect(valuesOf(await get(urlOf('orders'), await bearer('ann', 60)))).toEqual(['v'])

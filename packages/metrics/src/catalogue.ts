@@ -1,11 +1,11 @@
 // The catalogue of all metrics, assembled from its sections. The types of the metric objects are derived from it.
 
 import { adminMetrics } from './catalogue/admin.ts'
-import { gatewayMetrics } from './catalogue/gateway.ts'
 import { brokerMetrics } from './catalogue/broker.ts'
 import { clientMetrics } from './catalogue/clients.ts'
 import { connectionMetrics } from './catalogue/connections.ts'
 import { diagnosisMetrics } from './catalogue/diagnosis.ts'
+import { gatewayMetrics } from './catalogue/gateway.ts'
 import { groupMetrics } from './catalogue/groups.ts'
 import { metadataMetrics } from './catalogue/metadata.ts'
 import { mirrorMetrics } from './catalogue/mirrors.ts'

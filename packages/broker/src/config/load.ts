@@ -227,7 +227,7 @@ function buildConfig(
     if (values[name] === 0) problems.push(`${name} is 0: must be 1 or more, or -1 for the default`)
   }
   if (problems.length > 0) throw new ConfigErrors(problems)
-  const sources = new Map([...rawValues].map(([name, { where }]) => [name, where]))
+  const sources = new Map([...rawValues].map(([name, { where }]) => [name, where] as const))
   notes.push(...ignoredSettingNotes([...ignored.keys()].sort(), cluster), ...clusterWarnings(cluster, sources))
   notes.push(...securityWarnings({ values, listeners, protocols, ofListeners, cluster }, controllerInfo.controller))
   return Object.freeze({

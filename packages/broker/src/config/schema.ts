@@ -1,9 +1,9 @@
 // The table of all broker settings, and the names of their environment variables.
 import type { ValueOf } from './setting.ts'
 import { ACCESS_SETTINGS } from './settings/access.ts'
-import { GATEWAY_SETTINGS } from './settings/gateway.ts'
 import { ADMIN_SETTINGS } from './settings/admin.ts'
 import { DISK_SETTINGS } from './settings/disk.ts'
+import { GATEWAY_SETTINGS } from './settings/gateway.ts'
 import { GROUP_SETTINGS } from './settings/groups.ts'
 import { LOG_SETTINGS } from './settings/log.ts'
 import { METRICS_SETTINGS } from './settings/metrics.ts'

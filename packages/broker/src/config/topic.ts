@@ -1,5 +1,5 @@
 // Checks the settings of a topic and converts them to the form that partitions use.
-import { type CodecName, type TimestampType } from '@streambus/protocol/records'
+import type { BatchRules, CodecName, TimestampType } from '@streambus/protocol/records'
 import { type LogConfig, segmentLimits } from '@streambus/storage-log'
 import type { ConfigValues } from './schema.ts'
 import { LONG_MAX } from './setting.ts'

@@ -1,12 +1,6 @@
 // Handles AddJobs v0: appends a batch of jobs as Produce does with acks=all, unless it has a job id that is known.
 
-import {
-  type AddJobsResponse,
-  addJobsApi,
-  type ErrorName,
-  Errors,
-  type Input
-} from '@streambus/protocol'
+import { type AddJobsResponse, addJobsApi, type ErrorName, Errors, type Input } from '@streambus/protocol'
 import { InvalidRecordError } from '@streambus/protocol/records'
 import type { IdIndex } from '../job-ids/id-index.ts'
 import { JobBatch } from '../job-ids/job-batch.ts'
@@ -22,8 +16,8 @@ import {
   type PartitionWrite,
   throwIfEnded
 } from './batch-writes.ts'
-import { storedIdPartitionCount } from './id-partitions.ts'
 import { type HandlerOf, pipelinedHandler, type RequestContext } from './handler.ts'
+import { storedIdPartitionCount } from './id-partitions.ts'
 import type { Services } from './services.ts'
 
 type AddJobsServices = Services<'clock' | 'image' | 'controller' | 'partitions' | 'reporter' | 'schemas' | 'jobIds'>
@@ -87,7 +81,9 @@ class AddJobsCall implements Appender {
       await schemas.checkLater(topic, settings.schemaRules, bytes)
     }
     try {
-      const idPartitionCount = batch.hasKeylessIds ? await storedIdPartitionCount(this.#services, leader.replica.topicId) : 0
+      const idPartitionCount = batch.hasKeylessIds
+        ? await storedIdPartitionCount(this.#services, leader.replica.topicId)
+        : 0
       const append = (index: IdIndex | null): AppendedBatch => this.#appendIfNew(leader, batch, index, idPartitionCount)
       const hasIds = batch.ids.some(id => id !== null)
       throwIfEnded(leader)

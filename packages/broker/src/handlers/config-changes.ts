@@ -1,12 +1,12 @@
 // Computes the effect of a config change from the resource's settings at the time the change is applied.
 
-import { SIGNING_KEYS_SETTING } from '../config/settings/gateway.ts'
 import { JOB_ID_PARTITIONS_SETTING, KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { canonicalValue } from '../config/canonical.ts'
 import type { DescribedSetting } from '../config/describe.ts'
 import { GROUP_CONFIGS, isGroupConfigName } from '../config/group-schema.ts'
 import { isSettingName, SETTINGS } from '../config/schema.ts'
 import { type Setting, splitList } from '../config/setting.ts'
+import { SIGNING_KEYS_SETTING } from '../config/settings/gateway.ts'
 import { isTopicSettingName, TOPIC_SETTINGS } from '../config/topic-schema.ts'
 import type { ApiError, ConfigAlteration, ConfigChanges, ConfigOperation } from '../controller/controller.ts'
 import type { ConfigResource } from '../metadata/records.ts'

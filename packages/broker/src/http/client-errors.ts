@@ -19,7 +19,11 @@ const STATUS_LINES: ReadonlyMap<string, readonly [number, string]> = new Map([
 /** How long the socket stays open so that the client can receive the response. */
 const LINGER_MS = 500
 
-type ClientErrorsOptions = Telemetry & { readonly title?: string; readonly prng: Prng; readonly kafkaAddress: () => string }
+type ClientErrorsOptions = Telemetry & {
+  readonly title?: string
+  readonly prng: Prng
+  readonly kafkaAddress: () => string
+}
 
 /** Responds to invalid HTTP. Kafka and TLS clients are detected, so that the log can explain their mistake. */
 export class ClientErrors {

@@ -1,11 +1,5 @@
 // The batch of an AddJobs request: reads its jobs, checks their ids and due times, and sets their timestamps.
-import {
-  ADDED_HEADER,
-  type ErrorName,
-  Errors,
-  JOB_ID_BYTES_MAX,
-  JOB_ID_HEADER
-} from '@streambus/protocol'
+import { ADDED_HEADER, type ErrorName, Errors, JOB_ID_BYTES_MAX, JOB_ID_HEADER } from '@streambus/protocol'
 import {
   type BatchSummary,
   forEachRecord,

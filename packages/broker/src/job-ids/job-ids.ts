@@ -100,7 +100,7 @@ export class JobIds {
   limitProblem(leader: Leadership, newCount: number, factor = 1): string | null {
     const count = (this.#entries.get(leader)?.index.size ?? 0) + newCount
     const { countMax } = leader.replica.settings.jobIds
-    if (count > factor * countMax) 
+    if (count > factor * countMax)
       return limitMessage(this.#kind, 'partition', countMax, "topic's streambus.job.id.count.max")
     const brokerMax = this.#brokerCountMax()
     if (count <= brokerMax * EXEMPT_FRACTION || this.totalCount() + newCount <= factor * brokerMax) return null

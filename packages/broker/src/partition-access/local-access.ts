@@ -3,7 +3,14 @@ import { DiskError } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import { isTransactional, readProducerId, walkBatches } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
-import { epochEnd, isLoading, localOffset, offsetForTimestamp, readRemote, whenLoaded } from '../replica/across-tiers.ts'
+import {
+  epochEnd,
+  isLoading,
+  localOffset,
+  offsetForTimestamp,
+  readRemote,
+  whenLoaded
+} from '../replica/across-tiers.ts'
 import type { NotLeaderError } from '../replica/commit-queue.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import { untilAllCommitted } from '../replica/leadership.ts'
@@ -13,21 +20,21 @@ import type { ReplicaManager } from '../replica/replica-manager.ts'
 import {
   type AppendedOnce,
   type AppendRequest,
-  type FollowRequest,
-  type PartitionState,
-  type ReaderPlace,
   asOutcome,
   DataAccessError,
+  type FollowRequest,
   type LogOffsets,
   type OffsetsRequest,
   type Outcome,
   type PartitionBatches,
   type PartitionOffsets,
   type PartitionReader,
+  type PartitionState,
   type PartitionWriter,
   type ProducerPosition,
   type ProducerRequest,
   READ_BYTES_MAX,
+  type ReaderPlace,
   type ReadRequest,
   type UncommittedTransaction
 } from './partition-access.ts'
@@ -95,7 +102,9 @@ export class LocalReader implements PartitionReader {
 async function checkPlace(leader: Leadership, { offset, leaderEpoch }: ReaderPlace): Promise<void> {
   const { replica, epoch } = leader
   const isEarlierEpoch = leaderEpoch >= 0 && leaderEpoch < epoch
-  const epochEndOffset = isEarlierEpoch ? await readWhenLoaded(leader, () => epochEnd(replica, leaderEpoch).endOffset) : -1
+  const epochEndOffset = isEarlierEpoch
+    ? await readWhenLoaded(leader, () => epochEnd(replica, leaderEpoch).endOffset)
+    : -1
   const endOffset = epochEndOffset >= 0 ? epochEndOffset : replica.log.logEndOffset
   if (offset <= endOffset && leaderEpoch <= epoch) return
   // A newer leader may have that place.

@@ -41,7 +41,9 @@ export function peerAccess(call: PeerCall): PartitionReader & PartitionWriter {
 export function partitionRpcHandlers(
   reader: PartitionReader,
   writer: PartitionWriter
-): RpcHandlers<'partitionOffsets' | 'readPartition' | 'followPartitions' | 'appendPartition' | 'appendOnce' | 'producerPositions'> {
+): RpcHandlers<
+  'partitionOffsets' | 'readPartition' | 'followPartitions' | 'appendPartition' | 'appendOnce' | 'producerPositions'
+> {
   return {
     partitionOffsets: async request => (await reader.offsets(request)).map(toWire),
     async readPartition(request) {

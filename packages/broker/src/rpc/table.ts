@@ -439,7 +439,13 @@ export const RPCS = {
   appendPartition: rpc('appendPartition', [struct({ ...topicPartition, batch: bytes })], result(number), SINCE_1),
   followPartitions: rpc(
     'followPartitions',
-    [struct({ topic: string, places: array(struct({ partition: number, offset: number, leaderEpoch: number })), waitMs: number })],
+    [
+      struct({
+        topic: string,
+        places: array(struct({ partition: number, offset: number, leaderEpoch: number })),
+        waitMs: number
+      })
+    ],
     array(result(struct({ ...logOffsets, topicId: string, leaderEpoch: number }))),
     OPTIONAL_RPC
   ),

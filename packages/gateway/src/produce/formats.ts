@@ -47,7 +47,9 @@ function cloudEventHeaders({ headers }: IncomingMessage): Header[] {
     if (name === 'content-type') return { key: name, value: Buffer.from(String(value), 'latin1') }
     if (!name.startsWith('ce-')) return []
     // Node decodes header bytes as Latin-1.
-    const text = Buffer.from(String(value), 'latin1').toString().replaceAll(/(%[\da-f]{2})+/gi, decoded)
+    const text = Buffer.from(String(value), 'latin1')
+      .toString()
+      .replaceAll(/(%[\da-f]{2})+/gi, decoded)
     return { key: `ce_${name.slice(3)}`, value: Buffer.from(text) }
   })
 }
@@ -55,7 +57,9 @@ function cloudEventHeaders({ headers }: IncomingMessage): Header[] {
 function delayOf({ query, topic: { name, retentionMs } }: TopicRequest): number {
   const delayMs = query.integer('delay_ms')
   if (delayMs === 0 || retentionMs < 0 || delayMs < retentionMs) return delayMs
-  throw invalidRecords(`topic ${name} would delete the job before it is due; raise its retention.ms from ${retentionMs}`)
+  throw invalidRecords(
+    `topic ${name} would delete the job before it is due; raise its retention.ms from ${retentionMs}`
+  )
 }
 
 /** Each line is checked, because `curl -d @FILE` removes the line breaks and would store one record. */

@@ -63,7 +63,8 @@ export class Writer {
     const isPlaced = records.every(({ key, partition }) => key !== null || partition !== null)
     let keylessPartition = 0
     if (!isPlaced)
-      keylessPartition = idempotency === null ? this.#stickyPartition(topic) : await this.#hashed(topic, idempotency.key)
+      keylessPartition =
+        idempotency === null ? this.#stickyPartition(topic) : await this.#hashed(topic, idempotency.key)
     const results = records.map(({ key, partition }): RecordResult => {
       partition ??= key === null ? keylessPartition : partitionForKey(key, topic.partitionCount)
       return { partition, offset: null, isDuplicate: false, error: null }

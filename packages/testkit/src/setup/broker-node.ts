@@ -44,7 +44,12 @@ export function urlsOf({ addresses }: BrokerNode): Urls {
   const { kafka, admin, schemaRegistry, http: gateway } = addresses
   const urlOf = (http: Addresses['admin']): string =>
     http === null ? '' : `${http.isTls ? 'https' : 'http'}://${addressText(http)}`
-  return { kafka: kafka.map(addressText), adminUrl: urlOf(admin), schemaRegistryUrl: urlOf(schemaRegistry ?? admin), httpUrl: urlOf(gateway) }
+  return {
+    kafka: kafka.map(addressText),
+    adminUrl: urlOf(admin),
+    schemaRegistryUrl: urlOf(schemaRegistry ?? admin),
+    httpUrl: urlOf(gateway)
+  }
 }
 
 function addressText({ host, port }: Addresses['kafka'][number]): string {

@@ -36,7 +36,12 @@ export async function withFreePorts(settings: Settings): Promise<Settings> {
 
 /** Replaces each port 0 with the port that the broker has bound. */
 export function withBoundPorts(settings: Settings, { kafka, admin, schemaRegistry, http }: Addresses): Settings {
-  const boundAddresses = { listeners: kafka, 'admin.listener': [admin], 'schema.registry.listener': [schemaRegistry], 'http.listener': [http] }
+  const boundAddresses = {
+    listeners: kafka,
+    'admin.listener': [admin],
+    'schema.registry.listener': [schemaRegistry],
+    'http.listener': [http]
+  }
   return withPorts(settings, (name, index) => boundAddresses[name][index]?.port)
 }
 

@@ -79,7 +79,9 @@ function openPorts(config: Config, boundPorts: BoundPorts, { controller, peers }
   }
   if (boundPorts.http) {
     const { isLoginRequired } = gatewayLoginRules(config, layers)
-    ports.push(describePort('HTTP', boundPorts.http, config.httpListener?.isTls === true, isLoginRequired ? login : null))
+    ports.push(
+      describePort('HTTP', boundPorts.http, config.httpListener?.isTls === true, isLoginRequired ? login : null)
+    )
   }
   return ports
 }

@@ -7,7 +7,8 @@ export interface SocketError extends NodeJS.ErrnoException {
   readonly port?: number
 }
 
-type HttpListeners = Pick<Config, 'adminListener' | 'schemaRegistryListener'> & Partial<Pick<Config, 'cluster' | 'httpListener'>>
+type HttpListeners = Pick<Config, 'adminListener' | 'schemaRegistryListener'> &
+  Partial<Pick<Config, 'cluster' | 'httpListener'>>
 
 export function startFailure(error: unknown, config: HttpListeners): string {
   return `the broker cannot start: ${error instanceof DiskError ? error.message : socketErrorMessage(error as SocketError, config)}`

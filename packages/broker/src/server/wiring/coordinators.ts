@@ -12,8 +12,8 @@ import { isOccurrenceOf, OccurrenceAppender } from '../../coordinator/group/sche
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
-import { appendOnce } from '../../handlers/append-once.ts'
 import { produceBatch } from '../../handlers/00-produce.ts'
+import { appendOnce } from '../../handlers/append-once.ts'
 import type { SchemaChecks } from '../../handlers/services.ts'
 import {
   bindGroupHosts,

@@ -5,9 +5,6 @@ import type { OpenPort } from '../../cluster-view/broker-view.ts'
 import { isLoopback } from '../../config/listeners.ts'
 import type { HttpAddress } from '../../config/load.ts'
 import type { GatewayServer } from '../../http/gateway/gateway-server.ts'
-import type { ListenerSecurity } from '../startup/listener-security.ts'
-import type { RequestPipeline } from './network.ts'
-import type { RunningSubsystems } from './running.ts'
 import { adminRoutes } from '../../http/routes/index.ts'
 import type { MirrorReader } from '../../http/routes/mirrors.ts'
 import { SchemaService } from '../../http/schema-registry/schema-service.ts'
@@ -15,8 +12,11 @@ import { httpSecurity, httpsOf, warnOfOpenAddress } from '../../http/security.ts
 import { AdminServer } from '../../http/server.ts'
 import { isOpenPath } from '../../http/users.ts'
 import { orphanedTopics } from '../../metadata/mirror-table.ts'
+import type { ListenerSecurity } from '../startup/listener-security.ts'
 import { WebConsole } from './console.ts'
 import type { BrokerContext, Monitoring } from './context.ts'
+import type { RequestPipeline } from './network.ts'
+import type { RunningSubsystems } from './running.ts'
 
 interface AdminNeeds {
   readonly monitoring: Monitoring

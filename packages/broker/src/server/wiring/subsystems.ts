@@ -173,7 +173,11 @@ function serveMonitoring(
   peers.serve(servicesOf(fetchServices({ partitions, lag })))
 }
 
-function createIdIndexes({ prng, settings, metrics }: BrokerContext, clock: Clock, memoryBytes: number): Needs<'jobIds' | 'idempotencyKeys'> {
+function createIdIndexes(
+  { prng, settings, metrics }: BrokerContext,
+  clock: Clock,
+  memoryBytes: number
+): Needs<'jobIds' | 'idempotencyKeys'> {
   const defaultCountMax = countMaxFor(memoryBytes)
   const countMax = (): number => settings()['job.id.count.max'] ?? defaultCountMax
   const jobIds = new JobIds(clock, prng, countMax)
