@@ -302,6 +302,8 @@ const IO_ALLOWED = [
   // The console's static files, and its browser code.
   'packages/console/src/assets.ts',
   'packages/console/browser/',
+  // Types only.
+  'packages/gateway/src/host.ts',
   'packages/apply/src/file/load.ts',
   'packages/backup/',
   'packages/cli/',

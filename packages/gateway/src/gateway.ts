@@ -1,8 +1,7 @@
 // Takes each request through its checks, in this order: origin, route, parameters, login, ACL, quota and topic.
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { AssertionError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
-import type { Call, GatewayHost, Identity, Topic } from './host.ts'
+import type { Call, GatewayHost, Identity, IncomingMessage, ServerResponse, Topic } from './host.ts'
 import { HttpError, quoted } from './http-error.ts'
 import { openApiDocument } from './openapi.ts'
 import { checkOrigin, preflightHeaders } from './origins.ts'

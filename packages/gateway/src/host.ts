@@ -1,8 +1,10 @@
 // What the gateway needs from the broker that hosts it.
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { RecordError } from '@streambus/protocol/records'
+
+export type { IncomingMessage, ServerResponse }
 
 /** A failed read or write of a partition. */
 export interface Failure extends Error {

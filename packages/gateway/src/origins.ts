@@ -1,6 +1,5 @@
 // Keeps foreign web pages out: a browser would otherwise let any page use a gateway in its user's network.
-import type { IncomingMessage } from 'node:http'
-import type { GatewayHost } from './host.ts'
+import type { GatewayHost, IncomingMessage } from './host.ts'
 import { HttpError, quoted } from './http-error.ts'
 
 /** Names that nobody can register in the public DNS: addresses, names without a dot, and private suffixes. */

@@ -1,6 +1,5 @@
 // Writes the response of one request, and disconnects clients that do not read theirs.
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { GatewayHost } from './host.ts'
+import type { GatewayHost, IncomingMessage, ServerResponse } from './host.ts'
 import type { HttpError } from './http-error.ts'
 import { STALL_MS_MAX, STALLED_BYTES_MAX } from './limits.ts'
 

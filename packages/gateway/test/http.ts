@@ -10,6 +10,7 @@ export const NDJSON = { 'Content-Type': 'application/x-ndjson' }
 export const v2 = (format: string) => ({ 'Content-Type': `application/vnd.kafka.${format}.v2+json` })
 
 type Headers = Record<string, string>
+export type Json = ReturnType<typeof JSON.parse>
 
 export function open(method: string, url: string, headers: Headers = {}, body?: string | Buffer) {
   return new Promise<http.IncomingMessage>((resolve, reject) => {
@@ -25,12 +26,12 @@ export async function send(...args: Parameters<typeof open>) {
 
 export const get = (url: string, headers: Headers = {}) => send('GET', url, headers)
 export const post = (url: string, body: string | Buffer = '', headers: Headers = {}) => send('POST', url, headers, body)
-export const valuesOf = ({ body }: { body: any }) => body.records.map(({ value }: any) => value)
+export const valuesOf = ({ body }: { body: Json }) => body.records.map(({ value }: Json) => value)
 
 /** Collects the events of one connection. */
 export async function stream(url: string, headers: Headers = {}) {
   const response = await open('GET', url, { Accept: 'text/event-stream', ...headers })
-  const events: { id?: string; event: string; data: any }[] = []
+  const events: { id?: string; event: string; data: Json }[] = []
   let rest = ''
   response.setEncoding('utf8').on('data', text => {
     const blocks = (rest + text).split('\n\n')

@@ -4,7 +4,7 @@ import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'nod
 import { partitionForKey } from '@streambus/protocol/records'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { cli, GATEWAY, get, NDJSON, post, send, v2, valuesOf } from './http.ts'
+import { cli, GATEWAY, get, type Json, NDJSON, post, send, v2, valuesOf } from './http.ts'
 
 let broker: TestBroker
 let topicCount = 0
@@ -19,8 +19,8 @@ async function newTopic(options = '') {
   const stored = () => broker.records(name, { as: 'buffer' })
   return { name, url: `${broker.httpUrl}/topics/${name}`, stored, texts: async () => (await stored()).map(textOf) }
 }
-const textOf = ({ value }: { value: unknown }) => (value === null ? null : String(value))
-const statusesOf = ({ body }: { body: any }) => body.records.map(({ status }: any) => status)
+const textOf = ({ value }: Json) => (value === null ? null : String(value))
+const statusesOf = ({ body }: { body: Json }) => body.records.map(({ status }: Json) => status)
 
 test('the gateway is off by default', async () => {
   await using other = await startBroker({ memory: true })
@@ -40,7 +40,7 @@ test('takes the key, headers and delay from the URL, and maps a CloudEvent', asy
   await post(`${url}?key=k%C3%B6+1&header=A:x:y&header=b:&delay_ms=5000`, 'v', event)
   const [record] = (await get(url)).body.records
   expect(record).toMatchObject({ key: 'kö 1', partition: partitionForKey(Buffer.from('kö 1'), 7) })
-  expect(Object.fromEntries(record.headers.map(({ key, value }: any) => [key, value]))).toEqual({
+  expect(Object.fromEntries(record.headers.map(({ key, value }: Json) => [key, value]))).toEqual({
     A: 'x:y',
     b: '',
     ce_specversion: '1.0',
@@ -99,7 +99,7 @@ describe('newline-delimited JSON', () => {
     const { url, texts } = await newTopic('--partitions 1 -c max.message.bytes=1000')
     const many = Array.from({ length: 100 }, (_, index) => `"${index} ${'x'.repeat(90)}"`)
     const { body } = await post(url, many.join('\n'), NDJSON)
-    expect(body.records.map(({ offset }: any) => offset)).toEqual(many.map((_, index) => index))
+    expect(body.records.map(({ offset }: Json) => offset)).toEqual(many.map((_, index) => index))
     expect(await texts()).toEqual(many)
     const response = await post(url, `1\n"${'x'.repeat(1000)}"\n2`, NDJSON)
     expect([response.status, ...statusesOf(response)]).toEqual([413, 'not_stored', 'not_stored', 'not_stored'])
@@ -152,7 +152,7 @@ describe('REST v2', () => {
     const { url, texts } = await newTopic('--partitions 2 -c cleanup.policy=compact')
     const records = [{ key: 'k', partition: 0 }, { key: 'k', partition: 1 }, { partition: 1 }]
     const { status, body } = await post(url, JSON.stringify({ records }), v2('text'))
-    expect([status, ...body.offsets.map(({ error_code }: any) => error_code)]).toEqual([422, 50003, 50003, 50002])
+    expect([status, ...body.offsets.map(({ error_code }: Json) => error_code)]).toEqual([422, 50003, 50003, 50002])
     expect(await texts()).toEqual([])
   })
 })

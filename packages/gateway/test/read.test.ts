@@ -3,7 +3,7 @@ import { deleteRecordsApi } from '@streambus/protocol'
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { cli, GATEWAY, get, NDJSON, post, stream, valuesOf } from './http.ts'
+import { cli, GATEWAY, get, type Json, NDJSON, post, stream, valuesOf } from './http.ts'
 
 let broker: TestBroker
 let topicCount = 0
@@ -45,7 +45,7 @@ describe('pages', () => {
         for (let isUpToDate = false; !isUpToDate; ) {
           const { body } = await get(`${url}?${query}&from=${next}`)
           expect(body.records.length).toBeLessThanOrEqual(limit)
-          received.push(...body.records.map(({ partition, offset }: any) => ({ partition, offset })))
+          received.push(...body.records.map(({ partition, offset }: Json) => ({ partition, offset })))
           ;({ next, up_to_date: isUpToDate } = body)
         }
       }
@@ -168,7 +168,7 @@ describe('a stream', () => {
       const resumed = await stream(`${url}?from=latest`, { 'Last-Event-ID': id })
       await expect.poll(() => resumed.events.at(-1)?.data.up_to_date, { interval: 5 }).toBe(true)
       resumed.close()
-      expect(resumed.values().sort()).toEqual(expected.sort())
+      expect(resumed.values().map(String).sort()).toEqual(expected.map(String).sort())
     }
   })
 

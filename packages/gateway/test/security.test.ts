@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { cli, GATEWAY, get, post, send, stream, valuesOf } from './http.ts'
+import { cli, GATEWAY, get, open, post, send, stream, valuesOf } from './http.ts'
 
 const directory = tempDir('gateway')
 afterAll(() => directory.remove())
@@ -171,7 +171,7 @@ describe('with SASL and ACLs', () => {
     expect(body.clients).toMatchObject([{ user: 'ann', topics: [{ is_producer: true, is_consumer: true }] }])
     const text = await broker.registry.metrics()
     expect(text).toMatch(/streambus_gateway_requests_total\{method="POST",route="\/topics\/\{topic\}",status="429"\} 1/)
-    expect(text).toMatch(/streambus_gateway_post_duration_seconds_count [1-9]/)
+    expect(text).toMatch(/streambus_gateway_post_duration_seconds(_count) [1-9]/)
   })
 })
 
@@ -186,4 +186,15 @@ test('a secure broker requires TLS and a login', async () => {
     })
   expect([await statusOf({}), await statusOf({ auth: `${username}:${password}` })]).toEqual([401, 200])
   expect((await get(`${broker.httpUrl.replace('https', 'http')}/topics/t`)).body.error).toBe('tls_needed')
+})
+
+test('clients that do not read are disconnected once they hold too much memory', async () => {
+  const topics = { t: { config: { 'max.message.bytes': 9_000_000 } } }
+  await using broker = await startBroker({ memory: true, config: GATEWAY, topics })
+  const url = `${broker.httpUrl}/topics/t`
+  await post(url, 'x'.repeat(8_000_000))
+  const responses = []
+  for (let count = 0; count < 18; count++) responses.push((await open('GET', url)).on('error', () => {}))
+  expect(await broker.registry.metrics()).toContain('\nstreambus_gateway_slow_readers_total 2\n')
+  for (const response of responses) response.destroy()
 })

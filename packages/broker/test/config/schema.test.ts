@@ -140,6 +140,7 @@ test('the topic settings are those of Kafka, flush.policy, and those for schemas
       'streambus.job.id.count.max',
       'streambus.job.id.partitions',
       'streambus.job.id.window.ms',
+      'streambus.idempotency.window.ms',
       'streambus.retention.keep.unfinished.jobs',
       ...schemas
     ].sort()

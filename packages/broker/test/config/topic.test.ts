@@ -45,6 +45,7 @@ describe('effective settings', () => {
       compressionType: 'producer',
       maxMessageBytes: 1_048_588,
       unpackedBytesMax: 134_217_728,
+      idempotencyWindowMs: 600_000,
       isCompacted: false,
       messageTimestampType: 'CreateTime',
       messageTimestampBeforeMaxMs: Number.MAX_SAFE_INTEGER,

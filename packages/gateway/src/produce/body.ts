@@ -1,7 +1,7 @@
 // Reads request bodies, within a memory limit that all requests share.
-import type { IncomingMessage } from 'node:http'
 import { promisify } from 'node:util'
 import { brotliDecompress, gunzip, inflate, zstdDecompress } from 'node:zlib'
+import type { IncomingMessage } from '../host.ts'
 import { HttpError, quoted } from '../http-error.ts'
 import { BODIES_BYTES_MAX, BODY_BYTES_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'

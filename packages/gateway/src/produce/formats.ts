@@ -1,6 +1,6 @@
 // Turns a request into records, according to its content type.
-import type { IncomingMessage } from 'node:http'
 import { DELAY_HEADER, IDEMPOTENCY_HEADER_PREFIX } from '@streambus/protocol'
+import type { IncomingMessage } from '../host.ts'
 import { HttpError, quoted } from '../http-error.ts'
 import { decoded, invalid } from '../routes.ts'
 import type { TopicRequest } from '../topic-request.ts'

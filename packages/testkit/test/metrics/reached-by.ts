@@ -4,8 +4,8 @@ import type { MetricKey } from '@streambus/metrics'
 /** The tests, below `packages/`, that cover the remaining metrics: errors, short waits and other brokers. */
 const BY_TEST: Readonly<Record<string, readonly MetricKey[]>> = {
   '../tests/monitoring/observability/probe.test.ts': ['probeUp', 'probes', 'probeDuration'],
-  'gateway/test/security.test.ts': ['gatewayRequests', 'gatewayPostDuration'],
-  'gateway/test/read.test.ts': ['gatewayRecords', 'gatewayReaders', 'gatewaySlowReaders'],
+  'gateway/test/security.test.ts': ['gatewayRequests', 'gatewayPostDuration', 'gatewaySlowReaders'],
+  'gateway/test/read.test.ts': ['gatewayRecords', 'gatewayReaders'],
   'client/test/queue/add.test.ts': ['jobIdUsage'],
   'broker/test/observability/metrics/lag.test.ts': ['consumerGroupLostRecords'],
   'broker/test/handlers/fetch/fetch-sessions.test.ts': [

@@ -1,5 +1,6 @@
 // Applies the ACLs, quotas and client accounting of the Kafka port to HTTP requests, as Produce and Fetch requests.
-import type { Clock, Timer } from '@streambus/base'
+import type { Clock } from '@streambus/base'
+import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { Call, CallRequest, Identity } from '@streambus/gateway'
 import { type ErrorName, Errors, errorByCode, fetchApi, metadataApi, produceApi, ZERO_UUID } from '@streambus/protocol'
 import type { LocalConnector } from '../../net/pipeline/local-connection.ts'
@@ -11,14 +12,15 @@ import type { Session } from '../../security/session.ts'
 /** The gateway's name in `listener.name.…` settings, metrics and the audit log. */
 export const LISTENER = 'HTTP'
 
-/** A caller without requests is forgotten after one to two times this. */
-const IDLE_MS = 30_000
+/** A caller without requests is forgotten after one to two intervals. */
+const FORGET_IDLE = { name: 'idle_http_callers', isCritical: false, intervalMs: 30_000 }
 /** Clients choose their ids freely. Beyond this number, a new caller lasts only for its request. */
 const CALLERS_MAX = 10_000
 const NO_FIELDS = {}
 
 export interface CallOptions {
   readonly clock: Clock
+  readonly tasks: PeriodicTasks
   readonly accessOf: (session: Session) => Access
   readonly quotas: Quotas
   /** Starts the client accounting of a session, if that is enabled. */
@@ -52,7 +54,7 @@ interface Caller {
 export class Callers {
   readonly #options: CallOptions
   readonly #callers = new Map<string, Caller>()
-  #timer: Timer | null = null
+  #task: PeriodicTask | null = null
 
   constructor(options: CallOptions) {
     this.#options = options
@@ -67,13 +69,13 @@ export class Callers {
       const session = openSession(this.#options, identity)
       caller = { session, clientId, access: this.#options.accessOf(session), callCount: 0, wasUsed: false }
       if (isKept) this.#callers.set(key, caller)
-      this.#timer ??= this.#options.clock.after(IDLE_MS, () => this.#forgetIdle())
+      this.#task ??= this.#options.tasks.repeat(FORGET_IDLE, () => this.#forgetIdle())
     }
     return new SessionCall(this.#options, caller, request, isKept)
   }
 
   close(): void {
-    this.#timer?.cancel()
+    this.#task?.stop()
     for (const caller of this.#callers.values()) close(caller)
     this.#callers.clear()
   }
@@ -83,7 +85,6 @@ export class Callers {
       if (!caller.wasUsed && caller.callCount === 0 && this.#callers.delete(key)) close(caller)
       caller.wasUsed = false
     }
-    this.#timer = this.#callers.size === 0 ? null : this.#options.clock.after(IDLE_MS, () => this.#forgetIdle())
   }
 }
 

@@ -143,12 +143,22 @@ export async function createGateway(
   broker: RunningSubsystems,
   { instruments, security, requests, schemas }: GatewayNeeds
 ): Promise<GatewayServer | null> {
-  const { config, running } = context
+  const { config, settings, disk, clock, tasks, prng, log, metrics, repeated, audit, running, parts, kafkaAddress } =
+    context
   const address = config.httpListener
   if (address === null) return null
   const { GatewayServer, LISTENER } = await import('../../http/gateway/gateway-server.ts')
   return new GatewayServer({
-    ...context,
+    config,
+    settings,
+    clock,
+    tasks,
+    prng,
+    log,
+    metrics,
+    repeated,
+    audit,
+    kafkaAddress,
     address,
     broker,
     version: context.options.version,
@@ -158,7 +168,9 @@ export async function createGateway(
     quotas: requests.quotas,
     track: session => instruments.clients?.track(session) ?? null,
     authenticate: await security.openSasl(LISTENER, { isHttp: true }),
-    tls: address.isTls ? await httpsOf(LISTENER, { ...context, running: context.parts, isOpen: () => false }) : null
+    tls: address.isTls
+      ? await httpsOf(LISTENER, { config, disk, clock, tasks, log, metrics, running: parts, isOpen: () => false })
+      : null
   })
 }
 
