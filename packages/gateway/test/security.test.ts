@@ -171,7 +171,8 @@ describe('with SASL and ACLs', () => {
     expect(body.clients).toMatchObject([{ user: 'ann', topics: [{ is_producer: true, is_consumer: true }] }])
     const text = await broker.registry.metrics()
     expect(text).toMatch(/streambus_gateway_requests_total\{method="POST",route="\/topics\/\{topic\}",status="429"\} 1/)
-    expect(text).toMatch(/streambus_gateway_post_duration_seconds(_count) [1-9]/)
+    const { values } = await broker.registry.getSingleMetric('streambus_gateway_post_duration_seconds')!.get()
+    expect(values.at(-1)?.value).toBeGreaterThan(0)
   })
 })
 
