@@ -3,6 +3,7 @@ import { AssertionError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { Call, GatewayHost, Identity, IncomingMessage, ServerResponse, Topic } from './host.ts'
 import { HttpError, quoted } from './http-error.ts'
+import { READERS_SHARE } from './limits.ts'
 import { openApiDocument } from './openapi.ts'
 import { checkOrigin, preflightHeaders } from './origins.ts'
 import { ProduceRoute } from './produce/produce-route.ts'
@@ -16,6 +17,12 @@ const DEFAULT_CLIENT_ID = 'http'
 const CLIENT_ID_LENGTH_MAX = 255
 const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="StreamBus", charset="UTF-8"' }
 
+export interface GatewayOptions {
+  readonly needsTls: boolean
+  /** The port's limit. Default: none. */
+  readonly connectionsMax?: number
+}
+
 export class Gateway {
   readonly #host: GatewayHost
   readonly #needsTls: boolean
@@ -23,12 +30,12 @@ export class Gateway {
   readonly #produce: ProduceRoute
   readonly #read: ReadRoute
 
-  constructor(host: GatewayHost, { needsTls }: { readonly needsTls: boolean }) {
+  constructor(host: GatewayHost, { needsTls, connectionsMax = Number.POSITIVE_INFINITY }: GatewayOptions) {
     this.#host = host
     this.#needsTls = needsTls
     this.#stalled = new StalledResponses(host)
     this.#produce = new ProduceRoute(host)
-    this.#read = new ReadRoute(host)
+    this.#read = new ReadRoute(host, Math.floor(connectionsMax * READERS_SHARE))
   }
 
   /** Rejects only with a failed assertion. */
@@ -43,9 +50,11 @@ export class Gateway {
       responder.headers = checkOrigin(this.#host, request)
       if (this.#needsTls && !('encrypted' in request.socket))
         throw new HttpError('tls_needed', 'this port requires TLS: use https')
-      if (method === 'OPTIONS') responder.send(204, '', preflightHeaders(request))
+      // The health checks of load balancers use any of these methods.
+      const isHealthCheck = url === '/' && (method === 'HEAD' || (method === 'OPTIONS' && responder.headers === null))
+      if (method === 'OPTIONS' && !isHealthCheck) responder.send(204, '', preflightHeaders(request))
       else {
-        match = findRoute(method, url.slice(0, pathEnd))
+        match = findRoute(isHealthCheck ? 'GET' : method, url.slice(0, pathEnd))
         await this.#respond(match, new Query(match.route, url.slice(pathEnd + 1)), responder)
       }
     } catch (error) {

@@ -84,7 +84,7 @@ export function writeError(partition: number, { errorName, message, isUncertain 
   if (isUncertain)
     return new HttpError('uncertain', `the records may be stored in partition ${partition}: ${message}`, { errorName })
   const code = CODES_OF_REJECTIONS[errorName] ?? 'unavailable'
-  return new HttpError(code, `partition ${partition} did not store the records: ${message}`, { errorName })
+  return new HttpError(code, `this request stored nothing in partition ${partition}: ${message}`, { errorName })
 }
 
 export function readError(partition: number, { errorName, message }: Failure): HttpError {

@@ -17,8 +17,8 @@ export const WAIT_MS_MAX = 50_000
 /** Every event carries a position with an offset for each partition, which must also fit into a request header. */
 export const READ_PARTITIONS_MAX = 256
 export const DECOMPRESSED_BATCH_BYTES_MAX = 16 * MIB
-/** Streams and page requests on one broker. */
-export const READERS_MAX = 10_000
+/** The share of the connections for streams and pages, which are never idle and could otherwise lock out writers. */
+export const READERS_SHARE = 0.9
 
 /** How long a client may leave a response, or a part of a stream, unread. */
 export const STALL_MS_MAX = 30_000

@@ -67,7 +67,9 @@ test('an offline partition fails its records, and readers continue with the othe
     up_to_date: false,
     unavailable_partitions: [0]
   })
-  expect((await get(urlOf(5, 'c'))).status).toBe(503)
+  expect((await get(`${urlOf(5, 'c')}?from=latest`)).status).toBe(503)
+  const partial = (await get(urlOf(5, 'c'))).body
+  expect([partial.records.length, partial.unavailable_partitions]).toEqual([6, [0]])
   const waiting = await stream(`${urlOf(5, 'c')}/partitions/0`)
   await waiting.ended
   expect([waiting.response.statusCode, waiting.events[0]?.event]).toEqual([200, 'unavailable'])
@@ -78,6 +80,7 @@ test('an offline partition fails its records, and readers continue with the othe
   await expect.poll(() => events.events.at(-1)?.data).toEqual({ up_to_date: true, unavailable_partitions: [] })
   events.close()
   expect(events.values().at(-1)).toBe('offline')
+  expect(valuesOf(await get(`${urlOf(5, 'c')}?from=${partial.next}`))).toEqual(['before', 'offline'])
 })
 
 test('a write that is appended but not committed is uncertain, not rejected', async () => {

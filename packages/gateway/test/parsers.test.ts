@@ -1,20 +1,32 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { HttpError } from '../src/http-error.ts'
-import { compacted, itemsOf, membersOf } from '../src/produce/json-source.ts'
-import { v2Records } from '../src/produce/rest-v2.ts'
-import { formatPosition, parsePosition } from '../src/read/position.ts'
+import { compacted, membersOf, outlineOf } from '../src/produce/json-source.ts'
+import { type V2Format, v2Records } from '../src/produce/rest-v2.ts'
+import { EARLIEST, formatPosition, parsePosition } from '../src/read/position.ts'
 
 const OPTIONS = { seed: 1, numRuns: 500 }
 const indent = fc.constantFrom('', ' ', '\t\r\n')
 const json = fc.jsonValue({ stringUnit: fc.constantFrom('"', '\\', ',', ':', '[', '}', ' ', 'é') })
+
+function resultOf<T>(steps: Generator<void, T>) {
+  for (;;) {
+    const step = steps.next()
+    if (step.done) return step.value
+  }
+}
+const parse = (text: string, format: V2Format) =>
+  resultOf(v2Records(text, { format, partition: null, batchBytesMax: 100_000 }))
 
 test('the source texts of items and members parse to their values', () => {
   const property = fc.property(fc.dictionary(fc.string(), json), indent, (object, space) => {
     const texts = Object.entries(object).map(([name, value]) => [name, JSON.stringify(value)])
     const members = membersOf(` ${JSON.stringify(object, null, space)}\n`)
     expect(Array.from(members, ([name, source]) => [name, compacted(source)])).toEqual(texts)
-    const items = itemsOf(JSON.stringify(Object.values(object), null, space))
+    const { outline, sources } = resultOf(outlineOf(JSON.stringify(Object.values(object), null, space), 2))
+    const items = JSON.parse(outline).map((item: unknown) =>
+      Array.isArray(item) ? sources[item[0]] : JSON.stringify(item)
+    )
     expect(items.map(compacted)).toEqual(texts.map(([, text]) => text))
   })
   fc.assert(property, OPTIONS)
@@ -22,7 +34,18 @@ test('the source texts of items and members parse to their values', () => {
 
 test('of a repeated or escaped name, the last value is stored', () => {
   const body = '{"records":1,"rec\\u006frds":[{"value":1,"v\\u0061lue" : 2.50}]}'
-  expect(v2Records(body, 'json', null).map(({ value }) => String(value))).toEqual(['2.50'])
+  expect(parse(body, 'json').map(({ value }) => String(value))).toEqual(['2.50'])
+})
+
+test.for([
+  [`{"records":[{"value":${'['.repeat(2000)}${']'.repeat(2000)}}]}`, 'levels'],
+  [`{"records":[{"value":[${'0,'.repeat(200_000)}0]}]}`, 'max.message.bytes'],
+  ['{"records":[{"value":"a}]}', 'not closed'],
+  ['{"records":[{"value":1},,{"value":2}]}', 'not valid JSON'],
+  ['{"records":[{"value":1]]}', 'records[0] is not valid JSON'],
+  ['{"records":[{},[0]]}', 'records[1] must be an object']
+] as const)('a costly or malformed v2 body is rejected: %#', ([body, cause]) => {
+  expect(() => parse(body, 'json')).toThrow(cause)
 })
 
 test('any v2 body gives records or an HttpError', () => {
@@ -36,7 +59,7 @@ test('any v2 body gives records or an HttpError', () => {
   const outcomes = new Set()
   const property = fc.property(body, fc.constantFrom('json', 'text', 'binary'), (text, format) => {
     try {
-      outcomes.add(v2Records(text, format, null).length > 0)
+      outcomes.add(parse(text, format).length > 0)
     } catch (error) {
       expect(error).toBeInstanceOf(HttpError)
       outcomes.add('error')
@@ -47,7 +70,10 @@ test('any v2 body gives records or an HttpError', () => {
 })
 
 test('a position survives its text, which needs no escaping in a URL', () => {
-  const place = fc.record({ offset: fc.nat().map(n => n * 1e6), leaderEpoch: fc.integer({ min: -1 }) })
+  const place = fc.oneof(
+    fc.record({ offset: fc.nat().map(n => n * 1e6), leaderEpoch: fc.integer({ min: -1 }) }),
+    fc.constant({ offset: EARLIEST, leaderEpoch: -1 })
+  )
   const property = fc.property(fc.array(place, { minLength: 1 }), all => {
     const position = {
       topicId: 'a-_Z',

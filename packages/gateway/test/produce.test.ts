@@ -101,7 +101,7 @@ describe('newline-delimited JSON', () => {
     const { body } = await post(url, many.join('\n'), NDJSON)
     expect(body.records.map(({ offset }: Json) => offset)).toEqual(many.map((_, index) => index))
     expect(await texts()).toEqual(many)
-    const response = await post(url, `1\n"${'x'.repeat(1000)}"\n2`, NDJSON)
+    const response = await post(url, `1\n"${'x'.repeat(990)}"\n2`, NDJSON)
     expect([response.status, ...statusesOf(response)]).toEqual([413, 'not_stored', 'not_stored', 'not_stored'])
     expect(await texts()).toHaveLength(100)
   })
@@ -210,6 +210,7 @@ describe('Idempotency-Key', () => {
     await post(url, 'one', keyed('"a"'))
     expect(await post(url, 'two', keyed('a'))).toMatchObject({ status: 422, body: { error: 'idempotency_key_reused' } })
     expect((await post(`${url}?header=a:b`, 'one', keyed('a'))).status).toBe(422)
+    expect((await post(url, 'one', { ...keyed('a'), 'ce-specversion': '1.0', 'ce-id': '2' })).status).toBe(422)
     expect(await texts()).toEqual(['one'])
   })
 
@@ -262,7 +263,8 @@ describe('bodies', () => {
     expect((await post(url, large, { ...alive, 'Transfer-Encoding': 'chunked' })).status).toBe(413)
     expect((await post(url, gzipSync(large), { 'Content-Encoding': 'gzip' })).status).toBe(413)
     expect((await post(url, '1\n'.repeat(50_001), NDJSON)).status).toBe(413)
-    expect((await post(`${url}?key=${'k'.repeat(4000)}`, '1\n'.repeat(10_000), NDJSON)).status).toBe(413)
+    expect((await post(`${url}?key=${'k'.repeat(4000)}`, '1\n'.repeat(20_000), NDJSON)).status).toBe(413)
+    expect((await post(`${url}?${'header=a:&'.repeat(1500)}`, '1\n'.repeat(1000), NDJSON)).status).toBe(413)
   })
 
   test('in flight share a memory limit, which aborted uploads release', async () => {

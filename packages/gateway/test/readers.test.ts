@@ -13,7 +13,13 @@ async function fakeBroker() {
   const batches: Buffer[] = []
   const counts = { reads: 0, readers: 0, disconnected: 0 }
   let appended = Promise.withResolvers<void>()
-  const state = () => ({ topicId: 'id', leaderEpoch: 0, logStartOffset: 0, lastStableOffset: batches.length })
+  const leader = { epoch: 0 }
+  const state = () => ({
+    topicId: 'id',
+    leaderEpoch: leader.epoch,
+    logStartOffset: 0,
+    lastStableOffset: batches.length
+  })
   const host = {
     clock: { after: clock.after.bind(clock), monotonicMs: () => clock.monotonicMs(), wallMs: () => clock.wallMs() },
     partitions: {
@@ -41,7 +47,7 @@ async function fakeBroker() {
     logIn: () => ({ principal: '', host: '', expiresMs: null }),
     call: () => ({ isAllowed: () => true, isStillAllowed: () => true, charge: () => 0, sent() {}, end() {} })
   }
-  const gateway = new Gateway(host as unknown as GatewayHost, { needsTls: false })
+  const gateway = new Gateway(host as unknown as GatewayHost, { needsTls: false, connectionsMax: 112 })
   const server = http.createServer((request, response) => void gateway.handle(request, response))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => server.close().closeAllConnections())
@@ -51,7 +57,7 @@ async function fakeBroker() {
     appended.resolve()
     appended = Promise.withResolvers()
   }
-  return { clock, counts, append, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/topics/t` }
+  return { clock, counts, leader, append, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/topics/t` }
 }
 
 test('the readers of one tail share one read', async () => {
@@ -62,6 +68,7 @@ test('the readers of one tail share one read', async () => {
     await Promise.all(streams.map(each => each.until(count)))
   }
   expect(counts.reads).toBe(3)
+  expect((await get(url)).status, 'a tenth of the connections is left for writers').toBe(429)
   for (const each of streams) each.close()
   await expect.poll(() => counts.readers).toBe(0)
 })
@@ -102,6 +109,24 @@ test('a batch beyond the limit is an error, after the records before it', async 
     status: 422,
     body: { message: expect.stringContaining('offsets 1 to 1') }
   })
+})
+
+test('a stream that fails at such a batch gets an error status when it reconnects', async () => {
+  const { url, append } = await fakeBroker()
+  for (const value of ['other', 'other', 'x'.repeat(17 * 1024 * 1024)]) append(value)
+  const events = await stream(`${url}?key=mine`)
+  await events.ended
+  expect(events.events.at(-1)).toMatchObject({ event: 'failure', data: { error: 'unreadable' } })
+  expect((await get(url, { Accept: 'text/event-stream', 'Last-Event-ID': events.lastId() })).status).toBe(422)
+})
+
+test('a response of a former leader makes a partition unavailable, and is not retried in a loop', async () => {
+  const { url, leader } = await fakeBroker()
+  leader.epoch = 5
+  const events = await stream(url)
+  leader.epoch = 4
+  expect((await get(url)).body.message).toContain('former leader')
+  events.close()
 })
 
 test('a topic with too many partitions for a position is read by partition', async () => {

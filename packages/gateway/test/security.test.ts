@@ -1,5 +1,7 @@
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import https from 'node:https'
+import net from 'node:net'
 import { pathToFileURL } from 'node:url'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
@@ -32,6 +34,10 @@ describe('without logins', () => {
       expect(response.headers).not.toHaveProperty('access-control-allow-origin')
     }
     expect(valuesOf(await get(url))).toEqual([])
+  })
+
+  test.for(['HEAD', 'OPTIONS'])('%s / is a health check', async method => {
+    expect((await send(method, broker.httpUrl)).status).toBe(200)
   })
 
   test('an allowed page gets CORS headers, also with an error', async () => {
@@ -98,6 +104,19 @@ describe('with SASL and ACLs', () => {
     expect((await post(urlOf('orders'), 'v', as('ann'))).status).toBe(200)
     expect(valuesOf(await get(urlOf('orders'), await bearer('ann', 60)))).toEqual(['v'])
     expect(readFileSync(auditLog, 'utf8')).toMatch(/authentication_failed.*"HTTP".*"ann"/)
+  })
+
+  test('pipelined guesses are not checked', async () => {
+    const attempts = async () =>
+      (await broker.registry.getSingleMetric('streambus_authentication_attempts_total')!.get()).values[0]!.value
+    const before = await attempts()
+    const socket = net.connect(Number(new URL(broker.httpUrl).port), '127.0.0.1')
+    const guess = (index: number) =>
+      `GET /topics/orders HTTP/1.1\r\nHost: a\r\nAuthorization: ${as('ann', `${index}`).Authorization}\r\n\r\n`
+    socket.write(Array.from({ length: 50 }, (_, index) => guess(index)).join(''))
+    await once(socket, 'data')
+    socket.destroy()
+    expect(await attempts()).toBe(before + 1)
   })
 
   test('ACLs apply, are audited, and hide whether a topic exists', async () => {
@@ -167,6 +186,10 @@ describe('with SASL and ACLs', () => {
     expect([reconnected.response.statusCode, reconnected.events[0]?.event]).toEqual([200, 'unavailable'])
     expect(events.values()).toHaveLength(1)
     events.close()
+    await admin('quota set --user ann --client-id search --fetch 1KB')
+    await post(urlOf('limited'), 'x'.repeat(70_000), as('ann'))
+    const search = async () => (await get(`${urlOf('limited')}?client_id=search&key=none`, as('ann'))).status
+    expect([await search(), await search()]).toEqual([200, 429])
     const { body } = await get(`${broker.adminUrl}/api/v1/clients?client_id=slow`)
     expect(body.clients).toMatchObject([{ user: 'ann', topics: [{ is_producer: true, is_consumer: true }] }])
     const text = await broker.registry.metrics()
@@ -174,6 +197,34 @@ describe('with SASL and ACLs', () => {
     const { values } = await broker.registry.getSingleMetric('streambus_gateway_post_duration_seconds')!.get()
     expect(values.at(-1)?.value).toBeGreaterThan(0)
   })
+})
+
+test('accepts no kind of login that every Kafka listener rejects, unless it is enabled for the gateway', async () => {
+  writeFileSync(`${directory.path}/one-user`, 'SCRAM-SHA-512=[name=ann,password=secret]\n')
+  const config = {
+    ...GATEWAY,
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    'scram.users.file': `${directory.path}/one-user`,
+    'listener.name.sasl_plaintext.sasl.enabled.mechanisms': 'OAUTHBEARER',
+    'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(`${directory.path}/jwks.json`).href,
+    'sasl.oauthbearer.expected.issuer': 'issuer',
+    'sasl.oauthbearer.expected.audience': 'kafka'
+  }
+  const statusWith = async (more: object) => {
+    await using broker = await startBroker({ memory: true, config: { ...config, ...more } })
+    return (await post(`${broker.httpUrl}/topics/t`, 'v', { Authorization: `Basic ${btoa('ann:secret')}` })).status
+  }
+  expect(await statusWith({})).toBe(401)
+  expect(await statusWith({ 'listener.name.http.sasl.enabled.mechanisms': 'SCRAM-SHA-512' })).toBe(200)
+})
+
+test('limits the connections of an address, and a silent one does not delay the shutdown', async () => {
+  const config = { ...GATEWAY, 'max.connections.per.ip': 1, 'shutdown.grace.ms': 600_000 }
+  const broker = await startBroker({ memory: true, config })
+  const silent = net.connect(Number(new URL(broker.httpUrl).port), '127.0.0.1').resume()
+  await once(silent, 'connect')
+  await expect(send('HEAD', broker.httpUrl)).rejects.toThrow(/hang up|ECONNRESET/)
+  await Promise.all([broker.stop(), once(silent, 'close')])
 })
 
 test('a secure broker requires TLS and a login', async () => {

@@ -97,15 +97,27 @@ export interface GatewayLoginRules {
   readonly isLoginRequired: boolean
   /** Whether a client certificate alone names the principal. */
   readonly acceptsCertificates: boolean
+  /** The kinds of login that it may accept. PLAIN stands for any password. */
+  readonly mechanisms: readonly string[]
 }
 
-/** The HTTP gateway requires a login if any Kafka listener does, so that enabling it never opens a secured broker. */
+/**
+ * Enabling the HTTP gateway must not open a secured broker. So it requires a login if any Kafka listener does, and
+ * accepts only the kinds of login that one of them accepts, unless it has mechanisms of its own.
+ */
 export function gatewayLoginRules(config: ListenerConfig, layers: DynamicLayers): GatewayLoginRules {
   const clientAuths = config.listeners
     .filter(({ name }) => protocolOf(config, name) === 'SSL')
     .map(({ name }) => resolveListener(config, layers, name)['ssl.client.auth'])
   const isLoginRequired = clientAuths.includes('required') || config.protocols.some(each => each.startsWith('SASL_'))
-  return { isLoginRequired, acceptsCertificates: !isLoginRequired || clientAuths.some(each => each !== 'none') }
+  const saslListeners = config.listeners
+    .map(({ name }) => name)
+    .filter(name => protocolOf(config, name)?.includes('SASL'))
+  const mechanisms = (config.ofListeners.has('listener.name.http.sasl.enabled.mechanisms') ? ['HTTP'] : saslListeners)
+    .flatMap(name => resolveListener(config, layers, name)['sasl.enabled.mechanisms'])
+    .map(mechanism => (mechanism === 'OAUTHBEARER' ? mechanism : 'PLAIN'))
+  const acceptsCertificates = !isLoginRequired || clientAuths.some(each => each !== 'none')
+  return { isLoginRequired, acceptsCertificates, mechanisms }
 }
 
 /** A value and its precedence. The lower rank wins. */

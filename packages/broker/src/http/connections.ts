@@ -56,6 +56,11 @@ export class AdminConnections {
     this.#inFlightBySocket.set(socket, inFlightCount - 1)
   }
 
+  /** Closes the connections that have no complete request in flight, after sending their responses. */
+  closeIdle(): void {
+    for (const [socket, inFlightCount] of this.#inFlightBySocket) if (inFlightCount === 0) socket.destroySoon()
+  }
+
   #oldestIdle(): Socket | null {
     for (const [socket, inFlightCount] of this.#inFlightBySocket) if (inFlightCount === 0) return socket
     return null

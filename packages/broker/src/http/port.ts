@@ -35,6 +35,8 @@ export interface HttpPortOptions extends Telemetry {
   /** Where Kafka clients should connect instead, for the log: `host:port`. */
   readonly kafkaAddress: () => string
   readonly limits: Readonly<typeof PORT_LIMITS>
+  /** Default: no limit. */
+  readonly connectionsPerIpMax?: number
 }
 
 export interface BoundHttpAddress {
@@ -57,6 +59,7 @@ export class HttpPort {
   readonly connections: AdminConnections
   readonly #options: HttpPortOptions
   readonly #server: Server
+  readonly #countByIp = new Map<string | undefined, number>()
   readonly #acceptor: TlsDetectingAcceptor | null
 
   constructor(options: HttpPortOptions, onRequest: RequestListener) {
@@ -82,10 +85,25 @@ export class HttpPort {
     const clientErrors = new ClientErrors(options)
     this.#server.on('clientError', (error, socket) => clientErrors.handle(error, socket))
     this.#server.on('connection', (socket: Socket) => {
-      if (!this.connections.add(socket)) return
+      const isAdmitted = this.#admit(socket)
+      if (isAdmitted && !this.connections.add(socket)) return
       rejectedConnections.add(1)
-      this.#reportFull()
+      if (isAdmitted) this.#reportFull()
     })
+  }
+
+  /** Closes the socket if its address has too many connections. */
+  #admit(socket: Socket): boolean {
+    const { remoteAddress: host } = socket
+    const add = (change: number): number => {
+      const count = (this.#countByIp.get(host) ?? 0) + change
+      if (count === 0) this.#countByIp.delete(host)
+      else this.#countByIp.set(host, count)
+      return count
+    }
+    socket.once('close', () => add(-1))
+    if (add(1) > (this.#options.connectionsPerIpMax ?? Number.POSITIVE_INFINITY)) socket.destroy()
+    return !socket.destroyed
   }
 
   get isListening(): boolean {

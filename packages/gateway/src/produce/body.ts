@@ -3,7 +3,7 @@ import { promisify } from 'node:util'
 import { brotliDecompress, gunzip, inflate, zstdDecompress } from 'node:zlib'
 import type { IncomingMessage } from '../host.ts'
 import { HttpError, quoted } from '../http-error.ts'
-import { BODIES_BYTES_MAX, BODY_BYTES_MAX } from '../limits.ts'
+import { BODIES_BYTES_MAX, BODY_BYTES_MAX, RECORDS_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'
 
 type Decompress = (bytes: Buffer, options: { maxOutputLength: number }) => Promise<Buffer>
@@ -15,6 +15,10 @@ const DECOMPRESSORS: ReadonlyMap<string, Decompress> = new Map<string, Decompres
   ['br', promisify(brotliDecompress)],
   ['zstd', promisify(zstdDecompress)]
 ])
+
+/** Each piece in which a body arrives is an object. A sender may write every record separately. */
+const CHUNK_BYTES_MIN = 150
+const CHUNKS_MAX = 2 * RECORDS_MAX
 
 /** The memory of all requests that are being written. */
 export class BodyMemory {
@@ -67,7 +71,10 @@ function receive(request: IncomingMessage, reservation: Reservation): Promise<Bu
     let size = 0
     const onData = (chunk: Buffer): void => {
       size += chunk.length
-      const error = size > BODY_BYTES_MAX ? tooLarge('the body') : reservation.add(chunk.length)
+      const isTooLarge = size > BODY_BYTES_MAX || chunks.length >= CHUNKS_MAX
+      const error = isTooLarge
+        ? tooLarge(size > BODY_BYTES_MAX ? 'the body' : 'with its many chunks, the body')
+        : reservation.add(Math.max(chunk.length, CHUNK_BYTES_MIN))
       if (error === null) return void chunks.push(chunk)
       request.off('data', onData)
       chunks.length = 0

@@ -4,23 +4,26 @@ import type { IncomingMessage } from '../host.ts'
 import { HttpError, quoted } from '../http-error.ts'
 import { decoded, invalid } from '../routes.ts'
 import type { TopicRequest } from '../topic-request.ts'
-import { checkCount, type Header, invalidRecords, type NewRecord, textOf } from './new-record.ts'
+import { checkCount, type Header, invalidRecords, type NewRecord, recordTooLarge, textOf } from './new-record.ts'
 import { type V2Format, v2Records } from './rest-v2.ts'
 
 const JSON_LINES_TYPE = /^application\/(x-)?(ndjson|jsonl|jsonlines|json-lines)$/
 /** Version 1 has the same bodies. Without a format, the records are binary. */
 const V2_TYPE = /^application\/vnd\.kafka(?:\.(json|binary|text))?(?:\.v[12])?\+json$/
 
-export type Parse = (body: Buffer) => readonly NewRecord[]
+/** Yields between steps. */
+export type Parse = (body: Buffer) => Generator<void, readonly NewRecord[]>
 
 /** Checks everything but the body, and returns the function that parses the body. Both throw HttpError. */
 export function parserOf(topicRequest: TopicRequest): Parse {
   const { responder, query, partition } = topicRequest
+  const { batchBytesMax } = topicRequest.topic
   const type = (responder.request.headers['content-type'] ?? '').replace(/;.*/s, '').trim().toLowerCase()
   if (responder.isV2) {
     query.forbid(['key', 'header', 'delay_ms'], 'does not apply to REST v2, whose body has the keys and headers')
     const match = V2_TYPE.exec(type)
-    if (match !== null) return body => v2Records(textOf(body), (match[1] ?? 'binary') as V2Format, partition)
+    const format = (match?.[1] ?? 'binary') as V2Format
+    if (match !== null) return body => v2Records(textOf(body), { format, partition, batchBytesMax })
     const message = `${quoted(type)} is not supported; the REST v2 formats are json, binary and text`
     throw new HttpError('unsupported_media_type', message)
   }
@@ -30,7 +33,9 @@ export function parserOf(topicRequest: TopicRequest): Parse {
   const delayMs = delayOf(topicRequest)
   if (delayMs > 0) headers.push({ key: DELAY_HEADER, value: Buffer.from(String(delayMs)) })
   const recordOf = (value: Buffer): NewRecord => ({ key, value, headers, timestamp: null, partition })
-  return JSON_LINES_TYPE.test(type) ? body => jsonLines(textOf(body)).map(recordOf) : body => [recordOf(body)]
+  return function* parse(body) {
+    return (JSON_LINES_TYPE.test(type) ? yield* jsonLines(textOf(body), batchBytesMax) : [body]).map(recordOf)
+  }
 }
 
 function headerOf(text: string): Header {
@@ -43,15 +48,19 @@ function headerOf(text: string): Header {
 /** Maps a CloudEvent from the binary mode of the HTTP binding to that of the Kafka binding. */
 function cloudEventHeaders({ headers }: IncomingMessage): Header[] {
   if (headers['ce-specversion'] === undefined) return []
-  return Object.entries(headers).flatMap(([name, value]) => {
-    if (name === 'content-type') return { key: name, value: Buffer.from(String(value), 'latin1') }
-    if (!name.startsWith('ce-')) return []
-    // Node decodes header bytes as Latin-1.
-    const text = Buffer.from(String(value), 'latin1')
-      .toString()
-      .replaceAll(/(%[\da-f]{2})+/gi, decoded)
-    return { key: `ce_${name.slice(3)}`, value: Buffer.from(text) }
-  })
+  // Sorted, so that a retry has the same headers.
+  return Object.keys(headers)
+    .sort()
+    .flatMap(name => {
+      const value = headers[name]
+      if (name === 'content-type') return { key: name, value: Buffer.from(String(value), 'latin1') }
+      if (!name.startsWith('ce-')) return []
+      // Node decodes header bytes as Latin-1.
+      const text = Buffer.from(String(value), 'latin1')
+        .toString()
+        .replaceAll(/(%[\da-f]{2})+/gi, decoded)
+      return { key: `ce_${name.slice(3)}`, value: Buffer.from(text) }
+    })
 }
 
 function delayOf({ query, topic: { name, retentionMs } }: TopicRequest): number {
@@ -63,17 +72,19 @@ function delayOf({ query, topic: { name, retentionMs } }: TopicRequest): number 
 }
 
 /** Each line is checked, because `curl -d @FILE` removes the line breaks and would store one record. */
-function jsonLines(text: string): Buffer[] {
+function* jsonLines(text: string, batchBytesMax: number): Generator<void, Buffer[]> {
   const values: Buffer[] = []
+  const lineAt = (index: number): string => `line ${text.slice(0, index).split(/\r\n?|\n/).length}`
   for (const { 0: line, index } of text.matchAll(/[^\r\n]+/g)) {
+    yield
     if (line.trim() === '') continue
+    if (line.length > batchBytesMax) throw recordTooLarge(lineAt(index))
     checkCount(values.push(Buffer.from(line)))
     try {
       JSON.parse(line)
     } catch (error) {
-      const lineNumber = text.slice(0, index).split(/\r\n?|\n/).length
       const hint = values.length === 1 ? '; with curl, send a file with --data-binary' : ''
-      throw invalidRecords(`line ${lineNumber} is not one JSON value: ${(error as Error).message}${hint}`)
+      throw invalidRecords(`${lineAt(index)} is not one JSON value: ${(error as Error).message}${hint}`)
     }
   }
   return values

@@ -7,6 +7,7 @@ import { HttpError, writeError } from '../http-error.ts'
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'
 import type { TopicRequest } from '../topic-request.ts'
+import type { NewRecord } from './new-record.ts'
 
 /** In base64: 132 bits for an id, and 66 for a digest, which only has to detect mistakes. */
 const ID_LENGTH = 22
@@ -24,10 +25,11 @@ export function idempotencyKeyOf({ responder, identity }: TopicRequest): string 
   throw invalid(`Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} characters`)
 }
 
-/** A hash of the parts of a request that a retry repeats. */
-export function requestDigestOf({ query }: TopicRequest, body: Buffer): string {
-  const parameters = JSON.stringify([query.text('key'), query.all('header'), query.integer('delay_ms')])
-  return hash('sha256', body, 'base64url') + parameters
+/** Identifies what a retry repeats: the body, and the key and headers that its records may have from elsewhere. */
+export function requestDigestOf(body: Buffer, firstRecord: NewRecord | undefined): string {
+  const { key = null, headers = [] } = firstRecord ?? {}
+  const fields = [key, ...headers.flatMap(header => [header.key, header.value])]
+  return hash('sha256', body, 'base64url') + JSON.stringify(fields.map(field => field?.toString('latin1')))
 }
 
 export interface Mark {

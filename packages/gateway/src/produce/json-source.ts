@@ -1,9 +1,41 @@
-// Finds the source text of the values in valid JSON. Parsing and serializing them would round large numbers.
+// Finds the source text of JSON values. Parsing and serializing them would round large numbers.
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
 
-/** The source text of each member of an object, by name. As in JSON.parse, the last one of a name wins. */
+/** Deeper values take JSON.parse, and most consumers, a lot of time and memory. */
+const DEPTH_MAX = 1000
+const CHARACTERS_PER_STEP = 64 * 1024
+
+/**
+ * Splits a text, which need not be valid, so that it can be parsed in small pieces: each array or object at `depth`
+ * is moved into `sources`, and replaced by `[INDEX]`. Throws SyntaxError if the text is nested too deeply.
+ */
+export function* outlineOf(text: string, depth: number): Generator<void, { outline: string; sources: string[] }> {
+  const sources: string[] = []
+  let outline = ''
+  let [level, start, pauseAt] = [0, 0, CHARACTERS_PER_STEP]
+  for (let at = 0; at < text.length; at++) {
+    const character = text[at]
+    if (character === '"') at = stringEnd(text, at) - 1
+    else if (character === '{' || character === '[') {
+      if (++level > DEPTH_MAX) throw new SyntaxError(`it has more than ${DEPTH_MAX} levels`)
+      if (level !== depth) continue
+      outline += text.slice(start, at)
+      start = at
+    } else if ((character === '}' || character === ']') && level-- === depth) {
+      outline += `[${sources.push(text.slice(start, at + 1)) - 1}]`
+      start = at + 1
+    }
+    if (at < pauseAt) continue
+    pauseAt = at + CHARACTERS_PER_STEP
+    yield
+  }
+  if (level > 0) throw new SyntaxError('an array, an object or a string is not closed')
+  return { outline: outline + text.slice(start), sources }
+}
+
+/** The source text of each member of a valid object, by name. As in JSON.parse, the last one of a name wins. */
 export function membersOf(objectSource: string): Map<string, string> {
   const members = new Map<string, string>()
   for (const member of itemsOf(objectSource)) {
@@ -14,8 +46,8 @@ export function membersOf(objectSource: string): Map<string, string> {
   return members
 }
 
-/** The source text of each item of an array, or of each name and value of an object, without outer whitespace. */
-export function itemsOf(source: string): string[] {
+/** The source text of each name and value of an object, without outer whitespace. */
+function itemsOf(source: string): string[] {
   const items: string[] = []
   let depth = 0
   let start = 0
@@ -49,6 +81,6 @@ export function compacted(source: string): string {
 /** The index after the string that begins at `start`. */
 function stringEnd(source: string, start: number): number {
   let at = start + 1
-  while (source.charCodeAt(at) !== QUOTE) at += source.charCodeAt(at) === BACKSLASH ? 2 : 1
+  while (at < source.length && source.charCodeAt(at) !== QUOTE) at += source.charCodeAt(at) === BACKSLASH ? 2 : 1
   return at + 1
 }

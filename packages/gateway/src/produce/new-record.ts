@@ -22,6 +22,11 @@ export function invalidRecords(message: string): HttpError {
   return new HttpError('invalid_records', message)
 }
 
+/** Call before parsing a record, because that cannot be interrupted. */
+export function recordTooLarge(where: string): HttpError {
+  return new HttpError('too_large', `${where} exceeds the topic's max.message.bytes`)
+}
+
 export function checkCount(recordCount: number): void {
   if (recordCount > RECORDS_MAX)
     throw new HttpError('too_large', `the body has more than ${RECORDS_MAX} records; send fewer per request`)

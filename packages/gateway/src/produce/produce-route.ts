@@ -1,19 +1,21 @@
 // Handles a POST of records. The status is 200 only if every record is committed.
+import { slicedResultOrSync } from '@streambus/base/scheduling'
 import type { GatewayHost, Topic } from '../host.ts'
 import { HttpError } from '../http-error.ts'
-import { BODIES_BYTES_MAX } from '../limits.ts'
+import { BODIES_BYTES_MAX, BODY_BYTES_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'
 import type { TopicRequest } from '../topic-request.ts'
 import { BodyMemory, Reservation, readBody } from './body.ts'
 import { parserOf } from './formats.ts'
 import { idempotencyKeyOf, requestDigestOf } from './idempotency.ts'
 import { invalidRecords, type NewRecord } from './new-record.ts'
-import { type RecordResult, sizeOf, Writer } from './writer.ts'
+import { type RecordResult, SLICE_MS, sizeOf, Writer } from './writer.ts'
 
 /** The approximate size of the objects that a record needs until its response. */
 const RECORD_MEMORY_BYTES = 400
+const HEADER_MEMORY_BYTES = 50
 /** Of one request's records. Each record of a batch repeats the key and the headers of the URL. */
-const RECORDS_BYTES_MAX = BODIES_BYTES_MAX / 2
+const RECORDS_BYTES_MAX = BODIES_BYTES_MAX - 2 * BODY_BYTES_MAX
 const V2_PERMANENT_ERROR = 50002
 const V2_RETRIABLE_ERROR = 50003
 const OTHER_RECORD_FAILED = 'not stored, because another record of the request has failed'
@@ -55,16 +57,15 @@ export class ProduceRoute {
     let bytes = body.length
     let records: readonly NewRecord[]
     try {
-      records = parse(body)
-      bytes = records.reduce((sum, record) => sum + sizeOf(record), 0)
+      records = await slicedResultOrSync(clock, parse(body), SLICE_MS)
+      bytes = reserve(reservation, records)
     } finally {
       call.charge(bytes, clock.monotonicMs() - startedMs)
     }
-    reserve(reservation, bytes + records.length * RECORD_MEMORY_BYTES)
     // The window of an idempotency key starts at its record's timestamp.
     if (key !== null && records.some(({ timestamp }) => timestamp !== null))
       throw invalidRecords('a request with an Idempotency-Key cannot set timestamps; put the time into a header')
-    const idempotency = key === null ? null : { key, requestDigest: requestDigestOf(request, body) }
+    const idempotency = key === null ? null : { key, requestDigest: requestDigestOf(body, records[0]) }
     // The topic may have changed while the body arrived.
     const topic = this.#host.topic(request.topic.name) ?? request.topic
     checkPartitions(topic, records)
@@ -72,11 +73,18 @@ export class ProduceRoute {
   }
 }
 
-function reserve(reservation: Reservation, bytes: number): void {
-  if (bytes > RECORDS_BYTES_MAX)
-    throw new HttpError('too_large', 'the records are too large with their keys and headers; send fewer per request')
-  const error = reservation.add(bytes)
+/** Reserves the records' memory, and returns their size in a batch. */
+function reserve(reservation: Reservation, records: readonly NewRecord[]): number {
+  let [bytes, overheadBytes] = [0, 0]
+  for (const record of records) {
+    bytes += sizeOf(record)
+    overheadBytes += RECORD_MEMORY_BYTES + record.headers.length * HEADER_MEMORY_BYTES
+    if (bytes + overheadBytes > RECORDS_BYTES_MAX)
+      throw new HttpError('too_large', 'the records are too large with their keys and headers; send fewer per request')
+  }
+  const error = reservation.add(bytes + overheadBytes)
   if (error !== null) throw error
+  return bytes
 }
 
 function checkPartitions({ name, partitionCount }: Topic, records: readonly NewRecord[]): void {

@@ -1,8 +1,8 @@
 // Parses the produce requests of Confluent's REST Proxy API v2, with Strimzi's text format, timestamps and headers.
 import { IDEMPOTENCY_HEADER_PREFIX } from '@streambus/protocol'
 import { quoted } from '../http-error.ts'
-import { compacted, itemsOf, membersOf } from './json-source.ts'
-import { checkCount, type Header, invalidRecords, type NewRecord } from './new-record.ts'
+import { compacted, membersOf, outlineOf } from './json-source.ts'
+import { checkCount, type Header, invalidRecords, type NewRecord, recordTooLarge } from './new-record.ts'
 
 export type V2Format = 'json' | 'binary' | 'text'
 
@@ -11,41 +11,60 @@ type JsonObject = Readonly<Record<string, unknown>>
 const RECORD_FIELDS = ['key', 'value', 'partition', 'timestamp', 'headers']
 const BASE64 = /^[\w+/-]*={0,2}$/
 
-/** `pathPartition` is the partition in the URL. Throws HttpError. */
-export function v2Records(text: string, format: V2Format, pathPartition: number | null): NewRecord[] {
-  const { records } = objectOf(parse(text), 'the body', ['records'])
-  if (!Array.isArray(records)) throw invalidRecords('the body needs "records", an array')
-  checkCount(records.length)
-  const sources = format === 'json' ? itemsOf(membersOf(text).get('records') as string) : null
-  return records.map((item: unknown, index) => {
-    const where = `records[${index}]`
-    const record = objectOf(item, where, RECORD_FIELDS)
-    const source = sources === null ? null : membersOf(sources[index] as string)
-    const bytesOf = (name: 'key' | 'value'): Buffer | null => {
-      const field = record[name] ?? null
-      if (field === null) return null
-      if (source === null) return (format === 'text' ? utf8 : base64)(field, `${where}.${name}`)
-      // A key must hash to the same partition as with Confluent's proxy, which writes it without whitespace.
-      return Buffer.from(name === 'key' ? compacted(source.get(name) as string) : (source.get(name) as string))
-    }
-    const partition = naturalNumber(record['partition'], `${where}.partition`) ?? pathPartition
-    if (pathPartition !== null && partition !== pathPartition)
-      throw invalidRecords(`${where}.partition differs from the partition in the URL`)
-    return {
-      key: bytesOf('key'),
-      value: bytesOf('value'),
-      headers: headersOf(record['headers'] ?? [], `${where}.headers`),
-      timestamp: naturalNumber(record['timestamp'], `${where}.timestamp`),
-      partition
-    }
-  })
+/** Of the body without its records' objects, which has little more than their separators. */
+const OUTLINE_LENGTH_MAX = 2 * 1024 * 1024
+/** Escapes make a record's source longer than its bytes. */
+const SOURCE_LENGTH_FACTOR = 3
+
+export interface V2Options {
+  readonly format: V2Format
+  /** The partition in the URL. */
+  readonly partition: number | null
+  readonly batchBytesMax: number
 }
 
-function parse(text: string): unknown {
+/** Yields between steps. Throws HttpError. */
+export function* v2Records(text: string, options: V2Options): Generator<void, NewRecord[]> {
+  let where = 'the body'
   try {
-    return JSON.parse(text)
+    const { outline, sources } = yield* outlineOf(text, 3)
+    checkCount(sources.length)
+    if (outline.length > OUTLINE_LENGTH_MAX) throw invalidRecords('the body must have only "records", of objects')
+    const { records: items } = objectOf(JSON.parse(outline), where, ['records'])
+    if (!Array.isArray(items)) throw invalidRecords('the body needs "records", an array')
+    const records: NewRecord[] = []
+    for (const item of items) {
+      where = `records[${records.length}]`
+      const source = Array.isArray(item) ? (sources[item[0] as number] as string) : 'null'
+      if (source.length > SOURCE_LENGTH_FACTOR * options.batchBytesMax) throw recordTooLarge(where)
+      records.push(recordOf(source, where, options))
+      yield
+    }
+    return records
   } catch (error) {
-    throw invalidRecords(`the body is not JSON: ${(error as Error).message}`)
+    throw error instanceof SyntaxError ? invalidRecords(`${where} is not valid JSON: ${error.message}`) : error
+  }
+}
+
+function recordOf(source: string, where: string, { format, partition: pathPartition }: V2Options): NewRecord {
+  const record = objectOf(JSON.parse(source), where, RECORD_FIELDS)
+  const members = format === 'json' ? membersOf(source) : null
+  const bytesOf = (name: 'key' | 'value'): Buffer | null => {
+    const field = record[name] ?? null
+    if (field === null) return null
+    if (members === null) return (format === 'text' ? utf8 : base64)(field, `${where}.${name}`)
+    // A key must hash to the same partition as with Confluent's proxy, which writes it without whitespace.
+    return Buffer.from(name === 'key' ? compacted(members.get(name) as string) : (members.get(name) as string))
+  }
+  const partition = naturalNumber(record['partition'], `${where}.partition`) ?? pathPartition
+  if (pathPartition !== null && partition !== pathPartition)
+    throw invalidRecords(`${where}.partition differs from the partition in the URL`)
+  return {
+    key: bytesOf('key'),
+    value: bytesOf('value'),
+    headers: headersOf(record['headers'] ?? [], `${where}.headers`),
+    timestamp: naturalNumber(record['timestamp'], `${where}.timestamp`),
+    partition
   }
 }
 

@@ -1,5 +1,5 @@
 // Writes the records of one request: chooses their partitions, splits them into batches, and reports each result.
-import { afterTurn } from '@streambus/base/scheduling'
+import { afterTurn, timeSlicer } from '@streambus/base/scheduling'
 import { HEADER_BYTES, partitionForKey, type RecordInput } from '@streambus/protocol/records'
 import type { Call, GatewayHost, Topic } from '../host.ts'
 import { HttpError, writeError } from '../http-error.ts'
@@ -11,6 +11,9 @@ import { batchOf, type Part, PartitionQueue, type StoredPart } from './partition
 /** Upper bounds of the lengths, offset and timestamp that a batch stores for each record and header. */
 const RECORD_OVERHEAD_BYTES = 36
 const HEADER_OVERHEAD_BYTES = 10
+
+/** How long a large request may hold the event loop at a time. */
+export const SLICE_MS = 10
 
 export interface Write {
   readonly call: Call
@@ -98,8 +101,10 @@ export class Writer {
 
   /** Validates all parts before any is stored, so that a sender can correct its request and repeat all of it. */
   async #areValid(topic: Topic, partsByPartition: ReadonlyMap<number, readonly RequestPart[]>): Promise<boolean> {
+    const pause = timeSlicer(this.#host.clock, SLICE_MS)
     for (const [partition, parts] of partsByPartition) {
       for (const part of parts) {
+        await pause()
         const failure = await this.#host.partitions.check(topic.name, batchOf([part]))
         if (failure === null) continue
         const { name, errorName, message, recordErrors } = failure

@@ -57,7 +57,12 @@ function field(name: string, bytes: Buffer | null): Record<string, string | null
 export class Chunk {
   readonly fromOffset: number
   nextOffset: number
-  bytes = 0
+  /** The size of its batches in the log. */
+  readonly readBytes: number
+  /** Its approximate size in memory. */
+  bytes: number
+  /** Whether a reader has taken records from it. */
+  isUsed = false
   readonly #records: ChunkRecord[] = []
   #recordsByKey: Map<string | undefined, ChunkRecord[]> | null = null
 
@@ -66,6 +71,7 @@ export class Chunk {
     const batches = Buffer.from(read.batches.buffer, read.batches.byteOffset, read.batches.length)
     this.fromOffset = fromOffset
     this.nextOffset = read.nextOffset
+    this.readBytes = batches.length
     this.bytes = batches.length
     walkBatches(batches, (at, sizeBytes) => {
       const batch = batches.subarray(at, at + sizeBytes)

@@ -6,10 +6,9 @@ import { READ_PARTITIONS_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'
 import type { ChunkRecord } from './chunk.ts'
 import { checkNotDeleted, type Feed, type FeedListener, type Feeds } from './feed.ts'
-import { belongsTo, formatPosition, parsePosition } from './position.ts'
+import { belongsTo, EARLIEST, formatPosition, parsePosition } from './position.ts'
 
-/** The offset of a place until the leader has reported its log. */
-const EARLIEST = -2
+/** The offset of a place at the log end, until the leader has reported that. */
 const LATEST = -1
 
 export interface CursorRequest {
@@ -35,6 +34,8 @@ export class Cursor implements FeedListener {
   /** The tracks that may have records, in the order of their turns. */
   readonly #due = new Set<Track>()
   #onChange: (() => void) | null = null
+  /** The bytes that were read first for this reader, in search of its key. The reader resets it. */
+  scannedBytes = 0
 
   /** The caller must `close` the cursor, also if `open` fails. */
   constructor(feeds: Feeds, { topic, partition, key }: CursorRequest) {
@@ -87,8 +88,8 @@ export class Cursor implements FeedListener {
       track.leaderEpoch = state.leaderEpoch
       if (track.feed.isAhead(track)) this.#due.add(track)
     } catch (error) {
-      // A partition with a known offset can wait there, while the others are read.
-      if (!(error instanceof HttpError) || !error.isRetriable || track.offset < 0) throw error
+      // A partition can wait at its place while the others are read. Finding its end later would leave a gap.
+      if (!(error instanceof HttpError) || !error.isRetriable || track.offset === LATEST) throw error
       track.problem = error
     }
   }
@@ -148,6 +149,8 @@ export class Cursor implements FeedListener {
       const chunk = feed.isAhead(track) ? (feed.cached(track) ?? (await feed.read(track))) : null
       track.problem = null
       if (chunk !== null) {
+        if (this.#key !== null && !chunk.isUsed) this.scannedBytes += chunk.readBytes
+        chunk.isUsed = true
         const records = chunk.recordsOf(this.#key)
         for (let index = firstFrom(records, track.offset); index < records.length; index++) {
           const record = records[index] as ChunkRecord

@@ -4,6 +4,7 @@ import { afterTurn, sleep } from '@streambus/base/scheduling'
 import type { GatewayHost, LogState, Outcome, Place, Topic } from '../host.ts'
 import { HttpError, positionGone, readError } from '../http-error.ts'
 import { Chunk } from './chunk.ts'
+import { EARLIEST } from './position.ts'
 
 /** Shorter than the inter-broker RPC timeout. */
 const FOLLOW_WAIT_MS = 3000
@@ -141,13 +142,15 @@ export class Feed {
     const { topicId, leaderEpoch, lastStableOffset } = outcome
     // Only the metadata tells whether the topic was recreated, because the leader may be the one that is behind.
     if (topicId !== this.topicId) throw new HttpError('unavailable', `topic ${this.#topic} is being recreated`)
+    if (leaderEpoch < this.#leaderEpoch)
+      throw new HttpError('unavailable', `partition ${this.partition} was read at a former leader`)
     const isNewEpoch = leaderEpoch > this.#leaderEpoch
     if (isNewEpoch) {
       while (this.chunks.length > 0) this.#feeds.evict(this.chunks[0] as Chunk)
       this.#confirmedOffsets.clear()
       this.#leaderEpoch = leaderEpoch
     }
-    if (isNewEpoch || (leaderEpoch === this.#leaderEpoch && lastStableOffset > this.#endOffset)) {
+    if (isNewEpoch || lastStableOffset > this.#endOffset) {
       this.#endOffset = lastStableOffset
       this.#notify()
     }
@@ -196,7 +199,7 @@ export class Feed {
     await new Promise<void>(resolve => afterTurn(clock, resolve))
     const request = { topic: this.#topic, partition: this.partition, fromOffset: offset, isReadCommitted: true }
     const read = this.observe(await partitions.read(request))
-    if (read.leaderEpoch !== place.leaderEpoch || read.leaderEpoch !== this.#leaderEpoch) return null
+    if (read.leaderEpoch !== place.leaderEpoch) return null
     checkNotDeleted(place, read)
     if (read.nextOffset <= offset) throw new HttpError('unavailable', `partition ${this.partition} is not readable yet`)
     const chunk = new Chunk(this.partition, offset, read)
@@ -207,10 +210,12 @@ export class Feed {
   /** After a failover, checks that the new leader's log has everything before the place, and not other records. */
   async #confirm(place: Place): Promise<null> {
     const { offset, leaderEpoch } = place
-    if (offset <= (this.#confirmedOffsets.get(leaderEpoch) ?? -1)) place.leaderEpoch = this.#leaderEpoch
+    if (offset >= 0 && offset <= (this.#confirmedOffsets.get(leaderEpoch) ?? -1)) place.leaderEpoch = this.#leaderEpoch
     else {
-      place.leaderEpoch = this.observe(await this.#follow(place, 0)).leaderEpoch
-      if (place.leaderEpoch === this.#leaderEpoch) this.#confirmedOffsets.set(leaderEpoch, offset)
+      const state = this.observe(await this.#follow(place, 0))
+      place.leaderEpoch = state.leaderEpoch
+      if (offset === EARLIEST) place.offset = state.logStartOffset
+      this.#confirmedOffsets.set(leaderEpoch, offset)
     }
     return null
   }

@@ -26,11 +26,11 @@ export async function sendPage(reader: Reader, { limit, waitMs }: PageOptions): 
   }
   if (waitMs > 0) cursor.follow(reader.wake)
   try {
-    while (hasRoom() && !reader.isDone) {
+    while (hasRoom() && !reader.isDone && reader.throttleMs <= 0) {
       const elapsedMs = host.clock.monotonicMs() - startedMs
       const remainingMs = records.length === 0 ? waitMs - elapsedMs : 0
       if (remainingMs > 0) reader.checkIfDue()
-      if (cursor.isDue && (elapsedMs < SCAN_MS_MAX || remainingMs > 0)) await cursor.take(accept)
+      if (cursor.isDue && (elapsedMs < SCAN_MS_MAX || remainingMs > 0)) await reader.take(accept)
       else if (remainingMs > 0) await reader.wait(remainingMs)
       else break
     }
@@ -43,6 +43,6 @@ export async function sendPage(reader: Reader, { limit, waitMs }: PageOptions): 
   if (outage !== null && records.length === 0) throw outage
   const fields = JSON.stringify({ next: cursor.position, ...reader.status() })
   const body = `{"records":[${records.join(',')}],${fields.slice(1)}\n`
-  reader.charge(records.length, body)
+  reader.sent(records.length, body)
   request.responder.send(200, body)
 }

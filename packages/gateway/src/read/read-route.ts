@@ -2,7 +2,6 @@
 import type { Timer } from '@streambus/base'
 import type { GatewayHost, Topic } from '../host.ts'
 import { HttpError } from '../http-error.ts'
-import { READERS_MAX } from '../limits.ts'
 import type { TopicRequest } from '../topic-request.ts'
 import { Cursor } from './cursor.ts'
 import { Feeds } from './feed.ts'
@@ -16,10 +15,12 @@ const TICK_MS = 1000
 export class ReadRoute {
   readonly #host: GatewayHost
   readonly #feeds: Feeds
+  readonly #readersMax: number
   readonly #readers = new Set<Reader>()
   #timer: Timer | null = null
 
-  constructor(host: GatewayHost) {
+  constructor(host: GatewayHost, readersMax: number) {
+    this.#readersMax = readersMax
     this.#host = host
     this.#feeds = new Feeds(host)
   }
@@ -34,8 +35,8 @@ export class ReadRoute {
     const topic = await this.#topicFor(from, request.topic)
     const reason = this.#host.unavailableReason()
     if (reason !== null) throw new HttpError('unavailable', reason)
-    if (this.#readers.size >= READERS_MAX)
-      throw new HttpError('too_many_requests', `this broker has ${READERS_MAX} readers`, { retryMs: 5000 })
+    if (this.#readers.size >= this.#readersMax)
+      throw new HttpError('too_many_requests', `this broker has ${this.#readersMax} readers`, { retryMs: 5000 })
     const cursorRequest = { topic, partition, from, key: query.text('key') }
     const reader = new Reader(this.#host, request, new Cursor(this.#feeds, cursorRequest))
     this.#readers.add(reader)

@@ -12,6 +12,7 @@ export class Reader {
   /** The reader must respond now, so that its client reconnects. */
   isReleased = false
   #isTickDue = false
+  #throttledUntilMs = 0
   #wake: (() => void) | null = null
 
   constructor(host: GatewayHost, request: TopicRequest, cursor: Cursor) {
@@ -19,7 +20,7 @@ export class Reader {
     this.request = request
     this.cursor = cursor
     // A pipelined request's response has no socket yet, and so would report no close.
-    request.responder.request.socket.on('close', this.wake)
+    request.responder.request.socket.setMaxListeners(0).on('close', this.wake)
   }
 
   get isDone(): boolean {
@@ -75,13 +76,30 @@ export class Reader {
     return { up_to_date: isUpToDate, unavailable_partitions: unavailablePartitions }
   }
 
-  /** Counts records as sent. Returns the time for which the client's quota makes it wait. */
-  charge(recordCount: number, text: string): number {
-    const { call } = this.request
+  /** How long the client's quota still makes it wait. */
+  get throttleMs(): number {
+    return this.#throttledUntilMs === 0 ? 0 : this.#throttledUntilMs - this.host.clock.monotonicMs()
+  }
+
+  /** Like `Cursor.take`. A search for a key costs the quota what a Kafka consumer would have fetched. */
+  async take(accept: Parameters<Cursor['take']>[0]): Promise<void> {
+    const { cursor } = this
+    await cursor.take(accept)
+    if (cursor.scannedBytes > 0) this.#charge(cursor.scannedBytes)
+    cursor.scannedBytes = 0
+  }
+
+  /** Counts records as sent. */
+  sent(recordCount: number, text: string): void {
     const bytes = Buffer.byteLength(text)
-    call.sent(bytes)
+    this.request.call.sent(bytes)
     this.host.reporter.transferred('out', recordCount)
-    return call.charge(bytes, 0)
+    this.#charge(bytes)
+  }
+
+  #charge(bytes: number): void {
+    const throttleMs = this.request.call.charge(bytes, 0)
+    this.#throttledUntilMs = throttleMs === 0 ? 0 : this.host.clock.monotonicMs() + throttleMs
   }
 
   close(): void {

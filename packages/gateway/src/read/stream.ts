@@ -17,7 +17,6 @@ export class EventStream {
   #isSentUpToDate = false
   #sentPosition = ''
   #keepAliveMs = 0
-  #throttledUntilMs = 0
 
   constructor(reader: Reader) {
     this.#reader = reader
@@ -28,23 +27,38 @@ export class EventStream {
     const reader = this.#reader
     const { cursor, request, host } = reader
     cursor.follow(reader.wake)
-    request.responder.beginStream()
     this.#keepAliveMs = host.clock.monotonicMs() + KEEP_ALIVE_MS
     // The first event has the starting position, or a client that starts at `latest` would have a gap on reconnecting.
     this.#events = `retry: ${RECONNECT_MS}\n`
     this.#addStatus()
+    // An unreadable batch must get an error status when the client reconnects, or it would reconnect for ever.
+    if (cursor.isDue) await this.#take()
+    if (request.responder.isClosed) return
+    request.responder.beginStream()
+    await this.#flush()
     while (!reader.isDone) {
       if (reader.checkIfDue()) this.#onTick()
-      const throttleMs = this.#throttledUntilMs === 0 ? 0 : this.#throttledUntilMs - host.clock.monotonicMs()
+      const { throttleMs } = reader
       if (this.#events !== '') await this.#flush()
       else if (throttleMs > 0) await reader.wait(throttleMs)
-      else if (!cursor.isDue) await reader.wait()
-      else {
-        await cursor.take(this.#accept)
-        if (!cursor.isDue && !this.#isSentUpToDate) this.#addStatus()
-      }
+      else await (cursor.isDue ? this.#take() : reader.wait())
     }
     if (reader.isReleased) throw new HttpError('unavailable', host.unavailableReason() ?? 'reconnect to continue')
+  }
+
+  async #take(): Promise<void> {
+    const reader = this.#reader
+    try {
+      await reader.take(this.#accept)
+    } catch (error) {
+      // The client must resume at the cause of the error, not before the records of other keys that precede it.
+      if (reader.request.responder.response.headersSent) {
+        this.#addStatus({ isForced: true })
+        await this.#flush()
+      }
+      throw error
+    }
+    if (!reader.cursor.isDue && !this.#isSentUpToDate) this.#addStatus()
   }
 
   readonly #accept = ({ json }: ChunkRecord): boolean => {
@@ -82,8 +96,7 @@ export class EventStream {
     const events = this.#events
     if (this.#recordCount > 0) {
       reader.checkAccess()
-      const throttleMs = reader.charge(this.#recordCount, events)
-      this.#throttledUntilMs = throttleMs === 0 ? 0 : reader.host.clock.monotonicMs() + throttleMs
+      reader.sent(this.#recordCount, events)
     }
     this.#events = ''
     this.#recordCount = 0

@@ -41,11 +41,18 @@ export class GatewayServer {
     const { address, config } = options
     this.#options = options
     const limits = { ...PORT_LIMITS, connections: connectionsThatFit(config.values['max.connections'], openFilesMax()) }
-    const portOptions = { ...options, ...address, limits, title: 'HTTP gateway', log: options.log.named('net') }
+    const portOptions = {
+      ...options,
+      ...address,
+      limits,
+      connectionsPerIpMax: config.values['max.connections.per.ip'],
+      title: 'HTTP gateway',
+      log: options.log.named('net')
+    }
     this.#port = new HttpPort(portOptions, (request, response) => this.#handle(request, response))
     this.#logins = new Logins(options)
     this.#callers = new Callers(options)
-    this.#gateway = new Gateway(this.#createHost(), { needsTls: address.isTls })
+    this.#gateway = new Gateway(this.#createHost(), { needsTls: address.isTls, connectionsMax: limits.connections })
   }
 
   /** Rejects with the system's error when the address cannot be bound. */
@@ -66,7 +73,9 @@ export class GatewayServer {
   async stop(graceMs: number): Promise<void> {
     this.#isStopping = true
     this.releaseReaders()
-    await this.#port.stop(graceMs)
+    const stopped = this.#port.stop(graceMs)
+    this.#port.connections.closeIdle()
+    await stopped
     this.releaseReaders()
     this.#callers.close()
   }
@@ -90,9 +99,16 @@ export class GatewayServer {
   #handle(request: IncomingMessage, response: ServerResponse): void {
     const { connections } = this.#port
     const { socket } = request
-    connections.requestStarted(socket)
+    let isBusy = false
+    const onReceived = (): void => {
+      isBusy = true
+      connections.requestStarted(socket)
+    }
+    if (request.method === 'POST') request.once('end', onReceived)
+    else onReceived()
     void this.#gateway.handle(request, response).then(() => {
-      connections.requestEnded(socket)
+      request.off('end', onReceived)
+      if (isBusy) connections.requestEnded(socket)
       if (this.#isStopping) socket.end()
     })
   }

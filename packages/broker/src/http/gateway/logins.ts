@@ -1,6 +1,7 @@
 // Authenticates HTTP requests with the SASL code of the Kafka listeners, so that they have the same users and reports.
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import type { Socket } from 'node:net'
 import type { Clock } from '@streambus/base'
 import type { GatewayReporter, Identity } from '@streambus/gateway'
 import { dynamicLayers } from '../../config/dynamic.ts'
@@ -29,8 +30,9 @@ type User = Omit<Identity, 'host'>
 
 export class Logins {
   readonly #options: LoginOptions
-  /** By the hash of the Authorization header. Concurrent requests share one check. */
+  /** By the hash of the address and the Authorization header. Concurrent requests share one check. */
   readonly #cache = new Map<string, { readonly user: Promise<User | null>; readonly untilMs: number }>()
+  readonly #checkingSockets = new WeakSet<Socket>()
   #rules: { readonly settings: ConfigValues; readonly value: GatewayLoginRules } | null = null
 
   constructor(options: LoginOptions) {
@@ -53,26 +55,35 @@ export class Logins {
     certified: string | undefined,
     reporter: Pick<GatewayReporter, 'denied'>
   ): Identity | Promise<Identity | null> {
-    const { isLoginRequired, acceptsCertificates } = this.rules
+    const { isLoginRequired, acceptsCertificates, mechanisms } = this.rules
     const { authorization } = request.headers
     const host = request.socket.remoteAddress ?? ''
-    if (isLoginRequired && authorization !== undefined) {
+    const certifiedPrincipal = acceptsCertificates ? certified : undefined
+    if (isLoginRequired && authorization !== undefined && (mechanisms.length > 0 || certifiedPrincipal === undefined)) {
       const deny = (reason: string): void => reporter.denied(request, 'none', reason)
-      return this.#userOf(authorization, host, deny).then(user => user && { ...user, host })
+      return this.#userOf(authorization, request.socket, deny).then(user => user && { ...user, host })
     }
-    const principal = (acceptsCertificates && certified) || ANONYMOUS
+    const principal = certifiedPrincipal ?? ANONYMOUS
     if (!isLoginRequired || principal !== ANONYMOUS) return { principal, host, expiresMs: null }
     reporter.denied(request, 'none', 'the request has no Authorization header')
     return Promise.resolve(null)
   }
 
-  async #userOf(authorization: string, host: string, deny: (reason: string) => void): Promise<User | null> {
+  async #userOf(authorization: string, socket: Socket, deny: (reason: string) => void): Promise<User | null> {
     const { clock } = this.#options
-    const key = hash('sha256', authorization, 'base64')
+    const host = socket.remoteAddress ?? ''
+    const key = hash('sha256', `${host} ${authorization}`, 'base64')
     let entry = this.#cache.get(key)
     if (entry === undefined || clock.monotonicMs() >= entry.untilMs) {
       if (this.#cache.size >= CACHE_MAX) this.#cache.clear()
-      entry = { user: this.#authenticate(authorization, host, deny), untilMs: clock.monotonicMs() + CACHE_MS }
+      // Pipelined guesses would avoid the delay after a failed login.
+      if (this.#checkingSockets.has(socket)) {
+        deny('another login on this connection is being checked')
+        return null
+      }
+      this.#checkingSockets.add(socket)
+      const user = this.#authenticate(authorization, host, deny).finally(() => this.#checkingSockets.delete(socket))
+      entry = { user, untilMs: clock.monotonicMs() + CACHE_MS }
       this.#cache.set(key, entry)
     }
     const user = await entry.user
@@ -88,8 +99,11 @@ export class Logins {
     session.authentication = authentication
     try {
       const login = saslLoginOf(authorization)
-      if (login === null || authentication.choose(login.mechanism, 1) !== 'chosen') {
-        deny('the Authorization header must be Basic with PLAIN or SCRAM enabled, or Bearer with OAUTHBEARER enabled')
+      const isAccepted = login !== null && this.rules.mechanisms.includes(login.mechanism)
+      if (!isAccepted || authentication.choose(login.mechanism, 1) !== 'chosen') {
+        deny(
+          'listener.name.http.sasl.enabled.mechanisms lacks the mechanism: Basic needs PLAIN or SCRAM, Bearer OAUTHBEARER'
+        )
         return null
       }
       const result = await authentication.authenticate(login.message)
