@@ -43,6 +43,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin/history',
     'admin/previews',
     'admin/requests',
+    'base/json-schema',
     'cluster',
     'cluster-view',
     'config',

@@ -46,6 +46,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/base/src/node/keystore': 'Reads JKS and PKCS12 keystores',
   'packages/broker/src': 'Startup and shutdown order, and the entry points',
   'packages/broker/src/http': 'The HTTP server for metrics, health and the admin API',
+  'packages/broker/src/http/openapi': 'The OpenAPI document of the admin API',
   'packages/broker/src/http/routes': 'The routes, by subject',
   'packages/broker/src/cluster':
     'This broker as a cluster member: joining, heartbeats and controller requests; a single broker is a cluster of one',

@@ -41,7 +41,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   // Reaches the broker only through its interface GatewayHost.
-  gateway: ['base', 'base/scheduling', 'protocol', 'protocol/records'],
+  gateway: ['base', 'base/json-schema', 'base/scheduling', 'protocol', 'protocol/records'],
   // Reads the broker through interfaces of its own.
   console: [
     'admin/changes',
@@ -94,6 +94,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base',
     // Loaded by brokers that authenticate each other with certificates.
     'base/certificates',
+    // Loaded by the first request for the OpenAPI document.
+    'base/json-schema',
     // Loaded by the first listener with TLS.
     'base/keystore',
     'base/node',

@@ -6,7 +6,7 @@ const BY_FOLDER: Readonly<Record<string, string>> = {
   'bench/test': '**',
   'dashboards/test': 'queries',
   'packages/base/test/node': 'lock-file',
-  'packages/broker/test/http': 'diagnostics',
+  'packages/broker/test/http': 'diagnostics openapi',
   'packages/broker/test/mirror': 'link/schema-import source',
   'packages/broker/test/notify': 'notifier',
   'packages/broker/test/net': 'no-delay',

@@ -1,4 +1,5 @@
 // Builds the OpenAPI document from the tables of routes, parameters and errors.
+import { arrayOf, integer, closedObject as object, ref, type Schema, string } from '@streambus/base/json-schema'
 import { ERRORS, type ErrorCode } from './http-error.ts'
 import { BODY_BYTES_MAX, IDEMPOTENCY_KEY_LENGTH_MAX, RECORDS_MAX } from './limits.ts'
 import { EVENT_STREAM_TYPE, JSON_TYPE, V2_RESPONSE_TYPE } from './responder.ts'
@@ -6,21 +7,11 @@ import { QUERY_PARAMETERS, ROUTES, type Route } from './routes.ts'
 
 const COMMON_ERRORS: readonly ErrorCode[] = ['invalid_request', 'tls_needed', 'origin_not_allowed', 'unavailable']
 
-const string = { type: 'string' }
-const integer = { type: 'integer' }
 const natural = { type: ['integer', 'null'], minimum: 0 }
 const nullableString = { type: ['string', 'null'] }
 const base64 = { type: ['string', 'null'], contentEncoding: 'base64' }
-const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` })
-const arrayOf = (items: object) => ({ type: 'array', items })
-const object = (required: object, optional: object = {}) => ({
-  type: 'object',
-  required: Object.keys(required),
-  properties: { ...required, ...optional },
-  additionalProperties: false
-})
 
-function v2Request(data: object): object {
+function v2Request(data: Schema): object {
   const headers = { type: ['array', 'null'], items: object({ key: string }, { value: base64 }) }
   const record = object({}, { key: data, value: data, partition: natural, timestamp: natural, headers })
   return { schema: object({ records: { ...arrayOf(record), maxItems: RECORDS_MAX } }) }

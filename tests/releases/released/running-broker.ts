@@ -87,8 +87,8 @@ function settingNames(values: readonly unknown[]): readonly string[] {
   return (values as readonly (readonly { readonly name: string }[])[]).flat().map(({ name }) => name)
 }
 
-/** Routes whose fields are not recorded, because the response is not JSON, is defined by Node, or is slow. */
-const WITHOUT_FIELDS = /diagnostics|^\/(metrics|runbooks)/
+/** Routes whose fields are not recorded, because the response is not JSON, is defined elsewhere, or is slow. */
+const WITHOUT_FIELDS = /diagnostics|^\/(metrics|openapi|runbooks)/
 
 async function routeLines({ adminUrl }: TestBroker): Promise<string[]> {
   const { endpoints } = (await (await fetch(adminUrl)).json()) as { readonly endpoints: readonly Endpoint[] }

@@ -52,6 +52,8 @@ export interface Route {
   readonly isAudited?: true
   /** Exempts a liveness probe from the in-flight limit, because a rejection would get the broker restarted. */
   readonly isLivenessProbe?: true
+  /** The route responds with 503 while the broker starts. */
+  readonly hasStartupGuard?: true
   handle(request: AdminRequest): AdminResponse | Promise<AdminResponse>
 }
 

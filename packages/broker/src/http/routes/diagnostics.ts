@@ -5,8 +5,8 @@ import type { Log } from '../../observability/logs/log.ts'
 import { cpuProfileText, DiagnosticsLock, heapSnapshot, profileCpu, watchEventLoop } from '../diagnostics.ts'
 import { type AdminRequest, type AdminResponse, failure, json, type Route } from '../route.ts'
 
-const SECONDS_MAX = 60
-const DEFAULT_SECONDS = 10
+export const SECONDS_MAX = 60
+export const DEFAULT_SECONDS = 10
 
 export interface DiagnosticsOptions {
   readonly clock: Clock

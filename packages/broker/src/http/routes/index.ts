@@ -27,6 +27,7 @@ import { metricsRoute, monitoringMetricsRoute } from './metrics.ts'
 import { metricsDetailedRoute } from './metrics-detailed.ts'
 import { type MirrorReader, mirrorsRoute } from './mirrors.ts'
 import { type NotificationRoutesOptions, notificationRoutes } from './notifications.ts'
+import { openApiRoute } from './openapi.ts'
 import { runbookRoutes } from './runbooks.ts'
 import { topicRoute, topicsRoute } from './topics.ts'
 import { transactionsRoute } from './transactions.ts'
@@ -68,6 +69,8 @@ const FILTERED_ROUTES = [
 export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
   const { view, cluster, health, metrics, clock, log, logControl, notifications } = options
   const routes: readonly Route[] = [
+    homeRoute(options, () => routes),
+    openApiRoute(() => routes, view.version),
     metricsRoute(metrics),
     metricsDetailedRoute({ view, clock, isEnabled: metrics.isEnabled }),
     healthRoute(health, view, clock),
@@ -96,14 +99,14 @@ export function adminRoutes(options: AdminRoutesOptions): readonly Route[] {
     putLogLevelRoute(logControl, log),
     ...diagnosticsRoutes({ ...options, brokerId: view.brokerId })
   ]
-  const rootRoute: Route = homeRoute(options, () => [rootRoute, ...routes])
-  return [rootRoute, ...routes]
+  return routes
 }
 
 /** Responds with 503 during startup, when an empty list would wrongly suggest an empty cluster. */
 function withStartupGuard(view: BrokerView, route: Route): Route {
   return {
     ...route,
+    hasStartupGuard: true,
     handle(request) {
       if (view.status() !== 'starting') return route.handle(request)
       const message = 'the broker is starting; /health/ready reports its progress'
@@ -117,7 +120,7 @@ function homeRoute({ view, page }: AdminRoutesOptions, routes: () => readonly Ro
   return {
     method: 'GET',
     path: '/',
-    summary: 'this list',
+    summary: 'the list of routes',
     handle({ accept = '', acceptEncoding }) {
       if (page !== undefined && accept.includes('text/html')) return page(acceptEncoding)
       const endpoints = routes().map(({ method, path, summary, access = 'open' }) => {

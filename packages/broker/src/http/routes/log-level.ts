@@ -3,7 +3,7 @@ import { isLogLevel, LOG_LEVELS, type Log, type LogControl, type LogLevel } from
 import { type AdminResponse, failure, json, type Route } from '../route.ts'
 
 /** Loggers are dotted names: `broker`, `admin.http`. */
-const LOGGER_NAME = /^[a-z][a-z0-9._-]{0,63}$/
+export const LOGGER_NAME = /^[a-z][a-z0-9._-]{0,63}$/
 
 export function getLogLevelRoute(control: LogControl): Route {
   return {

@@ -70,7 +70,7 @@ async function* onePerTurn(chunks: Iterable<string>, clock: Clock): AsyncGenerat
 }
 
 /** The maximum number of values per parameter, because each value is compared with every name. */
-const VALUES_MAX = 100
+export const VALUES_MAX = 100
 /** Maximum length of a value quoted in an error message. */
 const QUOTED_LENGTH_MAX = 100
 

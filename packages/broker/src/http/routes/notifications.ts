@@ -9,7 +9,9 @@ import { type AdminResponse, failure, json, type Route, timestamp } from '../rou
 
 const SILENCES_MAX = 200
 const SILENCE_DAYS_MAX = 30
-const NAME_LENGTH_MAX = 512
+export const SILENCE_MS_MAX = SILENCE_DAYS_MAX * 86_400_000
+export const NAME_LENGTH_MAX = 512
+export const CAUSE_PATTERN = /^[a-z][a-z-]{0,63}$/
 /** No incident is about these. */
 const OTHER_KINDS = ['user', 'schema', 'mirror']
 
@@ -94,9 +96,9 @@ function parseSilence(body: unknown): (Omit<Silence, 'untilMs'> & { readonly dur
     const kinds = SUBJECT_KINDS.filter(kind => kind !== 'cluster' && !OTHER_KINDS.includes(kind))
     return invalid(`the subject must be the cluster, or a name after one of ${kinds.join(', ')}`)
   }
-  if (cause !== null && (typeof cause !== 'string' || !/^[a-z][a-z-]{0,63}$/.test(cause)))
+  if (cause !== null && (typeof cause !== 'string' || !CAUSE_PATTERN.test(cause)))
     return invalid('the cause must be that of a finding, such as consumer-stopped')
-  if (typeof durationMs !== 'number' || !(durationMs >= 0 && durationMs <= SILENCE_DAYS_MAX * 86_400_000))
+  if (typeof durationMs !== 'number' || !(durationMs >= 0 && durationMs <= SILENCE_MS_MAX))
     return invalid(`the duration must be from 0 ms to ${SILENCE_DAYS_MAX} days`)
   return { subject, cause, durationMs }
 }
