@@ -4,6 +4,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/beside': 'Latency of a small client while large requests run',
   'bench/console': 'Console performance in a real browser',
   'bench/groups': 'Consumer groups',
+  'bench/http': 'The HTTP gateway, compared with a bare Node server',
   'bench/kafka': 'Comparison with Apache Kafka',
   'bench/lag': 'The freshness and cost of cluster-wide lag',
   'bench/overhead': 'The CPU cost of metrics',

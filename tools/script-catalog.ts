@@ -168,6 +168,7 @@ const BENCHMARKS: readonly Script[] = [
   script('lag', 'bench/lag/main.ts', 'cluster-wide lag with 1,000 groups and 10,000 partitions'),
   script('console', 'bench/console/main.ts', 'the console in Chromium, with 10,000 topics'),
   script('schemas', 'bench/schemas/main.ts', 'the schema registry with 10,000 subjects'),
+  script('http', 'bench/http/main.ts', "the HTTP gateway's POST rate and fan-out, against a bare Node server"),
   script('tls', 'bench/tls.ts', 'the CPU cost of TLS'),
   script('raft', 'packages/raft/bench/main.ts', 'Raft proposals per second and failover time, against etcd'),
   script('apply', 'bench/apply.ts', '`streambus apply` with 1,000 topics'),
