@@ -31,6 +31,10 @@ const SCHEMAS = {
     up_to_date: { type: 'boolean' },
     unavailable_partitions: arrayOf(integer)
   }),
+  Event: object(
+    { data: { ...string, description: 'JSON: a Record in a message, and an Error in unavailable and failure.' } },
+    { id: string, event: { enum: ['message', 'status', 'unavailable', 'failure'] }, retry: integer }
+  ),
   Result: object(
     { partition: integer, offset: natural, status: { enum: ['stored', 'duplicate', 'not_stored', 'uncertain'] } },
     { message: string }
@@ -82,7 +86,7 @@ const ACTIONS: Readonly<Record<Route['action'], { responses: object; headers?: o
     responses: {
       200: {
         description: 'A page. With Accept: text/event-stream, a stream whose messages each have a Record as data.',
-        content: { [JSON_TYPE]: { schema: ref('Page') }, [EVENT_STREAM_TYPE]: { schema: string } }
+        content: { [JSON_TYPE]: { schema: ref('Page') }, [EVENT_STREAM_TYPE]: { schema: ref('Event') } }
       }
     }
   },
