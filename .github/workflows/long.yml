@@ -30,7 +30,7 @@ jobs:
         run: |
           sudo apt-get update
           sudo apt-get install -y --no-install-recommends kcat nftables prometheus prometheus-alertmanager python3-confluent-kafka \
-            faketime strace xfsprogs
+            faketime strace xfsprogs nginx python3-venv
           "$CONDA/bin/conda" create -y -p "$RUNNER_TEMP/tools" --override-channels -c conda-forge \
             minio-server etcd kubernetes-server kubernetes-client kubernetes-helm
           echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
