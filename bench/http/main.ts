@@ -23,7 +23,7 @@ between the servers, and each verifies the number of stored records.
   --readers N      event streams, default ${FULL.readers}
   --records N      records that they receive, default ${FULL.records}
   --connections N  connections that send POSTs, default ${FULL.connections}
-  --repeats N      passes of ${FULL.passMs / 1000} s for each kind of POST after one for warm-up, default ${FULL.repeats}`
+  --repeats N      passes of ${FULL.passMs / 1000} s per kind of POST, after a warm-up, default ${FULL.repeats}`
 
 function readOptions(): Load | null {
   const { values } = parseArgs({
