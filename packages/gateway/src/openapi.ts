@@ -1,5 +1,5 @@
 // Builds the OpenAPI document from the tables of routes, parameters and errors.
-import { arrayOf, integer, closedObject as object, ref, type Schema, string } from '@streambus/base/json-schema'
+import { arrayOf, closedObject, int64, integer, object, ref, type Schema, string } from '@streambus/base/json-schema'
 import { ERRORS, type ErrorCode } from './http-error.ts'
 import { BODY_BYTES_MAX, IDEMPOTENCY_KEY_LENGTH_MAX, RECORDS_MAX } from './limits.ts'
 import { EVENT_STREAM_TYPE, JSON_TYPE, V2_RESPONSE_TYPE } from './responder.ts'
@@ -7,14 +7,14 @@ import { QUERY_PARAMETERS, ROUTES, type Route } from './routes.ts'
 
 const COMMON_ERRORS: readonly ErrorCode[] = ['invalid_request', 'tls_needed', 'origin_not_allowed', 'unavailable']
 
-const natural = { type: ['integer', 'null'], minimum: 0 }
+const natural = { type: ['integer', 'null'], format: 'int64', minimum: 0 }
 const nullableString = { type: ['string', 'null'] }
 const base64 = { type: ['string', 'null'], contentEncoding: 'base64' }
 
 function v2Request(data: Schema): object {
-  const headers = { type: ['array', 'null'], items: object({ key: string }, { value: base64 }) }
-  const record = object({}, { key: data, value: data, partition: natural, timestamp: natural, headers })
-  return { schema: object({ records: { ...arrayOf(record), maxItems: RECORDS_MAX } }) }
+  const headers = { type: ['array', 'null'], items: closedObject({ key: string }, { value: base64 }) }
+  const record = closedObject({}, { key: data, value: data, partition: natural, timestamp: natural, headers })
+  return { schema: closedObject({ records: { ...arrayOf(record), maxItems: RECORDS_MAX } }) }
 }
 
 const V2_RESULTS = { offsets: arrayOf(ref('V2Result')), key_schema_id: natural, value_schema_id: natural }
@@ -22,7 +22,7 @@ const VALUE = { value: nullableString, value_base64: { ...base64, description: '
 
 const SCHEMAS = {
   Record: object(
-    { partition: integer, offset: integer, timestamp: integer, headers: arrayOf(object({ key: string }, VALUE)) },
+    { partition: integer, offset: int64, timestamp: int64, headers: arrayOf(object({ key: string }, VALUE)) },
     { key: nullableString, key_base64: { ...base64, description: 'Instead of key, if not UTF-8.' }, ...VALUE }
   ),
   Page: object({
@@ -91,7 +91,7 @@ const ACTIONS: Readonly<Record<Route['action'], { responses: object; headers?: o
     }
   },
   sign: {
-    responses: { 200: json('The path and query of the URL.', object({ url: string, expires_at_ms: integer })) }
+    responses: { 200: json('The path and query of the URL.', object({ url: string, expires_at_ms: int64 })) }
   },
   describe: {
     responses: {
