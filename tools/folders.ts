@@ -293,6 +293,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/sim/cluster/safety/rules': 'The rules for each decision of a controller or a leader',
   'tests/sim/cluster/workloads': 'The applications that run in the cluster simulator, and check what clients see',
   'tests/sim/cluster/workloads/groups': 'Consumer groups of both protocols, and exactly-once read-process-write',
+  'tests/sim/cluster/workloads/http': 'Writers and readers of the HTTP gateway',
   'tests/sim/cluster/workloads/queues': 'Job queues and share groups',
   'tests/sim/kit': 'The clock, disk, network and fault sites of all simulations',
   'tests/stress/soak': 'Three real brokers under a steady load for an hour',

@@ -120,6 +120,7 @@ const LONG_TESTS: readonly Script[] = [
     'tests/sim/cluster/main.ts --scenario registry',
     'simulation: cluster-sim with the schema registry'
   ),
+  script('http-sim', 'tests/sim/cluster/main.ts --scenario http', 'simulation: cluster-sim with the HTTP gateway'),
   script(
     'observability',
     'tests/monitoring/observability/main.ts',

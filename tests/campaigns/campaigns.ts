@@ -37,6 +37,7 @@ const SIMULATIONS: readonly Campaign[] = [
   { name: 'transactions', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
   { name: 'queues-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 25] },
   { name: 'registry-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
+  { name: 'http-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
   { name: 'diagnosis-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 60] },
   { name: 'incidents-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 20] },
   { name: 'mirror-sim', args: `${SEEDS} --quiet`, seconds: 20, size: [1, 6] },

@@ -45,6 +45,7 @@ export {
   committedOffsets
 } from '../../../packages/broker/src/http/console/coordinator-requests.ts'
 export { ConsoleLogs } from '../../../packages/broker/src/http/console/record-store.ts'
+export { ClusterPartitions } from '../../../packages/broker/src/http/gateway/partitions.ts'
 export { MetadataState } from '../../../packages/broker/src/metadata/image.ts'
 export type { MetadataRecord } from '../../../packages/broker/src/metadata/records.ts'
 export { RecordCodec } from '../../../packages/broker/src/metadata/records.ts'

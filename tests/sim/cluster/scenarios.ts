@@ -23,6 +23,7 @@ export const SCENARIOS = {
   transactions: clusterWith('transactions', 1_000, 'exactly-once'),
   queues: clusterWith('queues-sim', 1_000, 'queues'),
   registry: clusterWith('registry-sim', 100, 'registry'),
+  http: clusterWith('http-sim', 500, 'http'),
   diagnosis: {
     script: 'diagnosis-sim',
     seeds: 200,

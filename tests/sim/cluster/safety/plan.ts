@@ -47,7 +47,9 @@ const WORKLOAD_CHANCES = {
   'share-groups': 0.08,
   queues: 0.07,
   'queue-operations': 0.05,
-  registry: 0.07
+  registry: 0.07,
+  // Only `http-sim` and `--with http` run it.
+  http: 0
 }
 export type WorkloadName = keyof typeof WORKLOAD_CHANCES
 

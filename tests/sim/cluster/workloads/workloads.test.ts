@@ -7,7 +7,8 @@ const LIMIT = { timeout: 300_000 }
 test.for([
   ['groups', /evicted members.*offset commits/],
   ['exactly-once', /read-process-write \(aborted\).*read-process-write \(committed\)/],
-  ['registry', /failed registrations.* registrations/]
+  ['registry', /failed registrations.* registrations/],
+  ['http', /HTTP duplicates.*HTTP pages.*HTTP streams resumed.*HTTP writes \(uncertain\).*HTTP \(abort\)/]
 ] as const)('the workload %s violates nothing during failovers, with SASL and clock skew', LIMIT, ([name, work]) => {
   const summary = runSimulation('--only', `${name},crashes,partitions,sasl,clock-skew`, '--seeds', '4')
   expect(summary).toContain(' 0 with a violation')

@@ -8,6 +8,7 @@ import type { Step } from '../safety/scene.ts'
 import { Tasks } from '../safety/tasks.ts'
 import type { Workload as Producers } from '../safety/workload.ts'
 import { GroupWorkload } from './groups/group-workload.ts'
+import { HttpWorkload } from './http/http-workload.ts'
 import { OperationsWorkload } from './queues/operations-workload.ts'
 import { QueueWorkload } from './queues/queue-workload.ts'
 import { ShareWorkload } from './queues/share-workload.ts'
@@ -20,10 +21,11 @@ const FACTORIES: Record<WorkloadName, (context: Context, random: Random) => Work
   'share-groups': (context, random) => new ShareWorkload(context, random),
   queues: (context, random) => new QueueWorkload(context, random),
   'queue-operations': (context, random) => new OperationsWorkload(context, random),
-  registry: (context, random) => new RegistryWorkload(context, random)
+  registry: (context, random) => new RegistryWorkload(context, random),
+  http: (context, random) => new HttpWorkload(context, random)
 }
 /** These workloads read the topics of the model, so they meet every operation on a topic. */
-const READERS: readonly WorkloadName[] = ['groups', 'exactly-once', 'share-groups']
+const READERS: readonly WorkloadName[] = ['groups', 'exactly-once', 'share-groups', 'http']
 const FEED_MS_MAX = 500
 const DISTURBANCE_MS_MAX = 2_000
 
