@@ -621,6 +621,7 @@ types:
   ClusterBroker:
     .adminUrl: string
     .bootstrap: string
+    .httpUrl: string
     .isRunning: [ "false", "true" ]
     .kill:
       ():
@@ -1227,6 +1228,7 @@ types:
       - "null"
       - extends: library Error
     .faults: Faults
+    .httpUrl: string
     .isRunning: [ "false", "true" ]
     .kill:
       ():
@@ -1350,6 +1352,7 @@ types:
     .credentials: [ "null", Credentials ]
     .dataDir: string
     .faults: Faults
+    .httpUrl: string
     .isRunning: [ "false", "true" ]
     .kill:
       ():
@@ -1445,6 +1448,7 @@ types:
       - "null"
       - extends: library Error
     .faults: Faults
+    .httpUrl: string
     .kill:
       ():
         "[0]": void
@@ -1542,6 +1546,7 @@ types:
       - "null"
       - extends: library Error
     .faults: Faults
+    .httpUrl: string
     .kill:
       ():
         "[0]": void

@@ -13,14 +13,19 @@ export async function storedIdPartitionCount(
     return Math.min(Number(topic?.configs.get(JOB_ID_PARTITIONS_SETTING) ?? 0), topic?.partitions.length ?? 0)
   }
   const topic = image.topicById(topicId)
+  let reason = ''
   if (topic !== undefined && storedCount() === 0) {
     const isReset = topic.configs.has(JOB_ID_PARTITIONS_SETTING)
     const operations = [
       { name: JOB_ID_PARTITIONS_SETTING, do: isReset ? 'set' : 'set-if-unset', value: String(topic.partitions.length) }
     ] as const
     const change = { name: topic.name, operations, validateOnly: false, isReplacement: false }
-    await controller.alterAllConfigs([{ resource: 'topic', ...change }])
+    const [result] = await controller.alterAllConfigs([{ resource: 'topic', ...change }])
+    if (result?.errorMessage) reason = `: ${result.errorMessage}`
   }
   if (storedCount() > 0) return storedCount()
-  throw new CoordinatorError('REQUEST_TIMED_OUT', `the controller has not stored ${JOB_ID_PARTITIONS_SETTING} yet`)
+  throw new CoordinatorError(
+    'REQUEST_TIMED_OUT',
+    `the controller has not stored ${JOB_ID_PARTITIONS_SETTING} yet${reason}`
+  )
 }
