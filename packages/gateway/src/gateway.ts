@@ -81,7 +81,10 @@ export class Gateway {
     const scope = { topic: match.topic, key: query.text('key'), clientId: query.text('client_id') }
     const clientId = scope.clientId ?? DEFAULT_CLIENT_ID
     if (clientId.length > CLIENT_ID_LENGTH_MAX) throw invalid(`client_id exceeds ${CLIENT_ID_LENGTH_MAX} characters`)
-    const identity = await this.#identify(responder.request, scope, query.text('signature'))
+    const { request } = responder
+    const signature = query.text('signature')
+    const identity = await (signature === null ? host.logIn(request) : this.#signerOf(request, scope, signature))
+    if (identity === null) throw new HttpError('unauthorized', 'the login is missing or wrong', { headers: CHALLENGE })
     const operation = action === 'produce' ? 'WRITE' : 'READ'
     const call = host.call({ identity, clientId, operation, topic: scope.topic })
     let errorName: ErrorName | null = null
@@ -90,7 +93,9 @@ export class Gateway {
       const retryMs = call.charge(0, 0)
       if (retryMs > 0) throw new HttpError('too_many_requests', 'the client has exceeded its quota', { retryMs })
       const partition = match.partition === null ? null : partitionOf(match.partition)
-      const topic = await this.#findTopic(scope.topic, partition, action === 'produce' ? call : null)
+      let topic = host.topic(scope.topic)
+      if (topic === undefined || (partition ?? 0) >= topic.partitionCount)
+        topic = await this.#findTopic(scope.topic, partition, action === 'produce' ? call : null)
       const topicRequest = { responder, query, identity, call, topic, partition }
       if (action === 'sign') await this.#sign(topicRequest, scope)
       else await (action === 'produce' ? this.#produce : this.#read).handle(topicRequest)
@@ -108,13 +113,8 @@ export class Gateway {
     responder.json(200, { service: 'streambus', version: this.#host.version, endpoints })
   }
 
-  async #identify(request: IncomingMessage, scope: Scope, signature: string | null): Promise<Identity> {
+  async #signerOf(request: IncomingMessage, scope: Scope, signature: string): Promise<Identity> {
     const host = this.#host
-    if (signature === null) {
-      const identity = await host.logIn(request)
-      if (identity !== null) return identity
-      throw new HttpError('unauthorized', 'the login is missing or wrong', { headers: CHALLENGE })
-    }
     let signer = verify(host.signingKeys(), scope, signature)
     // Another broker may have just created the key.
     if (signer === null) {
@@ -128,11 +128,9 @@ export class Gateway {
     throw new HttpError('unauthorized', reason)
   }
 
-  /** `creator` may create the topic. */
+  /** For a topic or partition that this broker does not know. `creator` may create the topic. */
   async #findTopic(name: string, partition: number | null, creator: Call | null): Promise<Topic> {
     const host = this.#host
-    const knownTopic = host.topic(name)
-    if (knownTopic !== undefined && (partition ?? 0) < knownTopic.partitionCount) return knownTopic
     await this.#awaitMetadata()
     const errorName = creator !== null && host.topic(name) === undefined ? await creator.createTopic() : null
     const topic = host.topic(name)

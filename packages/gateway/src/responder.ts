@@ -15,6 +15,8 @@ const COMMON_HEADERS = {
 }
 /** The socket's buffer takes a response of this size at once. */
 const SMALL_RESPONSE_LENGTH = 16 * 1024
+/** In UTF-8, below a socket's high-water mark, so such a write never needs a drain. */
+const DIRECT_WRITE_LENGTH = 4 * 1024
 
 /** The responses that wait for their clients to read them, oldest first. */
 export class StalledResponses {
@@ -66,16 +68,15 @@ export class Responder {
   headers: Readonly<Record<string, string>> | null = null
   /** The status for the metrics. A stream's is that of its error, although it is sent as 200. */
   status = 200
+  /** Whether the body is in one of Confluent's formats, whose clients expect Confluent's responses. */
+  readonly isV2: boolean
+  #hasWritten = false
 
   constructor(request: IncomingMessage, response: ServerResponse, stalled: StalledResponses) {
     this.request = request
     this.response = response
     this.#stalled = stalled
-  }
-
-  /** Whether the body is in one of Confluent's formats, whose clients expect Confluent's responses. */
-  get isV2(): boolean {
-    return /^\s*application\/vnd\.kafka\b/i.test(this.request.headers['content-type'] ?? '')
+    this.isV2 = /^\s*application\/vnd\.kafka\b/i.test(request.headers['content-type'] ?? '')
   }
 
   get wantsStream(): boolean {
@@ -95,15 +96,12 @@ export class Responder {
     const { request, response } = this
     this.status = status
     if (this.isClosed) return
-    response.writeHead(status, {
-      ...COMMON_HEADERS,
-      ...this.headers,
-      ...headers,
-      ...(status !== 204 && {
-        'Content-Type': this.isV2 ? V2_RESPONSE_TYPE : JSON_TYPE,
-        'Content-Length': Buffer.byteLength(json)
-      })
-    })
+    const fields: Record<string, string> = Object.assign({}, COMMON_HEADERS, this.headers, headers)
+    if (status !== 204) {
+      fields['Content-Type'] = this.isV2 ? V2_RESPONSE_TYPE : JSON_TYPE
+      fields['Content-Length'] = String(Buffer.byteLength(json))
+    }
+    response.writeHead(status, fields)
     response.end(json)
     // Discard an unread body. Closing the connection instead would reset it, and most clients would miss the response.
     if (!request.complete) request.resume()
@@ -124,7 +122,14 @@ export class Responder {
 
   /** Writes events. Returns a promise if no more may be written until it resolves. */
   write(events: string): Promise<void> | null {
-    return this.isClosed || this.response.write(events) ? null : this.#stalled.drained(this.response)
+    const { response } = this
+    const { socket } = response
+    if (this.isClosed) return null
+    // The response would defer the write, and the writes of thousands of readers would then survive a minor GC.
+    const isDirect = this.#hasWritten && socket?.writableLength === 0 && events.length <= DIRECT_WRITE_LENGTH
+    this.#hasWritten = true
+    if (isDirect) socket.write(events)
+    return isDirect || response.write(events) ? null : this.#stalled.drained(response)
   }
 
   fail(error: HttpError): void {

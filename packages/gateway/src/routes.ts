@@ -168,6 +168,7 @@ export class Query {
 
 /** Unlike URLSearchParams, rejects invalid UTF-8, which would make different keys equal. */
 export function decoded(component: string): string {
+  if (!component.includes('%')) return component
   try {
     return decodeURIComponent(component)
   } catch {

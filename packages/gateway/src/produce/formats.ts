@@ -11,8 +11,8 @@ const JSON_LINES_TYPE = /^application\/(x-)?(ndjson|jsonl|jsonlines|json-lines)$
 /** Version 1 has the same bodies. Without a format, the records are binary. */
 const V2_TYPE = /^application\/vnd\.kafka(?:\.(json|binary|text))?(?:\.v[12])?\+json$/
 
-/** Yields between steps. */
-export type Parse = (body: Buffer) => Generator<void, readonly NewRecord[]>
+/** Returns the records, or the steps that parse them. */
+export type Parse = (body: Buffer) => NewRecord[] | Generator<void, NewRecord[]>
 
 /** Checks everything but the body, and returns the function that parses the body. Both throw HttpError. */
 export function parserOf(topicRequest: TopicRequest): Parse {
@@ -33,9 +33,8 @@ export function parserOf(topicRequest: TopicRequest): Parse {
   const delayMs = delayOf(topicRequest)
   if (delayMs > 0) headers.push({ key: DELAY_HEADER, value: Buffer.from(String(delayMs)) })
   const recordOf = (value: Buffer): NewRecord => ({ key, value, headers, timestamp: null, partition })
-  return function* parse(body) {
-    return (JSON_LINES_TYPE.test(type) ? yield* jsonLines(textOf(body), batchBytesMax) : [body]).map(recordOf)
-  }
+  if (JSON_LINES_TYPE.test(type)) return body => jsonLines(textOf(body), batchBytesMax, recordOf)
+  return body => [recordOf(body)]
 }
 
 function headerOf(text: string): Header {
@@ -72,20 +71,24 @@ function delayOf({ query, topic: { name, retentionMs } }: TopicRequest): number 
 }
 
 /** Each line is checked, because `curl -d @FILE` removes the line breaks and would store one record. */
-function* jsonLines(text: string, batchBytesMax: number): Generator<void, Buffer[]> {
-  const values: Buffer[] = []
+function* jsonLines(
+  text: string,
+  batchBytesMax: number,
+  recordOf: (value: Buffer) => NewRecord
+): Generator<void, NewRecord[]> {
+  const records: NewRecord[] = []
   const lineAt = (index: number): string => `line ${text.slice(0, index).split(/\r\n?|\n/).length}`
   for (const { 0: line, index } of text.matchAll(/[^\r\n]+/g)) {
     yield
     if (line.trim() === '') continue
     if (line.length > batchBytesMax) throw recordTooLarge(lineAt(index))
-    checkCount(values.push(Buffer.from(line)))
+    checkCount(records.push(recordOf(Buffer.from(line))))
     try {
       JSON.parse(line)
     } catch (error) {
-      const hint = values.length === 1 ? '; with curl, send a file with --data-binary' : ''
+      const hint = records.length === 1 ? '; with curl, send a file with --data-binary' : ''
       throw invalidRecords(`${lineAt(index)} is not one JSON value: ${(error as Error).message}${hint}`)
     }
   }
-  return values
+  return records
 }

@@ -23,7 +23,8 @@ export interface StoredPart {
   readonly isDuplicate: boolean
 }
 
-interface WaitingPart extends Part {
+interface WaitingPart {
+  readonly part: Part
   readonly settle: (result: StoredPart | HttpError) => void
 }
 
@@ -55,7 +56,7 @@ export class PartitionQueue {
   }
 
   add(part: Part): Promise<StoredPart | HttpError> {
-    return new Promise(settle => void this.#waiting.push({ ...part, settle }))
+    return new Promise(settle => void this.#waiting.push({ part, settle }))
   }
 
   async #run(): Promise<void> {
@@ -73,7 +74,7 @@ export class PartitionQueue {
   #takeBatch(): WaitingPart[] {
     const ids = new Set<string | null>()
     let bytes = 0
-    const end = this.#waiting.findIndex(({ id, batchBytesMax, bytes: partBytes }, index) => {
+    const end = this.#waiting.findIndex(({ part: { id, batchBytesMax, bytes: partBytes } }, index) => {
       bytes += partBytes
       const isRepeat = id !== null && ids.size === ids.add(id).size
       return index > 0 && (isRepeat || bytes > Math.min(batchBytesMax, SHARED_BATCH_BYTES_MAX))
@@ -83,19 +84,19 @@ export class PartitionQueue {
 
   async #send(parts: readonly WaitingPart[]): Promise<void> {
     const { partitions } = this.#host
-    const request = { ...this.#name, batch: batchOf(parts) }
-    const outcome = await (parts[0]?.id === null ? partitions.append(request) : partitions.appendOnce(request))
+    const request = { ...this.#name, batch: batchOf(parts.map(({ part }) => part)) }
+    const outcome = await (parts[0]?.part.id === null ? partitions.append(request) : partitions.appendOnce(request))
     if (outcome instanceof Error) return this.#fail(parts, outcome)
     const { baseOffset, duplicates } = typeof outcome === 'number' ? { baseOffset: outcome, duplicates: [] } : outcome
     const originals = new Map(duplicates.map(({ batchIndex, offset }) => [batchIndex, offset]))
     const unsentParts: WaitingPart[] = []
     let batchIndex = 0
-    for (const part of parts) {
+    for (const waiting of parts) {
       const originalOffset = originals.get(batchIndex)
-      if (originalOffset !== undefined) part.settle({ baseOffset: originalOffset, isDuplicate: true })
-      else if (originals.size > 0) unsentParts.push(part)
-      else part.settle({ baseOffset: baseOffset + batchIndex, isDuplicate: false })
-      batchIndex += part.records.length
+      if (originalOffset !== undefined) waiting.settle({ baseOffset: originalOffset, isDuplicate: true })
+      else if (originals.size > 0) unsentParts.push(waiting)
+      else waiting.settle({ baseOffset: baseOffset + batchIndex, isDuplicate: false })
+      batchIndex += waiting.part.records.length
     }
     if (unsentParts.length > 0) await this.#send(unsentParts)
   }

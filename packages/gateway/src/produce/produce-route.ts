@@ -36,13 +36,18 @@ export class ProduceRoute {
     const asyncText = query.text('async') ?? 'false'
     if (asyncText !== 'true' && asyncText !== 'false') throw invalid('async must be true or false')
     const reservation = new Reservation(this.#memory)
-    const results = await this.#write(request, reservation).finally(() => reservation.release())
+    let results: readonly RecordResult[]
+    try {
+      results = await this.#write(request, reservation)
+    } finally {
+      reservation.release()
+    }
     const fields = responder.isV2
       ? { offsets: results.map(v2Result), key_schema_id: null, value_schema_id: null }
       : { records: results.map(ownResult) }
-    const errors = results.flatMap(({ error }) => error ?? [])
-    const error = errors.find(({ code }) => code === 'uncertain') ?? errors[0]
-    if (error !== undefined) throw requestError(error, results, fields)
+    const failed =
+      results.find(({ error }) => error?.code === 'uncertain') ?? results.find(({ error }) => error !== null)
+    if (failed?.error) throw requestError(failed.error, results, fields)
     if (asyncText === 'true') responder.send(204, '')
     else responder.json(200, fields)
   }
@@ -57,7 +62,8 @@ export class ProduceRoute {
     let bytes = body.length
     let records: readonly NewRecord[]
     try {
-      records = await slicedResultOrSync(clock, parse(body), SLICE_MS)
+      const parsed = parse(body)
+      records = Array.isArray(parsed) ? parsed : await slicedResultOrSync(clock, parsed, SLICE_MS)
       bytes = reserve(reservation, records)
     } finally {
       call.charge(bytes, clock.monotonicMs() - startedMs)
@@ -69,7 +75,7 @@ export class ProduceRoute {
     // The topic may have changed while the body arrived.
     const topic = this.#host.topic(request.topic.name) ?? request.topic
     checkPartitions(topic, records)
-    return this.#writer.write({ call, topic, records, idempotency })
+    return await this.#writer.write({ call, topic, records, idempotency })
   }
 }
 

@@ -73,8 +73,10 @@ export class Writer {
       return { partition, offset: null, isDuplicate: false, error: null }
     })
     const partsByPartition = split(write, results, this.#host.clock.wallMs())
-    if (records.length === 1 || (await this.#areValid(topic, partsByPartition)))
-      await Promise.all(Array.from(partsByPartition, ([partition, parts]) => this.#store(write, partition, parts)))
+    if (records.length > 1 && !(await this.#areValid(topic, partsByPartition))) return results
+    const stores: Promise<void>[] = []
+    for (const [partition, parts] of partsByPartition) stores.push(this.#store(write, partition, parts))
+    await (stores.length === 1 ? stores[0] : Promise.all(stores))
     return results
   }
 
@@ -137,17 +139,20 @@ export class Writer {
     }
   }
 
-  async #storePart(topic: string, partition: number, part: RequestPart): Promise<StoredPart | HttpError> {
-    const queueKey = `${topic}/${partition}/${part.id === null}`
+  #storePart(topic: string, partition: number, part: RequestPart): Promise<StoredPart | HttpError> {
+    const { mark } = part
+    const queueKey = `${topic}/${partition}/${mark === null}`
     let queue = this.#queues.get(queueKey)
     if (queue === undefined) {
       queue = new PartitionQueue(this.#host, { topic, partition }, () => this.#queues.delete(queueKey))
       this.#queues.set(queueKey, queue)
     }
-    const outcome = await queue.add(part)
-    if (outcome instanceof HttpError || !outcome.isDuplicate || part.mark === null) return outcome
-    const original = { topic, partition, offset: outcome.baseOffset }
-    return (await checkOriginal(this.#host.partitions, original, part.mark)) ?? outcome
+    if (mark === null) return queue.add(part)
+    return queue.add(part).then(async outcome => {
+      if (outcome instanceof HttpError || !outcome.isDuplicate) return outcome
+      const original = { topic, partition, offset: outcome.baseOffset }
+      return (await checkOriginal(this.#host.partitions, original, mark)) ?? outcome
+    })
   }
 }
 
@@ -177,5 +182,7 @@ function split(
     if (mark !== null) inputs[0] = withMark(inputs[0] as RecordInput, mark)
     return { records: inputs, results: partResults, bytes, batchBytesMax, id: mark?.id ?? null, mark }
   }
-  return new Map(Array.from(openParts, ([partition, parts]) => [partition, parts.map(close)]))
+  const closedParts = new Map<number, RequestPart[]>()
+  for (const [partition, parts] of openParts) closedParts.set(partition, parts.map(close))
+  return closedParts
 }

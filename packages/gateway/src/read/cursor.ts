@@ -4,7 +4,7 @@ import type { LogState, Outcome, Place, Topic } from '../host.ts'
 import { HttpError, positionGone, quoted } from '../http-error.ts'
 import { READ_PARTITIONS_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'
-import type { ChunkRecord } from './chunk.ts'
+import type { Chunk, ChunkRecord } from './chunk.ts'
 import { checkNotDeleted, type Feed, type FeedListener, type Feeds } from './feed.ts'
 import { belongsTo, EARLIEST, formatPosition, parsePosition } from './position.ts'
 
@@ -18,10 +18,13 @@ export interface CursorRequest {
   readonly key: string | null
 }
 
+export type Accept = (record: ChunkRecord) => boolean
+
 interface Track extends Place {
   readonly feed: Feed
   /** Why the last read has failed, or null. */
   problem: HttpError | null
+  isDue: boolean
 }
 
 export class Cursor implements FeedListener {
@@ -32,7 +35,7 @@ export class Cursor implements FeedListener {
   readonly #key: string | null
   readonly #tracks: Track[] = []
   /** The tracks that may have records, in the order of their turns. */
-  readonly #due = new Set<Track>()
+  readonly #due: Track[] = []
   #onChange: (() => void) | null = null
   /** The bytes that were read first for this reader, in search of its key. The reader resets it. */
   scannedBytes = 0
@@ -51,7 +54,12 @@ export class Cursor implements FeedListener {
 
   /** Whether `take` has work. */
   get isDue(): boolean {
-    return this.#due.size > 0
+    return this.#due.length > 0
+  }
+
+  /** Whether every partition can be read. */
+  get isAvailable(): boolean {
+    return this.#tracks.every(track => problemOf(track) === null)
   }
 
   get unavailablePartitions(): number[] {
@@ -86,7 +94,7 @@ export class Cursor implements FeedListener {
       if (track.offset < 0) track.offset = track.offset === EARLIEST ? state.logStartOffset : state.lastStableOffset
       checkNotDeleted(track, state)
       track.leaderEpoch = state.leaderEpoch
-      if (track.feed.isAhead(track)) this.#due.add(track)
+      if (track.feed.isAhead(track)) this.#enqueue(track)
     } catch (error) {
       // A partition can wait at its place while the others are read. Finding its end later would leave a gap.
       if (!(error instanceof HttpError) || !error.isRetriable || track.offset === LATEST) throw error
@@ -95,7 +103,14 @@ export class Cursor implements FeedListener {
   }
 
   #add(topic: Topic, { partition, offset, leaderEpoch }: Place): Track {
-    const track = { partition, offset, leaderEpoch, feed: this.#feeds.acquire(topic, partition), problem: null }
+    const track = {
+      partition,
+      offset,
+      leaderEpoch,
+      feed: this.#feeds.acquire(topic, partition),
+      problem: null,
+      isDue: false
+    }
     this.#tracks.push(track)
     return track
   }
@@ -109,7 +124,7 @@ export class Cursor implements FeedListener {
   #listenTo(feed: Feed): void {
     feed.listen(this)
     const track = this.#trackOf(feed)
-    if (track.problem === null && feed.isAhead(track)) this.#due.add(track)
+    if (track.problem === null && feed.isAhead(track)) this.#enqueue(track)
   }
 
   onFeedChanged(feed: Feed): void {
@@ -123,7 +138,7 @@ export class Cursor implements FeedListener {
   }
 
   #retry(track: Track): void {
-    if (track.feed.isAhead(track)) this.#due.add(track)
+    if (track.feed.isAhead(track)) this.#enqueue(track)
     else if (track.feed.isKnown) track.problem = null
   }
 
@@ -139,33 +154,55 @@ export class Cursor implements FeedListener {
 
   /**
    * Passes the next records of one partition to `accept`, until that returns false. The position is then after the
-   * record. Rejects with HttpError if the reader cannot continue without a gap.
+   * record. Returns a promise unless the records were cached. It rejects with HttpError if the reader cannot continue
+   * without a gap.
    */
-  async take(accept: (record: ChunkRecord) => boolean): Promise<void> {
-    const [track] = this.#due
-    if (track === undefined) return
+  take(accept: Accept): Promise<void> | null {
+    const track = this.#due[0]
+    if (track === undefined) return null
+    const chunk = track.feed.isAhead(track) ? track.feed.cached(track) : null
+    if (chunk === undefined) return this.#readAndTake(track, accept)
+    this.#takeFrom(track, chunk, accept)
+    return null
+  }
+
+  async #readAndTake(track: Track, accept: Accept): Promise<void> {
     try {
-      const { feed } = track
-      const chunk = feed.isAhead(track) ? (feed.cached(track) ?? (await feed.read(track))) : null
-      track.problem = null
-      if (chunk !== null) {
-        if (this.#key !== null && !chunk.isUsed) this.scannedBytes += chunk.readBytes
-        chunk.isUsed = true
-        const records = chunk.recordsOf(this.#key)
-        for (let index = firstFrom(records, track.offset); index < records.length; index++) {
-          const record = records[index] as ChunkRecord
-          track.offset = record.record.offset + 1
-          // The partition keeps its turn, because its chunk is cached now.
-          if (!accept(record) && index + 1 < records.length) return
-        }
-        track.offset = chunk.nextOffset
-      }
+      this.#takeFrom(track, await track.feed.read(track), accept)
     } catch (error) {
       if (!(error instanceof HttpError) || !error.isRetriable) throw error
       track.problem = error
+      this.#dequeue(track)
     }
-    this.#due.delete(track)
-    if (track.problem === null && track.feed.isAhead(track)) this.#due.add(track)
+  }
+
+  #takeFrom(track: Track, chunk: Chunk | null, accept: Accept): void {
+    track.problem = null
+    if (chunk !== null) {
+      if (this.#key !== null && !chunk.isUsed) this.scannedBytes += chunk.readBytes
+      chunk.isUsed = true
+      const records = chunk.recordsOf(this.#key)
+      for (let index = firstFrom(records, track.offset); index < records.length; index++) {
+        const record = records[index] as ChunkRecord
+        track.offset = record.record.offset + 1
+        // The partition keeps its turn, because its chunk is cached now.
+        if (!accept(record) && index + 1 < records.length) return
+      }
+      track.offset = chunk.nextOffset
+    }
+    this.#dequeue(track)
+    if (track.feed.isAhead(track)) this.#enqueue(track)
+  }
+
+  #enqueue(track: Track): void {
+    if (!track.isDue) this.#due.push(track)
+    track.isDue = true
+  }
+
+  /** `track` is the first in the queue. */
+  #dequeue(track: Track): void {
+    this.#due.shift()
+    track.isDue = false
   }
 
   close(): void {

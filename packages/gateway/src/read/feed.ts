@@ -109,6 +109,7 @@ export class Feed {
   #endOffset = -1
   #leaderEpoch = -1
   #isWatching = false
+  #hasChanged = false
 
   constructor(feeds: Feeds, topic: Topic, partition: number) {
     this.#feeds = feeds
@@ -152,7 +153,7 @@ export class Feed {
     }
     if (isNewEpoch || lastStableOffset > this.#endOffset) {
       this.#endOffset = lastStableOffset
-      this.#notify()
+      this.#hasChanged = true
     }
     return outcome
   }
@@ -189,6 +190,7 @@ export class Feed {
       if (index >= 1000 && index >= jobs.length / 2) index -= jobs.splice(0, index).length
     }
     jobs.length = 0
+    this.#notify()
   }
 
   async #load(place: Place): Promise<Chunk | null> {
@@ -234,7 +236,11 @@ export class Feed {
         const outcome = await this.#follow({ partition: this.partition, offset, leaderEpoch: -1 }, FOLLOW_WAIT_MS)
         const hadProblem = this.problem !== null
         this.problem = this.#problemOf(outcome)
-        if (hadProblem !== (this.problem !== null)) this.#notify()
+        this.#hasChanged ||= hadProblem !== (this.problem !== null)
+        // Read ahead, so that the readers at the old end find their chunk. Each reports a failure when it reads itself.
+        if (offset >= 0 && offset < this.#endOffset && this.#listeners.size > 1)
+          await this.read({ partition: this.partition, offset, leaderEpoch: this.#leaderEpoch }).catch(() => null)
+        this.#notify()
         if (this.problem !== null && this.#listeners.size > 0) await sleep(this.#feeds.host.clock, RETRY_MS)
       }
     } finally {
@@ -254,6 +260,8 @@ export class Feed {
   }
 
   #notify(): void {
+    if (!this.#hasChanged) return
+    this.#hasChanged = false
     for (const listener of this.#listeners) listener.onFeedChanged(this)
   }
 }

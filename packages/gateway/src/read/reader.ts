@@ -1,9 +1,8 @@
 // What a page and a stream share: waiting for records, and the checks that continue while a reader is connected.
-import type { Timer } from '@streambus/base'
 import type { GatewayHost } from '../host.ts'
 import { HttpError } from '../http-error.ts'
 import { forbidden, type TopicRequest } from '../topic-request.ts'
-import type { Cursor } from './cursor.ts'
+import type { Accept, Cursor } from './cursor.ts'
 
 export class Reader {
   readonly host: GatewayHost
@@ -11,9 +10,10 @@ export class Reader {
   readonly cursor: Cursor
   /** The reader must respond now, so that its client reconnects. */
   isReleased = false
+  /** Called on each change, tick or disconnect. */
+  onWake: (() => void) | null = null
   #isTickDue = false
   #throttledUntilMs = 0
-  #wake: (() => void) | null = null
 
   constructor(host: GatewayHost, request: TopicRequest, cursor: Cursor) {
     this.host = host
@@ -27,11 +27,7 @@ export class Reader {
     return this.isReleased || this.request.responder.isClosed
   }
 
-  readonly wake = (): void => {
-    const wake = this.#wake
-    this.#wake = null
-    wake?.()
-  }
+  readonly wake = (): void => this.onWake?.()
 
   /** Called every second. */
   tick(): void {
@@ -39,12 +35,14 @@ export class Reader {
     this.wake()
   }
 
-  /** Resolves on the next change, tick or disconnect, and at the latest after `timeoutMs`. */
-  wait(timeoutMs: number | null = null): Promise<void> {
+  /** Resolves at the next wake, and at the latest after `timeoutMs`. */
+  wait(timeoutMs: number): Promise<void> {
+    const { onWake } = this
     return new Promise(resolve => {
-      const timer: Timer | null = timeoutMs === null ? null : this.host.clock.after(timeoutMs, this.wake)
-      this.#wake = () => {
-        timer?.cancel()
+      const timer = this.host.clock.after(timeoutMs, this.wake)
+      this.onWake = () => {
+        this.onWake = onWake
+        timer.cancel()
         resolve()
       }
     })
@@ -82,9 +80,15 @@ export class Reader {
   }
 
   /** Like `Cursor.take`. A search for a key costs the quota what a Kafka consumer would have fetched. */
-  async take(accept: Parameters<Cursor['take']>[0]): Promise<void> {
+  take(accept: Accept): Promise<void> | null {
+    const reading = this.cursor.take(accept)
+    if (reading !== null) return reading.then(() => this.#chargeScan())
+    this.#chargeScan()
+    return null
+  }
+
+  #chargeScan(): void {
     const { cursor } = this
-    await cursor.take(accept)
     if (cursor.scannedBytes > 0) this.#charge(cursor.scannedBytes)
     cursor.scannedBytes = 0
   }

@@ -32,33 +32,52 @@ export class EventStream {
     this.#events = `retry: ${RECONNECT_MS}\n`
     this.#addStatus()
     // An unreadable batch must get an error status when the client reconnects, or it would reconnect for ever.
-    if (cursor.isDue) await this.#take()
+    await reader.take(this.#accept)
     if (request.responder.isClosed) return
     request.responder.beginStream()
     await this.#flush()
-    while (!reader.isDone) {
-      if (reader.checkIfDue()) this.#onTick()
-      const { throttleMs } = reader
-      if (this.#events !== '') await this.#flush()
-      else if (throttleMs > 0) await reader.wait(throttleMs)
-      else await (cursor.isDue ? this.#take() : reader.wait())
-    }
+    await new Promise<void>((resolve, reject) => this.#pump(resolve, reject)).finally(() => (reader.onWake = null))
     if (reader.isReleased) throw new HttpError('unavailable', host.unavailableReason() ?? 'reconnect to continue')
   }
 
-  async #take(): Promise<void> {
+  /** Sends records whenever the reader wakes. A cached record needs no promise, which matters with many readers. */
+  #pump(onDone: () => void, onError: (error: unknown) => void): void {
     const reader = this.#reader
-    try {
-      await reader.take(this.#accept)
-    } catch (error) {
-      // The client must resume at the cause of the error, not before the records of other keys that precede it.
-      if (reader.request.responder.response.headersSent) {
-        this.#addStatus({ isForced: true })
-        await this.#flush()
+    const run = (): void => {
+      reader.onWake = null
+      try {
+        const pending = this.#sendWhatIsDue()
+        if (pending !== null) pending.then(run, onError)
+        else if (reader.isDone) onDone()
+        else reader.onWake = run
+      } catch (error) {
+        onError(error)
       }
-      throw error
     }
-    if (!reader.cursor.isDue && !this.#isSentUpToDate) this.#addStatus()
+    run()
+  }
+
+  /** Returns a promise if it must be called again after a wait. */
+  #sendWhatIsDue(): Promise<void> | null {
+    const reader = this.#reader
+    while (!reader.isDone) {
+      if (reader.checkIfDue()) this.#onTick()
+      if (!reader.cursor.isDue && !this.#isSentUpToDate) this.#addStatus()
+      const draining = this.#flush()
+      if (draining !== null || !reader.cursor.isDue) return draining
+      const { throttleMs } = reader
+      if (throttleMs > 0) return reader.wait(throttleMs)
+      const reading = reader.take(this.#accept)
+      if (reading !== null) return reading.catch((error: unknown) => this.#failAtPosition(error))
+    }
+    return null
+  }
+
+  /** The client must resume at the cause of the error, not before the records of other keys that precede it. */
+  async #failAtPosition(error: unknown): Promise<never> {
+    this.#addStatus({ isForced: true })
+    await this.#flush()
+    throw error
   }
 
   readonly #accept = ({ json }: ChunkRecord): boolean => {
@@ -70,7 +89,7 @@ export class EventStream {
 
   #onTick(): void {
     const { host, cursor } = this.#reader
-    if (!cursor.isDue || cursor.unavailablePartitions.length > 0) this.#addStatus()
+    if (!cursor.isAvailable || (host.isIsolated() && !cursor.isDue)) this.#addStatus()
     const nowMs = host.clock.monotonicMs()
     if (nowMs < this.#keepAliveMs) return
     this.#keepAliveMs = nowMs + KEEP_ALIVE_MS
@@ -94,6 +113,7 @@ export class EventStream {
   #flush(): Promise<void> | null {
     const reader = this.#reader
     const events = this.#events
+    if (events === '') return null
     if (this.#recordCount > 0) {
       reader.checkAccess()
       reader.sent(this.#recordCount, events)
