@@ -1,5 +1,6 @@
 // Reports the HTTP gateway's requests and denials to the metrics, the log and the audit log.
 import type { GatewayReporter } from '@streambus/gateway'
+import type { Counter } from '@streambus/metrics'
 import type { AuditEvents } from '../../observability/audit/audit-events.ts'
 import { clientText } from '../../observability/logs/log.ts'
 import type { Telemetry } from '../../observability/telemetry.ts'
@@ -11,9 +12,13 @@ export interface ReporterOptions extends Telemetry {
 
 export function gatewayReporter({ metrics: { cells }, log, repeated, audit }: ReporterOptions): GatewayReporter {
   const records = { in: cells.gatewayRecords.child('in'), out: cells.gatewayRecords.child('out') }
+  /** Finding a series by its labels takes about 4 % of a POST. */
+  let last: { method: string; route: string; status: number; counter: Counter } | null = null
   return {
     responded(method, route, status, durationMs) {
-      cells.gatewayRequests.child(method, route, String(status)).add(1)
+      if (last?.method !== method || last.route !== route || last.status !== status)
+        last = { method, route, status, counter: cells.gatewayRequests.child(method, route, String(status)) }
+      last.counter.add(1)
       if (method === 'POST') cells.gatewayPostDuration.observe(durationMs / 1000)
     },
     transferred: (direction, recordCount) => records[direction].add(recordCount),
