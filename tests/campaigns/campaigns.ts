@@ -139,13 +139,12 @@ const WITH_TOOLS: readonly Campaign[] = [
   })),
   { name: 'migration --mirror-maker', args: '--seed SEED', seconds: 240, needs: [...JAVA, 'jq'] },
   { name: 'registry', seconds: 120, needs: ['python3', 'go'], optional: /serializers are not on Maven Central/ },
-  // It skips each part whose tools are missing.
   {
     name: 'http',
     args: '--seed SEED --faults SIZE',
     seconds: 240,
     size: [6, 10],
-    smoke: '--seed SEED --only ledger --faults 1'
+    needs: ['nginx', 'python3']
   },
   { name: 'registry-interop', seconds: 60, needs: CLIENTS, install: installCodecs },
   { name: 'json-schema', args: '$STREAMBUS_TEST_JSON_SUITE', seconds: 5, needs: ['$STREAMBUS_TEST_JSON_SUITE'] },
