@@ -247,6 +247,6 @@ test('clients that do not read are disconnected once they hold too much memory',
   await post(url, 'x'.repeat(8_000_000))
   const responses = []
   for (let count = 0; count < 18; count++) responses.push((await open('GET', url)).on('error', () => {}))
-  expect(await broker.registry.metrics()).toContain('\nstreambus_gateway_slow_readers_total 2\n')
+  expect(await broker.registry.metrics()).toMatch(/^streambus_gateway_slow_readers_total 2$/m)
   for (const response of responses) response.destroy()
 })
