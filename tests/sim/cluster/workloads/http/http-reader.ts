@@ -91,9 +91,12 @@ export class HttpReader {
     )
     // A reader that has missed deleted records must get 410.
     const deleted = ledger.isCompacted || ledger.isUnchecked ? [] : ledger.committed()
+    // Replicas compact independently, so an earlier leader may have removed a record that this one still has.
+    const isRemovable = ({ key, offset, value }: ReadRecord): boolean =>
+      ledger.isCompacted && (value === null || records.some(later => later.offset > offset && later.key === key))
     const missing = [
       ...deleted.filter(({ offset }) => offset >= firstOffset && offset < startOffset),
-      ...records.filter(({ offset }) => offset >= firstOffset || this.#from === 'earliest')
+      ...records.filter(record => (record.offset >= firstOffset || this.#from === 'earliest') && !isRemovable(record))
     ].find(({ key, offset, value }) => key === (this.#key ?? key) && receivedValues.get(offset) !== value)
     if (missing !== undefined) return `${this.#name} lacks the record at ${missing.offset} of ${labelOf(ledger)}`
     const offsets = new Set(records.map(({ offset }) => offset))
