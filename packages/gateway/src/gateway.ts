@@ -84,6 +84,7 @@ export class Gateway {
     const { request } = responder
     const signature = query.text('signature')
     const identity = await (signature === null ? host.logIn(request) : this.#signerOf(request, scope, signature))
+    if (identity === 'busy') throw new HttpError('too_many_requests', 'too many logins are waiting for their check')
     if (identity === null) throw new HttpError('unauthorized', 'the login is missing or wrong', { headers: CHALLENGE })
     const operation = action === 'produce' ? 'WRITE' : 'READ'
     const call = host.call({ identity, clientId, operation, topic: scope.topic })

@@ -136,8 +136,8 @@ export interface GatewayHost {
   isUpToDate(): Promise<boolean>
   topic(name: string): Topic | undefined
   isLoginRequired(): boolean
-  /** Resolves with null if the login is missing or wrong, which the host has then reported. */
-  logIn(request: IncomingMessage): Identity | Promise<Identity | null>
+  /** Null if the login is missing or wrong, which the host has then reported. `busy` if too many wait for a check. */
+  logIn(request: IncomingMessage): Identity | Promise<Identity | 'busy' | null>
   call(request: CallRequest): Call
   /** The origins of the web pages that may use the gateway. */
   allowedOrigins(): readonly string[]

@@ -31,14 +31,18 @@ export class StalledResponses {
   /** Resolves when the socket has taken what was written, or the response has ended. */
   drained(response: ServerResponse): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
+    const { socket } = response.req
     const timer = this.#host.clock.after(STALL_MS_MAX, () => this.#disconnect(response))
     const onDone = (): void => {
       timer.cancel()
       response.off('drain', onDone).off('close', onDone)
+      socket.off('close', onDone)
       this.#remove(response)
       resolve()
     }
     response.on('drain', onDone).on('close', onDone)
+    // In Node 22, a pipelined response reports no close before it has the socket.
+    socket.setMaxListeners(0).on('close', onDone)
     this.#bytesByResponse.set(response, response.writableLength)
     this.#bytes += response.writableLength
     for (const [oldest] of this.#bytesByResponse) {

@@ -39,10 +39,11 @@ test('of a repeated or escaped name, the last value is stored', () => {
 
 test.for([
   [`{"records":[{"value":${'['.repeat(2000)}${']'.repeat(2000)}}]}`, 'levels'],
-  [`{"records":[{"value":[${'0,'.repeat(200_000)}0]}]}`, 'max.message.bytes'],
+  [`{"records":[{"value":[${'0,'.repeat(400_000)}0]}]}`, 'max.message.bytes'],
   ['{"records":[{"value":"a}]}', 'not closed'],
   ['{"records":[{"value":1},,{"value":2}]}', 'not valid JSON'],
   ['{"records":[{"value":1]]}', 'records[0] is not valid JSON'],
+  ['{"records":[{not json]],"records":[{}]}', 'repeats a field'],
   ['{"records":[{},[0]]}', 'records[1] must be an object']
 ] as const)('a costly or malformed v2 body is rejected: %#', ([body, cause]) => {
   expect(() => parse(body, 'json')).toThrow(cause)

@@ -1,7 +1,7 @@
 // Readers on a fake broker, whose clock and reads the tests control.
 import { once } from 'node:events'
 import http from 'node:http'
-import type { AddressInfo } from 'node:net'
+import net, { type AddressInfo } from 'node:net'
 import { Gateway, type GatewayHost } from '@streambus/gateway'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { ManualClock } from '@streambus/testkit'
@@ -70,6 +70,16 @@ test('the readers of one tail share one read', async () => {
   expect(counts.reads).toBe(3)
   expect((await get(url)).status, 'a tenth of the connections is left for writers').toBe(429)
   for (const each of streams) each.close()
+  await expect.poll(() => counts.readers).toBe(0)
+})
+
+test('a connection has one reader, however many reads it pipelines', async () => {
+  const { url, counts } = await fakeBroker()
+  const socket = net.connect(Number(new URL(url).port), '127.0.0.1')
+  socket.write('GET /topics/t HTTP/1.1\r\nHost: a\r\nAccept: text/event-stream\r\n\r\n'.repeat(5))
+  await once(socket, 'data')
+  expect(counts.readers).toBe(1)
+  socket.destroy()
   await expect.poll(() => counts.readers).toBe(0)
 })
 

@@ -216,6 +216,8 @@ test('accepts no kind of login that every Kafka listener rejects, unless it is e
   }
   expect(await statusWith({})).toBe(401)
   expect(await statusWith({ 'listener.name.http.sasl.enabled.mechanisms': 'SCRAM-SHA-512' })).toBe(200)
+  const own = { listeners: 'PLAINTEXT://127.0.0.1:0', 'listener.name.http.sasl.enabled.mechanisms': 'OAUTHBEARER' }
+  expect(await statusWith(own), 'mechanisms of its own require a login').toBe(401)
 })
 
 test('limits the connections of an address, and a silent one does not delay the shutdown', async () => {

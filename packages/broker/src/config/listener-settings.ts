@@ -103,17 +103,19 @@ export interface GatewayLoginRules {
 
 /**
  * Enabling the HTTP gateway must not open a secured broker. So it requires a login if any Kafka listener does, and
- * accepts only the kinds of login that one of them accepts, unless it has mechanisms of its own.
+ * accepts only the kinds of login that one of them accepts. Mechanisms of its own replace theirs.
  */
 export function gatewayLoginRules(config: ListenerConfig, layers: DynamicLayers): GatewayLoginRules {
   const clientAuths = config.listeners
     .filter(({ name }) => protocolOf(config, name) === 'SSL')
     .map(({ name }) => resolveListener(config, layers, name)['ssl.client.auth'])
-  const isLoginRequired = clientAuths.includes('required') || config.protocols.some(each => each.startsWith('SASL_'))
+  const hasOwnMechanisms = config.ofListeners.has('listener.name.http.sasl.enabled.mechanisms')
+  const isLoginRequired =
+    hasOwnMechanisms || clientAuths.includes('required') || config.protocols.some(each => each.startsWith('SASL_'))
   const saslListeners = config.listeners
     .map(({ name }) => name)
     .filter(name => protocolOf(config, name)?.includes('SASL'))
-  const mechanisms = (config.ofListeners.has('listener.name.http.sasl.enabled.mechanisms') ? ['HTTP'] : saslListeners)
+  const mechanisms = (hasOwnMechanisms ? ['HTTP'] : saslListeners)
     .flatMap(name => resolveListener(config, layers, name)['sasl.enabled.mechanisms'])
     .map(mechanism => (mechanism === 'OAUTHBEARER' ? mechanism : 'PLAIN'))
   const acceptsCertificates = !isLoginRequired || clientAuths.some(each => each !== 'none')

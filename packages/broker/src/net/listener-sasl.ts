@@ -7,7 +7,7 @@ import { Authentication, type AuthenticationReporter, type SaslConfig } from '..
 import { parseJaas, usersOfJaas } from '../security/sasl/jaas.ts'
 import type { MechanismName, SaslServer } from '../security/sasl/mechanism.ts'
 import { oauthBearer, type VerifyToken } from '../security/sasl/oauth-bearer.ts'
-import { checkPassword, plain } from '../security/sasl/plain.ts'
+import { type CheckPassword, checkPassword, plain } from '../security/sasl/plain.ts'
 import { scram } from '../security/sasl/scram.ts'
 import type { Session } from '../security/session.ts'
 import type { OauthOptions } from './listener-oauth.ts'
@@ -15,7 +15,7 @@ import type { OauthOptions } from './listener-oauth.ts'
 export interface SaslOptions extends OauthOptions {
   readonly config: Config
   readonly image: MetadataImage
-  /** Whether SCRAM also enables PLAIN for its users, because HTTP clients can only send their password. */
+  /** HTTP clients can only send their password, so SCRAM then also enables PLAIN for its users. */
   readonly isHttp?: boolean
   /** Creates the callbacks that report one connection's authentication. `isUser` tests whether a username exists. */
   readonly reporterOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationReporter
@@ -38,8 +38,10 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
   const verifyToken = mechanisms.includes('OAUTHBEARER')
     ? await (await import('./listener-oauth.ts')).openTokenVerifier(listener, settingsOf('OAUTHBEARER'), options)
     : null
+  const checkNow: CheckPassword = (user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })
+  const check = options.isHttp === true ? oneAtATime(checkNow) : checkNow
   const servers: Readonly<Record<MechanismName, () => SaslServer>> = {
-    PLAIN: () => plain((user, password) => checkPassword(user, password, { listed, scram: image.scramUsers })),
+    PLAIN: () => plain(check),
     'SCRAM-SHA-256': () => scram('SCRAM-SHA-256', image.scramUsers),
     'SCRAM-SHA-512': () => scram('SCRAM-SHA-512', image.scramUsers),
     OAUTHBEARER: () => oauthBearer(verifyToken as VerifyToken)
@@ -62,6 +64,15 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
         session.principal = principal
       }
     })
+}
+
+/** Any HTTP request can cause a check, and fsyncs wait in the same thread pool. */
+function oneAtATime(check: CheckPassword): CheckPassword {
+  let lastCheck: Promise<unknown> = Promise.resolve()
+  return (user, password) => {
+    const run = (): ReturnType<CheckPassword> => check(user, password)
+    return (lastCheck = lastCheck.then(run, run)) as ReturnType<CheckPassword>
+  }
 }
 
 /** The PLAIN users of a JAAS entry; empty for another mechanism's entry. Throws a message for the operator. */

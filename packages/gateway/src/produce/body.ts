@@ -1,6 +1,8 @@
 // Reads request bodies, within a memory limit that all requests share.
 import { promisify } from 'node:util'
 import { brotliDecompress, gunzip, inflate, zstdDecompress } from 'node:zlib'
+import type { Clock } from '@streambus/base'
+import { afterTurn } from '@streambus/base/scheduling'
 import type { IncomingMessage } from '../host.ts'
 import { HttpError, quoted } from '../http-error.ts'
 import { BODIES_BYTES_MAX, BODY_BYTES_MAX, RECORDS_MAX } from '../limits.ts'
@@ -23,8 +25,20 @@ const CHUNKS_MAX = 2 * RECORDS_MAX
 /** The memory of all requests that are being written. */
 export class BodyMemory {
   bytes = 0
-  /** Bodies are decompressed one at a time, because their sizes are unknown until then. */
-  decompression: Promise<unknown> = Promise.resolve()
+  readonly #clock: Clock
+  #lastExpansion: Promise<unknown> = Promise.resolve()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Decompresses or parses one body at a time, because its memory can be reserved only once its size is known. */
+  expand<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#lastExpansion.then(work)
+    const nextTurn = (): Promise<void> => new Promise(resolve => afterTurn(this.#clock, resolve))
+    this.#lastExpansion = result.then(nextTurn, nextTurn)
+    return result
+  }
 }
 
 /** The memory of one request. */
@@ -99,12 +113,8 @@ function decompressed(bytes: Buffer, decompress: Decompress, reservation: Reserv
     if (error !== null) throw error
     return body
   }
-  const result = reservation.memory.decompression.then(run)
-  reservation.memory.decompression = result.then(ignore, ignore)
-  return result
+  return reservation.memory.expand(run)
 }
-
-function ignore(): void {}
 
 function tooLarge(subject: string): HttpError {
   return new HttpError('too_large', `${subject} exceeds ${BODY_BYTES_MAX} bytes; send fewer records per request`)

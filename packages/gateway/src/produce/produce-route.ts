@@ -16,6 +16,8 @@ const RECORD_MEMORY_BYTES = 400
 const HEADER_MEMORY_BYTES = 50
 /** Of one request's records. Each record of a batch repeats the key and the headers of the URL. */
 const RECORDS_BYTES_MAX = BODIES_BYTES_MAX - 2 * BODY_BYTES_MAX
+/** Such a body has too few records to need a turn of its own. */
+const SMALL_BODY_BYTES = 4096
 const V2_PERMANENT_ERROR = 50002
 const V2_RETRIABLE_ERROR = 50003
 const OTHER_RECORD_FAILED = 'not stored, because another record of the request has failed'
@@ -23,11 +25,12 @@ const OTHER_RECORD_FAILED = 'not stored, because another record of the request h
 export class ProduceRoute {
   readonly #host: GatewayHost
   readonly #writer: Writer
-  readonly #memory = new BodyMemory()
+  readonly #memory: BodyMemory
 
   constructor(host: GatewayHost) {
     this.#host = host
     this.#writer = new Writer(host)
+    this.#memory = new BodyMemory(host.clock)
   }
 
   /** Rejects with HttpError. */
@@ -58,16 +61,19 @@ export class ProduceRoute {
     const parse = parserOf(request)
     const key = idempotencyKeyOf(request)
     const body = await readBody(responder.request, reservation)
-    const startedMs = clock.monotonicMs()
-    let bytes = body.length
-    let records: readonly NewRecord[]
-    try {
-      const parsed = parse(body)
-      records = Array.isArray(parsed) ? parsed : await slicedResultOrSync(clock, parsed, SLICE_MS)
-      bytes = reserve(reservation, records)
-    } finally {
-      call.charge(bytes, clock.monotonicMs() - startedMs)
+    const parseAndReserve = async (): Promise<readonly NewRecord[]> => {
+      const startedMs = clock.monotonicMs()
+      let bytes = body.length
+      try {
+        const parsed = parse(body)
+        const records = Array.isArray(parsed) ? parsed : await slicedResultOrSync(clock, parsed, SLICE_MS)
+        bytes = reserve(reservation, records)
+        return records
+      } finally {
+        call.charge(bytes, clock.monotonicMs() - startedMs)
+      }
     }
+    const records = await (body.length <= SMALL_BODY_BYTES ? parseAndReserve() : this.#memory.expand(parseAndReserve))
     // The window of an idempotency key starts at its record's timestamp.
     if (key !== null && records.some(({ timestamp }) => timestamp !== null))
       throw invalidRecords('a request with an Idempotency-Key cannot set timestamps; put the time into a header')

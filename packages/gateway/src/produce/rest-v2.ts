@@ -14,7 +14,7 @@ const BASE64 = /^[\w+/-]*={0,2}$/
 /** Of the body without its records' objects, which has little more than their separators. */
 const OUTLINE_LENGTH_MAX = 2 * 1024 * 1024
 /** Escapes make a record's source longer than its bytes. */
-const SOURCE_LENGTH_FACTOR = 3
+const SOURCE_LENGTH_FACTOR = 6
 
 export interface V2Options {
   readonly format: V2Format
@@ -40,6 +40,7 @@ export function* v2Records(text: string, options: V2Options): Generator<void, Ne
       records.push(recordOf(source, where, options))
       yield
     }
+    if (sources.length > records.length) throw invalidRecords('the body repeats a field')
     return records
   } catch (error) {
     throw error instanceof SyntaxError ? invalidRecords(`${where} is not valid JSON: ${error.message}`) : error

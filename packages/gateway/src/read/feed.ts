@@ -130,7 +130,7 @@ export class Feed {
 
   listen(listener: FeedListener): void {
     this.#listeners.add(listener)
-    if (!this.#isWatching) this.#watch().catch((error: unknown) => this.#feeds.host.reporter.failed(error))
+    if (!this.#isWatching) void this.#watch()
   }
 
   unlisten(listener: FeedListener): void {
@@ -229,33 +229,31 @@ export class Feed {
 
   async #watch(): Promise<void> {
     this.#isWatching = true
-    try {
-      while (this.#listeners.size > 0) {
-        // After a problem, the end may have moved back.
-        const offset = this.problem === null ? this.#endOffset : -1
-        const outcome = await this.#follow({ partition: this.partition, offset, leaderEpoch: -1 }, FOLLOW_WAIT_MS)
-        const hadProblem = this.problem !== null
-        this.problem = this.#problemOf(outcome)
-        this.#hasChanged ||= hadProblem !== (this.problem !== null)
-        // Read ahead, so that the readers at the old end find their chunk. Each reports a failure when it reads itself.
-        if (offset >= 0 && offset < this.#endOffset && this.#listeners.size > 1)
-          await this.read({ partition: this.partition, offset, leaderEpoch: this.#leaderEpoch }).catch(() => null)
-        this.#notify()
-        if (this.problem !== null && this.#listeners.size > 0) await sleep(this.#feeds.host.clock, RETRY_MS)
-      }
-    } finally {
-      this.problem = null
-      this.#isWatching = false
+    while (this.#listeners.size > 0) {
+      // After a problem, the end may have moved back.
+      const offset = this.problem === null ? this.#endOffset : -1
+      const problem = await this.#awaitRecords(offset)
+      this.#hasChanged ||= (problem === null) !== (this.problem === null)
+      this.problem = problem
+      // Read ahead, so that the readers at the old end find their chunk. Each reports a failure when it reads itself.
+      if (offset >= 0 && offset < this.#endOffset && this.#listeners.size > 1)
+        await this.read({ partition: this.partition, offset, leaderEpoch: this.#leaderEpoch }).catch(() => null)
+      this.#notify()
+      if (problem !== null && this.#listeners.size > 0) await sleep(this.#feeds.host.clock, RETRY_MS)
     }
+    this.problem = null
+    this.#isWatching = false
   }
 
-  #problemOf(outcome: Outcome<LogState>): HttpError | null {
+  /** Resolves with the problem, or null. */
+  async #awaitRecords(offset: number): Promise<HttpError | null> {
     try {
-      this.observe(outcome)
+      this.observe(await this.#follow({ partition: this.partition, offset, leaderEpoch: -1 }, FOLLOW_WAIT_MS))
       return null
     } catch (error) {
-      if (!(error instanceof HttpError)) throw error
-      return error.isRetriable ? error : new HttpError('unavailable', `partition ${this.partition} was truncated`)
+      if (error instanceof HttpError && error.isRetriable) return error
+      if (!(error instanceof HttpError)) this.#feeds.host.reporter.failed(error)
+      return new HttpError('unavailable', `the end of partition ${this.partition} is unknown`)
     }
   }
 

@@ -17,6 +17,7 @@ export class ReadRoute {
   readonly #feeds: Feeds
   readonly #readersMax: number
   readonly #readers = new Set<Reader>()
+  readonly #readingSockets = new WeakSet<object>()
   #timer: Timer | null = null
 
   constructor(host: GatewayHost, readersMax: number) {
@@ -37,9 +38,13 @@ export class ReadRoute {
     if (reason !== null) throw new HttpError('unavailable', reason)
     if (this.#readers.size >= this.#readersMax)
       throw new HttpError('too_many_requests', `this broker has ${this.#readersMax} readers`, { retryMs: 5000 })
+    // Otherwise one connection could pipeline enough reads to lock out all other readers.
+    const { socket } = responder.request
+    if (this.#readingSockets.has(socket)) throw new HttpError('too_many_requests', 'this connection is already reading')
     const cursorRequest = { topic, partition, from, key: query.text('key') }
     const reader = new Reader(this.#host, request, new Cursor(this.#feeds, cursorRequest))
     this.#readers.add(reader)
+    this.#readingSockets.add(socket)
     this.#onReadersChanged()
     try {
       await reader.cursor.open(cursorRequest)
@@ -47,6 +52,7 @@ export class ReadRoute {
     } finally {
       reader.close()
       this.#readers.delete(reader)
+      this.#readingSockets.delete(socket)
       this.#onReadersChanged()
     }
   }

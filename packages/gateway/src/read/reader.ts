@@ -20,7 +20,7 @@ export class Reader {
     this.request = request
     this.cursor = cursor
     // A pipelined request's response has no socket yet, and so would report no close.
-    request.responder.request.socket.setMaxListeners(0).on('close', this.wake)
+    request.responder.request.socket.on('close', this.wake)
   }
 
   get isDone(): boolean {

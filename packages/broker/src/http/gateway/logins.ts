@@ -17,6 +17,8 @@ import { type CallOptions, openSession } from './callers.ts'
 /** Checking a password takes milliseconds. A changed password therefore stays valid for this long. */
 const CACHE_MS = 10_000
 const CACHE_MAX = 10_000
+/** Passwords are checked one at a time, so this is a wait of about two seconds. */
+const PENDING_MAX = 256
 
 export interface LoginOptions extends Pick<CallOptions, 'track'> {
   readonly config: Config
@@ -28,11 +30,18 @@ export interface LoginOptions extends Pick<CallOptions, 'track'> {
 
 type User = Omit<Identity, 'host'>
 
+interface Login {
+  readonly user: Promise<User | null>
+  /** Infinity during the check. */
+  untilMs: number
+}
+
 export class Logins {
   readonly #options: LoginOptions
   /** By the hash of the address and the Authorization header. Concurrent requests share one check. */
-  readonly #cache = new Map<string, { readonly user: Promise<User | null>; readonly untilMs: number }>()
+  readonly #cache = new Map<string, Login>()
   readonly #checkingSockets = new WeakSet<Socket>()
+  #pendingCount = 0
   #rules: { readonly settings: ConfigValues; readonly value: GatewayLoginRules } | null = null
 
   constructor(options: LoginOptions) {
@@ -54,14 +63,16 @@ export class Logins {
     request: IncomingMessage,
     certified: string | undefined,
     reporter: Pick<GatewayReporter, 'denied'>
-  ): Identity | Promise<Identity | null> {
+  ): Identity | Promise<Identity | 'busy' | null> {
     const { isLoginRequired, acceptsCertificates, mechanisms } = this.rules
     const { authorization } = request.headers
     const host = request.socket.remoteAddress ?? ''
     const certifiedPrincipal = acceptsCertificates ? certified : undefined
     if (isLoginRequired && authorization !== undefined && (mechanisms.length > 0 || certifiedPrincipal === undefined)) {
       const deny = (reason: string): void => reporter.denied(request, 'none', reason)
-      return this.#userOf(authorization, request.socket, deny).then(user => user && { ...user, host })
+      return this.#userOf(authorization, request.socket, deny).then(user =>
+        user === null || user === 'busy' ? user : { ...user, host }
+      )
     }
     const principal = certifiedPrincipal ?? ANONYMOUS
     if (!isLoginRequired || principal !== ANONYMOUS) return { principal, host, expiresMs: null }
@@ -69,27 +80,29 @@ export class Logins {
     return Promise.resolve(null)
   }
 
-  async #userOf(authorization: string, socket: Socket, deny: (reason: string) => void): Promise<User | null> {
+  async #userOf(authorization: string, socket: Socket, deny: (reason: string) => void): Promise<User | 'busy' | null> {
     const { clock } = this.#options
     const host = socket.remoteAddress ?? ''
     const key = hash('sha256', `${host} ${authorization}`, 'base64')
-    let entry = this.#cache.get(key)
-    if (entry === undefined || clock.monotonicMs() >= entry.untilMs) {
-      if (this.#cache.size >= CACHE_MAX) this.#cache.clear()
-      // Pipelined guesses would avoid the delay after a failed login.
-      if (this.#checkingSockets.has(socket)) {
-        deny('another login on this connection is being checked')
-        return null
-      }
-      this.#checkingSockets.add(socket)
-      const user = this.#authenticate(authorization, host, deny).finally(() => this.#checkingSockets.delete(socket))
-      entry = { user, untilMs: clock.monotonicMs() + CACHE_MS }
-      this.#cache.set(key, entry)
+    const known = this.#cache.get(key)
+    if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.user
+    // Pipelined guesses would avoid the delay after a failed login. A flood must not lock out logins that were valid.
+    if (this.#checkingSockets.has(socket) || (known === undefined && this.#pendingCount >= PENDING_MAX)) return 'busy'
+    if (this.#cache.size >= CACHE_MAX) this.#cache.clear()
+    const login = { user: this.#authenticate(authorization, host, deny), untilMs: Number.POSITIVE_INFINITY }
+    this.#cache.set(key, login)
+    this.#checkingSockets.add(socket)
+    this.#pendingCount++
+    let user: User | null = null
+    try {
+      return (user = await login.user)
+    } finally {
+      this.#pendingCount--
+      this.#checkingSockets.delete(socket)
+      const lifetimeMs = (user?.expiresMs ?? Number.POSITIVE_INFINITY) - clock.wallMs()
+      login.untilMs = clock.monotonicMs() + Math.min(CACHE_MS, lifetimeMs)
+      if (user === null) this.#cache.delete(key)
     }
-    const user = await entry.user
-    if (user !== null && (user.expiresMs === null || clock.wallMs() < user.expiresMs)) return user
-    this.#cache.delete(key)
-    return null
   }
 
   async #authenticate(authorization: string, host: string, deny: (reason: string) => void): Promise<User | null> {

@@ -68,24 +68,8 @@ export function credentialOf(
   }
 }
 
-let lastCheck: Promise<unknown> = Promise.resolve()
-
-/**
- * Checks a cleartext password, such as PLAIN sends, against a SCRAM credential. Checks run one at a time, because
- * anyone can cause them, and fsyncs wait in the same thread pool.
- */
-export function hasPassword(
-  mechanism: ScramMechanism,
-  credential: ScramCredential,
-  password: string
-): Promise<boolean> {
-  const run = (): Promise<boolean> => comparePassword(mechanism, credential, password)
-  const check = lastCheck.then(run, run)
-  lastCheck = check
-  return check
-}
-
-async function comparePassword(
+/** Checks a cleartext password, such as PLAIN sends, against a SCRAM credential. */
+export async function hasPassword(
   mechanism: ScramMechanism,
   credential: ScramCredential,
   password: string
