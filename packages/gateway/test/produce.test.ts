@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import http from 'node:http'
+import net from 'node:net'
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import { partitionForKey } from '@streambus/protocol/records'
 import { startBroker, type TestBroker } from '@streambus/testkit'
@@ -157,17 +158,22 @@ describe('REST v2', () => {
   })
 })
 
-test('concurrent requests share batches, and an invalid one fails alone', async () => {
-  const { url, stored } = await newTopic('--partitions 1 -c cleanup.policy=compact')
+test('an invalid request fails alone in a batch that it shares', async () => {
+  const { name, stored } = await newTopic('--partitions 1 -c cleanup.policy=compact')
+  const indexes = Array.from({ length: 40 }, (_, index) => index + 10)
   const isBad = (index: number) => index % 7 === 3
-  const responses = await Promise.all(
-    Array.from({ length: 40 }, (_, index) => post(isBad(index) ? url : `${url}?key=${index}`, String(index)))
-  )
+  // Pipelined requests arrive in one event loop turn.
+  const requests = indexes.map(index => {
+    const headers = `Host: a\r\nContent-Length: 2\r\nConnection: ${index === 49 ? 'close' : 'keep-alive'}`
+    return `POST /topics/${name}${isBad(index) ? '' : '?key=k'} HTTP/1.1\r\n${headers}\r\n\r\n${index}`
+  })
+  const socket = net.connect(Number(new URL(broker.httpUrl).port), '127.0.0.1')
+  socket.write(requests.join(''))
+  const responses = String(Buffer.concat(await socket.toArray())).matchAll(/"offset":(\w+)/g)
   const records = await stored()
-  for (const [index, { status, body }] of responses.entries()) {
-    expect(status).toBe(isBad(index) ? 422 : 200)
-    if (!isBad(index)) expect(textOf(records[body.records[0].offset]!)).toBe(String(index))
-  }
+  expect(Array.from(responses, ([, offset]) => (offset === 'null' ? null : textOf(records[Number(offset)])))).toEqual(
+    indexes.map(index => (isBad(index) ? null : String(index)))
+  )
   expect(records).toHaveLength(34)
 })
 
