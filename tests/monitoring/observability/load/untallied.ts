@@ -51,6 +51,12 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
       'collected_bytes'
     ].map(name => [`streambus_remote_${name}_total`, 'the load has no object store; remote.test.ts checks these'])
   ),
+  ...Object.fromEntries(
+    ['records', 'requests', 'slow_readers'].map(name => [
+      `streambus_gateway_${name}_total`,
+      'the load has no HTTP gateway; the tests of the gateway check these'
+    ])
+  ),
   streambus_probes_total: 'the load runs without the probe; end-to-end-probe.test.ts checks it',
   ...Object.fromEntries(
     ['requests', 'errors', 'throttle_seconds', 'connections_created'].map(name => [
