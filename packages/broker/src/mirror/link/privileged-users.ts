@@ -34,6 +34,8 @@ export async function willNeedSuperUser(
 ): Promise<boolean> {
   // A standby without an authorizer copies no users from a primary that has one.
   if (settings()['authorizer.class.name'] !== '' || image.scramUsers.size === 0 || !link.copiesAcls) return false
+  // The same rule keeps this cluster from exporting its users, so the source cannot copy them.
+  if (superUsersOf(settings()['super.users']).size === 0) return false
   const client = source(link)
   if (await hasAuthorizer(client)) return false
   const [broker] = (await client.retry(() => client.metadata([]))).brokers
