@@ -6,6 +6,7 @@ import { collapsed, section } from '../layout.ts'
 import { to } from '../links.ts'
 import { bars, heatmap, table, timeseries } from '../panels.ts'
 import { clients } from './clients.ts'
+import { gateway } from './gateway.ts'
 import { connectionShare, failedShare, loopUtilization, percentiles, phases } from './shared.ts'
 
 const latency = section('Latency', [
@@ -267,5 +268,5 @@ export const performance: Board = {
   uid: 'streambus-performance',
   description: 'Request latency and phases, traffic, errors, purgatory, batches, connections and clients.',
   variables: [],
-  sections: [latency, time, traffic, errors, waits, batches, connections, clients]
+  sections: [latency, time, traffic, errors, waits, batches, connections, clients, gateway]
 }
