@@ -26,7 +26,8 @@ test('a restored standby has no mirror, and has whole transactions once it is pr
   await load.stop()
   const committed = async () => JSON.parse(await standby.run('group describe app --json'))[0].partitions[0].committed
   const lastRecord = async () => Number((await numbersIn(standby.broker.bootstrap, 'credit', 'app')).at(-1))
-  await expect.poll(async () => (await lastRecord()) - (await committed()), POLL).toBe(0)
+  // A cut's last stable offsets are lower bounds, so its last transaction may stay hidden until the promotion.
+  await expect.poll(async () => (await lastRecord()) - (await committed()), POLL).toBeLessThanOrEqual(0)
   await standby.run(`backup --cluster ${root}/cluster`)
   await cli(['backup', `${root}/files`, '--log-dirs', `${root}/standby`])
   await standby.run('mirror promote dr --force --yes')
