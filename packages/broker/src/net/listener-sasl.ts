@@ -71,7 +71,9 @@ function oneAtATime(check: CheckPassword): CheckPassword {
   let lastCheck: Promise<unknown> = Promise.resolve()
   return (user, password) => {
     const run = (): ReturnType<CheckPassword> => check(user, password)
-    return (lastCheck = lastCheck.then(run, run)) as ReturnType<CheckPassword>
+    const result = lastCheck.then(run, run)
+    lastCheck = result
+    return result
   }
 }
 
