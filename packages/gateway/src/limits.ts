@@ -2,10 +2,10 @@
 
 const MIB = 1024 * 1024
 
-/** Of a request body, before and after decompression. */
+/** The size limit of a request body, before and after decompression. */
 export const BODY_BYTES_MAX = 8 * MIB
 export const RECORDS_MAX = 50_000
-/** Of all request bodies and their records on one broker. */
+/** The memory limit for all request bodies and their records on one broker. */
 export const BODIES_BYTES_MAX = 64 * MIB
 export const IDEMPOTENCY_KEY_LENGTH_MAX = 256
 
@@ -22,7 +22,7 @@ export const READERS_SHARE = 0.9
 
 /** How long a client may leave a response, or a part of a stream, unread. */
 export const STALL_MS_MAX = 30_000
-/** Of all such responses on one broker. Beyond it, the client that has stalled longest is disconnected. */
+/** The broker's memory limit for stalled responses. Beyond it, the longest-stalled client is disconnected. */
 export const STALLED_BYTES_MAX = 128 * MIB
 
 export const SIGNED_URL_MS_MAX = 24 * 3_600_000

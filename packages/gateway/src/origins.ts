@@ -2,7 +2,7 @@
 import type { GatewayHost, IncomingMessage } from './host.ts'
 import { HttpError, quoted } from './http-error.ts'
 
-/** Names that nobody can register in the public DNS: addresses, names without a dot, and private suffixes. */
+/** Hosts that cannot be registered in the public DNS: IP addresses, names without a dot, and private suffixes. */
 const PRIVATE_HOST = /^([\d.]+|\[.*\]|[^.]+|.*\.(localhost|local|internal|svc))\.?$/
 
 /** Returns the CORS headers for the response. Throws HttpError if a foreign page may have sent the request. */

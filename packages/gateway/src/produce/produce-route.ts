@@ -14,7 +14,7 @@ import { type RecordResult, SLICE_MS, sizeOf, Writer } from './writer.ts'
 /** The approximate size of the objects that a record needs until its response. */
 const RECORD_MEMORY_BYTES = 400
 const HEADER_MEMORY_BYTES = 50
-/** Of one request's records. Each record of a batch repeats the key and the headers of the URL. */
+/** The size limit of one request's records. Each record of a batch repeats the key and the headers of the URL. */
 const RECORDS_BYTES_MAX = BODIES_BYTES_MAX - 2 * BODY_BYTES_MAX
 /** Such a body has too few records to need a turn of its own. */
 const SMALL_BODY_BYTES = 4096

@@ -11,7 +11,7 @@ type JsonObject = Readonly<Record<string, unknown>>
 const RECORD_FIELDS = ['key', 'value', 'partition', 'timestamp', 'headers']
 const BASE64 = /^[\w+/-]*={0,2}$/
 
-/** Of the body without its records' objects, which has little more than their separators. */
+/** The length limit of the body without its records' objects, which has little more than their separators. */
 const OUTLINE_LENGTH_MAX = 2 * 1024 * 1024
 /** Escapes make a record's source longer than its bytes. */
 const SOURCE_LENGTH_FACTOR = 6

@@ -10,7 +10,7 @@ import { EARLIEST } from './position.ts'
 const FOLLOW_WAIT_MS = 3000
 const RETRY_MS = 500
 const CHUNKS_PER_FEED = 8
-/** Of all feeds. The newest chunk stays even if it is larger. */
+/** The cache limit for all feeds together. The newest chunk stays even if it is larger. */
 const CACHE_BYTES_MAX = 32 * 1024 * 1024
 /** A chunk is kept for one to two times this, so deleted records are served at most that long. */
 const CACHE_MS = 1000
