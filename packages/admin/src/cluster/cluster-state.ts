@@ -70,22 +70,44 @@ export async function describeCluster(cluster: ClusterClient) {
 /** Throws BrokerError. */
 export async function readClusterState(cluster: ClusterClient): Promise<ClusterState> {
   const { clusterId, brokers } = await describeCluster(cluster)
-  const { topics } = await cluster.retry(() => cluster.metadata(null))
-  const partitions = topics.flatMap(({ name, partitions: topicPartitions }) =>
-    topicPartitions.map(({ partitionIndex: index, leaderId: leader, replicaNodes: replicas, isrNodes: inSync }) => {
-      return { topic: name ?? '', index, leader, replicas, inSync, isInternal: isInternalTopic(name ?? '') }
-    })
-  )
+  const { partitions, moves } = await readAssignment(cluster)
   const quorum = await readQuorum(cluster)
   return {
     clusterId,
     brokers: brokers.toSorted((a, b) => a.id - b.id),
     partitions: partitions.toSorted((a, b) => compareStrings(a.topic, b.topic) || a.index - b.index),
-    moves: await readReassignments(cluster),
+    moves,
     offlineReplicas: await readOfflineReplicas(cluster, brokers),
     quorum,
     unreachable: quorum !== null && quorum.leaderId < 0 ? await unreachableVoters(cluster, quorum) : []
   }
+}
+
+/**
+ * No API returns the partitions and their reassignments together, and a reassignment can start or end between two
+ * requests. Its old and new replicas would then look like one assignment with a higher replication factor. So Metadata
+ * is read before and after the reassignments, and a partition without one gets the shorter of its two replica lists.
+ */
+export async function readAssignment(cluster: ClusterClient): Promise<Pick<ClusterState, 'partitions' | 'moves'>> {
+  const before = new Map((await readPartitions(cluster)).map(partition => [partitionName(partition), partition]))
+  const moves = await readReassignments(cluster)
+  const replicasOfMoves = new Map(moves.map(move => [partitionName(move), move.replicas]))
+  const partitions = (await readPartitions(cluster)).map(partition => {
+    const replicas = replicasOfMoves.get(partitionName(partition))
+    if (replicas !== undefined) return { ...partition, replicas }
+    const earlier = before.get(partitionName(partition)) ?? partition
+    return earlier.replicas.length < partition.replicas.length ? earlier : partition
+  })
+  return { partitions, moves: moves.map(({ topic, index, adding, removing }) => ({ topic, index, adding, removing })) }
+}
+
+async function readPartitions(cluster: ClusterClient): Promise<PartitionState[]> {
+  const { topics } = await cluster.retry(() => cluster.metadata(null))
+  return topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex: index, leaderId: leader, replicaNodes: replicas, isrNodes: inSync }) => {
+      return { topic: name ?? '', index, leader, replicas, inSync, isInternal: isInternalTopic(name ?? '') }
+    })
+  )
 }
 
 /** Ids of fenced brokers; empty for older Apache Kafka versions, which do not report them. */
@@ -99,12 +121,14 @@ export async function readFencedBrokers(sender: Pick<Sender, 'send'>): Promise<r
   }
 }
 
-export async function readReassignments(cluster: ClusterClient): Promise<readonly OngoingReassignment[]> {
+export async function readReassignments(
+  cluster: ClusterClient
+): Promise<readonly (OngoingReassignment & Pick<PartitionState, 'replicas'>)[]> {
   const response = await cluster.sendToAny(listPartitionReassignmentsApi, { topics: null })
   check('reassignments', response)
   return response.topics.flatMap(({ name: topic, partitions }) =>
-    partitions.map(({ partitionIndex: index, addingReplicas: adding, removingReplicas: removing }) => {
-      return { topic, index, adding, removing }
+    partitions.map(({ partitionIndex: index, replicas, addingReplicas: adding, removingReplicas: removing }) => {
+      return { topic, index, replicas, adding, removing }
     })
   )
 }
