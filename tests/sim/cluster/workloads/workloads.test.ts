@@ -2,6 +2,8 @@ import { expect, test } from 'vitest'
 import { runSimulation } from '../simulated.ts'
 
 const LIMIT = { timeout: 300_000 }
+/** Any change to the broker's timing changes which seeds have a rare outcome, so more seeds run until one has it. */
+const SEEDS = { perRun: 4, max: 24 }
 
 // `npm run test:long cluster-sim` combines the workloads with all other features.
 test.for([
@@ -10,8 +12,12 @@ test.for([
   ['registry', /failed registrations.* registrations/],
   ['http', /HTTP duplicates.*HTTP pages.*HTTP streams resumed.*HTTP writes \(uncertain\).*HTTP \(abort\)/]
 ] as const)('the workload %s violates nothing during failovers, with SASL and clock skew', LIMIT, ([name, work]) => {
-  const summary = runSimulation('--only', `${name},crashes,partitions,sasl,clock-skew`, '--seeds', '4')
-  expect(summary).toContain(' 0 with a violation')
+  const flags = ['--only', `${name},crashes,partitions,sasl,clock-skew`, '--seeds', `${SEEDS.perRun}`]
+  let summary = ''
+  for (let seed = 1; seed <= SEEDS.max && !work.test(summary); seed += SEEDS.perRun) {
+    summary = runSimulation(...flags, '--seed', `${seed}`)
+    expect(summary).toContain(' 0 with a violation')
+  }
   expect(summary).toMatch(work)
 })
 
