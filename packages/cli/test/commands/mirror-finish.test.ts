@@ -129,7 +129,7 @@ test('finish promotes nothing if it may not fence, unless the source has no API 
   await cli(guarded, 'acl add ANONYMOUS describe,describe-configs --cluster --yes')
   await cli(plain, `mirror create old --from ${guarded.bootstrap} --topics audits`)
   expect(await cli(plain, 'mirror finish old --yes')).toMatchObject(outcome(1, 'lacks Alter'))
-  expect(await isWritable(plain, 'audits')).toBe(false)
+  expect(await cli(plain, 'produce audits --timeout 1s')).toMatchObject(outcome(1, 'read-only copy'))
 
   const versionOf = Reflect.get(Connection.prototype, 'versionOf')
   const spy = vi.spyOn(Connection.prototype, 'versionOf').mockImplementation(function (this: Connection, api) {
