@@ -39,6 +39,7 @@ test('no reason is given for a metric that is shown', () => {
 })
 
 test('a metric that is renamed breaks what shows it', () => {
+  const queries = new Map(dashboards.map(dashboard => [dashboard, JSON.stringify(promqlOf(dashboard))]))
   const unnoticed = metrics
     .filter(([, { name }]) => shown.has(name))
     .filter(([, renamed]) => {
@@ -46,7 +47,7 @@ test('a metric that is renamed breaks what shows it', () => {
         metric === renamed ? { ...metric, name: `${metric.name}_x` } : metric
       )
       const table = knownSeries(others)
-      const asking = dashboards.filter(dashboard => JSON.stringify(promqlOf(dashboard)).includes(renamed.name))
+      const asking = dashboards.filter(dashboard => queries.get(dashboard)?.includes(renamed.name))
       return !asking.some(dashboard => queryProblems(dashboard, table).some(text => text.includes(renamed.name)))
     })
   expect(unnoticed.map(([key]) => key)).toEqual([])

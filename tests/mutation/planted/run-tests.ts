@@ -27,7 +27,8 @@ export function runTests(root: string, files: readonly string[], titles: readonl
   const pattern = `(${titles.map(title => title.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('|')})$`
   const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs')
   const words = [vitest, 'run', ...files, '-t', pattern, '--reporter=json', `--outputFile=${output}`]
-  spawnSync(process.execPath, words, { cwd: root, stdio: 'ignore', timeout: TIMEOUT_MS, killSignal: 'SIGKILL' })
+  const env = { ...process.env, ALL_SEEDS: '1' }
+  spawnSync(process.execPath, words, { cwd: root, env, stdio: 'ignore', timeout: TIMEOUT_MS, killSignal: 'SIGKILL' })
   return outcomes(output)
 }
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { runSimulation } from './simulated.ts'
+import { RUNS_ALL_SEEDS, runSimulation } from './simulated.ts'
 
-// A few minutes of the cluster simulator, which runs once for all tests. Each planted bug fails one of these seeds.
-const SEEDS = 120
+// The simulator runs once for all tests. Each planted bug fails one of the first 120 seeds.
+const SEEDS = RUNS_ALL_SEEDS ? 120 : 30
 let found: string | undefined
 
 function whatHappens(): string {

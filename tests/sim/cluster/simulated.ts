@@ -2,6 +2,9 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
+/** The seeds that catch planted bugs take minutes. `test:long planted` runs them all, and a plain test run a few. */
+export const RUNS_ALL_SEEDS = process.env['ALL_SEEDS'] === '1'
+
 /** Returns the output, or throws it on failure. Runs outside Vitest, whose dynamic imports take real time. */
 export function runSimulation(...flags: readonly string[]): string {
   const main = fileURLToPath(new URL('main.ts', import.meta.url))

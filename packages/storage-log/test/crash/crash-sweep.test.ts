@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
-import { type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
+import { countImages, type Failure, parseCuts, printCuts, replayCuts, sweep } from './sweep.ts'
 import { record, WORKLOADS, type Workload } from './workloads.ts'
 
 /** `npm run test:long crash` checks many more images and seeds. */
 const SEED = 2
-const SHARE = 0.03
+const IMAGES_PER_WORKLOAD = 100
+const RANDOMS = 10
 
 /** Workloads known to violate a guarantee. A fixed one fails the test until it is removed from this list. */
 const KNOWN_BROKEN: readonly string[] = []
@@ -19,8 +20,9 @@ function sweepSample(name: string): void {
   const onFailure = ({ step, message, cuts }: Failure): void => {
     failures.push(`${step}: ${message}\n  --workload ${name} --seed ${SEED} --cut ${printCuts(cuts)}`)
   }
-  const options = { seed: SEED, share: SHARE, randoms: 10, secondCuts: 0.03, failuresMax: 5, onFailure }
-  const images = sweep(record(workload(name), SEED), options)
+  const recording = record(workload(name), SEED)
+  const share = IMAGES_PER_WORKLOAD / countImages(recording, RANDOMS)
+  const images = sweep(recording, { seed: SEED, share, randoms: RANDOMS, secondCuts: 0.03, failuresMax: 5, onFailure })
   expect(failures).toEqual([])
   expect(images).toBeGreaterThan(50)
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { runSimulation } from '../../simulated.ts'
+import { RUNS_ALL_SEEDS, runSimulation } from '../../simulated.ts'
 
 // Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
 // timing lets a bug survive, plant it and find another seed with `npm run test:long cluster-sim -- --only FEATURES`.
@@ -9,7 +9,7 @@ let output: string | undefined
 
 function simulate(): string {
   try {
-    return runSimulation('--only', FEATURES, '--seed', SEEDS.join())
+    return runSimulation('--only', FEATURES, '--seed', (RUNS_ALL_SEEDS ? SEEDS : SEEDS.slice(0, 3)).join())
   } catch (error) {
     return (error as Error).message
   }
