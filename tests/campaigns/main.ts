@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { hash, randomInt } from 'node:crypto'
 import fs from 'node:fs'
+import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { hasProgram } from '../delivery/stack/files.ts'
@@ -61,10 +62,11 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => i
 fs.mkdirSync(directory, { recursive: true })
 saveState()
 console.log(`${campaigns.length} campaigns with seed ${state.seed}; logs in ${directory}`)
-await runCampaigns(
-  { campaigns, seed: state.seed, budgetSeconds: 60 * minutes, earlier: { ...state.results } },
-  { env: process.env, nowSeconds: () => performance.now() / 1_000, has, run, onResult }
-)
+const schedule = { seed: state.seed, budgetSeconds: 60 * minutes, earlier: { ...state.results } }
+const host = { env: process.env, nowSeconds: () => performance.now() / 1_000, has, run, onResult }
+// Whole campaigns measure time and resources, so only the smoke runs share the machine.
+const lanes = Map.groupBy(campaigns, (_, index) => (values.smoke ? index % availableParallelism() : 0))
+await Promise.all([...lanes.values()].map(lane => runCampaigns({ ...schedule, campaigns: lane }, host)))
 finish()
 
 function currentSources(): string | null {
