@@ -87,6 +87,7 @@ const REUSE_RULES: readonly Rule[] = [
   {
     ...CONNECTION_CHURN,
     kind: 'short-connections',
+    evidence: total => `${CONNECTION_CHURN.evidence(total)}, without producing or fetching on them`,
     duration: ({ counts }, open) => (isFleetStart(counts, open) ? 0 : steady(counts.map(count => count >= 25)))
   },
   {

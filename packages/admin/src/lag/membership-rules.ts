@@ -121,7 +121,7 @@ function restartLoop(
 }
 
 function crashLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
-  const { partitions, members, nowMs } = observed
+  const { partitions, members, events, nowMs } = observed
   const candidates = partitions.filter(({ facts, waitingMs }) => !facts.isHeldBack && waitingMs >= PROBLEM_MS / 2)
   const suspect = firstBlocked(candidates)
   if (suspect === undefined) return null
@@ -132,7 +132,10 @@ function crashLoopReason(observed: ObservedGroup, memberships: readonly Membersh
   // An operator has reset an offset since. The other partitions only waited for that one, and must not be blamed now.
   if (members.length === 0 && partitions.some(({ facts }) => facts.commitMs > latest.toMs)) return null
   const endings = new Set(restarts.map(({ hasExpired }) => (hasExpired ? 'timed out' : 'left')))
-  const times = restarts.length > 1 ? `${restarts.length} times in a row` : 'after joining'
+  // The coordinator keeps only a group's latest events, so the loop may have begun before them.
+  const isPartial = suspect.waitingMs > Math.min(CRASH_WINDOW_MS, nowMs - (events[0]?.timeMs ?? nowMs))
+  const times =
+    restarts.length > 1 ? `${isPartial ? 'at least ' : ''}${restarts.length} times in a row` : 'after joining'
   return verdict('restarting', {
     text: `Its consumers ${[...endings].join(' or ')} ${times}, and ${partitionText(suspect.facts)} has not advanced for ${formatDuration(suspect.waitingMs)}.`,
     next: `${departureAdvice(latest)} Check the next unread record and the consumer's log.`,

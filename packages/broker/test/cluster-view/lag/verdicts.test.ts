@@ -170,6 +170,22 @@ test.each([
   expect([...scenario.causes]).toEqual(['consumer-stopped'])
 })
 
+test.each([
+  [8, /left \d times in a row/],
+  [60, /left at least \d+ times in a row/]
+])('the count of %i restarts says whether the events reach back to the first', async (restarts, text) => {
+  const scenario = await Scenario.open('classic')
+  await scenario.join()
+  await scenario.run(20)
+  for (let restart = 0; restart < restarts; restart++) {
+    await scenario.leave()
+    await scenario.run(3, ABSENT)
+    await scenario.join()
+    await scenario.run(1, { processes: [0, 0] })
+  }
+  expect((await scenario.view()).reason?.text).toMatch(text)
+})
+
 test.each([0, 1].flatMap(partition => [20, 21, 22, 23, 24].map(seconds => [partition, seconds])))(
   'a crash loop names partition %i, whose record began it after %i s, and not one that got records just after',
   async (partition, seconds) => {
