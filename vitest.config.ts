@@ -1,10 +1,11 @@
 // Configures vitest for `npm run test:unit`, which runs all tests except those in tests/clients/compat.
 // `npm test` runs the projects named quick…, and `npm run test:full` all others.
+import { globSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { matchesGlob } from 'node:path'
+import { matchesGlob, sep } from 'node:path'
 import { defineConfig } from 'vitest/config'
-import { SLOW_TESTS } from './tools/slow-tests.ts'
 import { SlowFilesFirst } from './tools/test-order.ts'
+import { SLOW_TESTS } from './tools/test-times.ts'
 
 const TESTS = [
   'packages/*/test/**/*.test.ts',
@@ -33,33 +34,40 @@ const SLOW_STORAGE = [
   '**/{any-log,swap,lost-ranges,small-files,damaged-files}.test.ts'
 ]
 
-/** A worker keeps every file that it has run in memory. Each project gets new workers, so these have their own. */
-const QUICK_GROUPS = {
-  'quick-broker': 'packages/broker/test/**/*.test.ts',
-  'quick-clients': 'packages/{admin,apply,backup,cli,client,console,testkit}/test/**/*.test.ts'
+/** A worker keeps every file that it has run in memory, and slows down. Each project gets new workers. */
+const GROUPS = {
+  broker: 'packages/broker/**',
+  clients: 'packages/{admin,apply,backup,cli,client,console,testkit}/**',
+  sim: 'tests/sim/**',
+  other: '**'
+}
+/** For a file that takes this long, a new worker saves more time than it takes to load the broker's modules. */
+const OWN_WORKER_SECONDS = 30
+
+/** V8 would let a heap grow to four times its live data. */
+const SMALL_HEAP = ['--max-semi-space-size=16', '--heap-growing-percent=50']
+
+function projectOf(file: string): string {
+  const seconds = SLOW_TESTS[file] ?? 0
+  const isIsolated = ISOLATED.includes(file) || seconds >= OWN_WORKER_SECONDS
+  const [group] = Object.entries(GROUPS).find(([, glob]) => matchesGlob(file, glob)) ?? []
+  return `${seconds > 0 ? 'slow' : 'quick'}-${isIsolated ? 'isolated' : group}`
 }
 
-/** Unlike a thread, a process returns its memory on exit. V8 would let a heap grow to four times its live data. */
-const SMALL_WORKERS = { pool: 'forks', execArgv: ['--max-semi-space-size=16', '--heap-growing-percent=50'] }
-
-const quick = (name: string, include: string[], others: string[] = []) => ({
-  extends: true as const,
-  test: { name, include, exclude: [...ISOLATED, ...SLOW_TESTS, ...others], isolate: false, ...SMALL_WORKERS }
-})
-const isSlow = (file: string): boolean => SLOW_TESTS.some(glob => matchesGlob(file, glob))
+const files = globSync(TESTS, { cwd: import.meta.dirname }).map(file => file.replaceAll(sep, '/'))
 
 export default defineConfig({
   test: {
     projects: [
-      {
-        extends: true,
-        test: { name: 'quick-isolated', include: ISOLATED.filter(file => !isSlow(file)), pool: 'forks' }
-      },
-      { extends: true, test: { name: 'slow-isolated', include: ISOLATED.filter(isSlow) } },
-      // Loading the broker's modules takes longer than most test files, so each worker loads them once.
-      ...Object.entries(QUICK_GROUPS).map(([name, glob]) => quick(name, [glob])),
-      quick('quick', TESTS, Object.values(QUICK_GROUPS)),
-      { extends: true, test: { name: 'slow', include: [...SLOW_TESTS], exclude: ISOLATED, isolate: false } },
+      ...Array.from(Map.groupBy(files, projectOf), ([name, include]) => ({
+        extends: true as const,
+        test: {
+          name,
+          include,
+          isolate: name.endsWith('isolated'),
+          execArgv: name.startsWith('quick') ? SMALL_HEAP : []
+        }
+      })),
       ...['win32', 'darwin'].map(name => ({
         extends: true as const,
         test: { name, include: STORAGE, exclude: SLOW_STORAGE, isolate: false, env: { DISK_PLATFORM: name } }
@@ -67,7 +75,8 @@ export default defineConfig({
     ],
     exclude: ['**/node_modules/**', 'tests/clients/compat/**'],
     setupFiles: ['./tests/vitest-setup.ts'],
-    pool: 'threads',
+    // Unlike a thread, a process returns its memory on exit, and does not slow the others down when it spawns a child.
+    pool: 'forks',
     // One more than there are cores, because many tests wait for timers and child processes.
     maxWorkers: Math.min(availableParallelism() + 1, 8),
     sequence: { sequencer: SlowFilesFirst },

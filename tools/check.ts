@@ -1,4 +1,4 @@
-// `npm test`: runs the static checks and then the quick tests. `npm run test:full`: runs all other tests.
+// `npm test`: runs the static checks and then the quick tests. `npm run test:full`: runs all other checks and tests.
 // Every check runs even if another one fails, and the exit code is 1 if any failed.
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
@@ -15,14 +15,10 @@ const USAGE = `usage: npm test -- [--minimal-path]
 
 const { values } = parseOptions(USAGE, { options: { full: { type: 'boolean' }, 'minimal-path': { type: 'boolean' } } })
 
-/** The linter keeps the types of all its files in memory, so these folders get a run of their own. */
-const LINTED_FIRST = ['packages/broker', 'tests']
-const STATIC_CHECKS = [
-  ['types', 'typecheck'],
-  ['lint, first half', 'lint', ...LINTED_FIRST],
-  ['lint, second half', 'lint', ...LINTED_FIRST.map(folder => `--ignore-pattern=/${folder}`)],
-  ['formatting', 'format:check']
-] as const
+/** The lint rules that need types take more than a minute and 2 GB. */
+const STATIC_CHECKS = values.full
+  ? { 'lint with types': 'lint' }
+  : { types: 'typecheck', lint: 'lint:quick', formatting: 'format:check' }
 
 const failed: string[] = []
 const heading = (name: string, script: string): string => `\n── ${name} (npm run ${script})\n`
@@ -30,11 +26,11 @@ const heading = (name: string, script: string): string => `\n── ${name} (npm
 /** Returns the checks' output for printing at the end, where the test output cannot bury it. */
 async function runStaticChecks(): Promise<string> {
   let report = ''
-  // The type checker and the linter are Go programs, whose heaps would grow to twice their live data.
-  const env = { GOMEMLIMIT: '1500MiB', ...process.env }
-  for (const [name, script, ...args] of STATIC_CHECKS) {
+  // The type checker is a Go program, whose heap would grow to twice its live data.
+  const env = values.full ? process.env : { GOMEMLIMIT: '1500MiB', ...process.env }
+  for (const [name, script] of Object.entries(STATIC_CHECKS)) {
     console.log(`checking ${name}`)
-    const { passed, output } = await npmRun(script, { args, env, capture: true })
+    const { passed, output } = await npmRun(script, { env, capture: true })
     if (!passed) failed.push(name)
     report += heading(name, script) + output
   }
@@ -53,7 +49,7 @@ async function runTests(): Promise<void> {
 }
 
 // Static checks and tests run in sequence, because together they would need more than 2 GB.
-const report = values.full ? '' : await runStaticChecks()
+const report = await runStaticChecks()
 await runTests()
 console.log(`${report}\n${failed.length === 0 ? 'all checks passed' : `FAILED: ${failed.join(', ')}`}`)
 process.exitCode = failed.length === 0 ? 0 : 1

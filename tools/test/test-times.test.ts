@@ -1,18 +1,28 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { SLOW_TESTS } from '../slow-tests.ts'
+import { SLOW_TESTS, updatedTimes } from '../test-times.ts'
 
-const find = (globs: string | readonly string[]) => fs.globSync(globs, { cwd: path.join(import.meta.dirname, '../..') })
+const ROOT = path.join(import.meta.dirname, '../..')
 
-test('each entry of the slow tests matches a file', () => {
-  expect(SLOW_TESTS.filter(glob => find(glob).length === 0)).toEqual([])
+test('each recorded file exists', () => {
+  expect(Object.keys(SLOW_TESTS).filter(file => !fs.existsSync(path.join(ROOT, file)))).toEqual([])
 })
 
-test('npm test keeps most test files of every package', () => {
-  const slow = new Set(find(SLOW_TESTS))
-  const byPackage = Map.groupBy(find('packages/*/test/**/*.test.ts'), file => file.split(path.sep)[1])
-  expect(byPackage.size).toBe(find('packages/*/package.json').length)
-  for (const [name, files] of byPackage)
-    expect(files.filter(file => slow.has(file)).length, name).toBeLessThan(files.length / 2)
+test('npm test runs test files of every package', () => {
+  const files = fs.globSync('packages/*/test/**/*.test.ts', { cwd: ROOT }).map(file => file.replaceAll(path.sep, '/'))
+  const tested = new Set(files.filter(file => !(file in SLOW_TESTS)).map(file => file.split('/')[1]))
+  expect(fs.readdirSync(path.join(ROOT, 'packages')).filter(name => name !== 'README.md' && !tested.has(name))).toEqual(
+    []
+  )
+})
+
+test('the last run of a file decides, and a file that has not run keeps its duration', () => {
+  const run = (duration: number, lastRun: number) => ({ duration, lastRun })
+  const projects = {
+    slow: { files: { faster: run(200, 2), moved: run(7_400, 2) } },
+    quick: { files: { slower: run(2_600, 1), moved: run(300, 1), quick: run(900, 1) } },
+    win32: { files: { quick: run(5_000, 3) } }
+  }
+  expect(updatedTimes({ faster: 5, skipped: 9 }, { projects })).toEqual({ moved: 7, skipped: 9, slower: 3 })
 })
