@@ -36,7 +36,7 @@ const controlJobRequest = message({
     string('jobId', { nullable: '0+' }),
     int64('offset'),
     boolean('cancel'),
-    int64('runAtMs', { versions: '1+', fallback: -1 }),
+    int64('runAtMs', { since: 1, fallback: -1 }),
     boolean('isAdministrative', { tag: 0 })
   ]
 })
@@ -61,7 +61,7 @@ const controlJobResponse = responseTo(controlJobRequest, [
     array('headers', [string('key'), bytes('value', { nullable: '0+' })])
   ]),
   int32('cancelledCount'),
-  string('moveResult', { versions: '1+', fallback: '' })
+  string('moveResult', { since: 1, fallback: '' })
 ])
 export type ControlJobResponse = Message<typeof controlJobResponse>
 

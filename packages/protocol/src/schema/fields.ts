@@ -107,7 +107,20 @@ export function fields<const F extends readonly AnyField[]>(...members: F): F {
   return members
 }
 
+const OPTION_NAMES: ReadonlySet<string> = new Set<keyof FieldOptions<unknown>>([
+  'since',
+  'until',
+  'nullable',
+  'tag',
+  'fallback',
+  'ignorable',
+  'clamped'
+])
+
 function field(name: string, type: ValueType, options: FieldOptions<unknown>): AnyField {
+  // The type of the options is inferred, so the type checker accepts an unknown one beside a known one.
+  const unknownOption = Object.keys(options).find(option => !OPTION_NAMES.has(option))
+  if (unknownOption !== undefined) throw new TypeError(`field ${name}: unknown option ${unknownOption}`)
   const versions: VersionRange = { min: options.since ?? 0, max: options.until ?? Number.POSITIVE_INFINITY }
   const nullable = options.nullable === undefined ? NEVER : parseVersions(options.nullable)
   if (options.fallback === null && !includesVersion(nullable, versions.min)) {

@@ -143,3 +143,8 @@ test('an array of null structures needs one byte each and no more', () => {
   expect(nested.decode(new WireReader(bytes), 0)).toEqual({ items: [{ place: null }, { place: null }] })
   expect(() => nested.decode(new WireReader(Buffer.from('00000003ffff', 'hex')), 0)).toThrow(/needs at least 3 bytes/)
 })
+
+test('a field with an unknown option is rejected', () => {
+  const options = { versions: '1+', fallback: -1 }
+  expect(() => int16('added', options)).toThrow('field added: unknown option versions')
+})
