@@ -1,4 +1,4 @@
-/** What programs rely on, a line each: exports, members, commands, exit codes, metrics, settings, routes, JSON. */
+/** What programs rely on, a line each: exports, commands, exit codes, metrics, wire formats, settings, routes, JSON. */
 import fs from 'node:fs'
 import path from 'node:path'
 import { ExitCode } from '@streambus/cli'
@@ -6,6 +6,7 @@ import { catalogue, type Definition } from '@streambus/metrics'
 import { commandLines } from './command-line.ts'
 import { exportLines } from './entry-points.ts'
 import { runningLines } from './running-broker.ts'
+import { wireLines } from './wire-formats.ts'
 
 export const ROOT: string = path.join(import.meta.dirname, '../../..')
 
@@ -18,6 +19,7 @@ export async function surface(): Promise<readonly string[]> {
     ...Object.values<Definition>(catalogue).map(
       ({ name, type, labels }) => `metric ${name} ${type} {${labels.join(',')}}`
     ),
+    ...wireLines(),
     ...(await runningLines())
   ]
   return [...new Set(lines)].sort()
