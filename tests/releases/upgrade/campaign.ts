@@ -10,17 +10,23 @@ import { Pipeline, PLAIN } from '../../faults/disaster/pipeline.ts'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
 import { BROKER_SETTINGS } from '../../faults/queues/groups.ts'
 import { BROKER_IDS, QueueLoad } from '../../faults/queues/load.ts'
+import type { PartitionLedger } from '../../faults/safety/ledger.ts'
 import type { Session } from '../../faults/safety/session.ts'
 import { Random, shuffled } from '../../sim/kit/random.ts'
 import { holds } from '../../sim/kit/violation.ts'
+import { leaveDeletedTopic, verifyUndelete } from './deleted-topic.ts'
 import { GroupLoad } from './group-load.ts'
+import { OldQueue } from './old-queue.ts'
 import { createPipelineTopics, enableTiering, untilTiered, verifyBackup, verifyPipeline } from './pipeline-load.ts'
 import { RecordLoad, WAIT_MS_MAX } from './record-load.ts'
 import { type Release, WORKING_TREE } from './release.ts'
 import { ReleaseCluster, type Settings } from './release-cluster.ts'
+import { Standby } from './standby.ts'
 
 /** The first `metadata.version` with both queues and the object store. */
 const STORE_LEVEL = 28
+/** The first levels with job ids and schedules, with undelete, and with standby clusters. */
+const [JOB_CONTROL_LEVEL, UNDELETE_LEVEL, STANDBY_LEVEL] = [29, 29, 31]
 const PHASE_MS_MAX = 1_200_000
 const PIPELINE_PAUSE_MS = 400
 const JOBS_PER_SECOND = 2
@@ -46,26 +52,36 @@ export interface CampaignOptions {
 
 /** Throws the first Violation. A violation in a background client becomes an unhandled rejection. */
 export async function runUpgrade(options: CampaignOptions): Promise<void> {
-  const { directory, level } = options
+  const { release, directory, level } = options
   fs.mkdirSync(path.join(directory, 'store'), { recursive: true })
   const onOutput = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
   const settings = level < STORE_LEVEL ? SETTINGS : allSettings(directory)
   const cluster = await ReleaseCluster.start({ ...options, ids: BROKER_IDS, settings, onOutput })
   const random = new Random(options.seed)
-  const connect = (clientId: string): Session => {
-    const client = createClient({ bootstrap: cluster.bootstrap, clientId, requestTimeoutMs: 10_000 })
+  const connect = (clientId: string, bootstrap = cluster.bootstrap): Session => {
+    const client = createClient({ bootstrap, clientId, requestTimeoutMs: 10_000 })
     options.cleanup.add(clientId, () => client.destroy())
     return { client, clock: nodeClock, random: random.fork(clientId) }
   }
   const session = connect('campaign')
   const records = new RecordLoad(connect('producers'))
   await withTimeout(Promise.all([records.create(), createPipelineTopics(session)]), 'the topics', WAIT_MS_MAX)
-  const group = new GroupLoad(['reader-1', 'reader-2'].map(connect), records.ledgersOf('three'))
+  const deleted =
+    level < UNDELETE_LEVEL ? null : await withTimeout(leaveDeletedTopic(session), 'the deletion', WAIT_MS_MAX)
+  const oldQueue = level < JOB_CONTROL_LEVEL ? null : await OldQueue.create(release, cluster.bootstrap)
+  const standbyOptions = {
+    ...options,
+    primary: cluster.bootstrap,
+    settings: { ...BROKER_SETTINGS, ...SETTINGS },
+    connect
+  }
+  const standby = level < STANDBY_LEVEL ? null : await Standby.start(standbyOptions)
+  const group = new GroupLoad([connect('reader-1'), connect('reader-2')], records.ledgersOf('three'))
   const pipeline = new Pipeline(connect('pipeline').client, random.fork('pipeline'), 0, PIPELINE_PAUSE_MS)
-  await new Campaign({ ...options, cluster, session, records, group, pipeline }).run()
-  await Promise.all([group.stop(), pipeline.stop()])
-  cluster.checkRunning()
-  await Promise.all(cluster.brokers.map(broker => broker.kill()))
+  await new Campaign({ ...options, cluster, session, records, group, pipeline, deleted, oldQueue, standby }).run()
+  const brokers = [...cluster.brokers, ...(standby?.cluster.brokers ?? [])]
+  for (const broker of brokers) broker.checkRunning()
+  await Promise.all(brokers.map(broker => broker.kill()))
 }
 
 function storeUrl(directory: string): string {
@@ -84,6 +100,10 @@ interface Context extends CampaignOptions {
   readonly records: RecordLoad
   readonly group: GroupLoad
   readonly pipeline: Pipeline
+  /** These three are null if the earlier release lacks the feature. */
+  readonly deleted: PartitionLedger | null
+  readonly oldQueue: OldQueue | null
+  readonly standby: Standby | null
 }
 
 class Campaign {
@@ -112,13 +132,38 @@ class Campaign {
     await this.#phase('kill -9 of each broker', () => this.#rollingRestart(WORKING_TREE, 'kill'))
     const counts = await withTimeout((this.#queues as QueueLoad).finish(), 'the queues to drain', PHASE_MS_MAX)
     log(`queues: ${[...counts].map(([name, count]) => `${count} ${name}`).join(', ')}`)
+    await withTimeout(this.#finish(), 'the final checks', PHASE_MS_MAX)
+  }
+
+  /** Stops the clients, undeletes the deleted topic, and promotes the standby. */
+  async #finish(): Promise<void> {
+    const { cluster, session, records, group, pipeline, deleted, oldQueue, standby, log } = this.#context
+    // The pipeline then has no open transaction, which would delay the switch.
+    await verifyPipeline(session, pipeline)
+    await Promise.all([group.stop(), pipeline.stop()])
+    if (deleted !== null) {
+      await verifyUndelete(session, cluster.bootstrap, deleted)
+      log(`undelete: verified ${deleted.committed().length} records, the settings and the group offset`)
+    }
+    if (standby !== null) {
+      await standby.promote()
+      await standby.untilCopied(deleted === null ? records.ledgers : [...records.ledgers, deleted])
+      await verifyPipeline(standby.session, pipeline)
+      await oldQueue?.verify(standby.cluster.bootstrap)
+      log('switch: verified the records, the pipeline and the old queue on the promoted standby')
+    }
+    if (oldQueue !== null) log(`old queue: ${await oldQueue.finish((standby?.cluster ?? cluster).bootstrap)}`)
   }
 
   /** Runs `action` under load, and then verifies all records since the start of the cluster. */
   async #phase(name: string, action: () => Promise<void>): Promise<void> {
-    const { cluster, session, records, group, pipeline, directory, log } = this.#context
+    const { cluster, session, records, group, pipeline, oldQueue, directory, log } = this.#context
     await withTimeout(
-      records.during(() => action().then(() => this.#untilProgress())),
+      records.during(async () => {
+        await action()
+        await this.#untilProgress()
+        await this.#runStandbyWithEachRelease()
+      }),
       name,
       PHASE_MS_MAX
     )
@@ -129,6 +174,7 @@ class Campaign {
       this.#remoteSegments = await verifyBackup(storeUrl(directory), cluster.broker(1).release, this.#remoteSegments)
     }
     await verifyPipeline(session, pipeline)
+    await oldQueue?.verify(cluster.bootstrap)
     const commits = pipeline.acknowledged.length
     log(`${name}: verified ${count} records, ${commits} pipeline commits and ${this.#remoteSegments} remote segments`)
   }
@@ -151,12 +197,24 @@ class Campaign {
     }
   }
 
-  /** Every client must make progress in every mix of releases. */
+  /** The order is random, because the standby keeps the last release during the primary's next rolling restart. */
+  async #runStandbyWithEachRelease(): Promise<void> {
+    const { cluster, session, release, standby, log } = this.#context
+    if (standby === null) return
+    for (const next of shuffled(session.random, [release, WORKING_TREE])) {
+      await standby.use(next)
+      await this.#untilProgress()
+      log(`a standby with ${next.name} copies a primary with ${cluster.broker(1).release.name}`)
+    }
+  }
+
+  /** Every client, and the standby, must make progress in every mix of releases. */
   async #untilProgress(): Promise<void> {
-    const { records, group, pipeline } = this.#context
+    const { records, group, pipeline, standby } = this.#context
     const sinceMs = Date.now()
     await records.untilProgress()
     await group.untilCaughtUp()
+    await standby?.untilCopied(records.ledgers)
     await eventually(async () => {
       await sleep(500)
       const hasCopied = pipeline.acknowledged.some(({ topic, atMs }) => topic === PLAIN && atMs > sinceMs)

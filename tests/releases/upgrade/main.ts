@@ -8,7 +8,8 @@ import { installRelease } from './release.ts'
 /** The highest `metadata.version` of each release, by commit. */
 const LEVELS = new Map([
   ['58bd6e9', 25],
-  ['88e3a8f7', 28]
+  ['88e3a8f7', 28],
+  ['c99f6859b', 31]
 ])
 const ALL = [...LEVELS.keys()].join()
 

@@ -3,14 +3,13 @@ import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createTopic } from '@streambus/client'
 import { eventually } from '../../../tools/wait.ts'
-import { runOk } from '../../clients/compat/run.ts'
 import { type Contents, checkLoss, checkOffsets, checkWhole, readContents } from '../../faults/disaster/oracle.ts'
 import { COMPACTED, INPUT, PARTITIONS, type Pipeline, PLAIN, TIERED } from '../../faults/disaster/pipeline.ts'
 import { Admin } from '../../faults/safety/admin.ts'
 import type { Session } from '../../faults/safety/session.ts'
 import { holds, Violation } from '../../sim/kit/violation.ts'
 import { WAIT_MS_MAX } from './record-load.ts'
-import type { Release } from './release.ts'
+import { type Release, runCommand } from './release.ts'
 
 const POLL_MS = 1_000
 
@@ -78,7 +77,7 @@ export function untilTiered(directory: string): Promise<void> {
 export async function verifyBackup(url: string, release: Release, segmentsBefore: number): Promise<number> {
   for (const sinceMs = Date.now(); ; ) {
     await sleep(3 * POLL_MS)
-    const output = String(await runOk(process.execPath, [release.executable, 'restore', url, '--verify', '--json']))
+    const output = await runCommand(release, 'restore', url, '--verify', '--json')
     const { createdAt, remoteSegments } = JSON.parse(output) as { createdAt: string; remoteSegments: number }
     if (Date.parse(createdAt) > sinceMs && remoteSegments > segmentsBefore) return remoteSegments
     holds(Date.now() - sinceMs < WAIT_MS_MAX, 'TOO_OLD', () => `no new cut has a new remote segment: ${output}`)

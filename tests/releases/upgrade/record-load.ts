@@ -46,8 +46,12 @@ export class RecordLoad {
     this.#spanningTxns = (['commit', 'abort'] as const).map(end => [end, new TransactionalProducer(patient, end)])
   }
 
+  get ledgers(): PartitionLedger[] {
+    return [...this.#replicas.keys()]
+  }
+
   ledgersOf(name: string): PartitionLedger[] {
-    return [...this.#replicas.keys()].filter(({ topic }) => topic.name === name)
+    return this.ledgers.filter(({ topic }) => topic.name === name)
   }
 
   async create(): Promise<void> {
@@ -62,7 +66,7 @@ export class RecordLoad {
       for (const [index, ids] of assignment.entries())
         this.#replicas.set(new PartitionLedger({ topic, index }, name === 'keyed'), ids)
     }
-    const ledgers = [...this.#replicas.keys()].filter(({ topic }) => topic.name !== 'spanning')
+    const ledgers = this.ledgers.filter(({ topic }) => topic.name !== 'spanning')
     for (const ledger of ledgers) {
       const producer = new IdempotentProducer(session, ledger)
       this.#writers.push(() => producer.write(random.between(1, 8)))
@@ -108,7 +112,7 @@ export class RecordLoad {
         }
       }
     }
-    return [...this.#replicas.keys()].reduce((sum, ledger) => sum + ledger.committed().length, 0)
+    return this.ledgers.reduce((sum, ledger) => sum + ledger.committed().length, 0)
   }
 
   async #repeat(write: () => Promise<void>): Promise<void> {

@@ -1,11 +1,15 @@
 // Installs an earlier release from the git history, with the dependencies of its own lock file.
 import os from 'node:os'
 import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Queue } from '@streambus/client/queue'
 import { runOk } from '../../clients/compat/run.ts'
 import { installed, step } from '../../support/installed.ts'
 
 const REPOSITORY = path.join(import.meta.dirname, '../../..')
 const EXECUTABLE = 'packages/cli/bin/streambus.js'
+/** Relative to the executable. */
+const QUEUE_MODULE = '../../client/src/queue/index.ts'
 
 export interface Release {
   readonly name: string
@@ -26,4 +30,15 @@ export async function installRelease(commit: string): Promise<Release> {
     await step('npm', 'ci', '--prefix', directory, '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund')
   })
   return { name: commit, executable: path.join(home, EXECUTABLE) }
+}
+
+/** Runs a command with the CLI of `release`, and resolves with its output. Rejects unless the exit code is 0. */
+export async function runCommand({ executable }: Release, ...args: readonly string[]): Promise<string> {
+  return String(await runOk(process.execPath, [executable, ...args]))
+}
+
+/** Loads the `streambus/queue` client of `release`. */
+export async function importQueue({ executable }: Release): Promise<typeof Queue> {
+  const url = new URL(QUEUE_MODULE, pathToFileURL(executable))
+  return ((await import(url.href)) as { Queue: typeof Queue }).Queue
 }
