@@ -86,6 +86,7 @@ export class SharePartition {
   #timer: Timer | null = null
   #timerMs = Number.POSITIVE_INFINITY
   #isWakeScheduled = false
+  #hasHadMember = false
   /** The number of available records at which reading ahead for statistics ends; 0 while not reading ahead. */
   #readAheadTarget = 0
   #lastCommitMs = 0
@@ -138,6 +139,7 @@ export class SharePartition {
    */
   addSession(session: object): void {
     this.sessions.add(session)
+    this.#hasHadMember = true
     if (this.#writer !== null) void this.commit()
   }
 
@@ -387,7 +389,8 @@ export class SharePartition {
   /** Starts the writes, deliveries and timers that a state change requires. */
   #onStateChanged(): void {
     if (this.#writer?.hasChanges === true) void this.commit()
-    this.#relay.start()
+    // Until the group works on a mirror's copy, the source writes its dead letters.
+    if (this.#hasHadMember || !this.leadership.replica.limits.isMirrored) this.#relay.start()
     this.#scheduleWaiters()
     const { now, idleMs } = this.#delivery
     const delayMs = Math.max(0, Math.min(idleMs, TICK_MS))

@@ -294,6 +294,20 @@ describe('key ordering', () => {
 describe('dead letters', () => {
   const DLQ = { deadLetterTopic: 'dlq.t', deliveryCountLimit: 2, isKeyOrdered: true }
 
+  test.each(['promotion', 'member'])("a mirror's copy writes no dead letter before its first %s", async event => {
+    const fixture = await openShareFixture({ ...DLQ, isDelayEnabled: true })
+    await fixture.add([{ delay: 'soon' }])
+    const { replica } = fixture.plane.leader('t', 0)
+    replica.updateLimits({ ...replica.limits, isMirrored: true })
+    expect(await fixture.stats()).toMatchObject({ deadLettersPending: 1 })
+    await fixture.advance(5000)
+    expect(fixture.letters).toEqual([])
+    if (event === 'member') await (await fixture.member('a')).fetch()
+    else replica.updateLimits({ ...replica.limits, isMirrored: false })
+    await fixture.advance(5000)
+    await expect.poll(() => fixture.letters).toEqual(['0 invalid_delay 0'])
+  })
+
   test('a record stays in flight and blocks its key until its dead letter is durable, also across a failover', async () => {
     const { fixture, a } = await openWith([{ key: 'a' }, { key: 'b' }, { key: 'a' }], DLQ)
     fixture.letterError = ({ record }) => (record.offset === 0 ? new Error('too large') : null)
