@@ -1,14 +1,13 @@
 // Handles BeginTopicRestore, ListTopicRestores and EndTopicRestore v0: creates, lists and publishes hidden topics.
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { beginTopicRestoreApi, endTopicRestoreApi, listTopicRestoresApi, ZERO_UUID } from '@streambus/protocol'
-import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import { CLEANUP_PAUSE, UNTIL_REMOVED } from '../config/cleanup-pause.ts'
 import type { ConfigValues } from '../config/schema.ts'
 import { topicValues } from '../config/topic.ts'
 import { inheritedValue, isTopicSettingName } from '../config/topic-schema.ts'
 import { endRestores } from '../controller/restore-commands.ts'
 import { hiddenTopics } from '../metadata/hidden-topics.ts'
-import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { isManagedTopic } from '../metadata/topic-names.ts'
 import { metadataLevelOf, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 import type { Access } from '../security/access.ts'
 import { storedText } from './config-changes.ts'
@@ -44,7 +43,7 @@ export function beginTopicRestoreHandler(
     if (!mayRestore(access)) return reject(RESTORE_DENIED)
     if (!access.wouldAllow('CREATE', 'CLUSTER', CLUSTER_NAME) && !access.isAllowed('CREATE', 'TOPIC', name))
       return reject(errorFields('TOPIC_AUTHORIZATION_FAILED', 'a restore requires Create on the topic'))
-    if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC)
+    if (isManagedTopic(name))
       return reject(errorFields('INVALID_TOPIC_EXCEPTION', 'an internal topic can only be restored under another name'))
     if (!(await isUpToDate())) return reject(NO_CONTROLLER)
     // An older controller would ignore `restoreId`, and create a visible topic.

@@ -1,5 +1,6 @@
 // Checks whether a topic name is valid and whether it collides with another.
 import { OFFSETS_TOPIC, PROBE_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
+import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 
 export { OFFSETS_TOPIC, PROBE_TOPIC, TRANSACTIONS_TOPIC }
 
@@ -12,6 +13,11 @@ const JOURNAL_TOPIC = '.journal'
 
 /** Topics in which the broker stores its own state. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, PROBE_TOPIC])
+
+/** The internal topics and the schema registry's, all of which the broker creates on their first use. */
+export function isManagedTopic(name: string): boolean {
+  return INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC
+}
 
 /** Why a topic cannot have this name; null when it can. */
 export function nameProblem(name: string): string | null {

@@ -1,10 +1,9 @@
 // The settings that a restore adds to the new cluster's metadata: the old brokers' topic defaults, and cleanup pauses.
-import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import { CLEANUP_PAUSE } from '../config/cleanup-pause.ts'
 import { STARTUP_ONLY_DEFAULTS } from '../config/static-defaults.ts'
 import type { MetadataState } from '../metadata/image.ts'
 import { savedStaticDefaults, savedTopicSettings, staticDefaultsRecord } from '../metadata/saved-settings.ts'
-import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { isManagedTopic } from '../metadata/topic-names.ts'
 
 /** The value of `--cleanup-pause` with which no topic is paused, even if it was in the backup. */
 export const NO_PAUSE = 'none'
@@ -26,7 +25,7 @@ export function restoreSettings(state: MetadataState, cleanupPause?: string): Re
   const pausedTopics: Record<string, string[]> = {}
   for (const topic of Array.from(state.topics())) {
     const { name } = topic
-    if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) continue
+    if (isManagedTopic(name)) continue
     const value = cleanupPause ?? savedTopicSettings(state, topic).pause
     state.apply({
       type: 'config',

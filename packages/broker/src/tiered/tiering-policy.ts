@@ -1,11 +1,10 @@
 // Checks the settings of tiered topics and backups against the state of the cluster, when the controller changes them.
-import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { ConfigValues } from '../config/schema.ts'
 import { isExcludedFromBackup, topicValues } from '../config/topic.ts'
 import { tieringProblem } from '../config/topic-tiering.ts'
 import type { ConfigAlteration } from '../controller/controller.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
+import { isManagedTopic } from '../metadata/topic-names.ts'
 import { JOB_CONTROL_VERSION, metadataLevelOf, REMOTE_STORAGE_VERSION, TOPIC_RECOVERY_VERSION } from '../rpc/table.ts'
 
 const ENABLE_SETTING = 'remote.storage.enable'
@@ -32,7 +31,7 @@ export class TieringPolicy {
   }
 
   #backupProblem(name: string, configs: Configs): string | null {
-    if (isInternal(name) && isExcludedFromBackup(configs))
+    if (isManagedTopic(name) && isExcludedFromBackup(configs))
       return `${name} is internal and cannot be left out of backups`
     return configs.has(BACKUP_SETTING) ? this.#versionProblem(BACKUP_SETTING, TOPIC_RECOVERY_VERSION) : null
   }
@@ -59,7 +58,7 @@ export class TieringPolicy {
   }
 
   #enableProblem(name: string): string | null {
-    if (isInternal(name)) return `${name} is internal and cannot be tiered`
+    if (isManagedTopic(name)) return `${name} is internal and cannot be tiered`
     if (this.#settings()['remote.storage.url'] === '') return `${ENABLE_SETTING} is true, but ${NO_STORE}`
     return this.#versionProblem(ENABLE_SETTING, REMOTE_STORAGE_VERSION)
   }
@@ -88,8 +87,4 @@ export class TieringPolicy {
     }
     return null
   }
-}
-
-function isInternal(topic: string): boolean {
-  return INTERNAL_TOPICS.has(topic) || topic === SCHEMAS_TOPIC
 }

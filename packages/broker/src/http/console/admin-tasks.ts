@@ -7,7 +7,6 @@ import { adminTasks, type ReplicaSizeSource, type TopicRules } from '@streambus/
 import type { Clock } from '@streambus/base'
 import { type ConsoleResponse, type ConsoleSources, DeadLettersApi, handleAdminRequest } from '@streambus/console'
 import { EncodeError } from '@streambus/protocol'
-import { SCHEMAS_TOPIC } from '@streambus/schema-registry/log'
 import type { Peers } from '../../cluster/peers.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
@@ -20,7 +19,7 @@ import { cancelReassignment } from '../../controller/reassignment.ts'
 import type { ConfigCatalogue } from '../../handlers/config-catalogue.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/image.ts'
 import { explicitConfigs } from '../../metadata/min-in-sync.ts'
-import { INTERNAL_TOPICS } from '../../metadata/topic-names.ts'
+import { isManagedTopic } from '../../metadata/topic-names.ts'
 import { type LocalConnector, LocalRequestFailed } from '../../net/pipeline/local-connection.ts'
 import type { AuditEvents } from '../../observability/audit/audit-events.ts'
 import { offsetDetail } from '../../observability/audit/group-changes.ts'
@@ -146,7 +145,7 @@ async function deleteOffsets(
 function topicRulesOf(broker: AdminParts): TopicRules {
   const minInSyncOf = (topic: TopicImage): number | null => broker.settingsOf(topic).minInsyncReplicas
   return {
-    isInternal: name => INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC,
+    isInternal: isManagedTopic,
     overridesOf: (topic: TopicImage) => explicitConfigs(topic),
     effectiveConfigs: (overrides, topic?: TopicImage) => broker.configs.describeTopic(overrides, topic),
     minInSyncOf,

@@ -80,6 +80,10 @@ test.each<[string, Step]>([
     (c, s) => times(9, () => sendOnce(fail(c.open('app'), 'NOT_LEADER_OR_FOLLOWER', 'orders', s), true))
   ],
   ['a lookup of each new topic', (c, s) => fail(c.app(), 'UNKNOWN_TOPIC_OR_PARTITION', `new-${s}`)],
+  [
+    "a mirror's wait for the first schema",
+    c => times(2, () => fail(c.app(), 'UNKNOWN_TOPIC_OR_PARTITION', '_schemas'))
+  ],
   ['short throttles', c => c.app().throttled(20)],
   ['the probe', c => sendOnce(c.open('streambus-probe'))],
   ['one key at a low rate', c => times(60, () => c.app().produced('orders', 0, ONE, 0))],
