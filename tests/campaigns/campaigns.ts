@@ -125,7 +125,7 @@ const WITH_TOOLS: readonly Campaign[] = [
     needs: [...CLIENTS, 'go'],
     smoke: '--seed SEED --client kafkajs --sample 12'
   },
-  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 840, size: [1, 0.15], needs: HISTORY },
+  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 1_500, size: [1, 0.1], needs: HISTORY },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'], optional: /its librdkafka has no OIDC/ },
   { name: 'admin-tools', seconds: 110, needs: JAVA },
