@@ -83,6 +83,25 @@ test('a forced failover keeps the queue, although a coordinator of the standby h
     await queue.drain()
   }))
 
+test('a standby reports a queue without workers only after its promotion', () =>
+  withSimMirror(TWO_CLUSTERS, async sim => {
+    const causesIn = async (cluster: SimCluster): Promise<string[]> => {
+      const causes: string[] = []
+      for (let round = 0; round < 12; round++) {
+        const requests = Promise.all(
+          cluster.ids.flatMap(id => cluster.machine(id).running?.clusterView.diagnosis() ?? [])
+        )
+        await cluster.sleep(5_000)
+        causes.push(...(await requests).flatMap(copy => copy?.incidents.map(({ cause }) => cause) ?? []))
+      }
+      return causes
+    }
+    await startStandby(sim)
+    expect(await causesIn(sim.target)).toEqual([])
+    expect((await promote(sim, { isForced: true })).error).toBe('NONE')
+    expect(await causesIn(sim.target)).toContain('queue-no-workers')
+  }))
+
 test('a queue with unfinished jobs and a schedule switches to the standby and back', () =>
   withSimMirror(TWO_CLUSTERS, async sim => {
     const queue = await startStandby(sim)

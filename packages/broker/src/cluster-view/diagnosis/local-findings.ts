@@ -36,7 +36,7 @@ const SLICE_MS = 5
 
 export type DiagnosisParts = Pick<LocalParts, 'controller' | 'partitions' | 'quorum' | 'peers' | 'settingsOf'> & {
   readonly peers: { readonly clock: Clock }
-  readonly lag?: Pick<LagMonitor, 'backlogs'>
+  readonly lag?: Pick<LagMonitor, 'backlogs' | 'importedTopics'>
 }
 
 export interface FindingsReport {
@@ -114,7 +114,10 @@ export class LocalFindings {
     }
     const totals = new Map<string, JobTotals | null>()
     const earlierTotals = this.#jobTotals.add(clock.monotonicMs(), totals)?.value
-    for (const { groupId: id, workerCount, partitions } of queues) {
+    for (const { groupId: id, workerCount, partitions: all } of queues) {
+      // The workers of a queue that a mirror copies run at the source, which reports its problems.
+      const isImported = this.#options.running()?.lag?.importedTopics(id)
+      const partitions = all.filter(({ topic }) => isImported?.(topic) !== true)
       const topics = [...new Set(partitions.map(({ topic }) => topic))]
       const queue = { id, workerCount, topics, ...queueSum(partitions) }
       totals.set(id, queue.totals)

@@ -23,7 +23,7 @@ export interface LagOptions
   readonly groups: () => Pick<Groups, 'runtime' | 'describe'>
 }
 
-export interface LagMonitor {
+export interface LagMonitor extends Pick<GroupLagOptions, 'importedTopics'> {
   readonly groups: GroupLag
   /** The coordinator adds the groups' events here. The verdicts depend on them. */
   readonly timelines: GroupTimelines
@@ -36,7 +36,7 @@ export interface LagMonitor {
 }
 
 export function createLag(options: LagOptions): LagMonitor {
-  const { clock } = options
+  const { clock, importedTopics } = options
   const local = new LocalBacklogs(options)
   const backlogs = new ClusterBacklogs({ ...options, local })
   const timelines = new GroupTimelines(TIMELINE_LIMITS, groupId => groups.rebalanceEnded(groupId))
@@ -46,7 +46,7 @@ export function createLag(options: LagOptions): LagMonitor {
     describe: groupId => options.groups().describe(groupId),
     timelines,
     rejectedRequest: groupId => options.instruments?.clients?.groupFailure(groupId) ?? null,
-    importedTopics: options.importedTopics,
+    importedTopics,
     image: options.image,
     backlogs,
     clock
@@ -63,5 +63,5 @@ export function createLag(options: LagOptions): LagMonitor {
     groups.stop()
     local.stop()
   }
-  return { groups, timelines, backlogs, local, services: backlogs.services, start, stop }
+  return { groups, timelines, backlogs, local, services: backlogs.services, importedTopics, start, stop }
 }
