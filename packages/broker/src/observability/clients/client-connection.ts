@@ -4,7 +4,6 @@ import type { Clock } from '@streambus/base'
 import { addPartitionsToTxnApi, errorByCode, metadataApi } from '@streambus/protocol'
 import { readRecordCount } from '@streambus/protocol/records'
 import { examples } from '../../cluster-view/clients-view.ts'
-import { isManagedTopic } from '../../metadata/topic-names.ts'
 import type { ClientReporter, RequestTimes } from '../../security/client-reporter.ts'
 import type { ClientSoftware, Session } from '../../security/session.ts'
 import { GROUP_PROTOCOL_ERRORS } from '../metrics/response-errors.ts'
@@ -313,10 +312,9 @@ export class ClientConnection implements ClientReporter {
     const { kind, needsRetry } = meaningOfError(api, name)
     if (kind === 'answer') return
     const where = locateError(response, code)
+    if (where === null) return
     const denial = kind === 'authorization-denied' ? this.#denial : null
     const topic = denial === null ? this.#nameOf(where.topic ?? {}) : denial.topic
-    // Mirrors and tools poll for these topics, which nobody should create by hand.
-    if (kind === 'unknown-topic' && isManagedTopic(topic ?? '')) return
     const detail = denial === null ? name : `${name} (it needs ${denial.permission})`
     this.#countFailure({ api, ...where }, this.event(kind, detail, topic && storedName(topic)), needsRetry)
   }

@@ -1,5 +1,7 @@
 // Decides which error responses and closed connections are symptoms, and follows the failures of one client.
 import { type ErrorMeaning, explainError, type SymptomKind } from '@streambus/admin/diagnosis'
+import { Errors } from '@streambus/protocol'
+import { isManagedTopic } from '../../metadata/topic-names.ts'
 import type { ApiTraits } from './api-traits.ts'
 import { detached } from './names.ts'
 import type { SymptomEvent } from './symptoms.ts'
@@ -56,19 +58,25 @@ export function meaningOfError(api: ApiTraits, error: string): Pick<ErrorMeaning
   return meaning.kind === 'records-rejected' && !api.isWrite ? { ...meaning, kind: 'requests-rejected' } : meaning
 }
 
-/** The first topic and partition of the response that have this error. */
-export function locateError(response: TopicResults, code: number): Pick<Target, 'topic' | 'partition'> {
+/**
+ * The first topic and partition of the response that have this error. Null if the only error is that a managed topic
+ * does not exist yet: mirrors and tools poll for these topics, which nobody should create by hand.
+ */
+export function locateError(response: TopicResults, code: number): Pick<Target, 'topic' | 'partition'> | null {
+  let isExpected = false
   for (const topic of response.responses ?? response.topics ?? []) {
     const failed = partitionsOf(topic).find(({ errorCode }) => errorCode === code)
     if (failed === undefined && topic.errorCode !== code) continue
-    // A run keeps the topic, but must keep neither its records nor a long invalid name.
     const name = nameOf(topic)
+    isExpected = code === Errors.UNKNOWN_TOPIC_OR_PARTITION.code && isManagedTopic(name ?? '')
+    if (isExpected) continue
+    // A run keeps the topic, but must keep neither its records nor a long invalid name.
     return {
       topic: { name: name && detached(name), topicId: topic.topicId ?? '' },
       partition: failed ? indexOf(failed) : null
     }
   }
-  return { topic: null, partition: null }
+  return isExpected ? null : { topic: null, partition: null }
 }
 
 function partitionsOf(topic: TopicResult): readonly PartitionResult[] {

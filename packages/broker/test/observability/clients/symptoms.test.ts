@@ -61,6 +61,14 @@ describe('failing requests', () => {
     expect(cluster.brokers[0]?.groupFailure('billing')).toBeNull()
   })
 
+  test('an unknown topic is found behind a managed one that does not exist yet', () => {
+    const error = 'UNKNOWN_TOPIC_OR_PARTITION'
+    const response = { topics: ['_schemas', 'typo'].map(name => ({ name, errorCode: Errors[error].code })) }
+    const cluster = new AccountedCluster()
+    cluster.run(40, c => exchange(c.app(), { api: apis.metadata, response, error }))
+    expect(findingsOf(cluster)).toMatchObject([{ cause: 'unknown-topic', topics: ['typo'] }])
+  })
+
   test('a partition that keeps failing is found although the others succeed', () => {
     const step: Step = c => fail(fail(c.app(), 'NOT_ENOUGH_REPLICAS', 'orders', 1), 'NONE', 'orders', 2)
     expect(new AccountedCluster().run(40, step)).toEqual(['requests-failing app'])
