@@ -7,6 +7,8 @@ const ROOT = path.join(import.meta.dirname, '..')
 const RECORDED = path.join(ROOT, 'tools/test-times.json')
 /** Keeps `npm test` within three minutes and 2 GB on two cores. */
 const QUICK_MS_MAX = 1_500
+/** A file that took this long and is now quick has probably skipped its tests, for lack of a program. */
+const SKIPPED_FROM_SECONDS = 5
 /** The checks of style, imports and generated pages belong in `npm test`, although they take a few seconds. */
 const ALWAYS_QUICK = /^tools\/test\/(tidy|layers|docs)\b/
 
@@ -18,7 +20,7 @@ interface VitestResults {
 /** Seconds by file, relative to the repository's root. A file that is not listed is quick. */
 export const SLOW_TESTS: Readonly<Record<string, number>> = JSON.parse(fs.readFileSync(RECORDED, 'utf8'))
 
-/** A file that has not run keeps its recorded duration. */
+/** A file that has not run, or has skipped its tests, keeps its recorded duration. */
 export function updatedTimes(recorded: typeof SLOW_TESTS, { projects }: VitestResults): Record<string, number> {
   const times = new Map(Object.entries(recorded))
   const runs = Object.entries(projects).flatMap(([name, { files }]) =>
@@ -26,7 +28,7 @@ export function updatedTimes(recorded: typeof SLOW_TESTS, { projects }: VitestRe
   )
   for (const [file, { duration }] of runs.toSorted(([, a], [, b]) => a.lastRun - b.lastRun)) {
     if (duration > QUICK_MS_MAX && !ALWAYS_QUICK.test(file)) times.set(file, Math.round(duration / 1_000))
-    else times.delete(file)
+    else if ((recorded[file] ?? 0) < SKIPPED_FROM_SECONDS) times.delete(file)
   }
   return Object.fromEntries([...times].toSorted(([a], [b]) => (a < b ? -1 : 1)))
 }

@@ -57,6 +57,7 @@ const directory = path.resolve(
 const statePath = path.join(directory, 'results.json')
 const state = values.resume ? resumedState() : newState()
 const interrupted = new AbortController()
+const processes = new Set<Promise<Exit>>()
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupted.abort())
 
 fs.mkdirSync(directory, { recursive: true })
@@ -110,13 +111,16 @@ async function run(name: string, words: readonly string[], secondsMax: number): 
   const timer = setTimeout(() => limit.abort(), 1_000 * secondsMax)
   const args = [path.join(ROOT, 'tools/run-script.ts'), 'test:long', ...words]
   const logPath = path.join(directory, `${name.replace(/\W+/g, '-')}.log`)
-  const exit = await runProcess(args, logPath, AbortSignal.any([interrupted.signal, limit.signal]))
+  const running = runProcess(args, logPath, AbortSignal.any([interrupted.signal, limit.signal]))
+  processes.add(running)
+  const exit = await running
   clearTimeout(timer)
-  if (interrupted.signal.aborted) finish()
-  if (currentSources() !== state.sources) {
+  if (!interrupted.signal.aborted && currentSources() !== state.sources) {
     console.log('the sources have changed, so this result does not count; run long tests in a clone of their own')
-    finish()
+    interrupted.abort()
   }
+  // The campaigns of the other lanes must end their brokers first.
+  if (interrupted.signal.aborted) await Promise.all(processes).then(finish)
   if (exit.end !== 0) console.log(exit.output.trimEnd().split('\n').slice(-FAILURE_LINES).join('\n'))
   return exit
 }

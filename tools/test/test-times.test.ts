@@ -17,12 +17,17 @@ test('npm test runs test files of every package', () => {
   )
 })
 
-test('the last run of a file decides, and a file that has not run keeps its duration', () => {
+test('the last run of a file decides, and a file that has not run its tests keeps its duration', () => {
   const run = (duration: number, lastRun: number) => ({ duration, lastRun })
   const projects = {
-    slow: { files: { faster: run(200, 2), moved: run(7_400, 2) } },
+    slow: { files: { faster: run(200, 2), skipped: run(0, 2), moved: run(7_400, 2) } },
     quick: { files: { slower: run(2_600, 1), moved: run(300, 1), quick: run(900, 1) } },
     win32: { files: { quick: run(5_000, 3) } }
   }
-  expect(updatedTimes({ faster: 5, skipped: 9 }, { projects })).toEqual({ moved: 7, skipped: 9, slower: 3 })
+  expect(updatedTimes({ faster: 2, skipped: 9, other: 4 }, { projects })).toEqual({
+    moved: 7,
+    other: 4,
+    skipped: 9,
+    slower: 3
+  })
 })
