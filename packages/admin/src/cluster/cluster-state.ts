@@ -87,6 +87,7 @@ export async function readClusterState(cluster: ClusterClient): Promise<ClusterS
  * No API returns the partitions and their reassignments together, and a reassignment can start or end between two
  * requests. Its old and new replicas would then look like one assignment with a higher replication factor. So Metadata
  * is read before and after the reassignments, and a partition without one gets the shorter of its two replica lists.
+ * That fails only if both lists are from during a reassignment, as when Kafka's broker lags behind its controller.
  */
 export async function readAssignment(cluster: ClusterClient): Promise<Pick<ClusterState, 'partitions' | 'moves'>> {
   const before = new Map((await readPartitions(cluster)).map(partition => [partitionName(partition), partition]))
