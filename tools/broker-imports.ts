@@ -110,7 +110,6 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'replica',
     'rpc',
-    'schema-registry/log',
     'security',
     'share',
     'storage-log'
@@ -152,7 +151,6 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/records',
     'replica',
     'rpc',
-    'schema-registry/log',
     'storage-log',
     'tiered-storage',
     'tiered-storage/open'
@@ -176,7 +174,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'share',
     'storage-log'
   ],
-  restore: ['config', 'controller', 'metadata', 'raft/embedded', 'schema-registry/log', 'security', 'storage-log'],
+  restore: ['config', 'controller', 'metadata', 'raft/embedded', 'security', 'storage-log'],
   'job-ids': ['config', 'protocol', 'protocol/records', 'replica', 'rpc', 'share', 'storage-log'],
   share: ['config', 'metadata', 'partition-access', 'protocol', 'protocol/records', 'replica', 'rpc', 'storage-log'],
   coordinator: [
@@ -242,7 +240,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   // Imports only types from tiered-storage, which is loaded on first use.
-  metadata: ['admin/acl', 'config', 'protocol', 'rpc', 'security', 'tiered-storage'],
+  metadata: ['admin/acl', 'config', 'protocol', 'rpc', 'schema-registry/log', 'security', 'tiered-storage'],
   config: [
     'admin/acl',
     'base/keystore',
