@@ -1,6 +1,7 @@
 // `npm test`: runs the static checks and then the quick tests. `npm run test:full`: runs all other checks and tests.
 // Every check runs even if another one fails, and the exit code is 1 if any failed.
 import { spawnSync } from 'node:child_process'
+import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import { testWithMinimalPath } from './minimal-path.ts'
 import { npmRun } from './npm-run.ts'
@@ -15,10 +16,10 @@ const USAGE = `usage: npm test -- [--minimal-path]
 
 const { values } = parseOptions(USAGE, { options: { full: { type: 'boolean' }, 'minimal-path': { type: 'boolean' } } })
 
-/** The lint rules that need types take more than a minute and 2 GB. */
+/** The types of the tests, and the lint rules that need types, each take over 2 GB. */
 const STATIC_CHECKS = values.full
-  ? { 'lint with types': 'lint' }
-  : { types: 'typecheck', lint: 'lint:quick', formatting: 'format:check' }
+  ? { 'types, also of tests': 'typecheck', 'lint with types': 'lint' }
+  : { types: 'typecheck:quick', lint: 'lint:quick', formatting: 'format:check' }
 
 const failed: string[] = []
 const heading = (name: string, script: string): string => `\n── ${name} (npm run ${script})\n`
@@ -26,11 +27,9 @@ const heading = (name: string, script: string): string => `\n── ${name} (npm
 /** Returns the checks' output for printing at the end, where the test output cannot bury it. */
 async function runStaticChecks(): Promise<string> {
   let report = ''
-  // The type checker is a Go program, whose heap would grow to twice its live data.
-  const env = values.full ? process.env : { GOMEMLIMIT: '1500MiB', ...process.env }
   for (const [name, script] of Object.entries(STATIC_CHECKS)) {
     console.log(`checking ${name}`)
-    const { passed, output } = await npmRun(script, { env, capture: true })
+    const { passed, output } = await npmRun(script, { capture: true })
     if (!passed) failed.push(name)
     report += heading(name, script) + output
   }
@@ -43,7 +42,10 @@ async function runTests(): Promise<void> {
   spawnSync(process.execPath, [path.join(import.meta.dirname, 'package/for-clone.mjs')], {
     stdio: 'inherit'
   })
-  const args = [values.full ? '--project=!quick*' : '--project=quick*']
+  // Quick tests rarely wait, so a worker more than there are cores would only take memory.
+  const args = values.full
+    ? ['--project=!quick*']
+    : ['--project=quick*', `--maxWorkers=${Math.min(availableParallelism(), 8)}`]
   const passed = values['minimal-path'] ? await testWithMinimalPath(args) : (await npmRun('test:unit', { args })).passed
   if (!passed) failed.push('tests')
 }
