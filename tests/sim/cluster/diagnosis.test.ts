@@ -2,32 +2,10 @@
 import { type Diagnosis, identityOf } from '@streambus/admin/diagnosis'
 import { expect, test } from 'vitest'
 import { Applications, TOPIC } from './incidents/applications.ts'
+import { Watcher } from './incidents/watcher.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { runSimulation } from './simulated.ts'
-
-/** Requests the diagnosis from every broker every 5 s, as their timers do if they have an admin port. */
-class Watcher {
-  /** The identities of all incidents so far. */
-  readonly seen = new Set<string>()
-  readonly #cluster: SimCluster
-
-  constructor(cluster: SimCluster) {
-    this.#cluster = cluster
-  }
-
-  async run(seconds: number): Promise<(Diagnosis | null)[]> {
-    let copies: (Diagnosis | null)[] = []
-    for (let left = seconds; left > 0; left -= 5) {
-      const machines = [...this.#cluster.machines.values()].filter(({ life }) => life?.isPaused === false)
-      const requests = Promise.all(machines.flatMap(({ running }) => running?.clusterView.diagnosis() ?? []))
-      await this.#cluster.sleep(5_000)
-      copies = await requests
-      for (const incident of copies.flatMap(copy => copy?.incidents ?? [])) this.seen.add(identityOf(incident).trim())
-    }
-    return copies
-  }
-}
 
 function scenario(name: string, script: (cluster: SimCluster, watcher: Watcher) => Promise<void>): void {
   test(name, () =>

@@ -2,6 +2,7 @@
 import { alterSchedule, JobControl } from '@streambus/client'
 import { expect, test } from 'vitest'
 import { Random } from '../kit/random.ts'
+import { Watcher } from './incidents/watcher.ts'
 import { backUpCluster } from './mirror/cluster-backup.ts'
 import { promote } from './mirror/promotion-script.ts'
 import { withSimMirror } from './mirror/scripted.ts'
@@ -85,21 +86,13 @@ test('a forced failover keeps the queue, although a coordinator of the standby h
 
 test('a standby reports a queue without workers only after its promotion', () =>
   withSimMirror(TWO_CLUSTERS, async sim => {
-    const causesIn = async (cluster: SimCluster): Promise<string[]> => {
-      const causes: string[] = []
-      for (let round = 0; round < 12; round++) {
-        const requests = Promise.all(
-          cluster.ids.flatMap(id => cluster.machine(id).running?.clusterView.diagnosis() ?? [])
-        )
-        await cluster.sleep(5_000)
-        causes.push(...(await requests).flatMap(copy => copy?.incidents.map(({ cause }) => cause) ?? []))
-      }
-      return causes
-    }
+    const watcher = new Watcher(sim.target)
     await startStandby(sim)
-    expect(await causesIn(sim.target)).toEqual([])
+    await watcher.run(60)
+    expect([...watcher.seen]).toEqual([])
     expect((await promote(sim, { isForced: true })).error).toBe('NONE')
-    expect(await causesIn(sim.target)).toContain('queue-no-workers')
+    await watcher.run(60)
+    expect([...watcher.seen]).toContainEqual(expect.stringContaining('queue-no-workers'))
   }))
 
 test('a queue with unfinished jobs and a schedule switches to the standby and back', () =>
