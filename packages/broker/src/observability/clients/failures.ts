@@ -60,7 +60,7 @@ export function meaningOfError(api: ApiTraits, error: string): Pick<ErrorMeaning
 
 /**
  * The first topic and partition of the response that have this error. Null if the only error is that a managed topic
- * does not exist yet: mirrors and tools poll for these topics, which nobody should create by hand.
+ * does not exist yet: mirrors and tools poll for these topics, and the broker creates them on first use.
  */
 export function locateError(response: TopicResults, code: number): Pick<Target, 'topic' | 'partition'> | null {
   let isExpected = false
