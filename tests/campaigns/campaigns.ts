@@ -100,6 +100,7 @@ const FAULTS: Readonly<Record<string, readonly string[]>> = {
   clocks: [],
   power: ['root', 'mount', 'mkfs.ext4', 'xfs_io'],
   upgrade: HISTORY,
+  'upgrade-recent': HISTORY,
   'upgrade-early': HISTORY,
   'upgrade-alone': HISTORY
 }

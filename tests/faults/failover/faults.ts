@@ -27,6 +27,8 @@ export const FAULTS: Readonly<Record<string, Kind>> = {
   clocks: { prepare: wrongClocks },
   power: { prepare: powerCuts },
   upgrade: { prepare: releases('58bd6e9', [1, 2, 3]) },
+  /** Release 0.2.0. */
+  'upgrade-recent': { prepare: releases('c99f6859b', [1, 2, 3]) },
   /** The first release with clusters. */
   'upgrade-early': { prepare: releases('367d33d2', [1, 2, 3]) },
   /** The last release without clusters. */
