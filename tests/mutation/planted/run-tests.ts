@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** A planted bug may cause an endless loop. */
-const TIMEOUT_MS = 900_000
+const TIMEOUT_MS_PER_TEST = 900_000
 
 export type TestStatus = 'passed' | 'failed'
 
@@ -28,7 +28,8 @@ export function runTests(root: string, files: readonly string[], titles: readonl
   const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs')
   const words = [vitest, 'run', ...files, '-t', pattern, '--reporter=json', `--outputFile=${output}`]
   const env = { ...process.env, ALL_SEEDS: '1' }
-  spawnSync(process.execPath, words, { cwd: root, env, stdio: 'ignore', timeout: TIMEOUT_MS, killSignal: 'SIGKILL' })
+  const timeout = TIMEOUT_MS_PER_TEST * titles.length
+  spawnSync(process.execPath, words, { cwd: root, env, stdio: 'ignore', timeout, killSignal: 'SIGKILL' })
   return outcomes(output)
 }
 
