@@ -1,10 +1,9 @@
 // Reads and writes backup.json, which describes a backup and exists only if the backup is complete.
 import fs from 'node:fs'
 import { crc32 } from 'node:zlib'
+import { BACKUP_MANIFEST_FILE } from '@streambus/storage-log'
 import { BackupUsageError } from './errors.ts'
 import { syncPath } from './files.ts'
-
-const MANIFEST_FILE = 'backup.json'
 
 interface ManifestBase {
   /** RFC 3339. The backup contains every record acknowledged before this time. */
@@ -59,7 +58,7 @@ export interface SavedPartition {
 export function writeManifest(backup: string, manifest: BrokerManifest | ClusterManifest): void {
   const value =
     'logDirs' in manifest ? { version: 1, ...manifest } : { version: 2, ...manifest, checksum: checksumOf(manifest) }
-  const path = `${backup}/${MANIFEST_FILE}`
+  const path = `${backup}/${BACKUP_MANIFEST_FILE}`
   fs.writeFileSync(`${path}.tmp`, `${JSON.stringify(value, null, 2)}\n`, { flag: 'wx', mode: 0o600, flush: true })
   syncPath(backup)
   fs.renameSync(`${path}.tmp`, path)
@@ -68,10 +67,10 @@ export function writeManifest(backup: string, manifest: BrokerManifest | Cluster
 
 /** Throws BackupUsageError when the directory holds no complete backup. */
 export function readManifest(backup: string): BrokerManifest | ClusterManifest {
-  const path = `${backup}/${MANIFEST_FILE}`
+  const path = `${backup}/${BACKUP_MANIFEST_FILE}`
   if (!fs.existsSync(backup)) throw new BackupUsageError(`${backup} does not exist`)
-  if (!fs.readdirSync(backup).includes(MANIFEST_FILE)) {
-    throw new BackupUsageError(`${backup} is not a complete backup: it has no ${MANIFEST_FILE}`)
+  if (!fs.readdirSync(backup).includes(BACKUP_MANIFEST_FILE)) {
+    throw new BackupUsageError(`${backup} is not a complete backup: it has no ${BACKUP_MANIFEST_FILE}`)
   }
   const text = fs.readFileSync(path, 'utf8')
   try {

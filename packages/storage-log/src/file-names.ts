@@ -26,6 +26,8 @@ export const METADATA_LOG = `${METADATA_DIRECTORY}/log`
 export const HISTORY_DIRECTORY = '.history'
 /** The subdirectory of the first log directory, or of a backup, with the keys and passwords of `start --secure`. */
 export const SECURE_DIRECTORY = '.secure'
+/** Describes a backup, and marks its directory as one. No broker starts on it. */
+export const BACKUP_MANIFEST_FILE = 'backup.json'
 /** Marks a directory that a restore has not finished. No broker starts on it. */
 export const UNFINISHED_RESTORE_FILE = 'restore-unfinished'
 /** The topic defaults from the broker's static configuration, for a backup of its files. */

@@ -45,6 +45,7 @@ export {
   SegmentOffline
 } from './errors.ts'
 export {
+  BACKUP_MANIFEST_FILE,
   HISTORY_DIRECTORY,
   logFileName,
   METADATA_DIRECTORY,

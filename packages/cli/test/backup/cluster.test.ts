@@ -135,6 +135,18 @@ test('one broker is restored onto two, and only its owner can read the backup an
   expect(await cli(['consume', '_schemas', '-b', bootstrap])).toContain('users-value')
 })
 
+test('a broker does not start on a backup, unless an earlier release has stored its data there', async () => {
+  const root = place()
+  await smallBackup(root)
+  const files = fs.readdirSync(`${root}/backup`)
+  for (const dataDir of [`${root}/backup`, `${root}/backup/1`])
+    await expect(startBroker({ dataDir })).rejects.toThrow(/backup is a backup: run `streambus restore`/)
+  expect(fs.readdirSync(`${root}/backup`)).toEqual(files)
+  await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/data`, '--brokers', '1'])
+  fs.copyFileSync(`${root}/backup/backup.json`, `${root}/data/backup.json`)
+  expect(await cli(['consume', 'orders', '-b', await startOn([`${root}/data`])])).toBe('one\ntwo\n')
+})
+
 test('a backup with a missing, truncated or changed file is rejected, and the restore leaves nothing', async () => {
   const root = place()
   await smallBackup(root)

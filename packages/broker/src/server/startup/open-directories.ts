@@ -1,11 +1,17 @@
 // Opens and locks the broker's log directories. A failed directory is skipped if another one holds the metadata.
 import { basename, dirname, resolve } from 'node:path'
 import { type Clock, type Disk, DiskError, type Prng, replaceWhole } from '@streambus/base'
-import { isResourceExhausted, LogDirectory, UNFINISHED_RESTORE_FILE } from '@streambus/storage-log'
+import {
+  BACKUP_MANIFEST_FILE,
+  isResourceExhausted,
+  LogDirectory,
+  UNFINISHED_RESTORE_FILE
+} from '@streambus/storage-log'
 import type { ClusterConfig } from '../../config/cluster-settings.ts'
 import type { ConfigValues } from '../../config/schema.ts'
 import {
   claimDirectories,
+  hasMetaProperties,
   readMetaProperties,
   requireData,
   setJournalFlag
@@ -83,17 +89,32 @@ interface ClaimOptions {
 /** Throws a message for the operator if `log.dirs` must not be used. Writes nothing. */
 export function checkLogDirs(disk: Disk, values: ConfigValues): void {
   checkRestoreFinished(disk, values['log.dirs'])
+  checkNotBackup(disk, values['log.dirs'])
   throwIfKafkaData(disk, values['log.dirs'])
   checkNotDecommissioned(disk, values['log.dirs'])
   throwIfSecondCluster(disk, values['log.dirs'])
   if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
 }
 
-/** With `--brokers`, log directories are named by broker id, and the restore marks their parent first. */
-function checkRestoreFinished(disk: Disk, paths: readonly string[]): void {
-  const directory = paths
+/** The first directory that has this file. With `--brokers`, the user names the parent of the numbered directories. */
+function directoryWith(disk: Disk, paths: readonly string[], file: string): string | undefined {
+  return paths
     .flatMap(path => (/^\d+$/.test(basename(path)) ? [dirname(path), path] : [path]))
-    .find(path => disk.exists(`${path}/${UNFINISHED_RESTORE_FILE}`))
+    .find(path => disk.exists(`${path}/${file}`))
+}
+
+/** A backup would look like an empty disk. A broker that an earlier release has started in one keeps its data. */
+function checkNotBackup(disk: Disk, paths: readonly string[]): void {
+  const unclaimedPaths = paths.filter(path => !hasMetaProperties(disk, path))
+  const backup = directoryWith(disk, unclaimedPaths, BACKUP_MANIFEST_FILE)
+  if (backup === undefined) return
+  throw new Error(
+    `${backup} is a backup: run \`streambus restore\` on it, and start the broker on the restored directory`
+  )
+}
+
+function checkRestoreFinished(disk: Disk, paths: readonly string[]): void {
+  const directory = directoryWith(disk, paths, UNFINISHED_RESTORE_FILE)
   if (directory === undefined) return
   throw new Error(`${directory} holds an unfinished restore: run the same \`streambus restore\` command to resume it`)
 }
