@@ -26,6 +26,12 @@ export interface RunOptions {
   readonly onInterrupt?: (interrupt: () => void, printedBytes: () => number, hasWarned: () => boolean) => void
 }
 
+/** All three streams are a terminal. */
+export const TERMINAL: RunOptions = {
+  terminal: { rows: 24, columns: 80 },
+  program: (args, io) => runCli(args, { ...io, stderr: Object.assign(io.stderr, { isTty: true }) })
+}
+
 /**
  * Runs one command line in this process. The default broker address is a port that refuses connections, so that no test
  * reaches a broker that it did not start.

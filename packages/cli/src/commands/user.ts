@@ -4,7 +4,7 @@ import { withCluster, withController } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
 import { printJson, printList, printResult } from '../output/table.ts'
-import { readPassword } from '../prompt.ts'
+import { confirmChange, isInteractive, readPassword } from '../prompt.ts'
 import { UsageError } from '../usage-error.ts'
 
 export async function userList(call: Call): Promise<number> {
@@ -56,9 +56,14 @@ async function setUserPassword(call: Call<PasswordOptions>, { isNew }: { readonl
   })
 }
 
-export async function userDelete(call: Call): Promise<number> {
-  const { io, args } = call
+export async function userDelete(call: Call<{ readonly yes?: boolean }>): Promise<number> {
+  const { io, args, options } = call
   const [name = ''] = args
+  const login = options.security?.login
+  if (login && login.mechanism !== 'OAUTHBEARER' && login.username === name) {
+    io.stderr.line(`warning: you are logged in as ${name}, and will lock yourself out`)
+    if (isInteractive(call) && !(await confirmChange(call, 'delete the user?', 'deleted'))) return ExitCode.failure
+  }
   return withController(call, async cluster => {
     const [user] = await describeUsers(viaAnyBroker(cluster), [name])
     if (user === undefined) {

@@ -113,6 +113,7 @@ export function defineUser(definition: Definition): void {
   user
     .command('delete <name>')
     .description('delete a user; new connections fail to authenticate, and existing ones stay open')
+    .option('-y, --yes', 'do not ask if it is your own user')
     .action(lazy(definition, async () => (await import('../commands/user.ts')).userDelete))
     .addHelpText('after', examples([['streambus user delete alice', '']]))
 }

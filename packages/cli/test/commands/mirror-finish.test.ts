@@ -4,8 +4,7 @@ import { describeAclsApi } from '@streambus/protocol'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { Connection } from '@streambus/wire-client'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
-import { runCli } from '../../src/program.ts'
-import { type RunOptions, run } from '../fake-io.ts'
+import { type RunOptions, run, TERMINAL } from '../fake-io.ts'
 
 const POLL = { timeout: 60_000 }
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
@@ -31,11 +30,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([source.stop(), target.stop()]))
 
 test('acl add and apply ask before they lock other users out', async () => {
-  const declined: RunOptions = {
-    stdin: Buffer.from('n\n'),
-    terminal: { rows: 24, columns: 80 },
-    program: (args, io) => runCli(args, { ...io, stderr: Object.assign(io.stderr, { isTty: true }) })
-  }
+  const declined = { ...TERMINAL, stdin: Buffer.from('n\n') }
   const before = await acls(source)
   expect(await cli(source, 'acl add ann read --topic *', declined)).toMatchObject(outcome(1, 'access to: every topic'))
   expect(await acls(source)).toBe(before)

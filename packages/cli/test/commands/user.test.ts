@@ -3,7 +3,7 @@ import path from 'node:path'
 import { makeCertificate } from '@streambus/base/certificates'
 import { startBroker, type TempDir, type TestBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { run } from '../fake-io.ts'
+import { run, TERMINAL } from '../fake-io.ts'
 
 const fromMs = Date.now()
 const authority = makeCertificate({ commonName: 'authority', authority: null, fromMs, days: 2 })
@@ -88,6 +88,17 @@ test('a user is added, authenticates with every mechanism, and is deleted', asyn
   )
   expect(await open(['user', 'delete', 'ann'])).toMatchObject({ exitCode: 0 })
   expect(await secured(1, changed, 'topic', 'list')).toMatchObject({ exitCode: 3 })
+})
+
+test('deleting your own user needs a confirmation on a terminal, and warns in a script', async () => {
+  await open(['user', 'add', 'ops'], 'secret\n')
+  const file = path.join(directory.path, 'ops.properties')
+  const login = 'security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.username=ops\nsasl.password=secret'
+  writeFileSync(file, `${login}\nssl.ca.location=${path.join(directory.path, 'authority.pem')}\n`)
+  const args = ['-b', addresses[1] as string, '--command-config', file, 'user', 'delete', 'ops']
+  const refused = await run(args, { ...TERMINAL, stdin: Buffer.from('n\n') })
+  expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('nothing was deleted') })
+  expect(await run(args)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('will lock yourself out') })
 })
 
 test.each([
