@@ -9,7 +9,7 @@ import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
 import type { Call } from '../io.ts'
-import { retentionBoundsOf, retentionText } from '../output/effective-retention.ts'
+import { effectiveRetentionOf } from '../output/effective-retention.ts'
 import { bold, printFields, printJson, printTable } from '../output/table.ts'
 import { type RemoteLog, readRemoteLogs, uploadLagText } from '../remote-storage.ts'
 import type { Sink } from '../sink.ts'
@@ -42,7 +42,7 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
   const startOffsets = await listOffsets(cluster, name, { partitions: onlinePartitions, timestampMs: EARLIEST })
   const endOffsets = await listOffsets(cluster, name, { partitions: onlinePartitions, timestampMs: LATEST })
   const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
-  const bounds = retentionBoundsOf(configs, topic.partitions.length)
+  const retention = effectiveRetentionOf(configs, topic.partitions.length)
   const isTiered = configs.some(each => each.name === 'remote.storage.enable' && each.value?.toLowerCase() === 'true')
   const remoteLogs = isTiered ? await remoteLogsOf(call, cluster, name) : null
   return {
@@ -50,8 +50,8 @@ async function describe(call: Call<AdminOption>, cluster: ClusterClient, name: s
     id: topic.topicId,
     isInternal: topic.isInternal,
     configs: Object.fromEntries(configs.filter(isOverride).map(config => [config.name, config.value])),
-    keptAtMost: bounds,
-    keeps: bounds === null ? null : retentionText(bounds, configs, topic.partitions.length),
+    keptAtMost: retention.bounds,
+    keeps: retention.text,
     partitions: topic.partitions
       .map(partition => ({
         partition: partition.partitionIndex,

@@ -2,6 +2,7 @@
 import { type ConfigEntry, ConfigResourceType, describeConfigs, isOverride } from '@streambus/admin'
 import { formatBytes, formatDurationSetting } from '@streambus/admin/format'
 import { CLEANUP_PAUSE, parsePause, UNTIL_REMOVED } from '@streambus/broker/config'
+import { KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { maxRetained, shorterLimit } from '@streambus/storage-log'
 import type { ClusterClient } from '@streambus/wire-client'
 
@@ -13,8 +14,10 @@ export interface RetentionBounds {
   readonly bytes: number | null
 }
 
-/** Computed from all topic settings, including inherited ones. Null if a required setting is missing. */
-export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: number): RetentionBounds | null {
+const UNBOUNDED: RetentionBounds = { ms: null, bytesPerPartition: null, bytes: null }
+
+/** Null if a required setting is missing. */
+function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: number): RetentionBounds | null {
   const byName = new Map(configs.map(config => [config.name, config]))
   const number = (name: string): number => Number(byName.get(name)?.value ?? Number.NaN)
   const isOverridden = (name: string): boolean => {
@@ -35,22 +38,35 @@ export function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: n
     hasOwnSegmentBytes: !isStreamBus || isOverridden('segment.bytes')
   }
   if (Object.values(settings).some(Number.isNaN)) return null
-  const isOn = (name: string): boolean => byName.get(name)?.value === 'true'
   const local = {
     retentionMs: shorterLimit(number('local.retention.ms'), settings.retentionMs),
     retentionBytes: shorterLimit(number('local.retention.bytes'), settings.retentionBytes)
   }
-  const isUploaded = isStreamBus && isOn('remote.storage.enable') && !isOn('remote.log.copy.disable')
+  const isUploaded = isStreamBus && isOn(configs, 'remote.storage.enable') && !isOn(configs, 'remote.log.copy.disable')
   const { ms, bytes } = maxRetained(isUploaded ? { ...settings, local } : settings)
   return { ms, bytesPerPartition: bytes, bytes: bytes === null ? null : bytes * partitions }
+}
+
+function isOn(configs: readonly ConfigEntry[], setting: string): boolean {
+  return configs.some(({ name, value }) => name === setting && value?.trim().toLowerCase() === 'true')
 }
 
 /** The effective retention of an existing topic. Throws BrokerError. */
 export async function readEffectiveRetention(cluster: ClusterClient, name: string): Promise<EffectiveRetention> {
   const partitions = (await cluster.topic(name)).partitions.length
   const configs = await describeConfigs(cluster, { type: ConfigResourceType.topic, name })
+  return effectiveRetentionOf(configs, partitions)
+}
+
+/** Computed from all topic settings, including inherited ones. */
+export function effectiveRetentionOf(configs: readonly ConfigEntry[], partitions: number): EffectiveRetention {
   const bounds = retentionBoundsOf(configs, partitions)
-  return { bounds, text: bounds === null ? null : retentionText(bounds, configs, partitions) }
+  if (bounds === null) return { bounds, text: null }
+  const limits = limitsText(bounds, configs, partitions)
+  if (!isOn(configs, KEEP_JOBS_SETTING) || (bounds.ms === null && bounds.bytes === null))
+    return { bounds, text: withPause(limits, configs) }
+  const text = `everything from the oldest unfinished job on, without a limit; of the rest, ${limits}`
+  return { bounds: UNBOUNDED, text: withPause(text, configs) }
 }
 
 export interface EffectiveRetention {
@@ -58,9 +74,8 @@ export interface EffectiveRetention {
   readonly text: string | null
 }
 
-/** Describes what a topic keeps, beginning with its cleanup pause if it has one. */
-export function retentionText(bounds: RetentionBounds, configs: readonly ConfigEntry[], partitions: number): string {
-  const limits = limitsText(bounds, configs, partitions)
+/** Begins the description of a topic's limits with its cleanup pause, if it has one. */
+function withPause(limits: string, configs: readonly ConfigEntry[]): string {
   const value = configs.find(({ name }) => name === CLEANUP_PAUSE)?.value ?? ''
   const pause = parsePause(value)
   if (pause === null) return limits

@@ -4,13 +4,9 @@ import path from 'node:path'
 import { type StartOptions, startBroker, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { runCli } from '../../src/program.ts'
-import { type RunOptions, run } from '../fake-io.ts'
+import { type RunOptions, run, TERMINAL } from '../fake-io.ts'
 
 const DAY_MS = 86_400_000
-const TERMINAL: RunOptions = {
-  terminal: { rows: 24, columns: 80 },
-  program: (args, io) => runCli(args, { ...io, stderr: Object.assign(io.stderr, { isTty: true }) })
-}
 
 /** `orders` retains everything, and `clicks` has the default of 7 days. Each has four records of different ages. */
 async function started(config: StartOptions['config'] = {}) {
@@ -147,4 +143,15 @@ test('the setting that keeps unfinished jobs is not pruned, and its removal is a
   expect((await script(prune(''))).exitCode).toBe(0)
   const { stdout, stderr } = await script(prune(`config: { ${setting}: false }`))
   expect(stdout + stderr).toMatch(/true -> false.*retention deletes unfinished jobs again/s)
+})
+
+test('a topic that keeps unfinished jobs has no upper bound of retention', async () => {
+  const { script } = await started()
+  const described = async () => JSON.parse(String((await script('topic describe clicks --json')).stdout))[0]
+  expect((await described()).keptAtMost.ms).toBeGreaterThan(7 * DAY_MS)
+  await script('config set topic clicks streambus.retention.keep.unfinished.jobs=true')
+  expect(await described()).toMatchObject({
+    keptAtMost: { ms: null, bytesPerPartition: null, bytes: null },
+    keeps: expect.stringMatching(/^everything from the oldest unfinished job on, .* all records for 7d/)
+  })
 })
