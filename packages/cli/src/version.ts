@@ -6,7 +6,7 @@ export function packageVersion(): string {
   return (JSON.parse(text) as { version: string }).version
 }
 
-/** Identifies the CLI in ApiVersions requests (KIP-511). */
+/** For ApiVersions requests (KIP-511). Another name than its connections have would look like another library. */
 export function clientSoftware() {
-  return { clientSoftwareName: 'streambus-cli', clientSoftwareVersion: packageVersion() }
+  return { clientSoftwareName: 'streambus', clientSoftwareVersion: packageVersion() }
 }
