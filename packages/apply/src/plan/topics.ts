@@ -97,7 +97,7 @@ export async function planTopicDeletions(plan: Plan, undeclaredTopics: readonly 
   const candidates = undeclaredTopics.filter(({ name }) => !/^_(_|confluent)/.test(name))
   const kept = await queueTopics(plan, plan.options.prune === true ? candidates.map(({ name }) => name) : [])
   for (const name of kept)
-    plan.notes.add(`topic ${name} belongs to a job queue, and is not pruned: use \`streambus topic delete\``)
+    plan.notes.add(`topic ${name} has the settings of a job queue, and is not pruned: use \`streambus topic delete\``)
   const items = plan.pruned(candidates.filter(({ name }) => !kept.has(name))).map(topic => {
     const { name, authorizedOperations } = topic
     // Check the permission here, because DeleteTopics has no validateOnly flag.

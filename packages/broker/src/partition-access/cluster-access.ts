@@ -205,10 +205,7 @@ export interface DataAccess {
 
 function accessError(brokerId: number, { errorName, message, cause }: CoordinatorError): DataAccessError {
   if (errorName === 'UNSUPPORTED_VERSION')
-    return new DataAccessError(
-      errorName,
-      `broker ${brokerId} runs an older release: upgrade it, or connect to it directly`
-    )
+    return new DataAccessError(errorName, `broker ${brokerId} runs an older release: upgrade it`)
   const reason = (cause as PeerCallFailed | undefined)?.reason
   if (reason === 'unreachable') return new DataAccessError('NETWORK_EXCEPTION', `broker ${brokerId} is unreachable`)
   if (reason === 'unknown')
