@@ -1,24 +1,10 @@
-import { expect, test } from 'vitest'
-import { RUNS_ALL_SEEDS, runSimulation } from './simulated.ts'
+import { test } from 'vitest'
+import { RUNS_ALL_SEEDS, sharedSimulationTest } from './simulated.ts'
 
-// The simulator runs once for all tests. Each planted bug fails one of the first 120 seeds.
-const SEEDS = RUNS_ALL_SEEDS ? 120 : 30
-let found: string | undefined
+// Each planted bug fails one of the first 120 seeds.
+const nothingHappens = sharedSimulationTest('--seeds', RUNS_ALL_SEEDS ? '120' : '30')
 
-function whatHappens(): string {
-  try {
-    return runSimulation('--seeds', String(SEEDS), '--bail')
-  } catch (error) {
-    return (error as Error).message
-  }
-}
-
-function nothingHappens(): void {
-  found ??= whatHappens()
-  expect(found).toContain(' 0 with a violation')
-}
-
-test('the first seeds violate nothing', { timeout: 900_000 }, nothingHappens)
+test('the first seeds violate nothing', nothingHappens)
 test('planted: a smaller in-sync set counts before the controller has answered', nothingHappens)
 test('planted: a larger in-sync set counts only after the controller has answered', nothingHappens)
 test('planted: a late answer of an earlier leader is appended', nothingHappens)

@@ -1,24 +1,12 @@
-import { expect, test } from 'vitest'
-import { RUNS_ALL_SEEDS, runSimulation } from '../../simulated.ts'
+import { test } from 'vitest'
+import { RUNS_ALL_SEEDS, sharedSimulationTest } from '../../simulated.ts'
 
 // Each bug violates an invariant in one of these seeds, which run once for all tests. If a change to the broker's
 // timing lets a bug survive, plant it and find another seed with `npm run test:long cluster-sim -- --only FEATURES`.
 const SEEDS = [1, 5, 10, 14, 16, 34, 36, 38, 205, 337]
 const FEATURES = 'queues,crashes,blackouts,pauses,partitions'
-let output: string | undefined
-
-function simulate(): string {
-  try {
-    return runSimulation('--only', FEATURES, '--seed', (RUNS_ALL_SEEDS ? SEEDS : SEEDS.slice(0, 3)).join())
-  } catch (error) {
-    return (error as Error).message
-  }
-}
-
-function hasNoViolation(): void {
-  output ??= simulate()
-  expect(output).toContain(' 0 with a violation')
-}
+const seeds = RUNS_ALL_SEEDS ? SEEDS : SEEDS.slice(0, 3)
+const hasNoViolation = sharedSimulationTest('--only', FEATURES, '--seed', seeds.join())
 
 test('planted: an acknowledgement is confirmed before the state is committed', hasNoViolation)
 test('planted: jobs are delivered before their locks are committed', hasNoViolation)
