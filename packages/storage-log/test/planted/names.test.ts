@@ -44,13 +44,17 @@ test('planted: a replaced file is renamed before it is synced', () => {
 })
 
 test('planted: the name of a new segment is not synced', async () => {
-  const disk = newDisk()
-  const { log } = openLog(disk)
-  while (log.segmentCount < 2) append(log, { valueBytes: 500 })
-  log.requestSync()
-  await settle()
-  const before = readAll(log)
-  expect(log.durableEndOffset).toBe(log.logEndOffset)
-  disk.crash()
-  expect(readAll(openLog(disk).log).equals(before)).toBe(true)
+  // A roll fsyncs the directory again, which would hide the first segment's missing fsync.
+  for (const segmentCount of [1, 2]) {
+    const disk = newDisk()
+    const { log } = openLog(disk)
+    do append(log, { valueBytes: 500 })
+    while (log.segmentCount < segmentCount)
+    log.requestSync()
+    await settle()
+    const before = readAll(log)
+    expect(log.durableEndOffset).toBe(log.logEndOffset)
+    disk.crash()
+    expect(readAll(openLog(disk).log).equals(before)).toBe(true)
+  }
 })
