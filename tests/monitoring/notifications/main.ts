@@ -15,6 +15,8 @@ import { runCli } from './cli.ts'
 import { Receiver } from './receiver.ts'
 
 const GROUP_COUNT = 300
+/** The broker's commit window merges commits that are closer together than a ninth of a minute. */
+const COMMIT_PAUSE_MS = 7_000
 const STEP_MS_MAX = 240_000
 /** Long enough for a repeat to arrive. */
 const QUIET_MS = 40_000
@@ -99,6 +101,7 @@ async function commitThreeTimes(brokers: readonly ClusterBroker[]): Promise<void
     await Promise.all(
       Array.from({ length: GROUP_COUNT }, (_, index) => eventually(() => commit(`g${index}`, offset), 60_000))
     )
+    await sleep(COMMIT_PAUSE_MS)
   }
   await Promise.all(connections.map(connection => connection.close()))
 }
