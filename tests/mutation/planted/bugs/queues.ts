@@ -1,4 +1,4 @@
-// Planted bugs in share groups, each of which the queue simulation must detect.
+// Planted bugs in share groups, which the queue simulation must detect unless they name another test.
 import type { Bug } from '../bug.ts'
 
 function bug(id: string, name: string, file: string, edit: Bug['edits'][number]): Bug {
@@ -20,12 +20,14 @@ export const QUEUE_BUGS: readonly Bug[] = [
     'queue.commit().then(error => ({ id, result: error ?? result }))',
     'Promise.resolve({ id, result })'
   ]),
-  bug(
-    'q3',
-    'the coordinator accepts writes from a replaced owner',
-    'coordinator/group/share-state/share-state-manager.ts',
-    ['state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1', 'state === undefined']
-  ),
+  {
+    id: 'q3',
+    name: 'the coordinator accepts writes from a replaced owner',
+    file: 'packages/broker/src/coordinator/group/share-state/share-state-manager.ts',
+    edits: [['state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1', 'state === undefined']],
+    // Few seeds deliver the old owner's write after the new owner's load.
+    test: 'packages/broker/test/coordinator/group/share-state/share-state-manager.test.ts'
+  },
   bug('q4', 'a job is finished before its dead letter is durable', 'share/dead-letter-relay.ts', [
     'await sink.write(name, letters)',
     '(void sink.write(name, letters), letters.map(() => null))'

@@ -10,7 +10,6 @@ const hasNoViolation = sharedSimulationTest('--only', FEATURES, '--seed', seeds.
 
 test('planted: an acknowledgement is confirmed before the state is committed', hasNoViolation)
 test('planted: jobs are delivered before their locks are committed', hasNoViolation)
-test('planted: the coordinator accepts writes from a replaced owner', hasNoViolation)
 test('planted: a job is finished before its dead letter is durable', hasNoViolation)
 test('planted: a failover releases the locks of a key-ordered group', hasNoViolation)
 test('planted: a disconnect releases the locks of a key-ordered group', hasNoViolation)

@@ -189,6 +189,15 @@ test('the state equals the model after every request, restart and compaction, an
   fc.assert(property, { numRuns: 200 })
 })
 
+test('planted: the coordinator accepts writes from a replaced owner', () => {
+  const shard = new Shard()
+  shard.apply({ records: [startRecord(ID, 0)], response: undefined })
+  for (const owner of ['x', 'y']) shard.load(loadOf(ID, owner))
+  const write = { ...ID, sequence: 1, progress: progressAt(5), pages: [] }
+  const errors = ['x', 'y'].map(owner => errorOf(() => shard.manager.write({ ...write, ownerId: owner })))
+  expect(errors).toEqual(['FENCED_STATE_EPOCH', 'NONE'])
+})
+
 /** Owner x has written 2,500 pages of 1,300 bytes, in descending order of their slots. */
 function largeShard(): Shard {
   const shard = new Shard()
