@@ -51,6 +51,12 @@ test("a group's finding is not shown as ended while its next verdict is pending"
   expect(latest()).toMatchObject([{ title: 'rebalance-loop (no longer observed)' }])
 })
 
+test('a broken link between two brokers explains an unknown lag, in any topic', () => {
+  const link = observed('replica-lagging broker 4', { brokers: [4, 5], topics: ['t'] })
+  const unknown = observed('lag-unknown group g', { topics: ['u'] })
+  expect(rounds().run(30, [unknown, link])).toEqual([['replica-lagging', 'lag-unknown']])
+})
+
 test('a lost broker explains a stalled group on an offline topic, but no unrelated group', () => {
   const { run, seen, latest } = rounds()
   const unrelated = observed('consumer-stuck group other', { topics: ['u'] })
