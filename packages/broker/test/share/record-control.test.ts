@@ -63,6 +63,14 @@ describe('inspect and cancel', () => {
     expect(fixture.events['cancelled']).toBe(4)
   })
 
+  test('planted: a job is cancelled although a worker that lost its lock may run it', async () => {
+    const { fixture, a } = await openWith(plain(2))
+    expect(await a.fetch({ maxRecords: 1 })).toEqual([0])
+    await failOver(fixture)
+    expect(await statesOf(fixture, 2)).toEqual(['ready', 'ready'])
+    expect(await cancel(fixture, 0, 1)).toEqual([false, true])
+  })
+
   test('an unread record is inspected without reading ahead, and cancelled within the limit', async () => {
     const { fixture } = await openWith(plain(12_000), { waitingMax: 11_000 })
     expect(await fixture.partition.inspect(11_500)).toMatchObject({ state: 'ready', record: { offset: 11_500 } })

@@ -11,6 +11,11 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
   }
 }
 
+/** Needs a race that few seeds have, so a scripted test of the broker must detect it. */
+function rareBug(test: string, ...what: Parameters<typeof bug>): Bug {
+  return { ...bug(...what), test: `packages/broker/test/${test}` }
+}
+
 export const QUEUE_BUGS: readonly Bug[] = [
   bug('q1', 'an acknowledgement is confirmed before the state is committed', 'handlers/share/share-request.ts', [
     '(await queue.commit()) ?? rejection',
@@ -20,14 +25,13 @@ export const QUEUE_BUGS: readonly Bug[] = [
     'queue.commit().then(error => ({ id, result: error ?? result }))',
     'Promise.resolve({ id, result })'
   ]),
-  {
-    id: 'q3',
-    name: 'the coordinator accepts writes from a replaced owner',
-    file: 'packages/broker/src/coordinator/group/share-state/share-state-manager.ts',
-    edits: [['state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1', 'state === undefined']],
-    // Few seeds deliver the old owner's write after the new owner's load.
-    test: 'packages/broker/test/coordinator/group/share-state/share-state-manager.test.ts'
-  },
+  rareBug(
+    'coordinator/group/share-state/share-state-manager.test.ts',
+    'q3',
+    'the coordinator accepts writes from a replaced owner',
+    'coordinator/group/share-state/share-state-manager.ts',
+    ['state?.ownerId !== write.ownerId || write.sequence > state.sequence + 1', 'state === undefined']
+  ),
   bug('q4', 'a job is finished before its dead letter is durable', 'share/dead-letter-relay.ts', [
     'await sink.write(name, letters)',
     '(void sink.write(name, letters), letters.map(() => null))'
@@ -52,16 +56,22 @@ export const QUEUE_BUGS: readonly Bug[] = [
     'offsetForTimestamp(replica, oldestTimestamp)?.offset ?? ',
     ''
   ]),
-  bug('q10', 'a retry adds an occurrence again', 'coordinator/group/schedules/occurrence-appender.ts', [
-    'request.dueMs.filter(ms => !added.has(ms))',
-    'request.dueMs'
-  ]),
+  rareBug(
+    'coordinator/group/schedules/occurrence-appender.test.ts',
+    'q10',
+    'a retry adds an occurrence again',
+    'coordinator/group/schedules/occurrence-appender.ts',
+    ['request.dueMs.filter(ms => !added.has(ms))', 'request.dueMs']
+  ),
   bug('q11', 'a change of a schedule drops its pending occurrences', 'coordinator/group/schedules/schedule-state.ts', [
     'isRemoved: definition === null,',
     'isRemoved: definition === null, dueMs: [], ...NO_TARGET,'
   ]),
-  bug('q12', 'a job is cancelled although a worker that lost its lock may run it', 'share/delivery-state.ts', [
-    'record.mayBeHeld || ',
-    ''
-  ])
+  rareBug(
+    'share/record-control.test.ts',
+    'q12',
+    'a job is cancelled although a worker that lost its lock may run it',
+    'share/delivery-state.ts',
+    ['record.mayBeHeld || ', '']
+  )
 ]

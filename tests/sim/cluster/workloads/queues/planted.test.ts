@@ -16,6 +16,4 @@ test('planted: a disconnect releases the locks of a key-ordered group', hasNoVio
 test('planted: a failover ends the delay of a job', hasNoViolation)
 test('planted: a read_committed group gets aborted jobs', hasNoViolation)
 test('planted: a new leader does not know the earlier job ids', hasNoViolation)
-test('planted: a retry adds an occurrence again', hasNoViolation)
 test('planted: a change of a schedule drops its pending occurrences', hasNoViolation)
-test('planted: a job is cancelled although a worker that lost its lock may run it', hasNoViolation)
