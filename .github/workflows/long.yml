@@ -12,7 +12,7 @@ permissions:
 jobs:
   all:
     runs-on: ubuntu-latest
-    timeout-minutes: 300
+    timeout-minutes: 360
     steps:
       # The upgrade campaign takes earlier releases from the history.
       - uses: actions/checkout@v5
@@ -39,7 +39,7 @@ jobs:
       # Network, disk and power faults need root.
       - run: >
           sudo env "PATH=$PATH" "STREAMBUS_TEST_JSON_SUITE=$RUNNER_TEMP/json-schema"
-          npm run test:long all -- --dir "$RUNNER_TEMP/campaigns"
+          npm run test:long all -- --minutes 340 --dir "$RUNNER_TEMP/campaigns"
       - uses: actions/upload-artifact@v4
         if: always()
         with:

@@ -81,7 +81,7 @@ const PROCESSES: readonly Campaign[] = [
   { name: 'failover-many', args: '--times 1', seconds: 90, smoke: '--times 1 --partitions 6' },
   // A shorter run has too few samples to find the heap's minimum.
   { name: 'soak', args: '--minutes SIZE', seconds: 650, size: [10, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
-  { name: 'planted', seconds: 600, smoke: '--only 23' },
+  { name: 'planted', seconds: 1_800, smoke: '--only 23' },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
   { name: 'mutants', args: '--named --no-tests', seconds: 1_200, smoke: '--only m1 --no-tests --jobs 1' }
 ]
@@ -153,8 +153,8 @@ const WITH_TOOLS: readonly Campaign[] = [
   { name: 'observability tally', seconds: 70, needs: PROMETHEUS },
   { name: 'observability panels', seconds: 300, needs: PROMETHEUS },
   { name: 'observability starter', seconds: 200, needs: PROMETHEUS },
-  { name: 'observability alerts', seconds: 800, needs: PROMETHEUS },
-  { name: 'incidents', seconds: 1_100, needs: ['prometheus', 'prometheus-alertmanager', 'python3'] },
+  { name: 'observability alerts', seconds: 1_000, needs: PROMETHEUS },
+  { name: 'incidents', seconds: 2_000, needs: ['prometheus', 'prometheus-alertmanager', 'python3'] },
   { name: 'notifications', seconds: 900, needs: ['prometheus-alertmanager'] },
   {
     name: 'stack',

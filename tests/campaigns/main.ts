@@ -11,12 +11,15 @@ import { CAMPAIGNS } from './campaigns.ts'
 import { commandOf, rowOf, summaryOf } from './report.ts'
 import { type Exit, type Result, runCampaigns, smokeCampaigns } from './schedule.ts'
 
+/** Twice the shortest runs of all campaigns, because a slow machine needs more, and seeds use the rest. */
+const DEFAULT_MINUTES = Math.ceil((2 * CAMPAIGNS.reduce((sum, { seconds }) => sum + seconds, 0)) / 60)
+
 const USAGE = `usage: npm run test:long all -- [options]
 
 Runs every campaign, and prints a table of the results. Campaigns with seeds share the time that the others leave.
 The exit code is 0 if all passed, 1 if one failed, and 3 if anything did not run for lack of time or of a tool.
 
-  --minutes N  the time budget (default 240)
+  --minutes N  the time budget (default ${DEFAULT_MINUTES})
   --seed N     the seed of every campaign (default: a new one; 1 with --smoke)
   --only A,B   only these campaigns
   --resume     continues the last run with its seed and a new budget: runs what has not passed yet
@@ -38,7 +41,7 @@ const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] a
 const { values } = parseOptions(USAGE, {
   options: { minutes: text, seed: text, only: text, dir: text, resume: flag, smoke: flag }
 })
-const minutes = Number(values.minutes ?? 240)
+const minutes = Number(values.minutes ?? DEFAULT_MINUTES)
 if (!(minutes > 0 && minutes <= 10_000)) exitWithUsage(USAGE, '--minutes must be above 0 and at most 10000')
 if (!/^\d{1,9}$/.test(values.seed ?? '1')) exitWithUsage(USAGE, '--seed must be an integer of at most 9 digits')
 if (values.resume && values.seed !== undefined) exitWithUsage(USAGE, '--resume keeps the seed of the last run')
