@@ -3,6 +3,16 @@ import { expect, test } from 'vitest'
 import { produce } from '../../faults/safety/producers.ts'
 import { createPartition, replicaOn, untilIsr } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
+
+/** A partition without the controller, which `first` leads and which fails over to `second`. */
+async function withSuccession(cluster: SimCluster) {
+  // For 12 s, an election prefers the broker that started earlier.
+  await cluster.sleep(15_000)
+  const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
+  const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
+  return { orders, first, second, third }
+}
 
 test('a leader without partition 0 also rejects DeleteRecords for a compacted topic', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
@@ -21,8 +31,7 @@ test.each([
   ['does not know', true]
 ])("a follower that %s it has left the ISR forgets a tail that ends at its leader's log start", (_, isStale) =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
-    const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
+    const { orders, first, second, third } = await withSuccession(cluster)
     await cluster.produce(orders, ['committed'])
     await cluster.healed()
     cluster.network.cut(`n${first}`, `n${second}`)
@@ -49,8 +58,7 @@ test.each([
 
 test("a follower outside the ISR keeps the producer state of a committed log that ends at its leader's log start", () =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
-    const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
+    const { orders, first, second, third } = await withSuccession(cluster)
     const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
     const records = new RecordBatchBuilder().append({ value: Buffer.from('once'), timestamp: 0 }).build(producer)
     await produce(cluster.session(), orders, { records, transactionalId: null })
@@ -66,8 +74,7 @@ test("a follower outside the ISR keeps the producer state of a committed log tha
 
 test('an ISR member keeps the producer state of committed records that its new leader has deleted', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
-    const [first = 0, second = 0, third = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
-    const orders = await createPartition(cluster, 'orders', [first, second, third], { 'min.insync.replicas': '1' })
+    const { orders, first, second, third } = await withSuccession(cluster)
     await cluster.produce(orders, ['first'])
     await cluster.healed()
     const batch = () => ({
