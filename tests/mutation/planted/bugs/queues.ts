@@ -11,7 +11,7 @@ function bug(id: string, name: string, file: string, edit: Bug['edits'][number])
   }
 }
 
-/** Needs a race that few seeds have, so a scripted test of the broker must detect it. */
+/** Needs a race that none of the chosen seeds has, so a scripted test of the broker must detect it. */
 function rareBug(test: string, ...what: Parameters<typeof bug>): Bug {
   return { ...bug(...what), test: `packages/broker/test/${test}` }
 }
