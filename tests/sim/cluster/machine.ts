@@ -61,6 +61,8 @@ export type DiskCopy = ReadonlyMap<string, Buffer | null>
 export class Machine {
   readonly id: number
   readonly #options: MachineOptions
+  /** Not shared between runs, because a broker with a cached configuration overtakes one that starts with it. */
+  readonly #configs = new Map<string, Config>()
   #disk: TimedDisk
   startCount = 0
   #process: ProcessClock | null = null
@@ -138,7 +140,7 @@ export class Machine {
     const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }
     try {
       // A process that is killed while it starts must not use the disk any more.
-      const loaded = await configOf({ ...this.#options, settings })
+      const loaded = await configOf({ ...this.#options, settings }, this.#configs)
       if (life.isOver) return
       const config = await identified(loaded, { ...common, log: () => log })
       if (life.isOver) return
@@ -388,12 +390,8 @@ const LOG_CONTROL = {
   setLoggerLevel: () => true
 } as const
 
-/** Cached, because loading a configuration takes a noticeable part of a short run. */
-const CONFIGS = new Map<string, Config>()
-const CONFIGS_MAX = 1_000
-
 /** Clients connect through the simulated inter-broker listener, so that no real port is opened. */
-async function configOf({ id, port, seeds, settings }: MachineOptions): Promise<Config> {
+async function configOf({ id, port, seeds, settings }: MachineOptions, cache: Map<string, Config>): Promise<Config> {
   const flags = {
     ...SETTINGS,
     'node.id': String(id),
@@ -404,8 +402,7 @@ async function configOf({ id, port, seeds, settings }: MachineOptions): Promise<
     ...settings
   }
   const key = JSON.stringify(flags)
-  const config = CONFIGS.get(key) ?? (await loadConfig({ flags }))
-  if (CONFIGS.size >= CONFIGS_MAX) CONFIGS.clear()
-  CONFIGS.set(key, config)
+  const config = cache.get(key) ?? (await loadConfig({ flags }))
+  cache.set(key, config)
   return { ...config, listeners: [], protocols: [], advertised: [{ host: nameOf(id), port }] }
 }
