@@ -1,5 +1,5 @@
 // Shows the progress and speed of long work on stderr.
-import { formatBytes, formatCount, formatSeconds } from '@streambus/admin/format'
+import { counted, formatBytes, formatCount, formatSeconds } from '@streambus/admin/format'
 import type { Clock, Timer } from '@streambus/base'
 import type { Sink } from '../sink.ts'
 
@@ -76,7 +76,7 @@ export class Progress {
 }
 
 function describe({ records, bytes }: ProgressTotals): string {
-  return `${records === undefined ? '' : `${formatCount(records)} records, `}${formatBytes(bytes)}`
+  return `${records === undefined ? '' : `${counted(records, 'record')}, `}${formatBytes(bytes)}`
 }
 
 function fractionText({ bytes, totalBytes = 0 }: ProgressTotals): string {

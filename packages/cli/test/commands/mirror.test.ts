@@ -218,5 +218,5 @@ test('produce with acks=0 reports a read-only topic to a user who may not descri
   const stdin = Buffer.from('a\n')
   expect(await cli(secured, 'produce critical --acks 0 --timeout 3000', { stdin })).toEqual(outcome(1, 'read-only'))
   const sent = await cli(secured, 'produce own --acks 0', { stdin })
-  for (const text of ['using --acks 1', '1 records']) expect(sent).toEqual(outcome(0, text))
+  for (const text of ['using --acks 1', '1 record,']) expect(sent).toEqual(outcome(0, text))
 })

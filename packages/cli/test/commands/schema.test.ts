@@ -102,7 +102,7 @@ test('records are produced from JSON and consumed as JSON in every schema format
     expect((await schema('register', `${topic}-value`, file)).exitCode).toBe(0)
     const line = records[topic as keyof typeof records]
     const sent = await run(['produce', topic, '--schema', ...at], { stdin: Buffer.from(`${line}\n`) })
-    expect([sent.exitCode, sent.stderr]).toEqual([0, expect.stringMatching(`^sent to ${topic}: 1 records`)])
+    expect([sent.exitCode, sent.stderr]).toEqual([0, expect.stringMatching(`^sent to ${topic}: 1 record,`)])
     // A record without a schema is printed unchanged.
     await run(['produce', topic, ...at], { stdin: Buffer.from('text\n') })
     expect((await run(['consume', topic, '--schema', ...at])).stdout.toString()).toBe(`${line}\ntext\n`)
