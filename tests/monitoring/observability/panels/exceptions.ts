@@ -3,6 +3,7 @@ import { dashboards } from './query/collect.ts'
 
 type Reasons = Readonly<Record<string, string>>
 
+const BUG = 'only a mistake in the broker moves it'
 const NO_PROBE = 'no scene enables the end-to-end probe'
 const PROBE_PANELS = ['Availability', 'Latency (p99)', 'Outcomes'].map(
   name => `StreamBus Service Levels / Probe ${name}`
@@ -17,12 +18,13 @@ const FEATURE_PANELS = dashboards
     )
   )
 
-/** Panels that may be empty even after all scenes. */
+/** Panels, or single queries, that may be empty even after all scenes. */
 export const CAN_BE_EMPTY: Reasons = {
   ...Object.fromEntries(PROBE_PANELS.map(name => [name, NO_PROBE])),
   ...Object.fromEntries(FEATURE_PANELS.map(({ name }) => [name, NO_FEATURE])),
   'StreamBus Starter / Incidents': NO_INCIDENT,
   'StreamBus Cluster / Findings': 'a scene may end within the hold time of its finding',
+  'StreamBus Runtime / Log Lines C': BUG,
   'StreamBus Monitoring / Firing Alerts': 'no alerts are loaded',
   'StreamBus Monitoring / Failed Notifications': 'no Alertmanager is scraped',
   'StreamBus Monitoring / Notifications': 'no Alertmanager is scraped'
@@ -40,7 +42,6 @@ export const CAN_BE_NAN: Reasons = {
     '0 of 0 once nobody has authenticated for five minutes'
 }
 
-const BUG = 'only a mistake in the broker moves it'
 const CLOCK = 'nobody sets the clock of this machine'
 const SOON_OVER = 'as a rule it is over before a scrape sees it'
 const PROMETHEUS = 'nothing happens to Prometheus, and it has no Alertmanager'
@@ -78,6 +79,7 @@ export const CAN_STAY_ZERO: Reasons = {
   'StreamBus Cluster / Pending Entries C': SOON_OVER,
   'StreamBus Cluster / Scrub Overdue A': 'no scene has more data than the scrubber verifies in its shortest interval',
   'StreamBus Cluster / Proposals B': BUG,
+  'StreamBus Runtime / Log Lines C': BUG,
   'StreamBus Runtime / Throttled A': MACHINE,
   'StreamBus Monitoring / Rule Evaluation Failures A': PROMETHEUS,
   'StreamBus Monitoring / Rule Evaluation Failures B': PROMETHEUS,

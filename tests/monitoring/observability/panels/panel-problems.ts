@@ -34,7 +34,8 @@ function problemsOfSeries(name: string, target: TargetResult, definition: Target
   if (target.error !== null) return [target.error]
   if (target.series.length === 0 || finiteValues(target).length === 0) {
     // Quantiles and ratios of a missing feature are NaN, but their series must still exist.
-    if (name in CAN_BE_EMPTY || (isExcused(target.awaits) && target.series.length > 0)) return []
+    if (isExcused(target.awaits) && target.series.length > 0) return []
+    if (name in CAN_BE_EMPTY || `${name} ${target.refId}` in CAN_BE_EMPTY) return []
     if (target.series.length > 0 && name in CAN_BE_INFINITE && hasInfinity(target)) return []
     return [target.series.length === 0 ? 'no data' : 'no finite number']
   }

@@ -40,6 +40,7 @@ const CONFIG = {
   'broker.rack': 'rack-1',
   environment: 'test',
   'admin.tokens': TOKEN,
+  'http.listener': '127.0.0.1:0',
   'auto.create.topics.enable': 'false',
   'log.index.interval.bytes': '256',
   'log.retention.check.interval.ms': '500',

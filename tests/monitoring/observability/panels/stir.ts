@@ -2,6 +2,7 @@
 import type { Scene } from './scene.ts'
 import { adminScenes } from './scenes/admin.ts'
 import { clusterScenes, replacedLeaderScene } from './scenes/cluster.ts'
+import { gatewayScene } from './scenes/gateway.ts'
 import { groupScenes, longScenes } from './scenes/groups.ts'
 import { crowdScene, hostileScenes, neverReadScene, writeBehindScene } from './scenes/hostile.ts'
 import { queueScene } from './scenes/queues.ts'
@@ -16,7 +17,7 @@ import type { Stage } from './stage.ts'
 const PHASES: readonly (readonly Scene[])[] = [
   [...groupScenes, ...transactionScenes, ...hostileScenes, neverReadScene],
   // The queue scene's commands would fail if the cluster scene killed their broker.
-  [queueScene],
+  [queueScene, gatewayScene],
   [crowdScene, ...adminScenes, ...schemaScenes],
   storageScenes,
   [slowDiskScene, writeBehindScene],

@@ -1,0 +1,53 @@
+// A scene of the dashboard test: HTTP clients that post records, follow a topic, or stop reading.
+import { once } from 'node:events'
+import http from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Scene } from '../scene.ts'
+import { repeatUntilCounted, type Stage } from '../stage.ts'
+
+const TOPIC = 'over-http'
+/** rate() needs a counter to rise between two scrapes, so the event that creates the series is not enough. */
+const ROUNDS = 4
+const PAUSE_MS = 1_000
+const LARGE_RECORD_BYTES = 8_000_000
+/** Their unread responses exceed the memory that the gateway allows for them. */
+const STALLED_READERS = 18
+
+async function useGateway(stage: Stage): Promise<void> {
+  const url = `${stage.broker.httpUrl}/topics/${TOPIC}`
+  const responses: http.IncomingMessage[] = []
+  const post = async (body: string): Promise<void> => {
+    const response = await fetch(url, { method: 'POST', body })
+    const text = await response.text()
+    if (!response.ok) throw new Error(`POST ${url}: ${response.status} ${text}`)
+  }
+  const get = async (accept: string): Promise<http.IncomingMessage> => {
+    const [response] = await once(http.get(url, { agent: false, headers: { accept } }), 'response')
+    // The gateway resets the connection of a client that does not read.
+    responses.push(response.on('error', () => {}))
+    return response
+  }
+  const admin = stage.kafka.admin()
+  await admin.connect()
+  const configEntries = [{ name: 'max.message.bytes', value: String(2 * LARGE_RECORD_BYTES) }]
+  await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, configEntries }] })
+  try {
+    await post('x'.repeat(LARGE_RECORD_BYTES))
+    await repeatUntilCounted(stage, 'streambus_gateway_slow_readers_total', async () => {
+      for (let count = 0; count < STALLED_READERS; count++) await get('application/json')
+      for (const response of responses.splice(0)) response.destroy()
+    })
+    const stream = await get('text/event-stream')
+    stream.resume()
+    for (let round = 0; round < ROUNDS; round++) {
+      await post(`round ${round}`)
+      await sleep(PAUSE_MS)
+    }
+  } finally {
+    for (const response of responses) response.destroy()
+    await admin.deleteTopics({ topics: [TOPIC] })
+    await admin.disconnect()
+  }
+}
+
+export const gatewayScene: Scene = { name: 'HTTP clients that post, follow and stop reading', run: useGateway }
