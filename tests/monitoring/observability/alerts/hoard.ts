@@ -5,11 +5,13 @@ import { mustRun } from '../../../../tools/drill/run-cli.ts'
 import { connect } from '../connect.ts'
 
 const TOPIC = 'hoard'
-const PARTITIONS = 100
-/** The largest metadata that the broker accepts with an offset. */
-const METADATA = 'x'.repeat(4096)
+/** Few offsets with much metadata, because the lag of many would need several full GCs, and scrapes would time out. */
+const PARTITIONS = 12
+const METADATA = 'x'.repeat(32_000)
 
-/** Commits offsets for dummy groups, each with 400 KiB of metadata that the broker keeps in memory. */
+export const HOARD_CONFIG = { 'offset.metadata.max.bytes': String(METADATA.length) }
+
+/** Commits offsets for dummy groups, each with 384 kB of metadata that the broker keeps in memory. */
 export class Hoard {
   readonly #connection: Connection
   #groups = 0
@@ -26,7 +28,12 @@ export class Hoard {
     return new Hoard(connection)
   }
 
-  async add(): Promise<void> {
+  /** Makes the broker keep about this many more bytes. */
+  async add(bytes: number): Promise<void> {
+    for (let left = bytes; left > 0; left -= PARTITIONS * METADATA.length) await this.#addGroup()
+  }
+
+  async #addGroup(): Promise<void> {
     const partitions = Array.from({ length: PARTITIONS }, (_, partitionIndex) => ({
       partitionIndex,
       committedOffset: 0,

@@ -5,17 +5,17 @@ import path from 'node:path'
 import { encodeRequestFrame, metadataApi } from '@streambus/protocol'
 import { type SpawnedBroker, tempDir } from '@streambus/testkit'
 import { mustRun } from '../../../../../tools/drill/run-cli.ts'
-import { pause, untilAborted } from '../../../../../tools/drill/scenario.ts'
+import { untilAborted } from '../../../../../tools/drill/scenario.ts'
 import { MetricsPage } from '../../load/metrics-page.ts'
 import type { Act, Stage } from '../act.ts'
 import { ControlGroup, whyNoControlGroup } from '../control-group.ts'
-import { Hoard } from '../hoard.ts'
+import { HOARD_CONFIG, Hoard } from '../hoard.ts'
 import { RawClient } from '../raw-client.ts'
 import { repeatAtRate } from '../steady.ts'
 
 const MIB = 1024 * 1024
 const HEAP_MIB = 384
-const HEAP_SHARE = 0.905
+const HEAP_SHARE = 0.915
 /** Without these flags, V8 would abort a process that stays this close to its heap limit. */
 const HEAP_FLAGS = ['--max-semi-space-size=1', '--no-detect-ineffective-gcs-near-heap-limit']
 /** A starved broker must respond to each scrape within a second, and with current values. */
@@ -106,16 +106,13 @@ export const machineActs: readonly Act[] = [
     alerts: ['HeapNearLimit', 'GcPressure'],
     async perform(stage) {
       const nodeArguments = [`--max-old-space-size=${HEAP_MIB}`, ...HEAP_FLAGS]
-      const broker = await stage.startBroker({ nodeArguments, config: CHEAP_SCRAPES })
+      const broker = await stage.startBroker({ nodeArguments, config: { ...CHEAP_SCRAPES, ...HOARD_CONFIG } })
       const hoard = await Hoard.open(broker.bootstrap)
-      // Grow the live heap slowly, and never up to its limit.
-      while (!stage.signal.aborted) {
+      // Garbage counts as used, so adding half of the gap never takes the live heap beyond its share.
+      await repeatAtRate(stage.signal, 10, async () => {
         const now = await readMetrics(broker)
-        const share = now('nodejs_heap_size_used_bytes') / now('nodejs_heap_limit_bytes')
-        if (share < HEAP_SHARE) await hoard.add()
-        // Leave time for a GC, because much of the used heap may be garbage.
-        await pause(share < HEAP_SHARE - 0.1 ? 0 : 100, stage.signal)
-      }
+        await hoard.add((HEAP_SHARE * now('nodejs_heap_limit_bytes') - now('nodejs_heap_size_used_bytes')) / 2)
+      })
       await hoard.clear()
     }
   },
