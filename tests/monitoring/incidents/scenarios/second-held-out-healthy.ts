@@ -37,11 +37,14 @@ export const SECOND_HELD_OUT_WORKLOADS: readonly Scenario[] = [
     topics: { events: { backlog: { records: 2_000, ageSeconds: 86_400 } } },
     clients: {
       writer,
-      // The alerts judge a group by its last minutes, so it needs a healthy past, as a real one has.
-      old: { ...reader, stopAt: 60 },
+      old: { ...reader, stopAt: 'replay-due' },
       new: { ...reader, startAt: 'reset', recordMs: 20 }
     },
     async script(stage) {
+      // The alerts judge a group by its last minutes, so it needs a healthy past, as a real one has.
+      await stage.at('old.committed')
+      await sleep(75_000)
+      stage.event('replay-due')
       await stage.at('old.stopped')
       const target = [stage.name('group'), '--topic', stage.name('events')]
       await stage.cli(['group', 'reset-offsets', ...target, '--to-earliest', '--execute'])
