@@ -22,7 +22,7 @@ export function copyJob(records: number, { input, output }: JobResources): Job {
     output,
     offsets: '__consumer_offsets',
     expected: new Map(numbers.map((all, partition) => [`partition ${partition}`, all.map(doubled)])),
-    arguments: [input, output],
+    arguments: worker => [input, output, `${output}-${worker}`],
     prepare: cluster =>
       fillTopic(
         cluster,

@@ -12,7 +12,7 @@ export function fileJob(records: number, { output, directory }: JobResources): J
     output,
     offsets: `${output}-offsets`,
     expected: new Map([['lines', lines]]),
-    arguments: [file, output, directory],
+    arguments: () => [file, output, directory],
     prepare: async () => fs.writeFileSync(file, `${lines.join('\n')}\n`),
     placeOf: ({ value }) => ['lines', value],
     problems: async () => []

@@ -23,8 +23,8 @@ export interface Job {
   readonly offsets: string
   /** The complete expected output. */
   readonly expected: Lanes
-  /** The client's command-line arguments after the bootstrap address. */
-  readonly arguments: readonly string[]
+  /** The command-line arguments after the bootstrap address, for the client process with this index. */
+  arguments(worker: number): readonly string[]
   /** Writes the input before the client starts. */
   prepare(cluster: ClusterClient): Promise<void>
   /** The lane and the value of a record read from `output`. */

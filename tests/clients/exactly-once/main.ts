@@ -76,8 +76,8 @@ async function checkClient(client: Client): Promise<boolean> {
   const close = cleanup.add('broker', () => broker.close())
   try {
     const { problems, kills, seconds, transactions } = await runClient(broker, client, { command, amounts, say })
-    const verdict = problems.length === 0 ? 'exact' : 'WRONG'
-    console.log(`${client.name}: ${verdict}, ${kills} kills, ${transactions} transactions, ${seconds.toFixed(0)} s`)
+    const verdict = problems.length === 0 ? `exact in ${transactions} transactions` : 'WRONG'
+    console.log(`${client.name}: ${verdict}, ${kills} kills, ${seconds.toFixed(0)} s`)
     for (const problem of problems) console.log(problem.replaceAll(/^/gm, '  '))
     return problems.length === 0
   } catch (error) {

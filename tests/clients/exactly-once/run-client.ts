@@ -31,12 +31,7 @@ export async function runClient(
     const topics = Object.entries(job.topics).map(([topic, partitions]) => [topic, { partitions }])
     await createTopics(broker.bootstrap, Object.fromEntries(topics))
     const moments = killMoments(new SeededPrng(seed), kills)
-    const commands = Array.from({ length: workers }, (_, i) => [
-      ...command,
-      broker.bootstrap,
-      ...job.arguments,
-      `${job.output}-${i}`
-    ])
+    const commands = Array.from({ length: workers }, (_, i) => [...command, broker.bootstrap, ...job.arguments(i)])
     return await runUnderKills(broker, job, { commands, moments, say })
   } finally {
     directory.remove()

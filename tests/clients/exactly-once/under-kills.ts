@@ -22,8 +22,8 @@ export interface Outcome {
   /** The number of kills before the job was complete. */
   readonly kills: number
   readonly seconds: number
-  /** The number of committed transactions. */
-  readonly transactions: number
+  /** The number of committed transactions; null if there are problems. */
+  readonly transactions: number | null
 }
 
 export interface Work {
@@ -46,7 +46,9 @@ export async function runUnderKills(broker: Killable, job: Job, work: Work): Pro
     await workers.killAll()
     const problems = [...trouble, ...differences(job.expected, seen)]
     if (problems.length === 0) problems.push(...(await job.problems(cluster)))
-    if (problems.length > 0) problems.push(`the client said:\n${workers.said}`)
+    // A client that failed may not have created the offsets topic.
+    if (problems.length > 0)
+      return { problems: [...problems, `the client said:\n${workers.said}`], kills, seconds, transactions: null }
     return { problems, kills, seconds, transactions: await countTransactions(cluster, job.offsets) }
   } finally {
     await workers.killAll()

@@ -24,7 +24,7 @@ export function wordCountJob(records: number, { input, output, directory }: JobR
     output,
     offsets: '__consumer_offsets',
     expected: counts,
-    arguments: [input, output, directory],
+    arguments: () => [input, output, directory],
     prepare: cluster => fillTopic(cluster, input, partitions),
     placeOf: ({ key, value }) => [key, value],
     problems: async () => []
