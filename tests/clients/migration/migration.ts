@@ -116,8 +116,10 @@ async function moveConsumers(migration: Migration): Promise<void> {
   const movedGroups = async (): Promise<string[]> =>
     (await describeMirror(streambus.client, 'kafka')).movedGroups.toSorted()
   await application.start(streambus, ['fast', 'slow'])
-  for (const heading of ['5.', '6.', '7.'])
-    assert.match(await shell.paste(withOpenAccess(migration, step(heading))), /Promotion is blocked/)
+  // The Connect worker writes too rarely to block the promotion of its topics.
+  const streamsOnly = step('6.').replace(/^.*'files\|.*$/m, '')
+  for (const script of [step('5.'), streamsOnly, step('7.')])
+    assert.match(await shell.paste(withOpenAccess(migration, script)), /Promotion is blocked/)
   assert.match(await shell.paste(step('8.')), /requires confirmation/)
   assert.match(await shell.paste(step('Going back')), /not promoted/)
   await application.untilProgress(ROLES)
