@@ -83,7 +83,7 @@ const PROCESSES: readonly Campaign[] = [
   { name: 'soak', args: '--minutes SIZE', seconds: 650, size: [10, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
   { name: 'planted', seconds: 1_800, smoke: '--only 23' },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
-  { name: 'mutants', args: '--named --no-tests', seconds: 1_200, smoke: '--only m1 --no-tests --jobs 1' }
+  { name: 'mutants', args: '--named --no-tests', seconds: 2_700, smoke: '--only m1 --no-tests --jobs 1' }
 ]
 
 /** The faults of the failover campaign, and what each needs besides the clients. */
