@@ -42,7 +42,7 @@ test('a connection that has used its time slice continues in simulated time', ()
 test('a script is the same run, although an earlier cluster started one of its brokers with the same settings', async () => {
   const settings = { 'num.partitions': '17' }
   await withSimCluster({ brokers: 4, settings }, async cluster => cluster.start(cluster.addMachine()))
-  const digests = []
+  const digests: string[] = []
   for (const _ of [1, 2])
     await withSimCluster({ brokers: 5, settings }, async cluster => void digests.push(cluster.trace.digest()))
   expect(digests[0]).toBe(digests[1])
