@@ -97,7 +97,8 @@ test('a query that only ever showed zero is told, unless it is known to', async 
 
 test('exceptions are of panels, queries and rules that there are', () => {
   const all = allPanels(dashboards)
-  for (const name of Object.keys({ ...CAN_BE_EMPTY, ...CAN_BE_INFINITE, ...CAN_STAY_ZERO }))
+  for (const name of Object.keys(CAN_BE_INFINITE)) expect(all).toContain(name)
+  for (const name of Object.keys({ ...CAN_BE_EMPTY, ...CAN_STAY_ZERO }))
     expect(all).toContain(name.replace(/ [A-Z]$/, ''))
   const recorded = RULES.map(({ name }) => name)
   for (const name of Object.keys(CAN_BE_NAN)) expect(recorded).toContain(name)
