@@ -95,7 +95,7 @@ export function partialNotice(missingBrokers: readonly number[]): string[] {
   return [`partial result: no response from broker ${missingBrokers.join(', ')}`]
 }
 
-/** A count with its noun in singular or plural: '1 partition', '3,000 partitions'. */
+/** A count with its noun in singular or plural: '1 partition', '3 partitions'. */
 export function counted(count: number, noun: string): string {
-  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

@@ -1,5 +1,5 @@
 // Shows the progress and speed of long work on stderr.
-import { counted, formatBytes, formatCount, formatSeconds } from '@streambus/admin/format'
+import { formatBytes, formatCount, formatSeconds } from '@streambus/admin/format'
 import type { Clock, Timer } from '@streambus/base'
 import type { Sink } from '../sink.ts'
 
@@ -76,7 +76,8 @@ export class Progress {
 }
 
 function describe({ records, bytes }: ProgressTotals): string {
-  return `${records === undefined ? '' : `${counted(records, 'record')}, `}${formatBytes(bytes)}`
+  if (records === undefined) return formatBytes(bytes)
+  return `${formatCount(records)} ${records === 1 ? 'record' : 'records'}, ${formatBytes(bytes)}`
 }
 
 function fractionText({ bytes, totalBytes = 0 }: ProgressTotals): string {
