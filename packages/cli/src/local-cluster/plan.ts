@@ -48,10 +48,14 @@ export function planBrokers(count: number, config: Config): readonly BrokerPlan[
         // Each broker needs its own audit log, because a hash chain can have only one writer.
         ...(values['audit.log.path'] !== '' &&
           count > 1 && { 'audit.log.path': withNodeId(values['audit.log.path'], i + 1) }),
-        'log.dirs': values['log.dirs'].map(directory => path.join(directory, String(i + 1))).join(',')
+        'log.dirs': logDirsOf(values['log.dirs'], i + 1).join(',')
       }
     }
   })
+}
+
+export function logDirsOf(sharedDirs: readonly string[], nodeId: number): string[] {
+  return sharedDirs.map(directory => path.join(directory, String(nodeId)))
 }
 
 /** `audit.log` becomes `audit-2.log`. */

@@ -1,10 +1,12 @@
 // Adds the settings of `start --secure` to a broker's configuration, and prints how clients connect.
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
+import { nodeDisk } from '@streambus/base/node'
 import type { RunOptions } from '@streambus/broker'
 import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, startConfig } from '@streambus/broker/config'
 import {
   ADMIN,
+  checkNoForeignData,
   filesIn,
   hostsOf,
   hostsWithoutCertificate,
@@ -18,17 +20,20 @@ import {
   toldHosts
 } from '@streambus/broker/secure'
 import type { Io } from '../io.ts'
+import { logDirsOf } from '../local-cluster/plan.ts'
 import { beforeSecure } from './before-secure.ts'
 
 /**
- * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors and
- * filesystem errors.
+ * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors,
+ * filesystem errors, and a message for the operator if the directory is not for a broker.
  */
-export async function securedStart(runOptions: RunOptions, io: Io): Promise<RunOptions> {
+export async function securedStart(runOptions: RunOptions, io: Io, isLocalCluster = false): Promise<RunOptions> {
   const load = (options: RunOptions): Promise<Config> =>
     startConfig({ ...beforeSecure(options), environment: io.env, readFile: file => readFileSync(file) })
   const config = await load(runOptions)
-  const directory = path.join(config.values['log.dirs'][0] ?? '.', SECURE_DIRECTORY)
+  const logDirs = config.values['log.dirs']
+  checkNoForeignData(nodeDisk, isLocalCluster ? logDirsOf(logDirs, 1) : logDirs)
+  const directory = path.join(logDirs[0] ?? '.', SECURE_DIRECTORY)
   const files = filesIn(directory)
   const securedOptions = (): RunOptions => ({
     ...runOptions,

@@ -1,9 +1,10 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
 import { loadConfig, NO_DYNAMIC_SETTINGS, resolveListener } from '@streambus/broker/config'
+import { BACKUP_MANIFEST_FILE, UNFINISHED_RESTORE_FILE } from '@streambus/storage-log'
 import { startBroker, tempDir } from '@streambus/testkit'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import type { Io } from '../../src/io.ts'
 import { securedStart } from '../../src/secure/secured-start.ts'
 import { Sink } from '../../src/sink.ts'
@@ -56,6 +57,20 @@ test('reports only the invalid settings, and none that --secure adds', async () 
   const { exitCode, stderr } = await run(['start', '--secure', ...join, '--set', 'num.partitions=x'])
   expect(exitCode).toBe(2)
   expect(stderr).toMatch(/an error:\n {2}- num\.partitions is "x".*\n$/)
+})
+
+test.each([
+  ['is a backup', [BACKUP_MANIFEST_FILE], []],
+  ['is a backup', [BACKUP_MANIFEST_FILE], ['--brokers', '3']],
+  ['holds an unfinished restore', [UNFINISHED_RESTORE_FILE], []],
+  ['holds Apache Kafka data', ['meta.properties', 'replication-offset-checkpoint'], []]
+])('no keys are written into a directory that %s (%s, %s)', async (message, names, args) => {
+  const place = tempDir('foreign')
+  onTestFinished(() => place.remove())
+  for (const name of names) writeFileSync(`${place.path}/${name}`, '')
+  const { exitCode, stderr } = await run(['start', '--secure', '--log-dirs', place.path, ...args])
+  expect(readdirSync(place.path)).toEqual(names)
+  expect({ exitCode, stderr }).toEqual({ exitCode: 1, stderr: expect.stringContaining(message) })
 })
 
 test.each([
