@@ -15,6 +15,7 @@ export interface RetentionBounds {
 }
 
 const UNBOUNDED: RetentionBounds = { ms: null, bytesPerPartition: null, bytes: null }
+const LATEST_RECORDS = 'the latest record of each key'
 
 /** Null if a required setting is missing. */
 function retentionBoundsOf(configs: readonly ConfigEntry[], partitions: number): RetentionBounds | null {
@@ -51,6 +52,10 @@ function isOn(configs: readonly ConfigEntry[], setting: string): boolean {
   return configs.some(({ name, value }) => name === setting && value?.trim().toLowerCase() === 'true')
 }
 
+function isCompacted(configs: readonly ConfigEntry[]): boolean {
+  return configs.some(({ name, value }) => name === 'cleanup.policy' && value?.includes('compact'))
+}
+
 /** The effective retention of an existing topic. Throws BrokerError. */
 export async function readEffectiveRetention(cluster: ClusterClient, name: string): Promise<EffectiveRetention> {
   const partitions = (await cluster.topic(name)).partitions.length
@@ -65,7 +70,8 @@ export function effectiveRetentionOf(configs: readonly ConfigEntry[], partitions
   const limits = limitsText(bounds, configs, partitions)
   if (!isOn(configs, KEEP_JOBS_SETTING) || (bounds.ms === null && bounds.bytes === null))
     return { bounds, text: withPause(limits, configs) }
-  const text = `everything from the oldest unfinished job on, without a limit; of the rest, ${limits}`
+  const kept = isCompacted(configs) ? LATEST_RECORDS : 'everything'
+  const text = `${kept} from the oldest unfinished job on, without a limit; of the rest, ${limits}`
   return { bounds: UNBOUNDED, text: withPause(text, configs) }
 }
 
@@ -89,9 +95,7 @@ function limitsText(
   configs: readonly ConfigEntry[],
   partitions: number
 ) {
-  const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
-  const isCompacted = policy.includes('compact')
-  const subject = isCompacted ? 'the latest record of each key' : 'all records'
+  const subject = isCompacted(configs) ? LATEST_RECORDS : 'all records'
   if (ms === null && bytesPerPartition === null) return `${subject}, indefinitely`
   const retentionMs = Number(configs.find(({ name }) => name === 'retention.ms')?.value)
   const time =
