@@ -68,7 +68,7 @@ export const EXPLANATIONS: readonly Explanation[] = [
   [LOST_BROKER, 'broker', STALLED],
   // A consumer whose coordinator hung rejoins as a new member, and the rebalance waits for its old session to expire.
   [LOST_BROKER, 'always', ['lag-unknown', 'rebalance-stuck']],
-  // A broken link between two brokers also keeps a coordinator from reading the other broker's end offsets.
+  // A lagging replica may be the only sign of a broken link, which also keeps a coordinator from reading end offsets.
   [['replica-lagging'], 'always', ['lag-unknown']],
   [['remote-store-unavailable', 'partitions-offline'], 'always', ['backup-overdue']],
   // The error may come from any broker, for example from one that looks up a coordinator.
