@@ -12,7 +12,12 @@ permissions:
 jobs:
   all:
     runs-on: ubuntu-latest
+    # GitHub's limit for a job, which is too short for all campaigns.
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3]
     steps:
       # The upgrade campaign takes earlier releases from the history.
       - uses: actions/checkout@v5
@@ -39,9 +44,9 @@ jobs:
       # Network, disk and power faults need root.
       - run: >
           sudo env "PATH=$PATH" "STREAMBUS_TEST_JSON_SUITE=$RUNNER_TEMP/json-schema"
-          npm run test:long all -- --minutes 340 --dir "$RUNNER_TEMP/campaigns"
+          npm run test:long all -- --part ${{ matrix.part }}/3 --minutes 340 --dir "$RUNNER_TEMP/campaigns"
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: campaigns
+          name: campaigns-${{ matrix.part }}
           path: ${{ runner.temp }}/campaigns

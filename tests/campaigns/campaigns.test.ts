@@ -1,4 +1,5 @@
 // The schedule, the report and the child processes of `npm run test:long all`.
+import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import net from 'node:net'
 import { tempDir } from '@streambus/testkit'
@@ -46,6 +47,17 @@ test('every long test is a campaign', () => {
   expect(faults.sort()).toEqual(Object.keys(FAULTS).sort())
   expect(CAMPAIGNS.filter(({ args = '', size }) => args.includes('SIZE') !== (size !== undefined))).toEqual([])
 })
+
+test('each campaign is in exactly one part', () => {
+  const place = tempDir('parts')
+  onTestFinished(() => place.remove())
+  const names = ['1/2', '2/2'].map(part => {
+    const args = [`${import.meta.dirname}/main.ts`, '--part', part, '--minutes', '0.001', '--dir', place.path]
+    spawnSync(process.execPath, args)
+    return Object.keys(JSON.parse(fs.readFileSync(`${place.path}/results.json`, 'utf8')).results)
+  })
+  expect(names.flat().sort()).toEqual(CAMPAIGNS.map(({ name }) => name).sort())
+}, 60_000)
 
 test('a campaign with a size gets the time that the others leave', async () => {
   expect(await simulate({})).toMatchObject({ commands: ['sim --seed 7 --seeds 101', 'fixed'], exitCode: 0 })

@@ -22,6 +22,7 @@ The exit code is 0 if all passed, 1 if one failed, and 3 if anything did not run
   --minutes N  the time budget (default ${DEFAULT_MINUTES})
   --seed N     the seed of every campaign (default: a new one; 1 with --smoke)
   --only A,B   only these campaigns
+  --part K/N   only every Nth campaign, from the Kth on, so that N machines can share the work
   --resume     continues the last run with its seed and a new budget: runs what has not passed yet
   --smoke      a few seconds of each campaign that needs only Node
   --dir DIR    where the results and each campaign's log go (default: below node_modules/.cache)`
@@ -39,12 +40,18 @@ interface State {
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
 const { values } = parseOptions(USAGE, {
-  options: { minutes: text, seed: text, only: text, dir: text, resume: flag, smoke: flag }
+  options: { minutes: text, seed: text, only: text, part: text, dir: text, resume: flag, smoke: flag }
 })
 const minutes = Number(values.minutes ?? DEFAULT_MINUTES)
 if (!(minutes > 0 && minutes <= 10_000)) exitWithUsage(USAGE, '--minutes must be above 0 and at most 10000')
 if (!/^\d{1,9}$/.test(values.seed ?? '1')) exitWithUsage(USAGE, '--seed must be an integer of at most 9 digits')
 if (values.resume && values.seed !== undefined) exitWithUsage(USAGE, '--resume keeps the seed of the last run')
+const [part = 0, partCount = 0] =
+  /^(\d+)\/(\d+)$/
+    .exec(values.part ?? '1/1')
+    ?.slice(1)
+    .map(Number) ?? []
+if (!(part >= 1 && part <= partCount)) exitWithUsage(USAGE, '--part must be K/N with K from 1 to N, such as 2/3')
 
 const available = values.smoke ? smokeCampaigns(CAMPAIGNS) : CAMPAIGNS
 const chosen = values.only?.split(',').flatMap(wanted => {
@@ -53,7 +60,8 @@ const chosen = values.only?.split(',').flatMap(wanted => {
     ? found
     : exitWithUsage(USAGE, `no campaign '${wanted}'${values.smoke ? ' with --smoke' : ''}`)
 })
-const campaigns = [...new Set(chosen ?? available)]
+const campaigns = [...new Set(chosen ?? available)].filter((_, index) => index % partCount === part - 1)
+if (campaigns.length === 0) exitWithUsage(USAGE, `part ${values.part} has no campaign`)
 const directory = path.resolve(
   values.dir ?? path.join(ROOT, 'node_modules/.cache', values.smoke ? 'streambus-smoke' : 'streambus-long')
 )
