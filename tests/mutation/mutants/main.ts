@@ -1,4 +1,5 @@
 // `npm run test:long mutants`: measures how many mutants of the safety and liveness conditions the tests kill.
+import { readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { stopOnExit } from '../../sim/kit/seed-process.ts'
@@ -21,7 +22,8 @@ together kill 95 % of the generated ones.
   --mirror     only the named mutants of mirror-sim
   --only X     the mutants with the ids X,X,…, or those whose description contains X
   --list       prints the selected mutants, and runs nothing
-  --seed S     the first seed (default 1)
+  --record     saves the seed that killed each named mutant, which later runs try first
+  --seed S     the first seed (default 1); ignores the recorded seeds
   --seeds N    the most seeds to use (default 2000; 1 with --seed)
   --tries N    the most runs of one mutant; it runs only on seeds in which it changes a value (default 40),
                and four times as many for a named one
@@ -29,6 +31,8 @@ together kill 95 % of the generated ones.
   --no-tests   skips the other tests, and the 95 % criterion
   --jobs N     parallel processes (default: the number of cores)
   --trace      with --only ID and --seed S: prints every event of that run`
+
+const RECORDED_SEEDS = new URL('./killing-seeds.json', import.meta.url)
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
 const { values } = parseOptions(USAGE, {
@@ -39,6 +43,7 @@ const { values } = parseOptions(USAGE, {
     mirror: flag,
     only: text,
     list: flag,
+    record: flag,
     seed: text,
     seeds: text,
     tries: text,
@@ -86,15 +91,22 @@ async function replay([mutant, ...others]: readonly Mutant[], simulator: Simulat
 
 async function measure(mutants: readonly Mutant[], simulators: readonly Simulator[]): Promise<boolean> {
   const board = new Scoreboard(mutants, console.log)
+  const catalog = allMutants()
+  const recorded = new Map(Object.entries<number>(JSON.parse(readFileSync(RECORDED_SEEDS, 'utf8'))))
   await runSeeds(board, {
-    catalog: allMutants(),
+    catalog,
     simulators,
     firstSeed: integer('seed', 1),
     seedCount: integer('seeds', values.seed === undefined ? 2_000 : 1),
     triesMax: integer('tries', 40),
+    recordedSeeds: values.seed === undefined ? recorded : new Map(),
     onProgress: console.log
   })
   stopSimulators()
+  if (values.record) {
+    const seeds = Object.fromEntries(catalog.map(({ id }) => [id, board.killingSeeds.get(id) ?? recorded.get(id)]))
+    writeFileSync(RECORDED_SEEDS, `${JSON.stringify(seeds, null, 2)}\n`)
+  }
   const groups = values.tests === undefined ? TEST_GROUPS : [values.tests]
   if (!values['no-tests']) await runTests(board, { groups, jobs: simulators.length, onProgress: console.log })
   return board.finish(!values['no-tests'])

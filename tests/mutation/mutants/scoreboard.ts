@@ -9,6 +9,7 @@ export class Scoreboard {
   readonly #mutants: readonly Mutant[]
   readonly #print: (line: string) => void
   readonly #killers = new Map<Mutant, 'seed' | 'test'>()
+  readonly #killingSeeds = new Map<string, number>()
   readonly #passed = new Map<Mutant, { seeds: number; files: number }>()
   #hasFailedSeed = false
 
@@ -19,6 +20,11 @@ export class Scoreboard {
 
   get alive(): readonly Mutant[] {
     return this.#mutants.filter(mutant => !this.#killers.has(mutant))
+  }
+
+  /** By the id of a named mutant, the seed that has killed it. */
+  get killingSeeds(): ReadonlyMap<string, number> {
+    return this.#killingSeeds
   }
 
   /** Counters for the seeds and test files that have passed although the mutant changed a value in them. */
@@ -38,6 +44,7 @@ export class Scoreboard {
 
   killedBySeed(mutant: Mutant, seed: number, invariant: string): void {
     this.#killers.set(mutant, 'seed')
+    if (mutant.name !== undefined) this.#killingSeeds.set(mutant.id, seed)
     const replay = `npm run test:long mutants -- --only ${mutant.id} --seed ${seed} --trace`
     this.#line('killed', mutant, `by seed ${seed} with ${invariant} (${replay})`)
   }

@@ -28,7 +28,8 @@ async function measure(
   ids: readonly string[],
   respond: (request: SeedRequest) => Response,
   stop = () => {},
-  triesMax = 4
+  triesMax = 4,
+  recordedSeeds = new Map<string, number>()
 ) {
   const lines: string[] = []
   const requests: SeedRequest[] = []
@@ -50,6 +51,7 @@ async function measure(
     firstSeed: 1,
     seedCount: 20,
     triesMax,
+    recordedSeeds,
     onProgress() {}
   })
   const hasPassed = board.finish(false)
@@ -80,6 +82,17 @@ test('a share of the tries goes to the seeds in which the mutant changes a value
   const respond = ({ seed }: SeedRequest): Response => ({ infected: seed === 19 ? ['a', 'a'] : ['a', 'rare'] })
   const { seedsOf } = await measure(['a'], respond, undefined, 8)
   expect(seedsOf('a')).toEqual([1, 2, 3, 4, 5, 6, 19, 7])
+})
+
+test('a recorded seed saves the search only if it still fails with the mutant, and passes without it', async () => {
+  const respond = ({ seed, mutantId }: SeedRequest): Response => ({
+    infected: ['current', 'stale', 'broken'],
+    failure: seed === 99 || (mutantId !== null && [2, 97].includes(seed)) ? 'LOST' : null
+  })
+  const recorded = new Map(Object.entries({ current: 97, stale: 98, broken: 99 }))
+  const { lines, seedsOf, hasPassed } = await measure([...recorded.keys()], respond, undefined, 4, recorded)
+  expect([...recorded.keys()].map(seedsOf)).toEqual([[97], [98, 1, 2], [99, 1, 2]])
+  expect([lines[1], hasPassed]).toEqual([expect.stringContaining('seed 99 fails with LOST without a mutant'), false])
 })
 
 test('a seed that fails without a mutant kills none, and fails the run', async () => {

@@ -22,36 +22,27 @@ export interface SeedStageOptions {
   readonly seedCount: number
   /** The most runs of one generated mutant. */
   readonly triesMax: number
+  /** By mutant id, a seed that has killed it before. It is tried first, and usually makes the search unnecessary. */
+  readonly recordedSeeds: ReadonlyMap<string, number>
   readonly onProgress: (line: string) => void
 }
 
 export async function runSeeds(board: Scoreboard, options: SeedStageOptions): Promise<void> {
+  const { simulators, firstSeed, seedCount, triesMax, recordedSeeds } = options
+  await distribute(simulators, board.alive, async (mutant, simulator) => {
+    const seed = recordedSeeds.get(mutant.id)
+    if (seed !== undefined) await runMutant(board, mutant, seed, simulator)
+  })
   await runSharedSeeds(board, options)
-  await distribute(options.simulators, board.alive.filter(hasFeatures), (mutant, simulator) =>
-    runOwnSeeds(board, mutant, simulator, options)
+  // Each of these mutants has its own features, so they share no baseline runs.
+  const seeds = Array.from({ length: Math.min(seedCount, triesMax * NAMED_TRIES_FACTOR) }, (_, i) => firstSeed + i)
+  await distribute(simulators, board.alive.filter(hasFeatures), (mutant, simulator) =>
+    runUntilKilled(board, mutant, seeds, simulator)
   )
 }
 
 function hasFeatures({ cluster, mirror }: Mutant): boolean {
   return (cluster ?? mirror) !== undefined
-}
-
-/** Each mutant has its own features and shares no baseline runs, so only a seed that fails gets one. */
-async function runOwnSeeds(
-  board: Scoreboard,
-  mutant: Mutant,
-  simulator: Simulator,
-  { firstSeed, seedCount, triesMax }: SeedStageOptions
-): Promise<void> {
-  const { id: mutantId, cluster, mirror } = mutant
-  for (let seed = firstSeed; seed < firstSeed + Math.min(seedCount, triesMax * NAMED_TRIES_FACTOR); seed++) {
-    const { failure } = await simulator.run({ seed, cluster, mirror, mutantId })
-    if (failure !== null) {
-      const baseline = await simulator.run({ seed, cluster, mirror, mutantId: null })
-      if (baseline.failure === null) return board.killedBySeed(mutant, seed, failure)
-      board.failedBaseline(seed, baseline.failure, mutant)
-    } else board.passed(mutant).seeds++
-  }
 }
 
 async function runSharedSeeds(board: Scoreboard, options: SeedStageOptions): Promise<void> {
@@ -71,12 +62,9 @@ async function runSharedSeeds(board: Scoreboard, options: SeedStageOptions): Pro
     done += length
     // Most tries are kept for the later rounds, which have more seeds to choose from.
     const roundsLeft = Math.ceil(Math.log2(seedCount / done))
-    await distribute(simulators, pending(), async (mutant, simulator) => {
-      for (const seed of baselines.take(mutant, Math.ceil(triesLeft(mutant) / (1 + 2 * roundsLeft)))) {
-        const failure = await runMutant(simulator, seed, mutant.id)
-        if (failure !== null) return board.killedBySeed(mutant, seed, failure)
-        board.passed(mutant).seeds++
-      }
+    await distribute(simulators, pending(), (mutant, simulator) => {
+      const tries = Math.ceil(triesLeft(mutant) / (1 + 2 * roundsLeft))
+      return runUntilKilled(board, mutant, baselines.take(mutant, tries), simulator)
     })
     onProgress(`after ${done} seeds, ${board.alive.length} mutants are alive`)
   }
@@ -120,14 +108,42 @@ class Baselines {
   }
 }
 
-/** An earlier mutant may have corrupted the process's global state, so a failure counts only if the baseline passes. */
-async function runMutant(simulator: Simulator, seed: number, mutantId: string): Promise<string | null> {
-  const { failure } = await simulator.run({ seed, mutantId })
-  if (failure === null) return null
-  const isProcessGone = failure === 'HANG' || failure === 'PROCESS_EXIT'
-  if (isProcessGone || (await simulator.run({ seed, mutantId: null })).failure === null) return failure
-  simulator.stop()
-  const repeated = await simulator.run({ seed, mutantId })
-  simulator.stop()
-  return repeated.failure
+/** Returns `invalid` for a seed that also fails without the mutant. Records every outcome except `passed`. */
+async function runMutant(
+  board: Scoreboard,
+  mutant: Mutant,
+  seed: number,
+  simulator: Simulator
+): Promise<'killed' | 'passed' | 'invalid'> {
+  const { id, cluster, mirror } = mutant
+  const run = async (mutantId: string | null): Promise<string | null> =>
+    (await simulator.run({ seed, cluster, mirror, mutantId })).failure
+  let failure = await run(id)
+  if (failure !== null && (await run(null)) !== null) {
+    // An earlier mutant may have corrupted the process's global state, so a new process decides.
+    simulator.stop()
+    const baseline = await run(null)
+    if (baseline !== null) {
+      board.failedBaseline(seed, baseline, mutant)
+      return 'invalid'
+    }
+    failure = await run(id)
+    simulator.stop()
+  }
+  if (failure === null) return 'passed'
+  board.killedBySeed(mutant, seed, failure)
+  return 'killed'
+}
+
+async function runUntilKilled(
+  board: Scoreboard,
+  mutant: Mutant,
+  seeds: readonly number[],
+  simulator: Simulator
+): Promise<void> {
+  for (const seed of seeds) {
+    const outcome = await runMutant(board, mutant, seed, simulator)
+    if (outcome === 'killed') return
+    if (outcome === 'passed') board.passed(mutant).seeds++
+  }
 }
