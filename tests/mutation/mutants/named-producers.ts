@@ -40,7 +40,8 @@ export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
     file: 'handlers/batch-writes.ts',
     within: 'isDoubtfulDuplicate',
     text: 'leader.inSync !== null',
-    replacement: 'false'
+    replacement: 'false',
+    cluster: ['transactions', 'partitions']
   },
   {
     id: 'pr6',

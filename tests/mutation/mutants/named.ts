@@ -177,7 +177,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     file: 'replica/replication/follower-fetch-state.ts',
     within: 'accept',
     text: '!this.#isMatched && this.#mayHideDivergence(response)',
-    replacement: 'false'
+    replacement: 'false',
+    cluster: ['delete-records', 'tails']
   },
   {
     id: 'f25',
@@ -298,7 +299,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     file: 'controller/balance/balancer.ts',
     within: '#throttleFactor',
     text: 'nowMs - window.startMs < CATCH_UP.windowMs',
-    replacement: 'false'
+    replacement: 'false',
+    cluster: ['balance']
   },
   {
     id: 'v1',
@@ -501,7 +503,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     file: 'controller/log-election.ts',
     within: 'doubtAbout',
     text: "'contested'",
-    replacement: 'undefined'
+    replacement: 'undefined',
+    cluster: ['unclean', 'delete-records', 'rollback']
   },
   {
     id: 'f24',
