@@ -27,9 +27,7 @@ type Response = { failure?: string | null; infected: string[] }
 async function measure(
   ids: readonly string[],
   respond: (request: SeedRequest) => Response,
-  stop = () => {},
-  triesMax = 4,
-  recordedSeeds = new Map<string, number>()
+  { stop = () => {}, triesMax = 4, recordedSeeds = new Map<string, number>() } = {}
 ) {
   const lines: string[] = []
   const requests: SeedRequest[] = []
@@ -80,7 +78,7 @@ test('the seeds that take a rare branch are tried first', async () => {
 
 test('a share of the tries goes to the seeds in which the mutant changes a value most often', async () => {
   const respond = ({ seed }: SeedRequest): Response => ({ infected: seed === 19 ? ['a', 'a'] : ['a', 'rare'] })
-  const { seedsOf } = await measure(['a'], respond, undefined, 8)
+  const { seedsOf } = await measure(['a'], respond, { triesMax: 8 })
   expect(seedsOf('a')).toEqual([1, 2, 3, 4, 5, 6, 19, 7])
 })
 
@@ -90,7 +88,7 @@ test('a recorded seed saves the search only if it still fails with the mutant, a
     failure: seed === 99 || (mutantId !== null && [2, 97].includes(seed)) ? 'LOST' : null
   })
   const recorded = new Map(Object.entries({ current: 97, stale: 98, broken: 99 }))
-  const { lines, seedsOf, hasPassed } = await measure([...recorded.keys()], respond, undefined, 4, recorded)
+  const { lines, seedsOf, hasPassed } = await measure([...recorded.keys()], respond, { recordedSeeds: recorded })
   expect([...recorded.keys()].map(seedsOf)).toEqual([[97], [98, 1, 2], [99, 1, 2]])
   expect([lines[1], hasPassed]).toEqual([expect.stringContaining('seed 99 fails with LOST without a mutant'), false])
 })
@@ -127,7 +125,7 @@ test('a mutant is not killed by the state that another one has left in the proce
     isCorrupt ||= mutantId === 'corrupting'
     return { infected: ['corrupting', 'harmless'], failure }
   }
-  const { lines } = await measure(['corrupting', 'harmless'], respond, () => (isCorrupt = false))
+  const { lines } = await measure(['corrupting', 'harmless'], respond, { stop: () => (isCorrupt = false) })
   expect(lines.filter(line => line.startsWith('survived'))).toHaveLength(2)
 })
 
