@@ -54,6 +54,8 @@ const { values } = parseOptions(USAGE, {
   }
 })
 
+if (values.record && (values.list || values.trace)) exitWithUsage(USAGE, '--record does not go with --list or --trace')
+
 function integer(name: 'sample' | 'seed' | 'seeds' | 'tries' | 'jobs', fallback: number): number {
   const value = Number(values[name] ?? fallback)
   if (!Number.isSafeInteger(value) || value < 1) exitWithUsage(USAGE, `--${name} must be a positive integer`)
