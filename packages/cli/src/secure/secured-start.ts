@@ -6,7 +6,7 @@ import type { RunOptions } from '@streambus/broker'
 import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, startConfig } from '@streambus/broker/config'
 import {
   ADMIN,
-  checkNoForeignData,
+  checkLogDirs,
   filesIn,
   hostsOf,
   hostsWithoutCertificate,
@@ -25,14 +25,14 @@ import { beforeSecure } from './before-secure.ts'
 
 /**
  * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors,
- * filesystem errors, and a message for the operator if the directory is not for a broker.
+ * filesystem errors, and a message for the operator if the broker would refuse the directory.
  */
 export async function securedStart(runOptions: RunOptions, io: Io, isLocalCluster = false): Promise<RunOptions> {
   const load = (options: RunOptions): Promise<Config> =>
     startConfig({ ...beforeSecure(options), environment: io.env, readFile: file => readFileSync(file) })
   const config = await load(runOptions)
   const logDirs = config.values['log.dirs']
-  checkNoForeignData(nodeDisk, isLocalCluster ? logDirsOf(logDirs, 1) : logDirs)
+  checkLogDirs(nodeDisk, { ...config.values, 'log.dirs': isLocalCluster ? logDirsOf(logDirs, 1) : logDirs })
   const directory = path.join(logDirs[0] ?? '.', SECURE_DIRECTORY)
   const files = filesIn(directory)
   const securedOptions = (): RunOptions => ({

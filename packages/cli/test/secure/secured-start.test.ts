@@ -63,8 +63,10 @@ test.each([
   ['is a backup', [BACKUP_MANIFEST_FILE], []],
   ['is a backup', [BACKUP_MANIFEST_FILE], ['--brokers', '3']],
   ['holds an unfinished restore', [UNFINISHED_RESTORE_FILE], []],
-  ['holds Apache Kafka data', ['meta.properties', 'replication-offset-checkpoint'], []]
-])('no keys are written into a directory that %s (%s, %s)', async (message, names, args) => {
+  ['holds Apache Kafka data', ['meta.properties', 'replication-offset-checkpoint'], []],
+  ['there is no broker data', [], ['--require-data']],
+  ['there is no broker data', [], ['--require-data', '--brokers', '3']]
+])('no keys are written into a directory that the broker refuses: %s (%s, %s)', async (message, names, args) => {
   const place = tempDir('foreign')
   onTestFinished(() => place.remove())
   for (const name of names) writeFileSync(`${place.path}/${name}`, '')

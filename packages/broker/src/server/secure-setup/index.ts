@@ -1,6 +1,6 @@
 /** The generated files and settings of a secured broker, for `streambus start --secure` and the testkit. */
 export { SECURE_DIRECTORY } from '@streambus/storage-log'
-export { checkNoForeignData } from '../startup/open-directories.ts'
+export { checkLogDirs } from '../startup/open-directories.ts'
 export {
   ADMIN,
   certificateHosts,

@@ -88,17 +88,13 @@ interface ClaimOptions {
 
 /** Throws a message for the operator if `log.dirs` must not be used. Writes nothing. */
 export function checkLogDirs(disk: Disk, values: ConfigValues): void {
-  checkNoForeignData(disk, values['log.dirs'])
-  checkNotDecommissioned(disk, values['log.dirs'])
-  throwIfSecondCluster(disk, values['log.dirs'])
-  if (values['log.dirs.require.data']) requireData(disk, values['log.dirs'])
-}
-
-/** Throws for an unfinished restore, a backup or Apache Kafka's data, to which a broker must not add any file. */
-export function checkNoForeignData(disk: Disk, paths: readonly string[]): void {
+  const paths = values['log.dirs']
   checkRestoreFinished(disk, paths)
   checkNotBackup(disk, paths)
   throwIfKafkaData(disk, paths)
+  checkNotDecommissioned(disk, paths)
+  throwIfSecondCluster(disk, paths)
+  if (values['log.dirs.require.data']) requireData(disk, paths)
 }
 
 /** The first directory that has this file. With `--brokers`, the user names the parent of the numbered directories. */
