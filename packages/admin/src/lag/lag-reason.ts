@@ -66,11 +66,19 @@ function rejectionReason({ rejected, nowMs }: ObservedGroup, otherwise: LagReaso
 function consumptionReason(observed: ObservedGroup): LagReason {
   const { group } = observed
   if (group.lag === 0) return UP_TO_DATE
-  if (!(group.isActive ?? group.memberCount > 0)) return group.lag === null ? UNCOMMITTED : stoppedReason(observed)
+  if (!(group.isActive ?? group.memberCount > 0)) return group.lag === null ? UNCOMMITTED : inactiveReason(observed)
   if (!NON_REBALANCING_STATES.has(group.group.stateName)) return REBALANCING
   const obstacle = stallReason(observed) ?? openTransactionReason(observed)
   if (obstacle !== null) return obstacle
   return group.partitions.length === 0 ? (delayedReason(observed) ?? UNCOMMITTED) : progressReason(observed)
+}
+
+/** Until its absence is a problem, a consumer that left while it retried a record counts as stuck at that record. */
+function inactiveReason(observed: ObservedGroup): LagReason {
+  const stopped = stoppedReason(observed)
+  if (stopped.kind !== 'stopped' || stopped.cause !== null) return stopped
+  const partitions = observed.partitions.filter(({ fetch }) => fetch?.state === 'retrying')
+  return stallReason({ ...observed, partitions }) ?? stopped
 }
 
 function unknownLagReason({ partitions, unknownMs }: ObservedGroup): LagReason | null {

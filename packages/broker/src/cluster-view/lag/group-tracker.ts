@@ -63,6 +63,7 @@ export class GroupTracker {
   #duplicate: { readonly member: NonNullable<GroupObservation['duplicate']>; readonly atMs: number } | null = null
   #unknownSinceMs: number | null = null
   #leaderChangeMs = Number.NEGATIVE_INFINITY
+  /** The last verdict that the group is stuck, and the last time at which its consumer was known to run. */
   #stuck: { readonly reason: LagReason; readonly wallMs: number } | null = null
   #deletedRecords = 0
   #wasAhead = true
@@ -175,15 +176,17 @@ export class GroupTracker {
   }
 
   /**
-   * Records a verdict, and returns the one to report. A restart resets the stall durations, so a group that was stuck
-   * at a record stays so until it fetches or commits beyond that record, or has another problem.
+   * Records a verdict, and returns the one to report. A restart can reset the stall durations, so a group that was
+   * stuck at a record stays so until it fetches or commits beyond that record, or has another problem.
    */
-  observeVerdict(reason: LagReason, { partitions, events, nowMs }: ObservedGroup): LagReason {
-    if (reason.cause !== null) this.#stuck = reason.kind === 'stuck' ? { reason, wallMs: nowMs } : null
+  observeVerdict(reason: LagReason, { group, partitions, events, nowMs }: ObservedGroup): LagReason {
+    const lastEventMs = events.at(-1)?.timeMs ?? 0
+    const wallMs = group.isActive ? nowMs : lastEventMs
+    if (reason.cause !== null) this.#stuck = reason.kind === 'stuck' ? { reason, wallMs } : null
     const stuck = this.#stuck
     const record = stuck?.reason.record
     if (!stuck || !record || nowMs - stuck.wallMs > RESTART_MS) return reason
-    const hasRestarted = (events.at(-1)?.timeMs ?? 0) >= stuck.wallMs
+    const hasRestarted = lastEventMs >= stuck.wallMs
     const isAtRecord = partitions.some(
       ({ facts, fetch }) =>
         facts.topic === record.topic &&

@@ -1,6 +1,7 @@
 // Follows one group's progress in one partition. All times are monotonic.
 import {
   CLIENT_ID_LENGTH_MAX,
+  type FetchPosition,
   type MemberFacts,
   type PartitionLagFacts,
   type PartitionProgress
@@ -11,6 +12,8 @@ import type { GroupOffset } from './lag-view.ts'
 
 /** Fetches are attributed to a former owner for this long, so that a sample sees a consumer that crashed at once. */
 const FORMER_OWNER_MS = 15_000
+/** The same for an owner that was retrying a record. KafkaJS waits up to 30 s before it restarts such a consumer. */
+const FORMER_RETRYING_OWNER_MS = 45_000
 /** A new owner is expected to fetch within this time. */
 const FIRST_FETCH_MS = 10_000
 /** A consumer that fetches one offset for this long is retrying a record. */
@@ -54,6 +57,8 @@ export class PartitionTracker {
   #waitingSinceMs: number | null = null
   #lastWaitMs = 0
   #stallResetMs = 0
+  /** When the owner last changed, or a rebalance was last seen. */
+  #interruptedMs = 0
   #fetchOffset: number | null = null
   #fetchMovedMs = 0
   #isRefetching = false
@@ -75,8 +80,10 @@ export class PartitionTracker {
   }
 
   assign(owner: MemberFacts | null, isRebalancing: boolean, nowMs: number): void {
-    // A consumer that gives up on a record and restarts is still stalled by that record.
-    if ((isRebalancing || owner?.memberId !== this.owner?.memberId) && !this.#isRefetching) this.resetStall(nowMs)
+    if (isRebalancing || owner?.memberId !== this.owner?.memberId) {
+      this.#interruptedMs = nowMs
+      if (!this.#isRefetching) this.resetStall(nowMs)
+    }
     this.owner = owner
     if (owner === null) return
     if (owner.memberId !== this.#lastOwner?.memberId) {
@@ -96,7 +103,8 @@ export class PartitionTracker {
   }
 
   consumer(nowMs: number): BacklogQuery['consumer'] {
-    if (this.#lastOwner === null || nowMs - this.#lastOwnedMs > FORMER_OWNER_MS) return undefined
+    const attributedMs = this.#isRefetching ? FORMER_RETRYING_OWNER_MS : FORMER_OWNER_MS
+    if (this.#lastOwner === null || nowMs - this.#lastOwnedMs > attributedMs) return undefined
     return {
       clientId: this.#lastOwner.clientId.slice(0, CLIENT_ID_LENGTH_MAX),
       host: this.#lastOwner.clientHost,
@@ -154,7 +162,9 @@ export class PartitionTracker {
     const fetchOffset = fetch && fetch.offset < endOffset ? fetch.offset : null
     // A read_committed consumer keeps fetching the last stable offset while a transaction is open.
     const mayBeBlocked = backlog.hasTransactions && fetch?.state === 'fetching'
-    if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked) this.#fetchMovedMs = sinceMs
+    const isOffsetReset = this.owner === null && this.#offsetChangedMs === nowMs
+    if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked || isOffsetReset)
+      this.#fetchMovedMs = sinceMs
     this.#fetchOffset = fetchOffset
     this.#isRefetching = nowMs - this.#fetchMovedMs >= REFETCH_MS && (this.#isRefetching || fetch?.state === 'fetching')
   }
@@ -201,9 +211,13 @@ export class PartitionTracker {
 
   progress(facts: PartitionLagFacts, backlog: Backlog | null, nowMs: number): PartitionProgress {
     const waitingMs = nowMs - (this.#waitingSinceMs ?? nowMs)
-    const stalledMs = Math.min(waitingMs, nowMs - this.#stallResetMs)
+    const position = backlog?.fetch ?? null
+    // A consumer that gives up on a record is still stalled by it while it restarts, and if it then fetches it again.
+    const hasGivenUp = this.#isRefetching && this.owner === null
+    const fetch: FetchPosition | null = position && hasGivenUp ? { ...position, state: 'retrying' } : position
+    const interruptedMs = this.#isRefetching && fetch?.state !== 'idle' ? 0 : this.#interruptedMs
+    const stalledMs = Math.min(waitingMs, nowMs - Math.max(this.#stallResetMs, interruptedMs))
     const behindMs = nowMs - (this.#behindSinceMs ?? nowMs)
-    const fetch = backlog?.fetch ?? null
     const recentEndOffset = this.#earlierEndOffset < 0 ? (facts.endOffset ?? 0) : this.#earlierEndOffset
     return {
       facts,

@@ -293,15 +293,72 @@ test.each([
   expect(hasGeneratedId({ group: { groupId, stateName: 'Stable' } })).toBe(expected)
 })
 
-test('a restart does not delay the report of a consumer that keeps fetching one record', async () => {
-  const scenario = await joined(500)
+describe.each([10, 20, 28])('a consumer keeps fetching one record, gives up, and restarts after %i s', pauseSeconds => {
   const failing = { ...IDLE, processes: [0, 0] }
-  await scenario.run(27, failing)
+
+  async function restarted(): Promise<Scenario> {
+    const scenario = await joined(500)
+    await scenario.run(2, { ...IDLE, processes: [1, 1] })
+    await scenario.run(27, failing)
+    expect([...scenario.causes]).toEqual([])
+    await scenario.leave()
+    await scenario.run(pauseSeconds, { ...IDLE, ...ABSENT })
+    await scenario.join()
+    return scenario
+  }
+
+  test('it is reported before the restart, and stays so', async () => {
+    const scenario = await restarted()
+    expect([...scenario.causes]).toEqual(['consumer-stuck'])
+    await scenario.run(20, failing)
+    expect([...scenario.kinds]).toEqual(['stuck'])
+  })
+
+  test('it has the usual time for its first commit, once it gets past that record', async () => {
+    const scenario = await restarted()
+    scenario.causes.clear()
+    await scenario.run(20, { ...IDLE, ...NO_COMMITS, processes: [1, 1] })
+    expect([...scenario.causes]).toEqual([])
+  })
+
+  test('it is not reported as not fetching while it starts', async () => {
+    const scenario = await restarted()
+    await scenario.run(20, { ...IDLE, ...ABSENT })
+    expect([...scenario.causes]).not.toContain('consumer-not-fetching')
+  })
+})
+
+test.each([
+  [10, 500, ['consumer-stopped']],
+  [25, 500, ['consumer-stuck', 'consumer-stopped']],
+  [25, 0, []]
+])('a consumer that fetches one offset for %i s, with %i records waiting, exits', async (seconds, backlog, causes) => {
+  const scenario = await joined(backlog)
+  await scenario.run(25 - seconds, { ...IDLE, processes: [1, 1] })
+  await scenario.run(seconds, { ...IDLE, processes: [0, 0] })
   await scenario.leave()
-  await scenario.run(10, { ...IDLE, ...ABSENT })
-  await scenario.join()
-  await scenario.run(10, failing)
-  expect([...scenario.causes]).toEqual(['consumer-stuck'])
+  await scenario.run(60, { ...IDLE, ...ABSENT })
+  expect([...scenario.causes]).toEqual(causes)
+})
+
+test('a job that gives up on a record stays stuck for two minutes after it has left', async () => {
+  const scenario = await joined(500)
+  await scenario.run(19, { ...IDLE, processes: [0, 0] })
+  await scenario.leave()
+  await scenario.run(15, { ...IDLE, ...ABSENT })
+  await scenario.run(100, { ...IDLE, ...ABSENT })
+  expect([...scenario.kinds]).toEqual(['stuck'])
+  await scenario.run(15, { ...IDLE, ...ABSENT })
+  expect((await scenario.view()).reason?.kind).toBe('stopped')
+})
+
+test('a job is no longer stuck once an operator has reset its offsets', async () => {
+  const scenario = await joined(500)
+  await scenario.run(19, { ...IDLE, processes: [0, 0] })
+  await scenario.leave()
+  scenario.client.commit({ 0: 1, 1: 1 }, { topic: 't' })
+  await scenario.run(60, { ...IDLE, ...ABSENT })
+  expect([...scenario.causes]).toEqual([])
 })
 
 test('a group stays stuck at a record while its consumer restarts, until it gets past the record', async () => {
