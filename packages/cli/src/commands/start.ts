@@ -39,11 +39,7 @@ export async function start(call: Call<StartOptions>): Promise<number> {
       file === undefined ? {} : await (await import('../apply/at-start.ts')).applyHook(file, baseOptions, call)
     const runOptions =
       options.secure === true
-        ? await (await import('../secure/secured-start.ts')).securedStart(
-            baseOptions,
-            io,
-            options.brokers !== undefined
-          )
+        ? await (await import('../secure/secured-start.ts')).securedStart(baseOptions, io, options.brokers)
         : baseOptions
     if (options.brokers !== undefined) {
       const restartDelayMs = options.localCluster === true ? TRIAL_RESTART_DELAY_MS : RESTART_DELAY_MS

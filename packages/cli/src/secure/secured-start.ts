@@ -27,12 +27,14 @@ import { beforeSecure } from './before-secure.ts'
  * The generated files are in the first log directory, so they persist with the data. Rejects with ConfigErrors,
  * filesystem errors, and a message for the operator if the broker would refuse the directory.
  */
-export async function securedStart(runOptions: RunOptions, io: Io, isLocalCluster = false): Promise<RunOptions> {
+export async function securedStart(runOptions: RunOptions, io: Io, brokerCount?: number): Promise<RunOptions> {
   const load = (options: RunOptions): Promise<Config> =>
     startConfig({ ...beforeSecure(options), environment: io.env, readFile: file => readFileSync(file) })
   const config = await load(runOptions)
   const logDirs = config.values['log.dirs']
-  checkLogDirs(nodeDisk, { ...config.values, 'log.dirs': isLocalCluster ? logDirsOf(logDirs, 1) : logDirs })
+  const brokerDirs =
+    brokerCount === undefined ? [logDirs] : Array.from({ length: brokerCount }, (_, at) => logDirsOf(logDirs, at + 1))
+  for (const paths of brokerDirs) checkLogDirs(nodeDisk, { ...config.values, 'log.dirs': paths })
   const directory = path.join(logDirs[0] ?? '.', SECURE_DIRECTORY)
   const files = filesIn(directory)
   const securedOptions = (): RunOptions => ({

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
 import { loadConfig, NO_DYNAMIC_SETTINGS, resolveListener } from '@streambus/broker/config'
@@ -73,6 +73,15 @@ test.each([
   const { exitCode, stderr } = await run(['start', '--secure', '--log-dirs', place.path, ...args])
   expect(readdirSync(place.path)).toEqual(names)
   expect({ exitCode, stderr }).toEqual({ exitCode: 1, stderr: expect.stringContaining(message) })
+})
+
+test('no keys are written if any broker of a local cluster refuses its directory', async () => {
+  const place = tempDir('foreign')
+  onTestFinished(() => place.remove())
+  mkdirSync(`${place.path}/3`)
+  writeFileSync(`${place.path}/3/${UNFINISHED_RESTORE_FILE}`, '')
+  const { exitCode } = await run(['start', '--secure', '--log-dirs', place.path, '--brokers', '3'])
+  expect([exitCode, readdirSync(place.path)]).toEqual([1, ['3']])
 })
 
 test.each([
