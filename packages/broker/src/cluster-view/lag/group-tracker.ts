@@ -125,6 +125,9 @@ export class GroupTracker {
       }
       if (trackers.size > 0) this.#topics.set(topic, trackers)
     }
+    // An operator has reset an offset. The other partitions only waited for that one, and must not be blamed now.
+    if (members.length === 0 && consumed.some(({ offset }) => offset.commitMs > this.emptySinceMs))
+      for (const { tracker } of consumed) tracker.hasGivenUp = false
     const group: GroupSummary = { groupId, type, stateName, protocolName, protocolTypeName }
     return { group, members, consumed, unsubscribed, hasRequestedOffsets: live.hasRequestedOffsets, tracker: this }
   }

@@ -38,6 +38,8 @@ export class PartitionTracker {
   /** The partition's leader at the last snapshot. */
   leader: number | undefined
   isSubscribed = false
+  /** Whether the partition has had no owner since one left while it retried a record. */
+  hasGivenUp = false
   readonly #age = new AgeTracker()
   #lastOwner: MemberFacts | null = null
   #assignedMs = 0
@@ -84,8 +86,10 @@ export class PartitionTracker {
       this.#interruptedMs = nowMs
       if (!this.#isRefetching) this.resetStall(nowMs)
     }
+    if (this.owner !== null) this.hasGivenUp = this.#isRefetching && nowMs - this.#stallResetMs >= REFETCH_MS
     this.owner = owner
     if (owner === null) return
+    this.hasGivenUp = false
     if (owner.memberId !== this.#lastOwner?.memberId) {
       this.#assignedMs = nowMs
       this.#age.ownerChanged()
@@ -103,7 +107,7 @@ export class PartitionTracker {
   }
 
   consumer(nowMs: number): BacklogQuery['consumer'] {
-    const attributedMs = this.#isRefetching ? FORMER_RETRYING_OWNER_MS : FORMER_OWNER_MS
+    const attributedMs = this.hasGivenUp ? FORMER_RETRYING_OWNER_MS : FORMER_OWNER_MS
     if (this.#lastOwner === null || nowMs - this.#lastOwnedMs > attributedMs) return undefined
     return {
       clientId: this.#lastOwner.clientId.slice(0, CLIENT_ID_LENGTH_MAX),
@@ -162,11 +166,10 @@ export class PartitionTracker {
     const fetchOffset = fetch && fetch.offset < endOffset ? fetch.offset : null
     // A read_committed consumer keeps fetching the last stable offset while a transaction is open.
     const mayBeBlocked = backlog.hasTransactions && fetch?.state === 'fetching'
-    const isOffsetReset = this.owner === null && this.#offsetChangedMs === nowMs
-    if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked || isOffsetReset)
-      this.#fetchMovedMs = sinceMs
+    if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked) this.#fetchMovedMs = sinceMs
     this.#fetchOffset = fetchOffset
     this.#isRefetching = nowMs - this.#fetchMovedMs >= REFETCH_MS && (this.#isRefetching || fetch?.state === 'fetching')
+    this.hasGivenUp &&= this.#isRefetching
   }
 
   /** Some clients commit the offset of their last record instead of the next one, so their lag never falls below 1. */
@@ -213,15 +216,14 @@ export class PartitionTracker {
     const waitingMs = nowMs - (this.#waitingSinceMs ?? nowMs)
     const position = backlog?.fetch ?? null
     // A consumer that gives up on a record is still stalled by it while it restarts, and if it then fetches it again.
-    const hasGivenUp = this.#isRefetching && this.owner === null
-    const fetch: FetchPosition | null = position && hasGivenUp ? { ...position, state: 'retrying' } : position
+    const fetch: FetchPosition | null = position && this.hasGivenUp ? { ...position, state: 'retrying' } : position
     const interruptedMs = this.#isRefetching && fetch?.state !== 'idle' ? 0 : this.#interruptedMs
     const stalledMs = Math.min(waitingMs, nowMs - Math.max(this.#stallResetMs, interruptedMs))
     const behindMs = nowMs - (this.#behindSinceMs ?? nowMs)
     const recentEndOffset = this.#earlierEndOffset < 0 ? (facts.endOffset ?? 0) : this.#earlierEndOffset
     return {
       facts,
-      owner: this.owner,
+      owner: this.hasGivenUp ? this.#lastOwner : this.owner,
       fetch,
       waitingMs,
       stalledMs,

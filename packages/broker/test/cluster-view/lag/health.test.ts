@@ -310,6 +310,7 @@ describe.each([10, 20, 28])('a consumer keeps fetching one record, gives up, and
   test('it is reported before the restart, and stays so', async () => {
     const scenario = await restarted()
     expect([...scenario.causes]).toEqual(['consumer-stuck'])
+    expect((await scenario.view()).reason?.clients).toMatchObject([{ clientId: 'test' }])
     await scenario.run(20, failing)
     expect([...scenario.kinds]).toEqual(['stuck'])
   })
@@ -352,11 +353,24 @@ test('a job that gives up on a record stays stuck for two minutes after it has l
   expect((await scenario.view()).reason?.kind).toBe('stopped')
 })
 
-test('a job is no longer stuck once an operator has reset its offsets', async () => {
+test('a job is no longer stuck once an operator has skipped the record, and no other partition is blamed', async () => {
   const scenario = await joined(500)
   await scenario.run(19, { ...IDLE, processes: [0, 0] })
   await scenario.leave()
-  scenario.client.commit({ 0: 1, 1: 1 }, { topic: 't' })
+  await scenario.run(2, { ...IDLE, ...ABSENT })
+  scenario.client.commit({ 0: 1 }, { topic: 't' })
+  await scenario.run(60, { ...IDLE, ...ABSENT })
+  expect([...scenario.causes]).toEqual([])
+})
+
+test.each([
+  ['serves its partitions one after another', 16, [20, 0], [20, 0]],
+  ['repeats a fetch for a moment', 3, [1, 1], [0, 0]]
+])('a job that %s, and exits with lag, is not stuck', async (_, seconds, first, last) => {
+  const scenario = await joined(500)
+  await scenario.run(3, { ...IDLE, processes: first })
+  await scenario.run(seconds, { ...IDLE, processes: last })
+  await scenario.leave()
   await scenario.run(60, { ...IDLE, ...ABSENT })
   expect([...scenario.causes]).toEqual([])
 })
