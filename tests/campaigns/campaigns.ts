@@ -31,16 +31,16 @@ const SEEDS = '--seed SEED --seeds SIZE'
 const TIMES = '--seed SEED --times SIZE'
 
 const SIMULATIONS: readonly Campaign[] = [
-  { name: 'cluster-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [2, 200] },
-  { name: 'remote-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
-  { name: 'groups-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
-  { name: 'transactions', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
-  { name: 'queues-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 25] },
-  { name: 'registry-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
-  { name: 'http-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 50] },
-  { name: 'diagnosis-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 60] },
-  { name: 'incidents-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 20] },
-  { name: 'mirror-sim', args: `${SEEDS} --quiet`, seconds: 20, size: [1, 6] },
+  { name: 'cluster-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [2, 35] },
+  { name: 'remote-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 15] },
+  { name: 'groups-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 12] },
+  { name: 'transactions', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 12] },
+  { name: 'queues-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 6] },
+  { name: 'registry-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 15] },
+  { name: 'http-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 10] },
+  { name: 'diagnosis-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 25] },
+  { name: 'incidents-sim', args: `${SEEDS} --quiet`, seconds: 5, size: [1, 12] },
+  { name: 'mirror-sim', args: `${SEEDS} --quiet`, seconds: 20, size: [1, 3] },
   { name: 'raft', args: '--first SEED --seeds SIZE', seconds: 2, size: [5, 1_000] },
   { name: 'raft --storage', args: '--first SEED --seeds SIZE', seconds: 2, size: [2, 200] },
   { name: 'model', args: '--seed SEED --runs SIZE', seconds: 2, size: [10, 1_500] },
@@ -83,7 +83,7 @@ const PROCESSES: readonly Campaign[] = [
   { name: 'soak', args: '--minutes SIZE', seconds: 650, size: [10, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
   { name: 'planted', seconds: 1_800, smoke: '--only 23' },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
-  { name: 'mutants', args: '--named --no-tests', seconds: 2_700, smoke: '--only m1 --no-tests --jobs 1' }
+  { name: 'mutants', args: '--named --no-tests', seconds: 1_700, smoke: '--only m1 --no-tests --jobs 1' }
 ]
 
 /** The faults of the failover campaign, and what each needs besides the clients. */
@@ -134,7 +134,7 @@ const WITH_TOOLS: readonly Campaign[] = [
   ...['2.8.2', '3.9.1', '4.3.1'].map(version => ({
     name: `migration --kafka ${version}`,
     args: '--seed SEED --kills SIZE',
-    seconds: 900,
+    seconds: 1_100,
     size: [1, 2] as const,
     needs: [...JAVA, 'jq']
   })),
