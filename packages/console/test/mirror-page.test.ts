@@ -14,7 +14,7 @@ test.skipIf(!HAS_CHROMIUM)('the Mirrors page shows topics, problems and blockers
 
   // This cluster already has a topic named single, so that one cannot be copied.
   await cli(source, ['topic', 'create', 'orders', 'single'])
-  await cli(fixture.emptyBroker, ['mirror', 'create', 'old', '--from', source.bootstrap, '--topics', '.*'])
+  await cli(fixture.emptyBroker, ['mirror', 'create', 'old', '--from', source.bootstrap, '--topics', 'orders,single'])
   await tab.page.reload()
   await tab.sees('Problems')
   await tab.sees('Promotion is blocked by')
