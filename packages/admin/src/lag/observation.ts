@@ -131,7 +131,7 @@ export interface GroupObservation {
   readonly awaited: { readonly consumer: Consumer; readonly waitedMs: number } | null
   /** The static member whose `group.instance.id` another process has recently used. */
   readonly duplicate: (Consumer & { readonly instanceId: string | null }) | null
-  /** The time since the leader of one of the group's partitions changed or was missing. */
+  /** How long all of the group's partitions are known to have kept their leaders. */
   readonly sameLeadersMs?: number
   readonly rejected?: RejectedRequest | null
   /** Whether the traffic is far above its usual rate, and the group can work off the excess once it returns to it. */

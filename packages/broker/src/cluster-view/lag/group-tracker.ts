@@ -62,7 +62,8 @@ export class GroupTracker {
   #awaited = new Map<string, { readonly consumer: Omit<MemberFacts, 'owned'>; readonly sinceMs: number }>()
   #duplicate: { readonly member: NonNullable<GroupObservation['duplicate']>; readonly atMs: number } | null = null
   #unknownSinceMs: number | null = null
-  #leaderChangeMs = Number.NEGATIVE_INFINITY
+  /** Starts with the tracker, because the group's timeline can be older, and leaders may have changed before. */
+  #leaderChangeMs: number
   /** The last verdict that the group is stuck, and the last time at which its consumer was known to run. */
   #stuck: { readonly reason: LagReason; readonly wallMs: number } | null = null
   #deletedRecords = 0
@@ -75,6 +76,7 @@ export class GroupTracker {
     this.#clock = clock
     this.#image = image
     this.emptySinceMs = clock.wallMs()
+    this.#leaderChangeMs = clock.monotonicMs()
   }
 
   /** Records the group's current state, and lists the partitions to measure. */
