@@ -37,8 +37,10 @@ export async function startMonitoring(cluster: Cluster): Promise<(signal: AbortS
   const prometheus = await startPrometheus(cluster, alertmanager)
   const pollAlerts = async (): Promise<void> => {
     for (const { labels } of await prometheus.query('ALERTS{alertname!="Watchdog"}')) {
-      if (seen.alerts.some(alert => isDeepStrictEqual(alert.labels, labels))) continue
-      seen.alerts.push({ at: cluster.now(), state: labels['alertstate'] ?? '', labels })
+      const at = cluster.now()
+      const known = seen.alerts.find(alert => isDeepStrictEqual(alert.labels, labels))
+      if (known === undefined) seen.alerts.push({ at, lastAt: at, state: labels['alertstate'] ?? '', labels })
+      else known.lastAt = at
     }
   }
   return async signal => {

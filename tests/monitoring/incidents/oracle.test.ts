@@ -65,6 +65,15 @@ test('a healthy workload fails on any finding or firing alert, and on a missing 
   }
 })
 
+test.each([
+  ['Slow', 89, []],
+  ['Slow', 90, ['unexpected alert: Slow']],
+  ['Down', 89, ['unexpected alert: Down']]
+])('with the transient alert Slow, %s firing until %i s gives %j', (alertname, lastAt, problems) => {
+  const alerts = [{ at: 5, lastAt, state: 'firing', labels: { alertname } }]
+  expect(verdictOf({ ...healthy, transientAlerts: ['Slow'] }, runOf({}, { alerts })).problems).toEqual(problems)
+})
+
 test('a scenario is staged only if its symptom occurs, its proof holds and no client fails', () => {
   const run = runOf({})
   expect(verdictOf({ ...healthy, proof: ({ total }) => total('reader') === 2 }, run).staged).toBe(true)

@@ -6,7 +6,7 @@ export const DEADLINE_SECONDS = 60
 export const GAP_SECONDS_MAX = 30
 const RECENT_SECONDS = 30
 
-type Checked = Pick<ScenarioOf<never>, 'name' | 'cluster' | 'expect' | 'proof'>
+type Checked = Pick<ScenarioOf<never>, 'name' | 'cluster' | 'expect' | 'proof' | 'transientAlerts'>
 type Labels = Readonly<Record<string, string>>
 
 /** The fields of a finding in `/api/v1/diagnosis` that the oracle reads. */
@@ -26,8 +26,8 @@ export interface ClientEvent {
 
 export interface Observations {
   readonly diagnoses: { at: number; broker: number; computedAt: string; findings: readonly Finding[] }[]
-  /** Each alert in Prometheus, when it was first pending and when it first fired. */
-  readonly alerts: { at: number; state: string; labels: Labels }[]
+  /** Each alert in Prometheus, once as pending and once as firing, with the first and last time in that state. */
+  readonly alerts: { at: number; lastAt: number; state: string; labels: Labels }[]
   /** The notifications to the PagerDuty receiver, with their firing alerts. */
   readonly notifications: { at: number; groupKey: string; firing: readonly Labels[] }[]
 }
@@ -94,7 +94,7 @@ export function verdictOf(scenario: Checked, run: Run): Verdict {
   const pages = pagesOf(run)
   const { delaySeconds, problems } =
     expect === undefined
-      ? { delaySeconds: null, problems: unexpectedIn(run) }
+      ? { delaySeconds: null, problems: unexpectedIn(run, scenario) }
       : checkIncident({ name: scenario.name, ...expect }, run, symptomAt ?? 0)
   if (pages.length > (expect === undefined ? 0 : 1)) problems.push(`too many pages: ${pages.join('; ')}`)
   if (expect?.unavailable === true && pages.length === 0) problems.push('no page, although records are unavailable')
@@ -104,9 +104,13 @@ export function verdictOf(scenario: Checked, run: Run): Verdict {
   return { staged, firstCause, delaySeconds, pages: pages.length, problems }
 }
 
-function unexpectedIn({ diagnoses, alerts }: Run): string[] {
+function unexpectedIn({ diagnoses, alerts, seconds }: Run, { transientAlerts = [] }: Checked): string[] {
   const findings = diagnoses.flatMap(each => each.findings).map(each => `unexpected finding: ${describe(each)}`)
-  const firing = alerts.filter(({ state }) => state === 'firing')
+  const firing = alerts
+    .filter(({ state }) => state === 'firing')
+    .filter(
+      ({ labels, lastAt }) => !transientAlerts.includes(labels['alertname'] ?? '') || lastAt >= seconds - RECENT_SECONDS
+    )
   return [...new Set([...findings, ...firing.map(({ labels }) => `unexpected alert: ${labels['alertname']}`)])]
 }
 

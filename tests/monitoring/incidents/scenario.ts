@@ -170,6 +170,8 @@ export interface ScenarioOf<S> {
   readonly proof: (counts: EventCounts) => boolean
   /** Absent for a healthy workload. */
   readonly expect?: Expectation
+  /** The alerts that a healthy workload may fire, if they end before the last 30 s of the run. */
+  readonly transientAlerts?: readonly string[]
 }
 
 /** The name on the cluster of a scenario's topic, group, client id, user or transactional id. */

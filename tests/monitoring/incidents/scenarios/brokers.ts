@@ -115,6 +115,8 @@ export const BROKER_SCENARIOS: readonly Scenario[] = [
         stage.event('restarted')
       }
     },
+    // A starting broker takes CPU time from the others. The 80 s of restarts can fire only the shortened rules.
+    transientAlerts: ['HighProduceLatency', 'FlushSlow', 'RaftFsyncSlow'],
     proof: ({ total, recent }) =>
       total('restarted') === 5 && total('writer.error._MSG_TIMED_OUT') === 0 && recent('reader.consumed') > 0
   }
