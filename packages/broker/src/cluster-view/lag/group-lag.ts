@@ -213,14 +213,15 @@ export class GroupLag implements GroupListener {
   }
 
   *#viewSteps(groups: readonly GroupSnapshot[]): Generator<void, GroupLagView[]> {
-    const { clock, backlogs, timelines, rejectedRequest, importedTopics } = this.#options
+    const { clock, backlogs, timelines, rejectedRequest, importedTopics, shardOf } = this.#options
     const { windows } = this.#commits
     const views: GroupLagView[] = []
     for (const snapshot of groups) {
       const events = timelines.eventsOf(snapshot.group.groupId)
       const rejected = rejectedRequest(snapshot.group.groupId)
       const isImported = importedTopics(snapshot.group.groupId)
-      views.push(yield* groupViewSteps(snapshot, { clock, backlogs, windows, isImported, events, rejected }))
+      const loadedMs = shardOf(snapshot.group.groupId)?.loadedMs ?? clock.wallMs()
+      views.push(yield* groupViewSteps(snapshot, { clock, backlogs, windows, isImported, events, loadedMs, rejected }))
     }
     return views
   }

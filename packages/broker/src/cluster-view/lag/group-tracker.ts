@@ -62,8 +62,7 @@ export class GroupTracker {
   #awaited = new Map<string, { readonly consumer: Omit<MemberFacts, 'owned'>; readonly sinceMs: number }>()
   #duplicate: { readonly member: NonNullable<GroupObservation['duplicate']>; readonly atMs: number } | null = null
   #unknownSinceMs: number | null = null
-  /** Starts with the tracker, because the group's timeline can be older, and leaders may have changed before. */
-  #leaderChangeMs: number
+  #leaderChangeMs = Number.NEGATIVE_INFINITY
   /** The last verdict that the group is stuck, and the last time at which its consumer was known to run. */
   #stuck: { readonly reason: LagReason; readonly wallMs: number } | null = null
   #deletedRecords = 0
@@ -76,7 +75,6 @@ export class GroupTracker {
     this.#clock = clock
     this.#image = image
     this.emptySinceMs = clock.wallMs()
-    this.#leaderChangeMs = clock.monotonicMs()
   }
 
   /** Records the group's current state, and lists the partitions to measure. */
@@ -207,12 +205,13 @@ export class GroupTracker {
     this.#unknownSinceMs = isComplete ? null : (this.#unknownSinceMs ?? this.#clock.monotonicMs())
   }
 
-  observation(): Pick<GroupObservation, 'unknownMs' | 'awaited' | 'duplicate' | 'sameLeadersMs'> {
+  /** `coordinatedMs` is how long this broker has been the coordinator. */
+  observation(coordinatedMs: number): Pick<GroupObservation, 'unknownMs' | 'awaited' | 'duplicate' | 'sameLeadersMs'> {
     const nowMs = this.#clock.monotonicMs()
     const [awaited] = [...this.#awaited.values()].sort((a, b) => a.sinceMs - b.sinceMs)
     return {
       unknownMs: this.#unknownSinceMs === null ? null : nowMs - this.#unknownSinceMs,
-      sameLeadersMs: nowMs - this.#leaderChangeMs,
+      sameLeadersMs: Math.min(nowMs - this.#leaderChangeMs, coordinatedMs),
       awaited: awaited === undefined ? null : { consumer: awaited.consumer, waitedMs: nowMs - awaited.sinceMs },
       duplicate: this.#duplicate !== null && nowMs - this.#duplicate.atMs < DUPLICATE_MS ? this.#duplicate.member : null
     }

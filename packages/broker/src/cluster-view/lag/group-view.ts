@@ -29,6 +29,8 @@ export interface ViewSources {
   readonly windows: CommitWindows
   readonly isImported: (topic: string) => boolean
   readonly events: readonly GroupEvent[]
+  /** When this broker became the coordinator. It may have older events, but not the observations from their time. */
+  readonly loadedMs: number
   readonly rejected: RejectedRequest | null
 }
 
@@ -50,13 +52,13 @@ interface MeasuredGroup {
 /** Takes two steps per partition. */
 export function* groupViewSteps(snapshot: GroupSnapshot, sources: ViewSources): Generator<void, GroupLagView> {
   const { group, members, consumed, tracker } = snapshot
-  const { clock, windows, events } = sources
+  const { clock, windows, events, loadedMs } = sources
   const [nowMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
   tracker.hasPermanentId ||= hasGeneratedId(snapshot) && showsPermanentId(members, events)
   const { facts, views, isStandalone } = yield* totalSteps(snapshot, sources, nowMs)
   tracker.measured(facts.unknownPartitions === 0)
   const context = { isActive: facts.isActive, commitIntervalMs: facts.commitIntervalMs, wallMs: nowMs }
-  const reliesOnCommits = commitRelianceOf(snapshot, events)
+  const reliesOnCommits = commitRelianceOf(snapshot, sources)
   const progress: PartitionProgress[] = []
   for (const [index, each] of consumed.entries()) {
     const view = views[index] as PartitionLagView
@@ -83,7 +85,7 @@ export function* groupViewSteps(snapshot: GroupSnapshot, sources: ViewSources): 
     assignor: group.protocolName,
     rejected: sources.rejected,
     nowMs,
-    ...tracker.observation(),
+    ...tracker.observation(nowMs - loadedMs),
     ...tracker.growth.observation()
   }
   const reason = tracker.observeVerdict(decideVerdict(observed), observed)
@@ -102,7 +104,7 @@ function* totalSteps(snapshot: GroupSnapshot, sources: ViewSources, nowMs: numbe
   const { backlogs, windows, events } = sources
   const committedTopics = new Set(consumed.filter(each => each.isCommitted).map(each => each.offset.topic))
   const [views, intervals]: [PartitionLagView[], number[]] = [[], []]
-  const reliesOnCommits = commitRelianceOf(snapshot, events)
+  const reliesOnCommits = commitRelianceOf(snapshot, sources)
   for (const each of consumed) {
     const { offset, backlog, isCommitted } = each
     const window = windows.find(offset)
@@ -144,12 +146,12 @@ function* totalSteps(snapshot: GroupSnapshot, sources: ViewSources, nowMs: numbe
 
 /**
  * Whether the members rely on commits. Such a member sends OffsetFetch after it joins, whereas one that stores its
- * offsets elsewhere seeks. Null if the members joined under another coordinator.
+ * offsets elsewhere seeks. Null if the members joined before this broker became the coordinator.
  */
-function commitRelianceOf(snapshot: GroupSnapshot, events: readonly GroupEvent[]): boolean | null {
+function commitRelianceOf(snapshot: GroupSnapshot, { events, loadedMs }: ViewSources): boolean | null {
   if (hasGeneratedId(snapshot) && !snapshot.tracker.hasPermanentId) return false
   if (snapshot.hasRequestedOffsets) return true
-  return events.some(({ kind }) => kind === 'joined') ? false : null
+  return events.some(({ kind, timeMs }) => kind === 'joined' && timeMs >= loadedMs) ? false : null
 }
 
 /** The lag after the fetch position, as if that were committed; null if it is unknown. */

@@ -78,6 +78,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly store = new OffsetStore()
   readonly #pendingOffsets = new PendingOffsets()
   #isLoaded = false
+  /** The wall time at which this broker became the coordinator. */
+  loadedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: GroupShardOptions) {
     this.#options = options
@@ -164,6 +166,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
 
   loaded(nowMs: number): void {
     this.#isLoaded = true
+    this.loadedMs = nowMs
     // Offsets without a group record belong to an empty classic group.
     const pendingIds = Array.from(this.#pendingOffsets.pendingRecords(), ({ groupId }) => groupId)
     for (const groupId of [...this.store.groupIds(), ...pendingIds])

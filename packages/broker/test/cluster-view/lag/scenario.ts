@@ -76,8 +76,7 @@ export class Scenario {
   /** Sends a join request, without waiting for the rebalance. */
   async requestJoin({
     topic = this.#topic,
-    instanceId = null as string | null,
-    isRejoin = false
+    instanceId = null as string | null
   } = {}): Promise<{ memberId: string; epoch: number }> {
     const { plane } = this
     const rebalanceTimeoutMs = 300_000
@@ -86,7 +85,6 @@ export class Scenario {
       const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: [topic] }) }]
       const reply = this.client.join({
         protocols,
-        ...(isRejoin && { memberId: this.#member?.memberId ?? '' }),
         sessionTimeoutMs: this.sessionTimeoutMs,
         rebalanceTimeoutMs,
         ...(instanceId ? { groupInstanceId: instanceId } : { version: 3 })
@@ -102,13 +100,8 @@ export class Scenario {
     return { memberId, epoch: reply.body?.memberEpoch ?? -1 }
   }
 
-  async join({
-    topic = this.#topic,
-    instanceId = null as string | null,
-    partitions = [0, 1],
-    isRejoin = false
-  } = {}): Promise<string> {
-    const { memberId, epoch: generationId } = (this.#member = await this.requestJoin({ topic, instanceId, isRejoin }))
+  async join({ topic = this.#topic, instanceId = null as string | null, partitions = [0, 1] } = {}): Promise<string> {
+    const { memberId, epoch: generationId } = (this.#member = await this.requestJoin({ topic, instanceId }))
     const owned = partitions.length === 0 ? [] : [{ topic, partitions }]
     const assignments = [{ memberId, assignment: encodeAssignment({ partitions: owned }) }]
     if (this.#isClassic) this.plane.inject(syncGroupApi, 3, { groupId: GROUP, generationId, memberId, assignments })

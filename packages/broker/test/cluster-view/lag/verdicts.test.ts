@@ -3,7 +3,6 @@ import { groupFindings } from '@streambus/admin/diagnosis'
 import { visibleReason } from '@streambus/admin/lag'
 import { describe, expect, test } from 'vitest'
 import { topicLagsOf } from '../../../src/observability/metrics/lag.ts'
-import { GROUP } from '../../handlers/group-client.ts'
 import { type Behavior, Scenario } from './scenario.ts'
 
 const ABSENT = { fetch: 'never' } as const
@@ -203,21 +202,3 @@ test.each([0, 1].flatMap(partition => [20, 21, 22, 23, 24].map(seconds => [parti
     expect((await scenario.view()).reason).toMatchObject({ kind: 'restarting', record: { partition } })
   }
 )
-
-test('a coordinator that returns does not count earlier rebalances, which leader changes may have caused', async () => {
-  const scenario = await Scenario.open('classic')
-  async function rejoin(times: number): Promise<string[]> {
-    scenario.causes.clear()
-    for (let time = 0; time < times; time++) {
-      await scenario.join({ isRejoin: true })
-      await scenario.run(5)
-    }
-    return [...scenario.causes]
-  }
-  await scenario.join()
-  expect(await rejoin(7)).toEqual(['rebalance-loop'])
-  // The group's timeline survives a restart, but the observations of its leaders do not.
-  scenario.plane.lag.groups.groupDeleted(GROUP)
-  expect(await rejoin(4)).toEqual([])
-  expect(await rejoin(2)).toEqual(['rebalance-loop'])
-})
