@@ -54,7 +54,7 @@ test('an incident pages at most once, and exactly once if records are unavailabl
 })
 
 test('a healthy workload fails on any finding or firing alert, and on a missing or stale diagnosis', () => {
-  const alerts = ['pending', 'firing'].map(state => ({ at: 5, state, labels: { alertname: state } }))
+  const alerts = ['pending', 'firing'].map(state => ({ at: 5, lastAt: 5, state, labels: { alertname: state } }))
   expect(verdictOf(healthy, runOf({})).problems).toEqual([])
   expect(verdictOf(healthy, runOf({ 5: [SLOW], 6: [] }, { alerts })).problems).toEqual([
     'unexpected finding: slow of group a.g',
@@ -65,13 +65,16 @@ test('a healthy workload fails on any finding or firing alert, and on a missing 
   }
 })
 
-test.each([
-  ['Slow', 89, []],
-  ['Slow', 90, ['unexpected alert: Slow']],
-  ['Down', 89, ['unexpected alert: Down']]
-])('with the transient alert Slow, %s firing until %i s gives %j', (alertname, lastAt, problems) => {
-  const alerts = [{ at: 5, lastAt, state: 'firing', labels: { alertname } }]
-  expect(verdictOf({ ...healthy, transientAlerts: ['Slow'] }, runOf({}, { alerts })).problems).toEqual(problems)
+test('a transient alert is allowed only as a warning that ends soon', () => {
+  function problemsOf(at: number, lastAt: number, labels = {}): readonly string[] {
+    const alerts = [{ at, lastAt, state: 'firing', labels: { alertname: 'Slow', severity: 'warning', ...labels } }]
+    return verdictOf({ ...healthy, transientAlerts: ['Slow'] }, runOf({}, { alerts })).problems
+  }
+  expect(problemsOf(30, 89)).toEqual([])
+  expect(problemsOf(80, 90)).toEqual(['unexpected alert: Slow'])
+  expect(problemsOf(5, 65)).toEqual(['unexpected alert: Slow'])
+  expect(problemsOf(30, 31, { severity: 'critical' })).toEqual(['unexpected alert: Slow'])
+  expect(problemsOf(30, 31, { alertname: 'Down' })).toEqual(['unexpected alert: Down'])
 })
 
 test('a scenario is staged only if its symptom occurs, its proof holds and no client fails', () => {
@@ -87,7 +90,7 @@ test('findings and alerts belong to the scenario whose prefix they have', () => 
   const labelSets = [{ alertname: 'Claimed' }, { alertname: 'Claimed', group: 'a-b.g' }, { alertname: 'Other' }]
   const run = runOf(
     { 0: [{ ...STUCK, consequences: [finding('slow', 'a-b.g')] }, finding('down', '2')] },
-    { alerts: labelSets.map((labels, at) => ({ at, state: 'firing', labels })) }
+    { alerts: labelSets.map((labels, at) => ({ at, lastAt: at, state: 'firing', labels })) }
   )
   const owned = [claimant, healthy, undefined].map(owner => observationsOf(owner, [claimant, healthy], run))
   expect(owned.map(({ alerts }) => alerts.map(({ at }) => at))).toEqual([[0], [1], [2]])
@@ -109,7 +112,12 @@ test('the deadline starts when the symptom is established, and the score table s
 
 test('a freshness burn alert may fire on the shared cluster, but must not page', () => {
   const burn = { alertname: 'ErrorBudgetBurnFast', sli: 'delivery_freshness' }
-  const alerts = [burn, { ...burn, sli: 'produce_latency' }].map(labels => ({ at: 5, state: 'firing', labels }))
+  const alerts = [burn, { ...burn, sli: 'produce_latency' }].map(labels => ({
+    at: 5,
+    lastAt: 5,
+    state: 'firing',
+    labels
+  }))
   const run = runOf({}, { alerts, notifications: [notification('x', burn)] })
   const unattributed = observationsOf(undefined, [healthy], run)
   expect(unattributed).toMatchObject({ alerts: alerts.slice(1), notifications: run.notifications })

@@ -5,6 +5,8 @@ export const DEADLINE_SECONDS = 60
 /** Without a new diagnosis for this long, the absence of findings proves nothing. */
 export const GAP_SECONDS_MAX = 30
 const RECENT_SECONDS = 30
+/** An alert that fires for less than this would not have fired with its shipped `for` and windows. */
+const TRANSIENT_SECONDS = 60
 
 type Checked = Pick<ScenarioOf<never>, 'name' | 'cluster' | 'expect' | 'proof' | 'transientAlerts'>
 type Labels = Readonly<Record<string, string>>
@@ -106,11 +108,11 @@ export function verdictOf(scenario: Checked, run: Run): Verdict {
 
 function unexpectedIn({ diagnoses, alerts, seconds }: Run, { transientAlerts = [] }: Checked): string[] {
   const findings = diagnoses.flatMap(each => each.findings).map(each => `unexpected finding: ${describe(each)}`)
-  const firing = alerts
-    .filter(({ state }) => state === 'firing')
-    .filter(
-      ({ labels, lastAt }) => !transientAlerts.includes(labels['alertname'] ?? '') || lastAt >= seconds - RECENT_SECONDS
-    )
+  const isAllowed = ({ labels, at, lastAt }: Run['alerts'][number]): boolean =>
+    transientAlerts.includes(labels['alertname'] ?? '') &&
+    labels['severity'] === 'warning' &&
+    lastAt < Math.min(at + TRANSIENT_SECONDS, seconds - RECENT_SECONDS)
+  const firing = alerts.filter(each => each.state === 'firing' && !isAllowed(each))
   return [...new Set([...findings, ...firing.map(({ labels }) => `unexpected alert: ${labels['alertname']}`)])]
 }
 

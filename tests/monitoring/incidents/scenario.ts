@@ -170,7 +170,7 @@ export interface ScenarioOf<S> {
   readonly proof: (counts: EventCounts) => boolean
   /** Absent for a healthy workload. */
   readonly expect?: Expectation
-  /** The alerts that a healthy workload may fire, if they end before the last 30 s of the run. */
+  /** The warnings that a healthy workload may fire, if they end within a minute and before the run's last 30 s. */
   readonly transientAlerts?: readonly string[]
 }
 
