@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import path from 'node:path'
 import { ALL_MECHANISMS, alterUser, viaController } from '@streambus/admin'
-import { createClient, withClient } from '@streambus/client'
+import { createClient, listGroups, withClient } from '@streambus/client'
 import { SpawnedBroker, startBroker } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
@@ -102,6 +102,14 @@ export class Cluster {
     await brokers[id]?.start()
     await this.untilHealthy()
     report(`broker ${id} of ${this.name} has recovered`)
+  }
+
+  /** Java does not retry a LeaveGroup request. If the coordinator has just moved, a session must time out first. */
+  untilEmpty(...groupIds: readonly string[]): Promise<void> {
+    return retry(async () => {
+      const groups = await listGroups(this.client)
+      for (const id of groupIds) assert.equal(groups.find(({ groupId }) => groupId === id)?.state, 'Empty', id)
+    })
   }
 
   untilHealthy(): Promise<void> {

@@ -143,6 +143,7 @@ async function returnGroup(migration: Migration): Promise<void> {
     [kafka, streambus, 'Moving a returned']
   ] as const) {
     await application.stop(from, ['slow'])
+    await from.untilEmpty('slow')
     await failEach(migration, step(heading), ['fast', 'plain', 'transactional', 'lines'])
     await shell.show(step(heading))
     await application.start(to, ['slow'])

@@ -100,6 +100,7 @@ export class Workload {
   /** Stops all clients, after Kafka Streams has counted all its input. */
   async stop(cluster: Cluster): Promise<void> {
     await this.application.stop(cluster, ROLES)
+    await cluster.untilEmpty('fast', 'slow')
     await retry(() => checkCounts(cluster.client, this.application))
     await this.killStreams()
     report(`the counts of ${this.application.words.size} words are exact on ${cluster.name}`)
