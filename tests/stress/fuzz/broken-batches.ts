@@ -1,7 +1,7 @@
 // Generates invalid record batches that the broker must reject.
 import zlib from 'node:zlib'
-import { CODEC_NAMES, codecId, RecordBatchBuilder, recomputeCrc } from '@streambus/protocol/records'
-import type { SeededPrng } from '@streambus/testkit'
+import { CODEC_NAMES, codecId, PREFIX_BYTES, RecordBatchBuilder, recomputeCrc } from '@streambus/protocol/records'
+import { SeededPrng } from '@streambus/testkit'
 
 // Byte positions in a record batch, magic 2.
 const LENGTH_AT = 8
@@ -35,7 +35,7 @@ const CORRUPTIONS: readonly Corruption[] = [
 /** The decompression bomb is rare, because it is slow for both the test and the broker. */
 const BOMB_SHARE = 0.01
 
-/** Bytes for a `records` field that no broker may append. */
+/** Bytes for a `records` field that no broker may append, unless `isGoodBatch` says otherwise. */
 export function brokenRecords(prng: SeededPrng): Buffer {
   if (prng.chance(0.1)) return Buffer.from(prng.bytes(prng.below(200)))
   const count = CORRUPTIONS.length - (prng.chance(BOMB_SHARE) ? 0 : 1)
@@ -44,12 +44,31 @@ export function brokenRecords(prng: SeededPrng): Buffer {
   return prng.chance(0.1) ? Buffer.concat([goodBatch(prng), broken]) : broken
 }
 
-function goodBatch(prng: SeededPrng): Buffer {
+export function goodBatch(prng: SeededPrng): Buffer {
   const builder = new RecordBatchBuilder()
   for (let index = 0; index < 3; index++) {
     builder.append({ timestamp: 1_700_000_000_000 + index, key: null, value: Buffer.from(prng.bytes(20)), headers: [] })
   }
   return builder.build()
+}
+
+const TEMPLATE = goodBatch(new SeededPrng(0))
+
+/**
+ * Whether the bytes are a result of `goodBatch` after all. A mutation of the frame can undo a corruption, and a broker
+ * ignores bytes after a batch that are too few to begin another one.
+ */
+export function isGoodBatch(records: Buffer): boolean {
+  const batch = records.subarray(0, TEMPLATE.length)
+  const isIntact = (from: number, until: number): boolean => batch.compare(TEMPLATE, from, until, from, until) === 0
+  return (
+    records.length >= TEMPLATE.length &&
+    records.length < TEMPLATE.length + PREFIX_BYTES &&
+    isIntact(LENGTH_AT, PREFIX_BYTES) &&
+    isIntact(MAGIC_AT, CRC_AT) &&
+    isIntact(ATTRIBUTES_AT, RECORDS_AT + 4) &&
+    withValidCrc(Buffer.from(batch)).equals(batch)
+  )
 }
 
 function withField(batch: Buffer, at: number, value: number, bytes = 4): Buffer {

@@ -6,9 +6,11 @@ import {
   EncodeError,
   encodeRequestFrame,
   FRAME_LENGTH_BYTES,
+  produceApi,
   WireReader
 } from '@streambus/protocol'
 import type { SeededPrng } from '@streambus/testkit'
+import { isGoodBatch } from './broken-batches.ts'
 import { type FieldRow, ValueMaker, type Vocabulary } from './values.ts'
 
 /** The bytes to send, with a label for the report. */
@@ -192,6 +194,10 @@ export function isValidButDisruptive({ bytes, isOpenEnded }: FuzzFrame): boolean
     const { apiKey, apiVersion } = decodeRequestHeader(reader)
     const api = ALL.find(({ key }) => key === apiKey)
     if (api === undefined) return false
+    if (api.name === 'Produce') {
+      const partitions = produceApi.request.decode(reader, apiVersion).topicData.flatMap(topic => topic.partitionData)
+      return partitions.some(({ records }) => records !== null && isGoodBatch(records))
+    }
     const body = api.request.decode(reader, apiVersion) as Readonly<Record<string, unknown>>
     if (api.name === 'Fetch') return Number(body['maxWaitMs']) > WAIT_MS_MAX
     // With a valid session timeout, the join waits for other members that have disconnected.

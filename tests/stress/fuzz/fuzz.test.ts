@@ -1,7 +1,8 @@
 import net from 'node:net'
+import { encodeRequestFrame, produceApi } from '@streambus/protocol'
 import { SeededPrng } from '@streambus/testkit'
 import { describe, expect, test } from 'vitest'
-import { brokenRecords } from './broken-batches.ts'
+import { brokenRecords, goodBatch } from './broken-batches.ts'
 import { isValidButDisruptive, nextFrame, SHAPES, truncated, wellFormed } from './frames.ts'
 import { failuresOf, fuzz } from './fuzz.ts'
 import { Lane } from './lane.ts'
@@ -60,6 +61,21 @@ describe('the fuzzer itself', () => {
     longPoll.writeInt32BE(60_000, 14 + clientIdBytes + 4)
     expect(isValidButDisruptive({ bytes: longPoll, label, isOpenEnded: false })).toBe(true)
     expect(truncated(frame, 5).length).toBe(9)
+  })
+
+  test('a Produce request is not sent if its batch is valid after all', () => {
+    const isSkipped = (records: Buffer | null) => {
+      const body = { acks: 1, timeoutMs: 0, topicData: [{ name: 'control', partitionData: [{ index: 0, records }] }] }
+      const frame = encodeRequestFrame({ api: produceApi, version: 9, correlationId: 1, clientId: '', body })
+      return isValidButDisruptive({ bytes: Buffer.concat(frame), label: 'Produce', isOpenEnded: false })
+    }
+    const prng = new SeededPrng(1)
+    const batch = goodBatch(prng)
+    const withTrailing = [0, 1, 11, 12].map(count => Buffer.concat([batch, Buffer.alloc(count)]))
+    expect(withTrailing.map(isSkipped)).toEqual([true, true, true, false])
+    const corrupt = Array.from({ length: 500 }, () => brokenRecords(prng)).filter(each => each.length <= batch.length)
+    expect(corrupt.length).toBeGreaterThan(300)
+    expect([null, ...corrupt].filter(isSkipped)).toEqual([])
   })
 
   test.each([
