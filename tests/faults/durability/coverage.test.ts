@@ -58,6 +58,13 @@ describe('acknowledgements', () => {
     expect(found(600, 1_000_050)).toEqual(['a batch: acknowledged, no sync ever covered it'])
   })
 
+  test('a new segment is written under its temporary name, but only an fsync after the rename counts', () => {
+    const pending = (name: keyof typeof LINES) => calls(name).map(call => ({ ...call, file: `${FILE}.roll.tmp` }))
+    const found = (...traced: FileCall[]) => earlyAcknowledgements(traced, acknowledged(100, 1_000_025))
+    expect(found(...pending('pwrite'), ...calls('sync'))).toEqual([])
+    expect(found(...pending('pwrite'), ...pending('sync'))).toEqual(['a batch: acknowledged, no sync ever covered it'])
+  })
+
   test('a failed sync covers nothing', () => {
     const found = earlyAcknowledgements(calls('pwrite', 'failed'), acknowledged(100, 1_000_100))
     expect(found).toEqual(['a batch: acknowledged, no sync ever covered it'])

@@ -21,6 +21,8 @@ interface Sync {
 
 /** The resolution of the client's clock. */
 const CLOCK_MS = 1
+/** A new segment is written under this suffix until its roll completes. An fsync counts only after the rename. */
+const PENDING_SUFFIX = '.roll.tmp'
 const NEVER = Number.POSITIVE_INFINITY
 
 /**
@@ -53,9 +55,9 @@ function journalSyncedMs(copy: NonNullable<Acknowledgement['copy']>, calls: read
 
 /** The successful fsyncs, by end time. `calls` must be sorted by start time. */
 function syncsOf(file: string, calls: readonly FileCall[]): Sync[] {
-  const fileCalls = calls.filter(call => call.file === file && call.result >= 0)
+  const fileCalls = calls.filter(call => [file, file + PENDING_SUFFIX].includes(call.file) && call.result >= 0)
   const writes = fileCalls.filter(({ name }) => name.startsWith('pwrite'))
-  const syncs = fileCalls.filter(({ name }) => name === 'fdatasync' || name === 'fsync')
+  const syncs = fileCalls.filter(call => call.file === file && call.name.endsWith('sync'))
   let written = 0
   let next = 0
   const found = syncs.map(({ beganMs, endedMs }) => {
