@@ -53,12 +53,12 @@ COPY --chmod=0755 docker/kafka-script.sh /usr/local/bin/kafka-script
 RUN mkdir -p /opt/kafka/bin /opt/bitnami/kafka/bin /opt/bitnami/scripts/kafka /etc/confluent/docker /etc/kafka/docker \
  && for name in kafka-topics kafka-broker-api-versions kafka-cluster kafka-metadata-quorum; do \
       for link in /usr/local/bin/$name /usr/local/bin/$name.sh /opt/kafka/bin/$name.sh /opt/bitnami/kafka/bin/$name.sh; do \
-        ln -s /usr/local/bin/kafka-script $link || exit; \
+        ln -s /usr/local/bin/kafka-script "$link" || exit; \
       done; \
     done \
- && for name in cub nc; do ln -s kafka-script /usr/local/bin/$name || exit; done \
+ && for name in cub nc; do ln -s kafka-script "/usr/local/bin/$name" || exit; done \
  && for link in /etc/confluent/docker/run /etc/kafka/docker/run /opt/bitnami/scripts/kafka/run.sh; do \
-      ln -s /usr/local/bin/kafka-script $link || exit; \
+      ln -s /usr/local/bin/kafka-script "$link" || exit; \
     done \
  && install -d -o node -g root -m 0775 /data /var/lib/kafka/data /bitnami/kafka/data
 
