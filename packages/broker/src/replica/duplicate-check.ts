@@ -31,7 +31,7 @@ export function checkDuplicate(replica: Replica, baseOffset: number, batch: Buff
   throw new AppendError(isTransactional ? 'UNKNOWN_PRODUCER_ID' : 'OUT_OF_ORDER_SEQUENCE_NUMBER', message)
 }
 
-/** Returns false if the original is deleted, compacted, corrupt or unreadable. */
+/** Returns false if the original is deleted, compacted or corrupt. Throws AppendError if a later read may succeed. */
 function differsFromOriginal(replica: Replica, fromOffset: number, batch: Buffer): boolean {
   const untilOffset = fromOffset + readRecordCount(batch, 0)
   try {
@@ -43,9 +43,10 @@ function differsFromOriginal(replica: Replica, fromOffset: number, batch: Buffer
       read.release()
     }
   } catch (error) {
-    const expected = [OffsetOutOfRange, LogCorrupt, SegmentOffline, DiskError, DecompressionLimitError]
-    if (expected.some(type => error instanceof type)) return false
-    throw error
+    if ([OffsetOutOfRange, LogCorrupt, DecompressionLimitError].some(type => error instanceof type)) return false
+    if (!(error instanceof DiskError || error instanceof SegmentOffline)) throw error
+    const message = `the batch may repeat the one at offset ${fromOffset}, which cannot be read now`
+    throw new AppendError('KAFKA_STORAGE_ERROR', message, error)
   }
 }
 

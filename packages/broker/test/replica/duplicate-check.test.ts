@@ -1,4 +1,6 @@
+import { DiskError } from '@streambus/base'
 import { RECORDS_START } from '@streambus/protocol/records'
+import { SegmentOffline } from '@streambus/storage-log'
 import { expect, test, vi } from 'vitest'
 import { batchOf, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
 
@@ -61,4 +63,17 @@ test.each([
     return result
   })
   expect(append(['a', 'b'], 2)).toBe('duplicate')
+})
+
+const EMFILE = new DiskError({ code: 'EMFILE', operation: 'open', path: '0.log' })
+
+test.each([EMFILE, new SegmentOffline('0.log', EMFILE)])('a batch must be retried after a $name', async error => {
+  const { leader, append } = await setup()
+  const read = vi.spyOn(leader.replica.log, 'read').mockImplementation(() => {
+    throw error
+  })
+  const attempts = () => [append(['a', 'c'], 2), append(['a', 'b'], 2)]
+  expect(attempts()).toEqual(['KAFKA_STORAGE_ERROR', 'KAFKA_STORAGE_ERROR'])
+  read.mockRestore()
+  expect(attempts()).toEqual(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'duplicate'])
 })
