@@ -145,8 +145,11 @@ class DiagnosisRun {
         const key = `${id} ${cause} ${subject.name}`.trim()
         this.#sightings.set(key, [...(this.#sightings.get(key) ?? []), this.#cluster.nowMs])
       }
+      // Without a quorum, an isolated leader is not replaced. It removes its intact followers from the ISR on its return.
+      const isExplained = (cause: string): boolean => cause === 'replica-lagging' && incident.cause === 'quorum-lost'
       const blamed = [incident, ...incident.consequences].find(
-        ({ subject }) => subject.kind === 'broker' && !this.#touched.has(Number(subject.name))
+        ({ cause, subject }) =>
+          subject.kind === 'broker' && !this.#touched.has(Number(subject.name)) && !isExplained(cause)
       )
       holds(blamed === undefined, 'BLAMED', () => `n${id} reports ${JSON.stringify(blamed)}`)
     }
