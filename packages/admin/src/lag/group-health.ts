@@ -1,11 +1,11 @@
 // Decides whether there is evidence that a group works. The absence of a finding is no such evidence.
 import { absenceOf } from './membership-rules.ts'
-import { BEHIND_SECONDS, commitDueMs, expiresWithin, type ObservedGroup } from './observation.ts'
+import { BEHIND_SECONDS, commitDueMs, expiresWithin, hidesLag, type ObservedGroup } from './observation.ts'
 import { writtenTransactionTest } from './stall-rules.ts'
 import { type LagReason, PROBLEM_MS } from './verdict.ts'
 
 export function isHealthy(observed: ObservedGroup, { kind, cause }: LagReason): boolean {
-  if (cause !== null) return false
+  if (cause !== null || observed.partitions.some(hidesLag)) return false
   const lagging = observed.partitions.filter(({ facts }) => facts.lag !== 0)
   if (kind === 'uncommitted') {
     return observed.reliesOnCommits === false && lagging.length > 0 && lagging.every(each => each.fetchesAtEnd)

@@ -4,7 +4,7 @@ import { unexplainedAgeingReason } from './ageing.ts'
 import { delayedReason } from './delays.ts'
 import type { GroupFacts, MemberFacts } from './group-facts.ts'
 import { membershipReason, stoppedReason } from './membership-rules.ts'
-import { estimateObservation, NON_REBALANCING_STATES, type ObservedGroup } from './observation.ts'
+import { estimateObservation, hidesLag, NON_REBALANCING_STATES, type ObservedGroup } from './observation.ts'
 import { progressReason } from './progress-rules.ts'
 import { openTransactionReason, stallReason } from './stall-rules.ts'
 import { consumerText, type LagReason, PROBLEM_MS, partitionText, type ReasonKind, verdict } from './verdict.ts'
@@ -65,12 +65,23 @@ function rejectionReason({ rejected, nowMs }: ObservedGroup, otherwise: LagReaso
 
 function consumptionReason(observed: ObservedGroup): LagReason {
   const { group } = observed
-  if (group.lag === 0) return UP_TO_DATE
+  if (group.lag === 0) return hiddenLagReason(observed) ?? UP_TO_DATE
   if (!(group.isActive ?? group.memberCount > 0)) return group.lag === null ? UNCOMMITTED : inactiveReason(observed)
   if (!NON_REBALANCING_STATES.has(group.group.stateName)) return REBALANCING
   const obstacle = stallReason(observed) ?? openTransactionReason(observed)
   if (obstacle !== null) return obstacle
   return group.partitions.length === 0 ? (delayedReason(observed) ?? UNCOMMITTED) : progressReason(observed)
+}
+
+function hiddenLagReason({ partitions }: ObservedGroup): LagReason | null {
+  const hidden = partitions.find(hidesLag)
+  if (hidden === undefined) return null
+  return verdict('uncommitted', {
+    text: `The group has no commit in ${partitionText(hidden.facts)} and does not fetch it, so records may wait there.`,
+    next: 'If this lasts, check whether its consumer hangs or has paused the partition.',
+    topics: [hidden.facts.topic],
+    consumers: [hidden.owner]
+  })
 }
 
 /** Until its absence is a problem, a consumer that left while it retried a record counts as stuck at that record. */

@@ -184,6 +184,11 @@ export function lagIn({ facts }: PartitionProgress): number {
   return facts.lag ?? 0
 }
 
+/** Whether the owner does not fetch the partition, and no commit or earlier fetch shows how many records wait. */
+export function hidesLag({ facts, owner, fetch }: PartitionProgress): boolean {
+  return facts.lag === null && owner !== null && fetch?.state === 'idle'
+}
+
 /** The first item with the highest value. */
 export function maxBy<T>(items: readonly T[], valueOf: (item: T) => number): T | undefined {
   return items.length === 0 ? undefined : items.reduce((best, each) => (valueOf(each) > valueOf(best) ? each : best))

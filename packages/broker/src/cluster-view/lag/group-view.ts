@@ -183,7 +183,9 @@ function uncommittedLag(
   if (backlog === null) return partitionLag(offset, null, null, nowMs)
   const { fetch, logStartOffset, endOffset } = backlog
   const isObserved = expectsCommits || Boolean(fetch) || tracker.owner === null
-  const isKnown = logStartOffset === endOffset || (offset.committedOffset >= 0 && isObserved)
+  // A consumer that joined under an earlier coordinator may have reached the log end without processing anything.
+  const hasUnknownStart = offset.committedOffset < 0 || (expectsCommits === null && backlog.records === 0)
+  const isKnown = logStartOffset === endOffset || (isObserved && !hasUnknownStart)
   const view = partitionLag(offset, isKnown ? backlog : null, null, nowMs)
   // Time lag can page, so it is unknown for a fetching consumer that may store its offsets elsewhere.
   let lagSeconds = expectsCommits === null && view.lag !== 0 && fetch?.state === 'fetching' ? null : view.lagSeconds

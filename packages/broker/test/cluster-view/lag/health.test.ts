@@ -285,6 +285,37 @@ test('a group that stores its offsets elsewhere is healthy, but a new coordinato
   expect((await scenario.view()).lagSeconds).toBeNull()
 })
 
+describe('after a restart has lost the first fetch of a partition without a commit', () => {
+  async function restarted(behavior: Behavior): Promise<Scenario> {
+    const scenario = await joined(100)
+    await scenario.run(10, { ...IDLE, ...behavior })
+    scenario.failOver(100)
+    // A new connection has a new first fetch.
+    scenario.plane.who.connectionId++
+    return scenario
+  }
+
+  test('a group without commits is not up to date at the log end', async () => {
+    const scenario = await restarted(NO_COMMITS)
+    await scenario.run(60, { ...IDLE, ...NO_COMMITS, fetch: 'prefetch' })
+    expectOutcome(scenario, [], false)
+    expect(await scenario.view()).toMatchObject({ lag: null, lagSeconds: null, reason: { kind: 'uncommitted' } })
+  })
+
+  test.each([0, 2])('a group is not healthy if it has paused it, and commits %i records/s elsewhere', async rate => {
+    const scenario = await restarted({ paused: 1 })
+    await scenario.run(60, { produces: [rate, 0], commitSeconds: 3, paused: 1 })
+    expectOutcome(scenario, [], false)
+    expect(scenario.kinds).not.toContain('up-to-date')
+  })
+
+  test('a group is healthy if it fetches it at the log end, and commits elsewhere', async () => {
+    const scenario = await restarted({ processes: [100, 0] })
+    await scenario.run(60, { ...IDLE, processes: [100, 0], fetch: 'prefetch' })
+    expectOutcome(scenario, [], true)
+  })
+})
+
 test.each([
   ['console-consumer-4711', true],
   ['cache.0b9f6c1e-52a7-4d0c-9a31-7e5d2c8f4b16', true],

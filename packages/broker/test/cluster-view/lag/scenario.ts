@@ -18,6 +18,8 @@ export interface Behavior {
   readonly delaySeconds?: number
   /** With `prefetch`, the consumer fetches to the end whatever it processes. With `retry`, it then seeks back. */
   readonly fetch?: 'normal' | 'prefetch' | 'retry' | 'never'
+  /** A partition that the consumer neither fetches nor commits. */
+  readonly paused?: number
   /** The commit interval; 0 for no commits. */
   readonly commitSeconds?: number
   readonly heartbeats?: boolean
@@ -181,7 +183,7 @@ export class Scenario {
       for (const [index, count] of (behavior.produces ?? [2, 2]).entries()) if (count > 0) this.#produce(index, count)
       await plane.settle()
       for (const member of this.members) await this.#reconcile(member)
-      for (const index of [0, 1]) this.#consume(index, behavior)
+      for (const index of [0, 1]) if (index !== behavior.paused) this.#consume(index, behavior)
       if (this.#member !== null && behavior.heartbeats !== false) await this.#heartbeat(this.#member)
       await plane.settle()
       plane.clock.advance(1_000)
