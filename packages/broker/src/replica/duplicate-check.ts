@@ -1,5 +1,4 @@
 // Tells a retried batch from new records that have its sequence numbers.
-import { DiskError } from '@streambus/base'
 import {
   type BatchRecord,
   computeCrc,
@@ -13,7 +12,7 @@ import {
   readSizeInBytes,
   readTimestampType
 } from '@streambus/protocol/records'
-import { AppendError, LogCorrupt, OffsetOutOfRange, SegmentOffline } from '@streambus/storage-log'
+import { AppendError, isUnreadable, LogCorrupt, OffsetOutOfRange, SegmentOffline } from '@streambus/storage-log'
 import type { Replica } from './replica.ts'
 
 /** Larger batches are not compared, because the comparison runs on the event loop. */
@@ -43,8 +42,9 @@ function differsFromOriginal(replica: Replica, fromOffset: number, batch: Buffer
       read.release()
     }
   } catch (error) {
-    if ([OffsetOutOfRange, LogCorrupt, DecompressionLimitError].some(type => error instanceof type)) return false
-    if (!(error instanceof DiskError || error instanceof SegmentOffline)) throw error
+    const cause = error instanceof SegmentOffline ? error.cause : error
+    if ([OffsetOutOfRange, LogCorrupt, DecompressionLimitError].some(type => cause instanceof type)) return false
+    if (!isUnreadable(error)) throw error
     const message = `the batch may repeat the one at offset ${fromOffset}, which cannot be read now`
     throw new AppendError('KAFKA_STORAGE_ERROR', message, error)
   }

@@ -1,6 +1,6 @@
 import { DiskError } from '@streambus/base'
 import { RECORDS_START } from '@streambus/protocol/records'
-import { SegmentOffline } from '@streambus/storage-log'
+import { LogCorrupt, SegmentOffline } from '@streambus/storage-log'
 import { expect, test, vi } from 'vitest'
 import { batchOf, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
 
@@ -76,4 +76,13 @@ test.each([EMFILE, new SegmentOffline('0.log', EMFILE)])('a batch must be retrie
   expect(attempts()).toEqual(['KAFKA_STORAGE_ERROR', 'KAFKA_STORAGE_ERROR'])
   read.mockRestore()
   expect(attempts()).toEqual(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'duplicate'])
+})
+
+test('a segment that is offline because it is corrupt does not block retries', async () => {
+  const { leader, append } = await setup()
+  const corruption = new LogCorrupt({ path: '0.log', position: 0, reason: 'a wrong length', quarantined: null })
+  vi.spyOn(leader.replica.log, 'read').mockImplementation(() => {
+    throw new SegmentOffline('0.log', corruption)
+  })
+  expect(append(['a', 'b'], 2)).toBe('duplicate')
 })
