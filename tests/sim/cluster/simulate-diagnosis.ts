@@ -139,6 +139,7 @@ class DiagnosisRun {
     if (text !== describe(this.#copies.get(id))) this.#cluster.trace.add(`DIAGNOSIS of n${id}: ${text}`)
     this.#copies.set(id, copy)
     holds(copy !== null || this.#touched.has(id), 'NO_DIAGNOSIS', () => `n${id} has no diagnosis`)
+    const hasJustHealed = this.#outages.some(({ toMs }) => Math.abs(this.#cluster.nowMs - toMs) <= ROUND_MS)
     for (const incident of copy?.incidents ?? []) {
       this.#count(incident.cause)
       for (const { cause, subject } of [incident, ...incident.consequences]) {
@@ -146,7 +147,8 @@ class DiagnosisRun {
         this.#sightings.set(key, [...(this.#sightings.get(key) ?? []), this.#cluster.nowMs])
       }
       // Without a quorum, an isolated leader is not replaced. It removes its intact followers from the ISR on its return.
-      const isExplained = (cause: string): boolean => cause === 'replica-lagging' && incident.cause === 'quorum-lost'
+      const isExplained = (cause: string): boolean =>
+        hasJustHealed && cause === 'replica-lagging' && incident.cause === 'quorum-lost'
       const blamed = [incident, ...incident.consequences].find(
         ({ cause, subject }) =>
           subject.kind === 'broker' && !this.#touched.has(Number(subject.name)) && !isExplained(cause)
