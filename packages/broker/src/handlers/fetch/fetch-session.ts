@@ -1,6 +1,7 @@
 // One consumer's incremental fetch session (KIP-227): its partitions, and which of them a request has to read.
 import type { Clock } from '@streambus/base'
 import { Errors, type FetchRequest } from '@streambus/protocol'
+import { RENEW_MS } from '../../partition-access/backlog/fetch-positions.ts'
 import type { Isolation } from '../../replica/replica.ts'
 import type { RequestContext } from '../handler.ts'
 import {
@@ -64,6 +65,7 @@ export class FetchSession implements FetchScope, PartitionListener {
   #parkedFetch: ParkedFetch | null = null
   #requestsInFlight = 0
   #respondedMs: number
+  #renewedMs: number
   #isClosed = false
 
   constructor(sessionId: number, context: RequestContext, clock: Clock) {
@@ -73,6 +75,7 @@ export class FetchSession implements FetchScope, PartitionListener {
     this.#clock = clock
     this.createdMs = clock.monotonicMs()
     this.#respondedMs = this.createdMs
+    this.#renewedMs = this.createdMs
   }
 
   get isEmpty(): boolean {
@@ -171,6 +174,10 @@ export class FetchSession implements FetchScope, PartitionListener {
   responded(): void {
     this.#requestsInFlight--
     this.#respondedMs = this.#clock.monotonicMs()
+    if (this.#respondedMs - this.#renewedMs < RENEW_MS) return
+    this.#renewedMs = this.#respondedMs
+    for (const { partitions } of this.#topics.values())
+      for (const { position } of partitions.values()) if (position !== null) position.renewedMs = this.#renewedMs
   }
 
   close(): void {

@@ -8,8 +8,10 @@ import type { BacklogQuery } from './backlog.ts'
 /** The maximum number of positions on a broker, and of hosts with one client id on one partition. */
 export const POSITIONS_MAX = 50_000
 const HOSTS_MAX = 32
-/** A position is dropped after this time without a fetch or a query. */
+/** A position is dropped after this time without a fetch, a query or a fetch session that holds it. */
 const EXPIRY_MS = 120_000
+/** The interval at which a fetch session renews its positions, because it does not read its idle partitions. */
+export const RENEW_MS = EXPIRY_MS / 4
 /** A client that leaves records unfetched for this long is idle. */
 const IDLE_MS = 15_000
 /** How long a query reserves a position for its group, and how long a shared position stays ambiguous. */
@@ -50,6 +52,7 @@ export class Position {
   claimedMs = NEVER
   /** When two consumers last appeared to share the client id and host. */
   sharedMs = NEVER
+  renewedMs = NEVER
   isExpired = false
 
   constructor(fetcher: Fetcher, offset: number) {
@@ -189,7 +192,7 @@ export class FetchPositions {
       const clients = this.#positions.get(replica)
       if (clients === undefined) continue
       for (const [clientId, positions] of clients) {
-        for (const each of positions) each.isExpired = Math.max(each.atMs, each.claimedMs) <= sinceMs
+        for (const each of positions) each.isExpired = Math.max(each.atMs, each.claimedMs, each.renewedMs) <= sinceMs
         const kept = positions.filter(({ isExpired }) => !isExpired)
         if (kept.length === 0) clients.delete(clientId)
         else if (kept.length < positions.length) clients.set(clientId, kept)

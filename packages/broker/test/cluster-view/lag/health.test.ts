@@ -1,9 +1,10 @@
 // The lag alerts skip healthy groups, so a group with a problem must not be healthy, even for one evaluation.
 import { groupFindings } from '@streambus/admin/diagnosis'
 import { hasGeneratedId } from '@streambus/admin/lag'
-import { encodeRequestFrame, offsetFetchApi } from '@streambus/protocol'
+import { encodeRequestFrame, fetchApi, offsetFetchApi } from '@streambus/protocol'
 import { LOG_CONFIG_DEFAULTS } from '@streambus/storage-log'
 import { describe, expect, test, vi } from 'vitest'
+import { FetchPositions } from '../../../src/partition-access/backlog/fetch-positions.ts'
 import { GROUP } from '../../handlers/group-client.ts'
 import { type Behavior, Scenario } from './scenario.ts'
 
@@ -314,6 +315,28 @@ describe('after a restart has lost the first fetch of a partition without a comm
     await scenario.run(60, { ...IDLE, processes: [100, 0], fetch: 'prefetch' })
     expectOutcome(scenario, [], true)
   })
+})
+
+test('an idle partition of a fetch session counts as fetched, although no query finds its position', async () => {
+  const scenario = await joined(100)
+  // Behind NAT, the leader sees another address than the coordinator.
+  const { record } = FetchPositions.prototype
+  using _ = vi.spyOn(FetchPositions.prototype, 'record').mockImplementation(function (
+    this: FetchPositions,
+    replica,
+    fetcher,
+    ...rest
+  ) {
+    return record.call(this, replica, { ...fetcher, host: '10.9.9.9' }, ...rest)
+  })
+  let topics = [{ topic: 't', partitions: [{ partition: 1, fetchOffset: 100, partitionMaxBytes: 1 }] }]
+  for (let [sessionId, sessionEpoch] = [0, 0]; sessionEpoch < 40; sessionEpoch++) {
+    const reply = scenario.plane.inject(fetchApi, 12, { maxWaitMs: 0, minBytes: 1, sessionId, sessionEpoch, topics })
+    await scenario.run(5, { produces: [2, 0], paused: 1 })
+    sessionId = reply.body?.sessionId ?? 0
+    topics = []
+  }
+  expectOutcome(scenario, [], true)
 })
 
 test.each([
