@@ -146,7 +146,7 @@ class DiagnosisRun {
         const key = `${id} ${cause} ${subject.name}`.trim()
         this.#sightings.set(key, [...(this.#sightings.get(key) ?? []), this.#cluster.nowMs])
       }
-      // Without a quorum, an isolated leader is not replaced. It removes its intact followers from the ISR on its return.
+      // Without a quorum, an isolated leader is not replaced. On its return it removes intact followers from the ISR.
       const isExplained = (cause: string): boolean =>
         hasJustHealed && cause === 'replica-lagging' && incident.cause === 'quorum-lost'
       const blamed = [incident, ...incident.consequences].find(
