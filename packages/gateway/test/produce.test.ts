@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import http from 'node:http'
 import net from 'node:net'
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
@@ -276,10 +275,16 @@ describe('bodies', () => {
   test('in flight share a memory limit, which aborted uploads release', async () => {
     const { url } = await newTopic()
     const body = Buffer.alloc(8 * 1024 * 1024)
-    const uploads = Array.from({ length: 8 }, () => http.request(url, { method: 'POST', agent: false }))
-    for (const upload of uploads) upload.on('error', () => {}).write(body)
+    const uploads: http.ClientRequest[] = []
+    // Eight bodies fill the limit exactly, so one is rejected if its end arrives during a probe. It starts again.
+    function startUpload(): void {
+      const upload = http.request(url, { method: 'POST', agent: false }, startUpload).on('error', () => {})
+      uploads.push(upload)
+      upload.write(body)
+    }
+    for (let count = 0; count < 8; count++) startUpload()
     await expect.poll(() => post(url, 'v')).toMatchObject({ status: 429, headers: { 'retry-after': '1' } })
-    await Promise.all(uploads.map(upload => once(upload.destroy(), 'close').catch(() => {})))
+    for (const upload of uploads) upload.destroy()
     await expect.poll(async () => (await post(url, 'v')).status).toBe(200)
   })
 })
