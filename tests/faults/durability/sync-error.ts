@@ -19,7 +19,8 @@ const DELAYED_RUN_MS = 2500
 const DELAY_MS = 40
 /** Ample time for in-flight batches to complete after the producers pause, including injected delays. */
 const SETTLE_MS = 1000
-const CONFIG = { 'log.level': 'warn' }
+/** The console's history is off, because the broker rightly survives a failed fsync of those files. */
+const CONFIG = { 'log.level': 'warn', 'console.history.max.bytes': '0' }
 
 function topics(flushPolicy: 'synced' | 'os'): TopicPlan[] {
   const configs = { 'flush.policy': flushPolicy, 'segment.bytes': '65536' }
