@@ -1,5 +1,6 @@
 // Runs the test load, and compares the metrics in Prometheus with independent counts.
 
+import { isDeepStrictEqual } from 'node:util'
 import { eventually } from '../../../../tools/wait.ts'
 import type { AdminProxy } from './admin-proxy.ts'
 import { clientProblems, driveLoad } from './drive-load.ts'
@@ -32,11 +33,16 @@ export async function checkLoad(options: CheckedLoad): Promise<readonly string[]
   const { say, prometheus, admin, labels = {}, seed = 1, isFull = true } = options
   const stage = await driveLoad({ ...options, seed, isFull })
   for (const reason of stage.skipped) say(`SKIPPED ${reason}`)
-  await untilScraped(prometheus, labels, LAG_CACHE_MS)
-  await admin.hold()
-  // Prometheus may still have an older page than the frozen one.
-  await untilScraped(prometheus, labels, 0)
   const { proxy, disk } = stage
+  // The broker also writes without a request, for example some time after a topic deletion.
+  for (let files = null; !isDeepStrictEqual(files, disk.read()); ) {
+    admin.release()
+    files = disk.read()
+    await untilScraped(prometheus, labels, LAG_CACHE_MS)
+    await admin.hold()
+    // Prometheus may still have an older page than the frozen one.
+    await untilScraped(prometheus, labels, 0)
+  }
   const tally = { wire: proxy.tally, disk, admin: admin.requests, syncs: options.syncs?.() ?? null }
   const expected = expectations(tally)
   const different = await differences(expected, expr => prometheus.query(expr), labels)
