@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
-import { testWithMinimalPath } from './minimal-path.ts'
+import { REQUIRED_PROGRAMS, testWithMinimalPath } from './minimal-path.ts'
 import { npmRun } from './npm-run.ts'
 import { parseOptions } from './script-options.ts'
 
@@ -46,7 +46,10 @@ async function runTests(): Promise<void> {
   const args = values.full
     ? ['--project=!quick*']
     : ['--project=quick*', `--maxWorkers=${Math.min(availableParallelism(), 8)}`]
-  const passed = values['minimal-path'] ? await testWithMinimalPath(args) : (await npmRun('test:unit', { args })).passed
+  const programs = REQUIRED_PROGRAMS[values.full ? 'slow' : 'quick']
+  const passed = values['minimal-path']
+    ? await testWithMinimalPath(programs, args)
+    : (await npmRun('test:unit', { args })).passed
   if (!passed) failed.push('tests')
 }
 

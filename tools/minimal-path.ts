@@ -1,11 +1,11 @@
-// Runs the tests with a PATH that has only the programs that `npm test` may rely on, to catch hidden dependencies.
+// Runs the tests with a PATH that has only the programs that they may rely on, to catch hidden dependencies.
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { npmRun } from './npm-run.ts'
 
-/** The programs that tests may rely on, besides Node and npm. BusyBox has them all. */
-const REQUIRED_PROGRAMS: readonly string[] = ['sh', 'head', 'mkfifo', 'sleep', 'tar']
+/** The programs that tests may rely on, besides Node and npm. npm itself needs `sh`, and BusyBox has the others. */
+export const REQUIRED_PROGRAMS = { quick: ['sh'], slow: ['sh', 'head', 'mkfifo', 'sleep', 'tar'] } as const
 
 /** The status of each test, by test file, as vitest's JSON reporter names it. */
 export type Statuses = ReadonlyMap<string, readonly string[]>
@@ -19,8 +19,8 @@ interface Report {
   readonly testResults: readonly { name: string; assertionResults: readonly { status: string }[] }[]
 }
 
-/** Fills `directory` with links to Node, npm and the required programs. */
-export function linkPrograms(directory: string, environment: NodeJS.ProcessEnv): void {
+/** Fills `directory` with links to Node, npm and `programs`. */
+export function linkPrograms(directory: string, programs: readonly string[], environment: NodeJS.ProcessEnv): void {
   const find = (name: string): string => {
     const candidates = (environment['PATH'] ?? '').split(path.delimiter).map(entry => path.resolve(entry, name))
     const found = candidates.find(file => fs.existsSync(file))
@@ -30,7 +30,7 @@ export function linkPrograms(directory: string, environment: NodeJS.ProcessEnv):
   fs.symlinkSync(process.execPath, path.join(directory, 'node'))
   // The npm on PATH may be a version manager's shim, which needs other programs.
   fs.symlinkSync(environment['npm_execpath'] ?? find('npm'), path.join(directory, 'npm'))
-  for (const name of REQUIRED_PROGRAMS) fs.symlinkSync(find(name), path.join(directory, name))
+  for (const name of programs) fs.symlinkSync(find(name), path.join(directory, name))
 }
 
 const isSkipped = (status: string): boolean => status !== 'passed' && status !== 'failed'
@@ -56,10 +56,10 @@ async function runTests(report: string, PATH: string, args: readonly string[]): 
 }
 
 /** Tests of optional programs skip themselves in the first run, so their files run again with the full PATH. */
-export async function testWithMinimalPath(args: readonly string[]): Promise<boolean> {
+export async function testWithMinimalPath(programs: readonly string[], args: readonly string[]): Promise<boolean> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-path-'))
   try {
-    linkPrograms(directory, process.env)
+    linkPrograms(directory, programs, process.env)
     const first = await runTests(path.join(directory, 'first.json'), directory, args)
     const again = filesWithSkips(first.statuses)
     let second: Run = { passed: true, statuses: new Map() }

@@ -1,11 +1,13 @@
 // `streambus/queue` on an upgraded broker whose metadata.version has not been raised.
+import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { Queue, RejectError } from '@streambus/client/queue'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { unpack } from './archives.ts'
 
-test('below metadata.version 29, a new queue has its defaults, and newer options are UNSUPPORTED', async () => {
+test('below metadata.version 29, a new queue has its defaults, and newer options are UNSUPPORTED', async ({ skip }) => {
+  skip(spawnSync('tar', ['--version']).error !== undefined, 'tar is not installed')
   const directory = tempDir('format')
   onTestFinished(() => directory.remove())
   const dataDir = path.join(unpack(6, directory.path), 'stopped/disk')

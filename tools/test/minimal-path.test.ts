@@ -3,14 +3,14 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { filesWithSkips, linkPrograms, summaryLine } from '../minimal-path.ts'
+import { filesWithSkips, linkPrograms, REQUIRED_PROGRAMS, summaryLine } from '../minimal-path.ts'
 
-test.skipIf(process.platform === 'win32')('the minimal PATH has Node, npm and a shell, and no other tools', () => {
+test.skipIf(process.platform === 'win32')('the quick tests get Node, npm and a shell, and no other tools', () => {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'minimal-path-'))
   onTestFinished(() => fs.rmSync(directory, { recursive: true }))
-  linkPrograms(directory, process.env)
+  linkPrograms(directory, REQUIRED_PROGRAMS.quick, process.env)
   const runs = (command: string): boolean => spawnSync('sh', ['-c', command], { env: { PATH: directory } }).status === 0
-  expect(['node --version', 'npm --version', 'ls', 'git --version'].map(runs)).toEqual([true, true, false, false])
+  expect(['node --version', 'npm --version', 'ls', 'tar --version'].map(runs)).toEqual([true, true, false, false])
 })
 
 test('files with skipped tests run again, each test counts once, and no failure is forgotten', () => {

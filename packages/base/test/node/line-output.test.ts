@@ -1,8 +1,10 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import { tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { lineOutput } from '../../src/node/line-output.ts'
+
+const hasMkfifo = process.platform !== 'win32' && spawnSync('mkfifo').error === undefined
 
 function openPipe(): { readonly path: string; readonly reader: number; readonly writer: number } {
   const directory = tempDir('line-output')
@@ -31,13 +33,13 @@ function read(fd: number): string {
   return Buffer.concat(parts).toString()
 }
 
-test.skipIf(process.platform === 'win32')('a line is written synchronously', () => {
+test.skipIf(!hasMkfifo)('a line is written synchronously', () => {
   const { reader, writer } = openPipe()
   lineOutput(writer).write('ready\n')
   expect(read(reader)).toBe('ready\n')
 })
 
-test.skipIf(process.platform !== 'linux')(
+test.skipIf(!hasMkfifo || process.platform !== 'linux')(
   'a stalled reader blocks no write, later gets whole lines in order, and dropped lines are counted',
   async () => {
     const { reader, writer } = openPipe()
@@ -58,7 +60,7 @@ test.skipIf(process.platform !== 'linux')(
   }
 )
 
-test.skipIf(process.platform !== 'linux')('a full disk or a closed pipe does not throw', async () => {
+test.skipIf(!hasMkfifo || process.platform !== 'linux')('a full disk or a closed pipe does not throw', async () => {
   const full = fs.openSync('/dev/full', 'w')
   const { path, reader } = openPipe()
   // Never closed: the output keeps retrying, and would write into the next file that gets this descriptor.
