@@ -42,7 +42,8 @@ export interface TopicRequest extends FetchTopic {
 
 /**
  * Each partition of the session is either pending or idle. A request looks up and reads only the pending ones. An idle
- * partition becomes pending when its replica reports a change or the consumer changes its fetch position.
+ * partition becomes pending when its replica reports a change, the consumer changes its fetch position, or the broker
+ * has lost its record of that position.
  */
 export class FetchSession implements FetchScope, PartitionListener {
   readonly sessionId: number
@@ -176,8 +177,13 @@ export class FetchSession implements FetchScope, PartitionListener {
     this.#respondedMs = this.#clock.monotonicMs()
     if (this.#respondedMs - this.#renewedMs < RENEW_MS) return
     this.#renewedMs = this.#respondedMs
-    for (const { partitions } of this.#topics.values())
-      for (const { position } of partitions.values()) if (position !== null) position.renewedMs = this.#renewedMs
+    for (const { partitions } of this.#topics.values()) {
+      for (const each of partitions.values()) {
+        // Only a read records a position, so a partition that has none must become pending.
+        if (each.position === null || each.position.isExpired) this.#pendingPartitions.add(each)
+        else each.position.renewedMs = this.#renewedMs
+      }
+    }
   }
 
   close(): void {

@@ -4,7 +4,7 @@ import { hasGeneratedId } from '@streambus/admin/lag'
 import { encodeRequestFrame, fetchApi, offsetFetchApi } from '@streambus/protocol'
 import { LOG_CONFIG_DEFAULTS } from '@streambus/storage-log'
 import { describe, expect, test, vi } from 'vitest'
-import { FetchPositions } from '../../../src/partition-access/backlog/fetch-positions.ts'
+import { FetchPositions, POSITIONS_MAX } from '../../../src/partition-access/backlog/fetch-positions.ts'
 import { GROUP } from '../../handlers/group-client.ts'
 import { type Behavior, Scenario } from './scenario.ts'
 
@@ -317,26 +317,52 @@ describe('after a restart has lost the first fetch of a partition without a comm
   })
 })
 
-test('an idle partition of a fetch session counts as fetched, although no query finds its position', async () => {
-  const scenario = await joined(100)
-  // Behind NAT, the leader sees another address than the coordinator.
-  const { record } = FetchPositions.prototype
-  using _ = vi.spyOn(FetchPositions.prototype, 'record').mockImplementation(function (
-    this: FetchPositions,
-    replica,
-    fetcher,
-    ...rest
-  ) {
-    return record.call(this, replica, { ...fetcher, host: '10.9.9.9' }, ...rest)
-  })
-  let topics = [{ topic: 't', partitions: [{ partition: 1, fetchOffset: 100, partitionMaxBytes: 1 }] }]
-  for (let [sessionId, sessionEpoch] = [0, 0]; sessionEpoch < 40; sessionEpoch++) {
-    const reply = scenario.plane.inject(fetchApi, 12, { maxWaitMs: 0, minBytes: 1, sessionId, sessionEpoch, topics })
-    await scenario.run(5, { produces: [2, 0], paused: 1 })
-    sessionId = reply.body?.sessionId ?? 0
-    topics = []
+describe('an idle partition of a fetch session counts as fetched', () => {
+  /** Returns a function that runs a consumer which commits partition 0, and has partition 1 in a fetch session. */
+  function withSession(scenario: Scenario): (seconds: number) => Promise<void> {
+    let topics = [{ topic: 't', partitions: [{ partition: 1, fetchOffset: 100, partitionMaxBytes: 1 }] }]
+    const request = { maxWaitMs: 0, minBytes: 1, sessionId: 0, sessionEpoch: 0 }
+    return async seconds => {
+      for (let second = 0; second < seconds; second += 5, request.sessionEpoch++) {
+        const reply = scenario.plane.inject(fetchApi, 12, { ...request, topics })
+        await scenario.run(5, { produces: [2, 0], paused: 1 })
+        expect(reply.body?.errorCode).toBe(0)
+        request.sessionId = reply.body?.sessionId ?? 0
+        topics = []
+      }
+    }
   }
-  expectOutcome(scenario, [], true)
+
+  test.each([0, 140])('although no query finds its position, after a pause of %i s', async pauseSeconds => {
+    const scenario = await joined(100)
+    // Behind NAT, the leader sees another address than the coordinator.
+    const { record } = FetchPositions.prototype
+    using _ = vi.spyOn(FetchPositions.prototype, 'record').mockImplementation(function (
+      this: FetchPositions,
+      replica,
+      fetcher,
+      ...rest
+    ) {
+      return record.call(this, replica, { ...fetcher, host: '10.9.9.9' }, ...rest)
+    })
+    const work = withSession(scenario)
+    await work(10)
+    await scenario.run(pauseSeconds, { ...IDLE, ...ABSENT })
+    await work(200)
+    expectOutcome(scenario, [], true)
+  })
+
+  test('although the broker had no room for its position at first', async () => {
+    const scenario = await joined(100)
+    const { plane } = scenario
+    await scenario.run(1, { paused: 1, produces: [2, 0] })
+    const { replica } = plane.leader('u', 0)
+    const fetcher = { host: 'h', connectionId: 1, isolation: 'uncommitted', atMs: plane.clock.monotonicMs() } as const
+    for (let i = 0; i < POSITIONS_MAX; i++)
+      plane.lag.local.fetchPositions.record(replica, { ...fetcher, clientId: `${i}` }, 0)
+    await withSession(scenario)(600)
+    expectOutcome(scenario, [], true)
+  })
 })
 
 test.each([
