@@ -11,6 +11,7 @@ import type { StageOptions } from './load-stage.ts'
 /** How long the broker caches consumer lag. */
 const LAG_CACHE_MS = 1_000
 const SCRAPE_MS_MAX = 30_000
+const SCRAPE_ROUNDS_MAX = 5
 
 export interface CheckedLoad extends Omit<StageOptions, 'seed'> {
   readonly prometheus: { query(expr: string): Promise<readonly LabelledValue[]> }
@@ -35,8 +36,9 @@ export async function checkLoad(options: CheckedLoad): Promise<readonly string[]
   for (const reason of stage.skipped) say(`SKIPPED ${reason}`)
   const { proxy, disk } = stage
   // The broker also writes without a request, for example some time after a topic deletion.
-  for (let files = null; !isDeepStrictEqual(files, disk.read()); ) {
+  for (let files = null, round = 0; !isDeepStrictEqual(files, disk.read()); round++) {
     admin.release()
+    if (round === SCRAPE_ROUNDS_MAX) return [`the broker's logs changed during each of ${round} scrapes after the load`]
     files = disk.read()
     await untilScraped(prometheus, labels, LAG_CACHE_MS)
     await admin.hold()
