@@ -42,8 +42,8 @@ export interface TopicRequest extends FetchTopic {
 
 /**
  * Each partition of the session is either pending or idle. A request looks up and reads only the pending ones. An idle
- * partition becomes pending when its replica reports a change, the consumer changes its fetch position, or the broker
- * has lost its record of that position.
+ * partition becomes pending when its replica reports a change, the consumer changes its fetch position, or the
+ * broker's record of that position has expired.
  */
 export class FetchSession implements FetchScope, PartitionListener {
   readonly sessionId: number
@@ -179,9 +179,11 @@ export class FetchSession implements FetchScope, PartitionListener {
     this.#renewedMs = this.#respondedMs
     for (const { partitions } of this.#topics.values()) {
       for (const each of partitions.values()) {
-        // Only a read records a position, so a partition that has none must become pending.
-        if (each.position === null || each.position.isExpired) this.#pendingPartitions.add(each)
-        else each.position.renewedMs = this.#renewedMs
+        // A position that a limit has refused is not retried, because it would start too late and hide lag.
+        if (each.position === null) continue
+        each.position.renewedMs = this.#renewedMs
+        // Only a read records an expired position again.
+        if (each.position.isExpired) this.#pendingPartitions.add(each)
       }
     }
   }

@@ -317,23 +317,26 @@ describe('after a restart has lost the first fetch of a partition without a comm
   })
 })
 
-describe('an idle partition of a fetch session counts as fetched', () => {
-  /** Returns a function that runs a consumer which commits partition 0, and has partition 1 in a fetch session. */
-  function withSession(scenario: Scenario): (seconds: number) => Promise<void> {
-    let topics = [{ topic: 't', partitions: [{ partition: 1, fetchOffset: 100, partitionMaxBytes: 1 }] }]
+describe('an idle partition of a fetch session', () => {
+  /** Returns a function that runs a consumer which commits partition 0, and fetches partition 1 at `offsets`. */
+  function withSession(scenario: Scenario, offsets = [100]): (seconds: number) => Promise<void> {
     const request = { maxWaitMs: 0, minBytes: 1, sessionId: 0, sessionEpoch: 0 }
     return async seconds => {
       for (let second = 0; second < seconds; second += 5, request.sessionEpoch++) {
+        const fetchOffset = offsets[request.sessionEpoch]
+        const topics =
+          fetchOffset === undefined
+            ? []
+            : [{ topic: 't', partitions: [{ partition: 1, fetchOffset, partitionMaxBytes: 1 }] }]
         const reply = scenario.plane.inject(fetchApi, 12, { ...request, topics })
         await scenario.run(5, { produces: [2, 0], paused: 1 })
         expect(reply.body?.errorCode).toBe(0)
         request.sessionId = reply.body?.sessionId ?? 0
-        topics = []
       }
     }
   }
 
-  test.each([0, 140])('although no query finds its position, after a pause of %i s', async pauseSeconds => {
+  test.each([0, 140])('counts as fetched behind NAT, after a pause of %i s', async pauseSeconds => {
     const scenario = await joined(100)
     // Behind NAT, the leader sees another address than the coordinator.
     const { record } = FetchPositions.prototype
@@ -352,7 +355,7 @@ describe('an idle partition of a fetch session counts as fetched', () => {
     expectOutcome(scenario, [], true)
   })
 
-  test('although the broker had no room for its position at first', async () => {
+  test('does not hide uncommitted records that were fetched while the broker had no room for a position', async () => {
     const scenario = await joined(100)
     const { plane } = scenario
     await scenario.run(1, { paused: 1, produces: [2, 0] })
@@ -360,8 +363,8 @@ describe('an idle partition of a fetch session counts as fetched', () => {
     const fetcher = { host: 'h', connectionId: 1, isolation: 'uncommitted', atMs: plane.clock.monotonicMs() } as const
     for (let i = 0; i < POSITIONS_MAX; i++)
       plane.lag.local.fetchPositions.record(replica, { ...fetcher, clientId: `${i}` }, 0)
-    await withSession(scenario)(600)
-    expectOutcome(scenario, [], true)
+    await withSession(scenario, [0, 100])(600)
+    expectOutcome(scenario, [], false)
   })
 })
 
