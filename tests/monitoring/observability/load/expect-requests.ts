@@ -21,6 +21,10 @@ export function expectRequests(expected: Expectations, wire: WireTally): void {
   for (const [[reason = ''], count] of wire.refused.entries()) {
     expected.is('streambus_request_parse_errors_total', count, { reason })
   }
+  expected.from('requests with trailing bytes').sum('streambus_request_surplus_total', wire.withTrailingBytes.total)
+  for (const [[name = ''], count] of wire.withTrailingBytes.entries()) {
+    expected.is('streambus_request_surplus_total', count, { api: labelOf(name) })
+  }
   expected.from('requests and answers of this API')
   for (const [[name = ''], count] of requests.entries()) expectApi(expected, wire, { name, count })
   expected.from('requests of this API in this version')

@@ -16,6 +16,8 @@ const INVALID_REQUESTS: Readonly<Record<string, Buffer>> = {
 /** ApiVersions, from a client newer than any broker. */
 const NEWER_CLIENT = Buffer.from('0000000b0012006300000007000000', 'hex')
 const API_VERSIONS = Buffer.from('0000000a0012000000000001ffff', 'hex')
+/** ApiVersions with three trailing bytes. Only some versions of librdkafka send any, so the load has its own. */
+const TRAILING_BYTES = Buffer.from('0000000d0012000000000001ffff000000', 'hex')
 
 export async function withHostileConnections(stage: LoadStage): Promise<void> {
   stage.say('connections that speak something else, or vanish')
@@ -28,6 +30,7 @@ export async function withHostileConnections(stage: LoadStage): Promise<void> {
     clearTimeout(late)
   }
   await sendAndClose(stage, NEWER_CLIENT, socket => socket.end())
+  await sendAndClose(stage, TRAILING_BYTES, socket => socket.end())
   await sendAndClose(stage, API_VERSIONS, socket => socket.resetAndDestroy())
   const silent = await connect(stage)
   silent.end()

@@ -4,8 +4,6 @@ export const UNTALLIED: Readonly<Record<string, string>> = {
   streambus_fetch_session_rejections_total: 'the load does not fill the fetch session cache',
   streambus_request_phase_time_seconds_total:
     'a time; how often each phase is passed is compared, as _count of request_phase_seconds',
-  streambus_request_surplus_total:
-    'what is left behind a request is known to a decoder alone, and the tally has none but ours',
   streambus_log_messages_total: 'log lines depend on timing; transactions-and-replication.test.ts checks the count',
   streambus_log_suppressed_total: 'follows a limit per time; repeated-lines.test.ts has a clock of its own',
   streambus_task_failures_total: 'only a bug fails a periodic task; tasks.test.ts checks the count',

@@ -94,7 +94,7 @@ export class WireConnection {
       if (isApiVersionsAboveMax(header)) return this.#countRejected('unsupported_version', { api, header })
       if (header.apiVersion < min || header.apiVersion > max) return this.#countRejected('unsupported_version')
       const body = api.request.decode(reader, header.apiVersion)
-      reader.finish()
+      if (reader.remaining > 0) this.#tally.withTrailingBytes.add(1, api.name)
       const note = this.#tally.request(api, header.apiVersion, body, frame.length)
       if (api.name === 'Produce' && (body as ProduceRequest).acks === 0)
         this.#acksZeroRequests.push(note as SentRecords)

@@ -43,6 +43,8 @@ export class WireTally {
   framesOut = 0
   /** Requests by API and version, without the rejected ones. */
   readonly requests = new Counts()
+  /** The requests that have trailing bytes, by API. The broker ignores those bytes, as Kafka does. */
+  readonly withTrailingBytes = new Counts()
   /** Sizes by API. Request sizes exclude the length prefix, and response sizes include it. */
   readonly requestBytes = new Counts()
   readonly responses = new Counts()
