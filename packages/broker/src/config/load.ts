@@ -210,6 +210,7 @@ function buildConfig(
   if (httpListener !== null) otherListeners.push({ owner: 'http.listener', ...httpListener })
   if (schemaRegistryListener?.isPreset === false) {
     checkPort('schema.registry.listener', schemaRegistryListener, otherListeners, problems)
+    otherListeners.push({ owner: 'schema.registry.listener', ...schemaRegistryListener })
   }
   const portsTaken = [...otherListeners, ...(schemaRegistryListener === null ? [] : [schemaRegistryListener])].map(
     ({ port }) => port
@@ -218,6 +219,7 @@ function buildConfig(
     { values, kafka: ignored, listeners, protocols, advertised, ...controllerInfo, portsTaken, willHaveClusterCa },
     problems
   )
+  if (cluster.listener?.isPreset === false) checkPort('cluster.listener', cluster.listener, otherListeners, problems)
   checkDirectories(values['log.dirs'], problems)
   checkTracing(values, problems)
   if (values['remote.log.storage.system.enable'] && values['remote.storage.url'] === '') {
@@ -312,7 +314,7 @@ function parseHttpListener(name: HttpListener, values: ConfigValues, problems: s
 
 /** Detects a port conflict early, because a failed bind could not name the other listener. */
 function checkPort(
-  name: HttpListener,
+  name: HttpListener | 'cluster.listener',
   address: Address | null,
   otherListeners: readonly (Address & { readonly owner: string })[],
   problems: string[]

@@ -200,6 +200,21 @@ describe('the admin listener', () => {
   })
 })
 
+test.each([
+  ['admin.listener', 'listeners', 'listener PLAINTEXT'],
+  ['http.listener', 'admin.listener', 'admin.listener'],
+  ['cluster.listener', 'listeners', 'listener PLAINTEXT'],
+  ['cluster.listener', 'admin.listener', 'admin.listener'],
+  ['cluster.listener', 'http.listener', 'http.listener'],
+  ['cluster.listener', 'schema.registry.listener', 'schema.registry.listener']
+])('%s must not have the port of %s', async (name, other, owner) => {
+  const flags = { [other]: `${other === 'listeners' ? 'PLAINTEXT://' : ''}127.0.0.1:7000` }
+  expect(await problemsOf({ flags: { ...flags, [name]: '127.0.0.1:7000' } })).toEqual([
+    `${name} uses the same port as ${owner}: choose another port`
+  ])
+  expect(await problemsOf({ flags: { ...flags, [name]: '127.0.0.2:7000' } })).toEqual([])
+})
+
 test('log.dirs must not be empty or have duplicates', async () => {
   expect(await problemsOf({ flags: { 'log.dirs': '/a,/b,/a/' } })).toEqual([
     'log.dirs has /a/ twice: list each directory once'
