@@ -70,6 +70,8 @@ test('a short load: what the broker counts is what passed on the wire and lies o
     const load = { proxy, disk, admin, syncs, prometheus, say, name: 'load', isFull: false }
     expect(await checkLoad(load)).toEqual([])
     expect(proxy.tally.produced.records.total).toBeGreaterThan(400)
+    // The tally shares the broker's decoder, so a decoder that stops early would show only here.
+    expect([...proxy.tally.withTrailingBytes.entries()]).toEqual([[['ApiVersions'], 1]])
     // The comparison is worth something only if it can fail.
     const expected = expectations({ wire: proxy.tally, disk, admin: admin.requests, syncs: counting.syncs })
     expect(expected.length).toBeGreaterThan(300)

@@ -87,7 +87,7 @@ export class Pipeline {
         return this.#rejectVersion(header, handler, exchange)
       }
       request = codec.decode(reader, header.apiVersion)
-      // librdkafka sends trailing bytes with its Metadata requests. Kafka ignores them too.
+      // Some versions of librdkafka send trailing bytes with Metadata requests. Kafka ignores them too.
       if (reader.remaining > 0) {
         this.#options.reporter.trailingBytes({
           api: handler.api.name,

@@ -55,7 +55,7 @@ export class RequestLines {
     this.#log.debug('request', { event: 'request', ...fieldsOf(request) })
   }
 
-  /** Logs trailing bytes once per client software: they are harmless, and all its requests have them. */
+  /** Logs trailing bytes once per client software: they are harmless, and that software keeps sending them. */
   trailingBytes({ api, byteCount, software }: TrailingBytes): void {
     const name = software === null ? 'unknown' : clientText(`${software.name} ${software.version}`)
     if (this.#loggedSoftware.has(name) || this.#loggedSoftware.size === SOFTWARE_MAX) return
