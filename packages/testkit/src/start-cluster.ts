@@ -1,6 +1,6 @@
 // `startCluster(3)`: a replicated cluster for testing failover.
 import path from 'node:path'
-import { freePort } from '@streambus/base/free-port'
+import { freePortExcept } from '@streambus/base/free-port'
 import { type ClusterBroker, clusterBroker } from './cluster-broker.ts'
 import type { SettingValues } from './setting-values.ts'
 import type { BrokerNode } from './setup/broker-node.ts'
@@ -8,6 +8,7 @@ import { LocalNode } from './setup/local-node.ts'
 import type { ProcessOptions } from './setup/options.ts'
 import { checkSetupOptions, rejectMemoryWithDataDir, type SetupOptions } from './setup/options.ts'
 import { ProcessNode } from './setup/process-node.ts'
+import { configuredPorts } from './setup/settings.ts'
 import { type NodePlan, pollUntil, Setup } from './setup/setup.ts'
 import { TestSetup } from './setup/test-setup.ts'
 
@@ -96,7 +97,10 @@ function checkSharedSettings(count: number, { config = {}, memory }: ClusterOpti
 
 async function planNodes(count: number, options: ClusterOptions): Promise<NodePlan<BrokerNode>[]> {
   const perBroker = Array.from({ length: count }, (_, index) => options.own?.(index + 1) ?? {})
-  const listeners = await Promise.all(perBroker.map(async ({ host = '127.0.0.1' }) => `${host}:${await freePort()}`))
+  const taken = [options, ...perBroker].flatMap(({ config }) => configuredPorts(config))
+  const listeners = await Promise.all(
+    perBroker.map(async ({ host = '127.0.0.1' }) => `${host}:${await freePortExcept(taken)}`)
+  )
   return perBroker.map((overrides, index) => ({
     host: overrides.host,
     config: {

@@ -22,7 +22,7 @@ with every command failing once. Needs java and jq.
   --brokers N       StreamBus brokers, at least 3 (default 5)
   --mirror-maker    follow docs/MIRRORMAKER.md instead, with the newest release and one kill in each cluster
   --classpath PATH  Kafka's libraries, such as 'KAFKA_HOME/libs/*' (default: Maven downloads them)
-  --port N          the first port; Kafka uses nine, and each StreamBus broker two (default 29300)`
+  --port N          the first port; Kafka uses nine, and each StreamBus broker two (default 31300)`
 const JVM_OPTIONS = [
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',
@@ -40,7 +40,8 @@ const { values } = parseOptions(USAGE, {
     brokers: { type: 'string', default: '5' },
     'mirror-maker': { type: 'boolean', default: false },
     classpath: { type: 'string' },
-    port: { type: 'string', default: '29300' }
+    // Between the range of `freePort` and the ephemeral ports, so that nothing else is given one of them.
+    port: { type: 'string', default: '31300' }
   }
 })
 const integer = (text: string, min = 0): number =>

@@ -21,10 +21,11 @@ const USAGE = `usage: npm run test:long security -- [--classpath 'KAFKA_HOME/lib
 Starts Apache Kafka itself. Needs java and keytool.
 
   --classpath PATH  Kafka's libraries (default: Maven downloads them)
-  --port N          the first of the consecutive ports that Kafka listens on (default 29200)`
+  --port N          the first of the consecutive ports that Kafka listens on (default 31200)`
 
 const { values } = parseOptions(USAGE, {
-  options: { classpath: { type: 'string' }, port: { type: 'string', default: '29200' } }
+  // The ports are between the range of `freePort` and the ephemeral ports, so that nothing else is given one of them.
+  options: { classpath: { type: 'string' }, port: { type: 'string', default: '31200' } }
 })
 const classpath = values.classpath ?? (await kafkaClasspath()) ?? exitWithUsage(USAGE, NO_KAFKA)
 const java = [...JVM_OPTIONS, '-cp', classpath]

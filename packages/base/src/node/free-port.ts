@@ -25,6 +25,14 @@ export async function freePort(extraOffsets: readonly number[] = []): Promise<nu
   }
 }
 
+/** Returns a free port that is none of `configuredPorts`, which look free until their listeners have started. */
+export async function freePortExcept(configuredPorts: readonly (number | null)[]): Promise<number> {
+  for (;;) {
+    const port = await freePort()
+    if (!configuredPorts.includes(port)) return port
+  }
+}
+
 export function isPortFree(port: number): Promise<boolean> {
   return probe(port).then(
     () => true,

@@ -1,7 +1,7 @@
 // The settings of an embedded broker: those of `start --secure`, but with loopback listeners that need no TLS.
 import fs from 'node:fs'
 import path from 'node:path'
-import { freePort, isPortFree } from '@streambus/base/free-port'
+import { freePortExcept, isPortFree } from '@streambus/base/free-port'
 import { nodeClock } from '@streambus/base/node'
 import { type Config, ConfigErrors, NO_DYNAMIC_SETTINGS, resolveListener, startConfig } from '@streambus/broker/config'
 import { ADMIN, filesIn, hostsOf, makeFiles, SECURE_DIRECTORY, secureSettings } from '@streambus/broker/secure'
@@ -91,10 +91,11 @@ ssl.ca.location=${ca}
 /** Reuses the last ports while they are free, so that a bookmark of the console keeps working. */
 async function choosePorts({ dataDir, settings }: StartRequest): Promise<Ports> {
   const last = readRecord(dataDir)?.ports
-  const choose = async (lastPort: number | undefined): Promise<number> => {
-    const isTaken = lastPort === settings.port || lastPort === settings.adminPort
-    return lastPort !== undefined && !isTaken && (await isPortFree(lastPort)) ? lastPort : freePort()
-  }
+  const taken = [settings.port, settings.adminPort]
+  const choose = async (lastPort: number | undefined): Promise<number> =>
+    lastPort !== undefined && !taken.includes(lastPort) && (await isPortFree(lastPort))
+      ? lastPort
+      : freePortExcept(taken)
   return {
     kafka: settings.port ?? (await choose(last?.kafka)),
     admin: settings.adminPort ?? (await choose(last?.admin))

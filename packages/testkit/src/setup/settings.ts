@@ -1,6 +1,6 @@
 // The settings of a test broker: the test defaults, and ports that stay the same across restarts.
 
-import { freePort } from '@streambus/base/free-port'
+import { freePortExcept } from '@streambus/base/free-port'
 import type { Addresses } from '@streambus/broker'
 
 export type Settings = Readonly<Record<string, string>>
@@ -27,11 +27,22 @@ export function testDefaults(host: string): Settings {
   }
 }
 
-/** Replaces each port 0 with a free port, for a broker that registers its addresses before it listens. */
-export async function withFreePorts(settings: Settings): Promise<Settings> {
-  const items = LISTENER_SETTINGS.flatMap(name => settings[name]?.split(',') ?? [])
-  const ports = await Promise.all(items.filter(item => ANY_PORT.test(item)).map(() => freePort()))
-  return withPorts(settings, () => ports.pop())
+/** The port of each listener in `settings`. */
+export function configuredPorts(settings: Readonly<Record<string, unknown>> = {}): number[] {
+  const addresses = [...LISTENER_SETTINGS, 'cluster.listener'].map(name => settings[name]).join()
+  return [...addresses.matchAll(/:(\d+)\s*(?:,|$)/g)].map(([, port]) => Number(port))
+}
+
+/** Replaces each port 0 with a free port, for brokers that register their addresses before they listen. */
+export function withFreePorts(allSettings: readonly Settings[]): Promise<Settings[]> {
+  const taken = allSettings.flatMap(configuredPorts)
+  return Promise.all(
+    allSettings.map(async settings => {
+      const items = LISTENER_SETTINGS.flatMap(name => settings[name]?.split(',') ?? [])
+      const ports = await Promise.all(items.filter(item => ANY_PORT.test(item)).map(() => freePortExcept(taken)))
+      return withPorts(settings, () => ports.pop())
+    })
+  )
 }
 
 /** Replaces each port 0 with the port that the broker has bound. */

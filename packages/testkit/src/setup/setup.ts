@@ -158,7 +158,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       ...(logger !== undefined && { 'log.format': 'json' })
     }))
     if (allSettings.some(settings => settings['cluster.listener'] !== 'none'))
-      allSettings = await Promise.all(allSettings.map(withFreePorts))
+      allSettings = await withFreePorts(allSettings)
     if (secure === true) {
       const baseDir = memory ? this.#temporaryDirectory() : this.dataDir
       this.secured = await (await import('./security.ts')).setUpSecurity(allSettings, baseDir, starter)

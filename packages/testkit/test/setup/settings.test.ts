@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest'
+import { configuredPorts, withFreePorts } from '../../src/setup/settings.ts'
+
+test('the ports of all listeners are found', () => {
+  const settings = {
+    listeners: 'A://127.0.0.1:19092 , B://[::1]:29092',
+    'admin.listener': 'https://:18080',
+    'http.listener': 'none',
+    'cluster.listener': 'localhost:19093',
+    'cluster.join': 'localhost:19094'
+  }
+  expect(configuredPorts(settings)).toEqual([19_092, 29_092, 18_080, 19_093])
+})
+
+test('no broker is given a port that the settings of a broker name', async () => {
+  // Half of the range of free ports, so that 40 unchecked choices would almost certainly hit one.
+  const named = Array.from({ length: 10_000 }, (_, index) => 10_000 + 2 * index)
+  const first = { listeners: named.map(port => `L${port}://127.0.0.1:${port}`).join() }
+  const [unchanged, ...others] = await withFreePorts([first, ...Array(40).fill({ 'admin.listener': '127.0.0.1:0' })])
+  expect(unchanged).toEqual(first)
+  expect(others.flatMap(configuredPorts).map(port => port % 2)).toEqual(Array(40).fill(1))
+})
