@@ -211,6 +211,19 @@ test('it uses the given ports, and names the option of one that is taken', async
   expect([bootstrap, adminUrl]).toEqual([`127.0.0.1:${port}`, `http://127.0.0.1:${adminPort}`])
 })
 
+test.each([
+  ['admin.listener', 'bootstrap'],
+  ['http.listener', 'adminUrl'],
+  ['schema.registry.listener', 'bootstrap']
+] as const)('%s can take the last port of %s, which then gets another', async (setting, field) => {
+  const dataDir = newDataDir()
+  const first = await start({ dataDir })
+  await first.stop()
+  const port = portOf(first[field])
+  const second = await start({ dataDir, config: { [setting]: `127.0.0.1:${port}` } })
+  expect(portOf(second[field])).not.toBe(port)
+})
+
 test('it reads STREAMBUS_ variables, and not those of Kafka', async () => {
   vi.stubEnv('STREAMBUS_ADMIN_METRICS_OPEN', 'true')
   vi.stubEnv('KAFKA_SASL_ENABLED_MECHANISMS', 'PLAIN')

@@ -52,7 +52,7 @@ export async function applicationConfig({ dataDir, settings }: StartRequest): Pr
 /** Chooses the ports, and generates the credentials at the first start. The directory must be locked. */
 export async function setUp(request: StartRequest, own: Config): Promise<BrokerSetup> {
   const { dataDir, settings, restartPorts } = request
-  const ports = restartPorts ?? (await choosePorts(request))
+  const ports = restartPorts ?? (await choosePorts(request, own))
   await requireFree(ports.kafka, 'port')
   if (!own.sources.has('admin.listener')) await requireFree(ports.admin, 'adminPort')
   const defaults = Object.entries({ ...DEFAULTS, 'admin.listener': `http://${LOOPBACK}:${ports.admin}` })
@@ -89,9 +89,9 @@ ssl.ca.location=${ca}
 }
 
 /** Reuses the last ports while they are free, so that a bookmark of the console keeps working. */
-async function choosePorts({ dataDir, settings }: StartRequest): Promise<Ports> {
+async function choosePorts({ dataDir, settings }: StartRequest, own: Config): Promise<Ports> {
   const last = readRecord(dataDir)?.ports
-  const taken = [settings.port, settings.adminPort]
+  const taken = [settings.port, settings.adminPort, ...configuredPorts(own)]
   const choose = async (lastPort: number | undefined): Promise<number> =>
     lastPort !== undefined && !taken.includes(lastPort) && (await isPortFree(lastPort))
       ? lastPort
@@ -100,6 +100,16 @@ async function choosePorts({ dataDir, settings }: StartRequest): Promise<Ports> 
     kafka: settings.port ?? (await choose(last?.kafka)),
     admin: settings.adminPort ?? (await choose(last?.admin))
   }
+}
+
+/** The ports of the listeners that the application has configured. */
+function configuredPorts({ sources, adminListener, httpListener, schemaRegistryListener }: Config): number[] {
+  const listeners = [
+    ['admin.listener', adminListener],
+    ['http.listener', httpListener],
+    ['schema.registry.listener', schemaRegistryListener]
+  ] as const
+  return listeners.flatMap(([name, address]) => (address !== null && sources.has(name) ? [address.port] : []))
 }
 
 /** The broker's own message would suggest a command-line flag. */
