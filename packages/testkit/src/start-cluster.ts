@@ -87,7 +87,9 @@ function checkSharedSettings(count: number, { config = {}, memory }: ClusterOpti
   if (isSet('cluster.join')) throw new TypeError('startCluster sets cluster.join for each broker: remove the setting')
   if (count === 1) return
   if (isSet('broker.id')) throw new TypeError('the brokers of a cluster cannot share broker.id: remove the setting')
-  const fixedPortSetting = UNSHARED_SETTINGS.find(name => /:[1-9]\d*\s*(,|$)/.test(String(config[name])))
+  const fixedPortSetting = UNSHARED_SETTINGS.find(name =>
+    configuredPorts({ [name]: config[name] }).some(port => port > 0)
+  )
   if (fixedPortSetting !== undefined)
     throw new TypeError(`the brokers of a cluster cannot share the port in ${fixedPortSetting}: use port 0`)
   if ('log.dirs' in config && memory !== true) {

@@ -27,10 +27,10 @@ export function testDefaults(host: string): Settings {
   }
 }
 
-/** The port of each listener in `settings`. */
+/** The port of each listener in `settings`. An address may be a port alone. */
 export function configuredPorts(settings: Readonly<Record<string, unknown>> = {}): number[] {
   const addresses = [...LISTENER_SETTINGS, 'cluster.listener'].map(name => settings[name]).join()
-  return [...addresses.matchAll(/:(\d+)\s*(?:,|$)/g)].map(([, port]) => Number(port))
+  return [...addresses.matchAll(/(?<=^|[:,])\s*(\d+)\s*(?=,|$)/g)].map(([, port]) => Number(port))
 }
 
 /** Replaces each port 0 with a free port, for brokers that register their addresses before they listen. */

@@ -119,6 +119,7 @@ test.each(STARTERS.slice(1))('%s rejects memory with dataDir', async (_, start) 
 test.each([
   [{ 'broker.id': 7 }, 'cannot share broker.id'],
   [{ listeners: 'PLAINTEXT://127.0.0.1:9092' }, 'cannot share the port in listeners'],
+  [{ 'admin.listener': 8080 }, 'cannot share the port in admin.listener'],
   [{ 'log.dirs': 'data' }, 'cannot share log.dirs']
 ])('startCluster rejects the setting %j', async (config, message) => {
   await expect(startCluster(3, { config })).rejects.toThrow(message)

@@ -5,11 +5,12 @@ test('the ports of all listeners are found', () => {
   const settings = {
     listeners: 'A://127.0.0.1:19092 , B://[::1]:29092',
     'admin.listener': 'https://:18080',
+    'schema.registry.listener': 18_081,
     'http.listener': 'none',
     'cluster.listener': 'localhost:19093',
     'cluster.join': 'localhost:19094'
   }
-  expect(configuredPorts(settings)).toEqual([19_092, 29_092, 18_080, 19_093])
+  expect(configuredPorts(settings)).toEqual([19_092, 29_092, 18_080, 18_081, 19_093])
 })
 
 test('no broker is given a port that the settings of a broker name', async () => {
