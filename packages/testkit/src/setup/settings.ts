@@ -6,7 +6,11 @@ import type { Addresses } from '@streambus/broker'
 export type Settings = Readonly<Record<string, string>>
 
 const LISTENER_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener', 'http.listener'] as const
-const ANY_PORT = /:0\s*$/
+/** The port of an address, which follows a host or a scheme, or stands alone. */
+const PORT = /(?<=^|[:/])\s*\d+\s*$/
+
+const portIn = (address: string): number => Number(PORT.exec(address)?.[0])
+const hasAnyPort = (address: string): boolean => portIn(address) === 0
 
 export function testDefaults(host: string): Settings {
   const address = host.includes(':') ? `[${host}]:0` : `${host}:0`
@@ -27,10 +31,10 @@ export function testDefaults(host: string): Settings {
   }
 }
 
-/** The port of each listener in `settings`. An address may be a port alone. */
+/** The port of each listener in `settings`. */
 export function configuredPorts(settings: Readonly<Record<string, unknown>> = {}): number[] {
   const addresses = [...LISTENER_SETTINGS, 'cluster.listener'].map(name => settings[name]).join()
-  return [...addresses.matchAll(/(?<=^|[:,])\s*(\d+)\s*(?=,|$)/g)].map(([, port]) => Number(port))
+  return addresses.split(',').map(portIn).filter(Number.isInteger)
 }
 
 /** Replaces each port 0 with a free port, for brokers that register their addresses before they listen. */
@@ -39,7 +43,7 @@ export function withFreePorts(allSettings: readonly Settings[]): Promise<Setting
   return Promise.all(
     allSettings.map(async settings => {
       const items = LISTENER_SETTINGS.flatMap(name => settings[name]?.split(',') ?? [])
-      const ports = await Promise.all(items.filter(item => ANY_PORT.test(item)).map(() => freePortExcept(taken)))
+      const ports = await Promise.all(items.filter(hasAnyPort).map(() => freePortExcept(taken)))
       return withPorts(settings, () => ports.pop())
     })
   )
@@ -61,7 +65,9 @@ type PortOf = (name: (typeof LISTENER_SETTINGS)[number], index: number) => numbe
 function withPorts(settings: Settings, portOf: PortOf): Settings {
   const listenerEntries = LISTENER_SETTINGS.filter(name => name in settings).map(name => {
     const items = settings[name]?.split(',') ?? []
-    return [name, items.map((item, index) => item.replace(ANY_PORT, () => `:${portOf(name, index) ?? 0}`)).join(',')]
+    const withPort = (item: string, index: number): string =>
+      hasAnyPort(item) ? item.replace(PORT, String(portOf(name, index) ?? 0)) : item
+    return [name, items.map(withPort).join(',')]
   })
   return { ...settings, ...Object.fromEntries(listenerEntries) }
 }

@@ -13,6 +13,19 @@ test('the ports of all listeners are found', () => {
   expect(configuredPorts(settings)).toEqual([19_092, 29_092, 18_080, 18_081, 19_093])
 })
 
+test.each(['', ':', 'http://', 'http://:', 'localhost:', '[::1]:', 'http://10.0.0.10:'])(
+  'the port after %j is found, and replaced only if it is 0',
+  async prefix => {
+    const fixed = { 'admin.listener': `${prefix}18080` }
+    expect(configuredPorts(fixed)).toEqual([18_080])
+    const [unchanged, chosen = {}] = await withFreePorts([fixed, { 'admin.listener': `${prefix}0` }])
+    expect(unchanged).toEqual(fixed)
+    const [port] = configuredPorts(chosen)
+    expect(port).toBeGreaterThan(0)
+    expect(chosen).toEqual({ 'admin.listener': `${prefix}${port}` })
+  }
+)
+
 test('no broker is given a port that the settings of a broker name', async () => {
   // Half of the range of free ports, so that 40 unchecked choices would almost certainly hit one.
   const named = Array.from({ length: 10_000 }, (_, index) => 10_000 + 2 * index)
