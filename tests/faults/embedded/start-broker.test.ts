@@ -224,6 +224,18 @@ test.each([
   expect(portOf(second[field])).not.toBe(port)
 })
 
+test('the last admin port is not reused if the Kafka listener has just been given that port', async () => {
+  const dataDir = newDataDir()
+  await (await start({ dataDir })).stop()
+  const file = path.join(dataDir, '.embedded/broker.json')
+  const record = JSON.parse(fs.readFileSync(file, 'utf8'))
+  const { admin } = record.ports
+  fs.writeFileSync(file, JSON.stringify({ ...record, ports: { kafka: admin, admin } }))
+  const { bootstrap, adminUrl } = await start({ dataDir })
+  expect(portOf(bootstrap)).toBe(admin)
+  expect(portOf(adminUrl)).not.toBe(admin)
+})
+
 test('it reads STREAMBUS_ variables, and not those of Kafka', async () => {
   vi.stubEnv('STREAMBUS_ADMIN_METRICS_OPEN', 'true')
   vi.stubEnv('KAFKA_SASL_ENABLED_MECHANISMS', 'PLAIN')

@@ -96,10 +96,9 @@ async function choosePorts({ dataDir, settings }: StartRequest, own: Config): Pr
     lastPort !== undefined && !taken.includes(lastPort) && (await isPortFree(lastPort))
       ? lastPort
       : freePortExcept(taken)
-  return {
-    kafka: settings.port ?? (await choose(last?.kafka)),
-    admin: settings.adminPort ?? (await choose(last?.admin))
-  }
+  const kafka = settings.port ?? (await choose(last?.kafka))
+  taken.push(kafka)
+  return { kafka, admin: settings.adminPort ?? (await choose(last?.admin)) }
 }
 
 /** The ports of the listeners that the application has configured. */
