@@ -133,7 +133,7 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     name: "a new primary assigns the old primary's last schema ids",
     file: 'http/schema-registry/mirrored-schemas.ts',
     within: 'handleWithMirrors',
-    text: 'wasStandby(image)',
+    text: 'image?.mirrors.wasStandby === true',
     replacement: 'false',
     mirror: ['standby', 'forced', 'reversal', 'schemas']
   },

@@ -6,6 +6,7 @@ import { QuotaTable } from '../security/quota/quota-table.ts'
 import { ScramTable } from '../security/sasl/scram-table.ts'
 import { type BalanceState, INITIAL_BALANCE, withoutBroker } from './balance-state.ts'
 import {
+  isStandbyRecord,
   type MirrorFieldRecord,
   MirrorTable,
   type MirrorTableRecord,
@@ -183,8 +184,9 @@ export class MetadataState implements MetadataImage {
     const deletedTopicIds = [...this.#deletedTopicIds]
     // A restored cluster must know of these deletions, or it would keep the topics' share group state forever.
     if (!withRetained) for (const { topic } of this.retained.all()) deletedTopicIds.push(topic.id)
-    const deletionFields = deletedTopicIds.length === 0 ? {} : { deletedTopicIds }
-    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...deletionFields })
+    const { wasStandby } = this.mirrors
+    const history = { ...(deletedTopicIds.length > 0 && { deletedTopicIds }), ...(wasStandby && { wasStandby }) }
+    if (this.clusterId !== '') records.push({ type: 'cluster', clusterId: this.clusterId, ...history })
     const { protocolVersion: version, initialVersion } = this
     if (version > 0) records.push({ type: 'protocol-version', version, ...(initialVersion > 0 && { initialVersion }) })
     const brokers = [...this.brokers.values()]
@@ -260,9 +262,7 @@ export class MetadataState implements MetadataImage {
   apply(record: MetadataRecord): string | null {
     switch (record.type) {
       case 'cluster':
-        this.clusterId = record.clusterId
-        for (const id of record.deletedTopicIds ?? []) this.#rememberDeleted(id)
-        return null
+        return this.#setCluster(record)
       case 'protocol-version':
         this.protocolVersion = record.version
         this.initialVersion = record.initialVersion ?? this.initialVersion
@@ -328,6 +328,13 @@ export class MetadataState implements MetadataImage {
     }
   }
 
+  #setCluster(record: Extract<MetadataRecord, { type: 'cluster' }>): null {
+    this.clusterId = record.clusterId
+    for (const id of record.deletedTopicIds ?? []) this.#rememberDeleted(id)
+    this.mirrors.wasStandby ||= record.wasStandby === true
+    return null
+  }
+
   #applySecurityRecord(
     record: Extract<MetadataRecord, { type: 'acl' | 'acl-removed' | 'scram-user' | 'quota' }>
   ): null {
@@ -339,6 +346,7 @@ export class MetadataState implements MetadataImage {
   }
 
   #applyMirrorRecord(record: MirrorTableRecord | MirrorFieldRecord): string | null {
+    this.mirrors.wasStandby ||= isStandbyRecord(record)
     if (!('topicId' in record) || record.type === 'mirror-partition') return this.mirrors.apply(record)
     const topic = this.topicById(record.topicId)
     assert(topic !== undefined, 'a mirror record belongs to a topic')

@@ -84,7 +84,20 @@ export function standbyBrokerIds({
   return [...brokers.values()].filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId)
 }
 
+/**
+ * Whether only a standby, or a former one, has this record. A snapshot of an earlier release lacks `wasStandby`, and
+ * may have just the topics of a deleted mirror.
+ */
+export function isStandbyRecord(record: MirrorTableRecord | MirrorFieldRecord): boolean {
+  // A primary has a paused mirror during a switch, which may still be cancelled.
+  if (record.type === 'mirror-link') return record.link?.isStandby === true && !record.link.isPaused
+  if (record.type === 'mirror-cut') return record.cut !== null
+  return record.type === 'mirror-topic' && record.mirror?.promotion?.groups !== undefined
+}
+
 export class MirrorTable {
+  /** Whether this cluster has ever been a standby. Stays true after the mirror and its topics are deleted. */
+  wasStandby = false
   readonly links = new Map<string, MirrorLink>()
   /** By mirror name and group id. */
   readonly movedGroups = new Map<string, Map<string, MovedGroup>>()
@@ -112,6 +125,7 @@ export class MirrorTable {
   }
 
   clear(): void {
+    this.wasStandby = false
     for (const table of [this.links, this.movedGroups, this.sourceLogs, this.userCopies]) table.clear()
   }
 }

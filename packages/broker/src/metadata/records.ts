@@ -120,8 +120,13 @@ export interface Undeletion {
 
 /** What the metadata log holds. The state of the cluster is these records, applied in order. */
 export type MetadataRecord =
-  /** Sets the cluster id. Only snapshots have `deletedTopicIds`, oldest first. */
-  | { readonly type: 'cluster'; readonly clusterId: string; readonly deletedTopicIds?: readonly string[] }
+  /** Sets the cluster id. Only snapshots have `deletedTopicIds`, oldest first, and `MirrorTable.wasStandby`. */
+  | {
+      readonly type: 'cluster'
+      readonly clusterId: string
+      readonly deletedTopicIds?: readonly string[]
+      readonly wasStandby?: boolean
+    }
   /** Every broker supports this inter-broker protocol version, and may use it from now on. */
   | { readonly type: 'protocol-version'; readonly version: number; readonly initialVersion?: number }
   /** A broker registers. `isClean`: it had a clean shutdown, so its partitions keep their leader epochs. */

@@ -134,7 +134,10 @@ const balance = struct({
 
 /** Metadata records by wire name. The controller writes one only when the cluster's version has reached `since`. */
 export const RECORDS = {
-  cluster: { since: 0, shape: struct({ clusterId: string, deletedTopicIds: optional(array(string)) }) },
+  cluster: {
+    since: 0,
+    shape: struct({ clusterId: string, deletedTopicIds: optional(strings), wasStandby: optional(boolean) })
+  },
   'protocol-version': { since: 1, shape: struct({ version: number, initialVersion: since(4, number) }) },
   broker: { since: 0, shape: struct({ ...broker, epoch: optional(number) }) },
   'broker-state': { since: 0, shape: struct(brokerState) },

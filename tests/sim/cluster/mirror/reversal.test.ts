@@ -1,9 +1,11 @@
 // `mirror switch` and `mirror rejoin` make a primary the standby of its former standby.
+
 import { createAcls, viaAnyBroker } from '@streambus/admin'
 import { alterShareOffsets, commitOffsets, coordinatorOf, fetchCommitted, fetchShareOffsets } from '@streambus/client'
 import {
   alterMirrorApi,
   CLEANUP_PAUSE,
+  controlMirrorApi,
   DELETION_PROTECTION,
   offsetCommitApi,
   offsetFetchApi,
@@ -11,7 +13,9 @@ import {
   shareGroupHeartbeatApi
 } from '@streambus/protocol'
 import { expect, test } from 'vitest'
+import { purge } from '../../../faults/safety/deleted-topics.ts'
 import { errorName, type PartitionRef, retrying } from '../../../faults/safety/session.ts'
+import { forceSnapshot } from '../force-snapshot.ts'
 import { createPartition, replicaOn, startServing, valuesOf } from '../partition-script.ts'
 import { mirrorRejoin, mirrorSwitch } from '../parts.ts'
 import { callRegistry, schemaNamed } from '../registry-client.ts'
@@ -122,6 +126,7 @@ test('a switch waits for an open transaction, and cancels itself if that does no
     const { from, to } = await mirrorOrders(sim, STANDBY)
     const end = await beginTransaction(source, from, 't')
     expect(await run(target, mirrorSwitch, { wait: 1_000 })).toMatch(/open transaction.*was cancelled/)
+    expect(source.image.mirrors.wasStandby).toBe(false)
     await source.produce(from, ['c'])
     const switched = run(target, mirrorSwitch)
     await untilState(source, 'demoted')
@@ -439,18 +444,28 @@ test("a switch does not read the standby's oldest records from the object store"
   })
 })
 
-test('after a planned promotion and a rejoin, the new primary reuses no id that the old one has assigned late', () =>
-  withSimMirror({ source: { brokers: 1 }, target: { brokers: 1 } }, async sim => {
-    const { source, target } = sim
-    const register = async (cluster: SimCluster, name: string) =>
-      (await callRegistry(cluster, 1, `POST /subjects/${name}/versions`, schemaNamed(name))).body.id
-    await source.admin.createTopic({ name: 'orders', assignment: [[1]] })
-    await register(source, 'Copied')
-    await sim.createMirror({ isStandby: true })
-    await target.sleep(7_000)
-    expect((await promote(sim)).error).toBe('NONE')
-    expect(await register(source, 'Late')).toBe(2)
-    await run(target, mirrorRejoin)
-    expect(target.image.mirrors.links.size).toBe(0)
-    expect(await register(target, 'New')).toBeGreaterThan(2)
-  }))
+test.each(['a rejoin', 'mirror delete'])(
+  'after %s, a former standby reuses no schema id, even without its topics',
+  end =>
+    withSimMirror({ source: { brokers: 1 }, target: { brokers: 1 } }, async sim => {
+      const { source, target } = sim
+      const register = async (cluster: SimCluster, name: string) =>
+        (await callRegistry(cluster, 1, `POST /subjects/${name}/versions`, schemaNamed(name))).body.id
+      await source.admin.createTopic({ name: 'orders', assignment: [[1]] })
+      await register(source, 'Copied')
+      await sim.createMirror({ isStandby: true })
+      await target.sleep(7_000)
+      if (end === 'mirror delete') await target.send(controlMirrorApi, { name: 'main', action: 'delete' })
+      expect((await promote(sim, { isForced: end === 'mirror delete' })).error).toBe('NONE')
+      expect(await register(source, 'Late')).toBe(2)
+      if (end === 'a rejoin') await run(target, mirrorRejoin)
+      expect(target.image.mirrors.links.size).toBe(0)
+      const { topic } = partitionOf(target, 'orders')
+      expect(await target.admin.deleteTopic(topic)).toBe('NONE')
+      await purge(target.session(), topic)
+      await forceSnapshot(target)
+      await target.stop('kill', 1)
+      await startServing(target, 1)
+      expect(await register(target, 'New')).toBeGreaterThan(2)
+    })
+)

@@ -16,7 +16,8 @@ export async function handleWithMirrors(
 ): Promise<RegistryResponse> {
   // A promoted mirror counts too: after a forced promotion, its source may have ids that were never imported.
   const links = [...(image?.mirrors.links.values() ?? [])].filter(link => link.schemaRegistry !== 'none')
-  const hashesIds = request.method === 'POST' && (links.length > 0 || wasStandby(image))
+  // A rejoin deletes a standby's mirror, but the old primary keeps the ids that it assigned after the last import.
+  const hashesIds = request.method === 'POST' && (links.length > 0 || image?.mirrors.wasStandby === true)
   const response = await handle(hashesIds ? { ...request, hashesIds } : request)
   // A record can be copied before its schema, and deserializers treat 404 as final. A standby's cuts wait for schemas.
   const copying = links.filter(link => !link.isPromoted && !link.isStandby)
@@ -25,13 +26,4 @@ export async function handleWithMirrors(
   const retried = await handle(request)
   if (isComplete || retried.status !== 404) return retried
   return registryError(503, 'a mirror may not have copied this schema yet: try again, or see `streambus mirror status`')
-}
-
-/**
- * Whether this cluster was a standby. A rejoin deletes the mirror here, but the old primary keeps the ids that it
- * assigned after the last import. No promotion fences its registry.
- */
-function wasStandby(image: MetadataImage | undefined): boolean {
-  for (const { mirror } of image?.topics() ?? []) if (mirror?.promotion?.groups !== undefined) return true
-  return false
 }
