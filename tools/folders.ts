@@ -104,7 +104,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/broker/src/tiered': 'Tiered storage: uploads of segments, and reads from the object store',
   'packages/broker/src/job-ids': 'Deduplicates and looks up jobs by id on the partition leader',
   'packages/broker/src/share': 'Share partitions: record acquisition and acknowledgement on the leader',
-  'packages/broker/src/share/retention': 'Keeps unfinished jobs from retention, until the disk is almost full',
+  'packages/broker/src/share/retention': 'Keeps unfinished jobs from retention',
   'packages/broker/src/cluster-view': 'Read-only views of this broker and of the whole cluster',
   'packages/broker/src/cluster-view/diagnosis': 'Gathers the findings of all brokers into one diagnosis',
   'packages/broker/src/cluster-view/history': "Keeps and replicates the cluster's history of events",

@@ -2,6 +2,7 @@
 import { type Clock, DiskError } from '@streambus/base'
 import { HEADER_BYTES, readBaseOffset, readLastOffset, readSizeInBytes } from '@streambus/protocol/records'
 import { LogCorrupt } from './errors.ts'
+import { INDEX_KINDS } from './file-names.ts'
 import type { ReadBufferPool, ReadOptions, ReadResult, ReportingLogOptions } from './log-options.ts'
 import type { LogReporter } from './log-reporter.ts'
 import { type CorruptionListener, ReadVerifier } from './read-verifier.ts'
@@ -55,9 +56,14 @@ export class LogReader implements ReadHost {
     try {
       yield* this.#verification.verifier.all(stepBytes)
     } catch (error) {
-      if (isCorruption(error)) this.#reportCorruption(error)
+      if (isCorruption(error) || isOpenFailure(error)) this.#reportCorruption(error)
       else if (!(error instanceof DiskError)) throw error
     }
+  }
+
+  /** Throws the errors of `attempt` if the segment with `offset` is read-only, and so cannot be truncated. */
+  checkWritable(offset: number): void {
+    this.attempt(() => this.#segments.all[this.#segments.floorIndex(offset)]?.checkWritable())
   }
 
   /** The exact size of the batches in an offset range. Reads only headers. Throws the errors of `attempt`. */
@@ -84,6 +90,7 @@ export class LogReader implements ReadHost {
         this.#reportCorruption(error)
         throw error
       }
+      if (isOpenFailure(error)) this.#reportCorruption(error)
       const segment = isCorruption(error) ? this.#segments.takeOffline(error.path, error) : null
       if (segment !== null) {
         this.#reporter.rangeOffline(segment.path, segment.baseOffset, segment.endOffset, error as Error)
@@ -127,7 +134,7 @@ export class LogReader implements ReadHost {
   }
 
   #reportCorruption(error: LogCorrupt | DiskError): boolean {
-    const segment = this.#segments.all.find(({ path }) => path === error.path)
+    const segment = this.#segments.all.find(each => isFileOf(each, error))
     return segment !== undefined && this.#verification?.listener(error, segment.endOffset) === true
   }
 
@@ -173,6 +180,15 @@ function isInOrder(batches: Buffer, { baseOffset, endOffset }: Segment): boolean
     nextOffset = readLastOffset(batches, position) + 1
   }
   return nextOffset <= endOffset
+}
+
+function isOpenFailure(error: unknown): error is DiskError {
+  return error instanceof DiskError && error.operation === 'open'
+}
+
+/** A read also fails if it cannot open one of the segment's indexes. */
+function isFileOf(segment: Segment, { path }: LogCorrupt | DiskError): boolean {
+  return path === segment.path || INDEX_KINDS.some(kind => path === segment.pathOf(kind))
 }
 
 /** Whether an error shows corrupt or unreadable data, as opposed to a temporary lack of file descriptors. */

@@ -403,6 +403,7 @@ export class Log {
   truncateTo(offset: number): void {
     if (offset >= this.logEndOffset) return
     if (offset <= this.#layout.segments.first.baseOffset) return this.restartAt(offset)
+    if (this.#truncationError === null) this.#reader.checkWritable(offset - 1)
     this.#truncate(() => {
       this.#reader.attempt(() => checkBoundary(this.#layout.segments, offset))
       this.#layout.truncateTo(offset, this.#clock.wallMs())

@@ -12,7 +12,7 @@ const CHUNK_BYTES = 256 * 1024
 /** How long a verification stays valid. Bit rot can corrupt a batch later. */
 const VERIFICATION_TTL_MS = 3_600_000
 
-/** Called for corrupt or unreadable records. Returns true to withhold them from the reader. */
+/** Called for corrupt records, and if their segment cannot be opened or read. Returns true to withhold corrupt ones. */
 export type CorruptionListener = (error: Error, endOffset: number) => boolean
 
 interface VerifiedRange {

@@ -36,6 +36,24 @@ export const REPLICA_MUTANTS: readonly NamedMutant[] = [
     replacement: 'true'
   },
   {
+    id: 'incomplete-1',
+    name: 'a replica that cannot open a segment stays in the ISR',
+    file: 'replica/faulty-replicas.ts',
+    within: 'checkSegments',
+    text: 'replicas.length === 1',
+    replacement: 'true',
+    cluster: ['open-errors']
+  },
+  {
+    id: 'incomplete-2',
+    name: 'retention deletes unfinished jobs',
+    file: 'replica/bounds/bounds.ts',
+    within: 'retentionEndOf',
+    text: 'limits.keepsJobs',
+    replacement: 'false',
+    cluster: ['disk-pressure']
+  },
+  {
     id: 'p5',
     name: 'the balancer repeats a move that has filled a disk',
     file: 'controller/balance/balancer.ts',

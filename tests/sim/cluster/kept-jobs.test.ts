@@ -166,34 +166,38 @@ test('a standby follows its source, and keeps unfinished jobs after its promotio
     expect(await logStarts(target, to)).toEqual([6])
   }))
 
-test('an almost full disk loses only its oldest expired jobs, which is a finding', () =>
+test('a full disk keeps its unfinished jobs, and frees their space once they are finished or given up', () =>
+  withSimCluster(
+    { brokers: 5, settings: { ...settings, 'log.retention.check.interval.ms': '300000' } },
+    async cluster => {
+      const followed = await filled(cluster, [5, 4, 3], {}, 'followed')
+      const sole = await filled(cluster, [4], {}, 'sole')
+      cluster.machine(4).fillDisk('/nothing/')
+      expect([await logStarts(cluster, followed), await logStarts(cluster, sole)]).toEqual([[0], [0]])
+      expect(replicaOn(cluster, sole, 4)?.directory.rejection).toContain('writes are rejected')
+      await startAt(cluster, 'g', sole, 4)
+      expect(await logStarts(cluster, sole)).toEqual([4])
+      await cluster.admin.setConfig(sole.topic, KEEP_JOBS_SETTING, 'false')
+      expect(await logStarts(cluster, sole)).toEqual([8])
+    }
+  ))
+
+test.for([
+  { finished: 2, resyncs: true },
+  { finished: 6, resyncs: false }
+])('a follower that lacks old jobs resyncs only if they are unfinished: %o', ({ finished, resyncs }) =>
   withSimCluster(FIVE, async cluster => {
-    const [older, newer] = [await filled(cluster, [4, 5], {}, 'older'), await filled(cluster, [4], {}, 'newer')]
-    const fresh = await filled(cluster, [4], { 'retention.ms': '3600000' }, 'fresh')
-    const followed = await filled(cluster, [5, 4], {}, 'followed')
-    await startAt(cluster, 'g', older, 2)
-    await cluster.sleep(EXPIRY_MS)
-    const startsOn = (id: number) =>
-      [older, newer, fresh, followed].map(each => replicaOn(cluster, each, id)?.clientLogStart)
-    const { partitions, directories, jobRetention } = cluster.machine(4).running!
-    jobRetention.evict(directories[0]!, partitions.find('older', 0)!.log.sizeBytes + 1)
-    await cluster.sleep(3_000)
-    expect(startsOn(4)).toEqual([8, 2, 0, 0])
-    const freeSpace = cluster.machine(4).fillDisk('/nothing/')
-    await cluster.sleep(3_000)
-    freeSpace()
-    expect([startsOn(4), startsOn(5)]).toEqual([
-      [8, 8, 0, 8],
-      [8, undefined, undefined, 0]
-    ])
-    const evictions = await findings(cluster, 'queue-jobs-evicted')
-    expect(
-      evictions.map(({ subject, evidence }) => `${subject.name} ${/\d+ expired/.exec(evidence[0]!)?.[0]}`).sort()
-    ).toEqual(['followed 8 expired', 'newer 8 expired', 'older 6 expired'])
-    expect(await findings(cluster, 'queue-jobs-deleted')).toMatchObject([
-      { evidence: ['Topic older lost 6 unfinished jobs.'] }
-    ])
-  }))
+    const jobs = await filled(cluster, [3, 4, 5], { 'retention.ms': '-1' })
+    await startAt(cluster, 'g', jobs, finished)
+    await cluster.healed()
+    // What release 0.3.0 did on an almost full disk.
+    replicaOn(cluster, jobs, 4)!.moveLogStart(6)
+    await cluster.stop('graceful', 4)
+    await startServing(cluster, 4)
+    expect(await logStarts(cluster, jobs)).toEqual(resyncs ? [0] : [0, 6])
+    await untilIsr(cluster, jobs, [3, 4, 5])
+  })
+)
 
 test.for(['retention', 'DeleteRecords'])('jobs that %s deletes without a worker are a finding', how =>
   withSimCluster(FIVE, async cluster => {

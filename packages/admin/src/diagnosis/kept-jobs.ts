@@ -38,7 +38,7 @@ function keptJobsFinding({ topic, partition, bytes, overdueMs, holder }: KeptJob
     evidence: [
       `Partition ${partition} keeps ${formatBytes(bytes)} beyond its retention${overdueText}.`,
       reason,
-      'A broker whose disk is almost full deletes these records.'
+      'If these records fill a disk, its broker rejects writes.'
     ],
     next,
     topics: [topic],
@@ -54,6 +54,7 @@ function explanationOf(holder: KeptJobs['holder']): [reason: string, next: strin
   return [`Share group ${holder.groupId} has not finished the oldest of these records.`, next]
 }
 
+/** @deprecated Only brokers of release 0.3.0 evict jobs. */
 export function evictedJobsFinding(topic: string, brokerId: number, recordCount: number): Observation {
   const records = `${counted(recordCount, 'expired record')} that it had kept for unfinished jobs`
   return finding({
@@ -94,7 +95,7 @@ export function deletedJobsFindings(
       subject: { kind: 'queue', name: groupId },
       title: `Queue ${groupId}: unfinished jobs were deleted`,
       evidence,
-      next: `Add the jobs again. ${remedy} If it is set, look for a full disk, DeleteRecords or compaction.`,
+      next: `Add the jobs again. ${remedy} If it is set, look for DeleteRecords or compaction.`,
       topics: [...byTopic.keys()],
       holdMs: 0
     })

@@ -190,7 +190,7 @@ export const TOPIC_SETTINGS = {
   'streambus.retention.keep.unfinished.jobs': topicOnly(
     boolean({
       default: false,
-      doc: 'Retention, by time or size, deletes only records that every share group of the topic has finished, and none while it has no share group, unless the disk is almost full.'
+      doc: 'Retention, by time or size, deletes only records that every share group of the topic has finished, and none while it has no share group.'
     })
   ),
   'streambus.value.schema.validation': topicOnly(

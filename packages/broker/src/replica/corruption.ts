@@ -1,4 +1,5 @@
 // Decides the next repair step for a corrupt replica, so that no committed record is lost.
+import { DiskError } from '@streambus/base'
 import type { PartitionImage } from '../metadata/image.ts'
 import { effectiveMinInSync, type MinInSyncSetting } from '../metadata/min-in-sync.ts'
 
@@ -18,6 +19,14 @@ export type ReplicaRepairState = 'not-fetched' | 'fetching' | 'withdrawing' | 'w
  * `replace`: the replica can no longer be elected, so it may be reset and resynced. `keep`: no action for now.
  */
 export type RepairStep = 'keep' | 'withdraw' | 'resign' | 'yield' | 'replace'
+
+/** The errors of `open` that concern the file itself, so that a new copy of the log repairs them. */
+const FILE_ERROR_CODES = ['EACCES', 'ENOENT']
+
+/** Whether a segment is presumably intact, and cannot be opened for a reason that may pass, such as EMFILE. */
+export function isTransientOpenError(error: Error): boolean {
+  return error instanceof DiskError && error.operation === 'open' && !FILE_ERROR_CODES.includes(error.code)
+}
 
 export interface CorruptReplica {
   readonly nodeId: number

@@ -1,8 +1,9 @@
 // Keeps track of this broker's offline and corrupt replicas, so that finding them does not visit the healthy ones.
+import { DiskError } from '@streambus/base'
 import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
-import { nextRepairStep, type RepairStep } from './corruption.ts'
+import { isTransientOpenError, nextRepairStep, type RepairStep } from './corruption.ts'
 import type { HostedPartition, TopicEntry } from './hosted-partition.ts'
 import type { Replica } from './replica.ts'
 
@@ -36,6 +37,8 @@ export class FaultyReplicas {
   readonly #corruptLogs = new Map<string, CorruptLog>()
   /** Topics that have had an offline replica. */
   readonly #offlineTopics = new Set<TopicEntry>()
+  /** The open replicas that have had a transient error in opening a segment. */
+  readonly #suspects = new Set<Replica>()
 
   constructor(options: FaultyReplicasOptions, topicsById: ReadonlyMap<string, TopicEntry>) {
     this.#options = options
@@ -49,6 +52,40 @@ export class FaultyReplicas {
 
   readonly addCorrupt = ({ topicId, index }: Replica): void => {
     this.#corruptLogs.set(keyOf(topicId, index), { topicId, index })
+  }
+
+  readonly addSuspect = (replica: Replica): void => void this.#suspects.add(replica)
+
+  /**
+   * Tries to open each segment of a replicated log, and returns the error if the replica must go offline. It stays
+   * online while no other ISR member could serve its other records, and for the steps of a resync.
+   */
+  checkSegments(replica: Replica, { replicas, leader, isr }: PartitionImage): DiskError | null {
+    this.#suspects.delete(replica)
+    if (replicas.length === 1) return null
+    replica.watchCorruption()
+    try {
+      const { log } = replica
+      log.lookUp(({ all }) => all.forEach(each => each.endOffset > log.logStartOffset && each.checkReadable()))
+      return null
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      const hasSuccessor = leader >= 0 && isr.some(id => id !== this.#options.nodeId)
+      return isTransientOpenError(error) && hasSuccessor && !replica.needsResync ? error : null
+    }
+  }
+
+  /** The replicas that still cannot open a segment, and must go offline. */
+  *unopenable(): IterableIterator<readonly [Replica, DiskError]> {
+    // A failed check adds its replica to the set again.
+    for (const replica of Array.from(this.#suspects)) {
+      const image = this.#topicsById.get(replica.topicId)?.image.partitions[replica.index]
+      if (image === undefined || replica.isClosed) this.#suspects.delete(replica)
+      else if (replica.hasOtherIsrMember && !replica.needsResync && !replica.directory.isStalled) {
+        const error = this.checkSegments(replica, image)
+        if (error !== null) yield [replica, error]
+      }
+    }
   }
 
   addUnreadable(topicId: string, { index, leaderEpoch }: PartitionImage): void {

@@ -236,6 +236,11 @@ export class ReplicaManager {
     }
   }
 
+  /** Takes the replicas that cannot open a segment offline, until `retryOffline` can open all their segments. */
+  closeUnopenableReplicas(): void {
+    for (const [{ topic, index }, error] of this.#faulty.unopenable()) this.#takeOffline(topic, index, error)
+  }
+
   in(directory: LogDirectory): Iterable<Replica> {
     return this.#opener.in(directory)
   }
@@ -476,10 +481,14 @@ export class ReplicaManager {
     try {
       const remote = this.#remoteOf(entry.id, index)
       for (const undeleted of this.retained.reinstate(entry.image, index)) this.#opener.recoverUndeleted(...undeleted)
-      const options = { remote, onCorruption: this.#faulty.addCorrupt, onActive: this.#active.add }
+      const { addCorrupt: onCorruption, addSuspect: onOpenError } = this.#faulty
+      const options = { remote, onCorruption, onOpenError, onActive: this.#active.add }
       const replica = this.#opener.open(entry, image, settings, options)
       const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
-      return this.#tryApplyRole(entry, hosted, image)
+      const openError = this.#faulty.checkSegments(replica, image)
+      if (openError === null) return this.#tryApplyRole(entry, hosted, image)
+      this.#closeForRecovery(entry, hosted, openError)
+      return null
     } catch (error) {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error

@@ -98,7 +98,7 @@ export class ReplicaOpener {
     { image: topic, reporter }: TopicEntry,
     image: PartitionImage,
     settings: TopicSettings,
-    options: Pick<ReplicaOptions, 'remote' | 'onCorruption' | 'onActive'>
+    options: Pick<ReplicaOptions, 'remote' | 'onCorruption' | 'onOpenError' | 'onActive'>
   ): Replica {
     const { disk, clock, nodeId, onDeletable } = this.#options
     const { index } = image

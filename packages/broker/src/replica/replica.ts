@@ -26,6 +26,7 @@ import type { RemoteLog } from '../metadata/remote-table.ts'
 import { type Bounds, boundsOf, readEndOf, readStartOf, stableEndOf } from './bounds/bounds.ts'
 import { deleteLocalRecords } from './bounds/enforce.ts'
 import { keepsLess, NO_LIMITS, type PartitionLimits } from './bounds/limits.ts'
+import { isTransientOpenError } from './corruption.ts'
 import { DiscardedRecords } from './discarded-records.ts'
 import { isRetentionShorter, localRetention } from './local-retention.ts'
 import type { DirectoryState } from './log-dirs/directory-state.ts'
@@ -53,6 +54,8 @@ export interface ReplicaOptions {
   readonly onDeletable?: (replica: Replica) => void
   /** Called each time that corruption is found. Default: it is not repaired. */
   readonly onCorruption?: (replica: Replica) => void
+  /** Called when a segment cannot be opened for a reason that may pass. */
+  readonly onOpenError?: (replica: Replica) => void
   /** Called when the replica has changed in a way that a periodic check may have to see. */
   readonly onActive?: (replica: Replica) => void
   /** The segments in the object store when the replica is opened. Default: none. */
@@ -84,6 +87,7 @@ export class Replica extends ReplicaState {
   readonly #disk: Disk | null
   readonly #onDeletable: ReplicaOptions['onDeletable']
   readonly #onCorruption: ReplicaOptions['onCorruption']
+  readonly #onOpenError: ReplicaOptions['onOpenError']
   readonly #onActive: ReplicaOptions['onActive']
   #log: Log
   #directory: DirectoryState
@@ -119,6 +123,7 @@ export class Replica extends ReplicaState {
     this.#disk = options.disk ?? null
     this.#onDeletable = options.onDeletable
     this.#onCorruption = options.onCorruption
+    this.#onOpenError = options.onOpenError
     this.watermark = initialWatermark(options.log, options.committedOffset)
     this.#onActive = options.onActive
     this.#listenTo(options.log)
@@ -339,7 +344,8 @@ export class Replica extends ReplicaState {
    */
   watchCorruption(): void {
     this.#log.onCorruption((error, endOffset) => {
-      this.markCorrupt(error, endOffset)
+      if (isTransientOpenError(error)) this.#onOpenError?.(this)
+      else this.markCorrupt(error, endOffset)
       return !this.isSoleReplica
     })
   }

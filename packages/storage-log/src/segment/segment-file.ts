@@ -1,5 +1,5 @@
 // The file handle of a segment: opened on demand, closed to free descriptors, and kept open for streamed reads.
-import { assert, type Disk, DiskError, type DiskFile } from '@streambus/base'
+import { assert, type Disk, DiskError, type DiskFile, type OpenOptions } from '@streambus/base'
 import { isOutOfDescriptors, LogCorrupt, RecordsGone } from '../errors.ts'
 import type { OpenFile, OpenFiles } from './open-files.ts'
 import { NOT_CACHED } from './tail-cache.ts'
@@ -12,7 +12,12 @@ export interface SegmentFileOptions {
   readonly onEvicted: () => void
   /** Called when the handle cannot be evicted until the file is fsynced. */
   readonly onSyncNeeded: () => void
+  /** Whether the file is only read, so that it needs no write permission. Default: false. */
+  readonly isSealed?: () => boolean
 }
+
+/** The errors of opening a read-only file for writing. Windows and immutable files give EPERM. */
+const READ_ONLY_CODES = ['EACCES', 'EPERM']
 
 /** A data file kept open for a streamed read. It stays readable even if the segment is deleted or replaced. */
 export interface BorrowedFile {
@@ -31,6 +36,8 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   path: string
   readonly #options: SegmentFileOptions
   #handle: DiskFile | null = null
+  /** Why `#handle` is read-only, or null if it is writable. */
+  #writeError: DiskError | null = null
   /** The number of writes so far. `#syncedWrites` counts those that a completed fsync covers. */
   #writes = 0
   #syncedWrites = 0
@@ -64,13 +71,36 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   }
 
   #open(): DiskFile {
+    try {
+      return this.#openWith({})
+    } catch (error) {
+      const mayBeReadOnly = error instanceof DiskError && READ_ONLY_CODES.includes(error.code)
+      if (!mayBeReadOnly || this.#options.isSealed?.() !== true) throw error
+      const handle = this.#openWith({ readOnly: true })
+      this.#writeError = error
+      return handle
+    }
+  }
+
+  #openWith(options: OpenOptions): DiskFile {
     const { disk, openFiles } = this.#options
     try {
-      return disk.open(this.path)
+      return disk.open(this.path, options)
     } catch (error) {
       if (!isOutOfDescriptors(error) || !openFiles.makeRoom()) throw error
-      return disk.open(this.path)
+      return disk.open(this.path, options)
     }
+  }
+
+  /** Throws DiskError unless the file can be opened. Does not keep it open. */
+  checkReadable(): void {
+    if (this.#handle === null) this.#openWith({ readOnly: true }).close()
+  }
+
+  /** Opens the file, and throws DiskError if it is read-only. */
+  checkWritable(): void {
+    void this.handle
+    if (this.#writeError !== null) throw this.#writeError
   }
 
   /** Whether a completed fsync covers all writes. */
@@ -208,6 +238,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     if (this.#handle === null || this.#isClosePending) return
     this.#handle.close()
     this.#handle = null
+    this.#writeError = null
     this.#options.openFiles.closed(this)
   }
 }

@@ -84,7 +84,14 @@ export class Segment {
     const pendingPath =
       options.isPending === true ? `${context.directory}/${pendingSegmentName(this.baseOffset)}` : null
     const path = pendingPath ?? this.pathOf('log')
-    this.#file = new SegmentFile({ disk, path, openFiles, onSyncNeeded, onEvicted: () => this.#unloadIndexes() })
+    this.#file = new SegmentFile({
+      disk,
+      path,
+      openFiles,
+      onSyncNeeded,
+      onEvicted: () => this.#unloadIndexes(),
+      isSealed: () => !this.isActive
+    })
     this.#indexes = new SegmentIndexes(this, context)
     if (options.sizeBytes === 0) this.#indexes.reset()
   }
@@ -133,6 +140,16 @@ export class Segment {
   /** The open handle. Do not store it, because it may be evicted. Throws DiskError. */
   get handle(): DiskFile {
     return this.#file.handle
+  }
+
+  /** Throws DiskError unless the data file can be opened. */
+  checkReadable(): void {
+    this.#file.checkReadable()
+  }
+
+  /** Throws DiskError unless the data file can be opened for writing. */
+  checkWritable(): void {
+    this.#file.checkWritable()
   }
 
   pathOf(kind: LogFileKind): string {

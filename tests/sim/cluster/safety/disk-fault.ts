@@ -9,6 +9,7 @@ import { isOnlyCopy } from './forfeits.ts'
 import { checkProgress } from './progress.ts'
 import type { Records } from './replica-state.ts'
 import { drawVictim, type Scene, type Step } from './scene.ts'
+import { checkNoticed, denySegment } from './unopenable-segment.ts'
 
 const WHOLE_DISK: Target = { path: LOG_DIR, class: 'identity', isDirectory: true, directory: null }
 /** Longer than `log.dir.stall.warn.ms`, after which a broker considers its disk stalled. */
@@ -49,6 +50,7 @@ export class DiskFaults {
       ],
       [6, 'rollback', () => (this.#copy === null ? this.#snapshotDisk() : this.rollBack())],
       [4, 'open-errors', () => this.#failOpen(), 'lasting'],
+      [3, 'open-errors', () => this.#failSegment(), 'lasting'],
       [2, 'open-errors', () => this.#failCreation()],
       [1, 'open-errors', () => this.endOpenErrors()],
       [2, 'disk-pressure', () => this.addPressure('full disk'), 'lasting'],
@@ -126,6 +128,23 @@ export class DiskFaults {
     if (random.chance(0.5)) return
     await processes.stop([id], 'kill')
     await processes.startAndWait(id)
+  }
+
+  async #failSegment(): Promise<void> {
+    const { cluster, random, oracle, ledger } = this.#scene
+    const machine = cluster.machine(drawVictim(this.#scene))
+    if (this.#openErrors.has(machine.id)) return
+    // EACCES makes the replica resync, so it counts as the episode's loss of a log.
+    const isLasting = this.#mayLoseData && this.#sparesInternalTopics(machine.id, WHOLE_DISK) && random.chance(0.5)
+    const path = await denySegment(this.#scene, machine, isLasting ? 'EACCES' : 'EMFILE')
+    if (path === null) return
+    this.#openErrors.add(machine.id)
+    if (isLasting)
+      oracle.diskFailed(machine.id, {
+        isDamaged: () => false,
+        destroys: ref => directoryOf(ref) === directoryOf(ledger)
+      })
+    await checkNoticed(this.#scene, machine, path)
   }
 
   /** Adds a partition whose files one broker cannot create. The other replicas must serve it. */

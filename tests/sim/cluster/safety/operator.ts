@@ -1,4 +1,5 @@
 // Runs random admin operations in the background, and keeps the model up to date.
+import { KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { BATCH_LIMIT } from '../../../faults/queues/groups.ts'
 import { Admin, type BalanceChange, type Configs } from '../../../faults/safety/admin.ts'
 import { PartitionLedger } from '../../../faults/safety/ledger.ts'
@@ -355,8 +356,11 @@ export class Operator {
     const minIsr = random.chance(0.3) ? this.#drawMinIsr() : null
     // With `bandwidth`, one segment holds all the bulk data. With `throttle`, a segment holds one bulk batch.
     const segmentBytes = has('bandwidth') ? '65536' : has('throttle') ? '9000' : random.pick(['1024', '1024', '4096'])
+    // Without a share group no job is finished, so the topic must keep its expired records, even on a full disk.
+    const mayBeBacklog = has('disk-pressure') && !has('share-groups') && !has('restore') && plan.version === null
     const configs: Configs = {
       'segment.bytes': segmentBytes,
+      ...(mayBeBacklog && random.chance(0.5) && { [KEEP_JOBS_SETTING]: 'true', 'retention.ms': '100' }),
       ...(plan.hasTightQueueLimits && BATCH_LIMIT),
       ...(has('unclean') && random.chance(0.25) && { 'unclean.leader.election.enable': 'true' }),
       ...(plan.mayLoseUnflushed && (random.chance(0.5) || commitsOnAppend) && { 'flush.policy': 'os' }),

@@ -1,5 +1,4 @@
 // Watches every replica of every partition after each event, and passes the changes to the partitions' histories.
-import { keepsJobs } from '@streambus/protocol'
 import type { Target } from '../../../faults/safety/damage.ts'
 import { labelOf, type PartitionRef } from '../../../faults/safety/session.ts'
 import type { IsrProposal, IsrResponse, PartitionImage, TopicImage } from '../../broker-parts.ts'
@@ -124,8 +123,7 @@ export class Oracle {
         const history = this.find(topic.id, partition.index) ?? this.#create(topic, partition)
         const { configs } = topic
         history.isUncleanAllowed ||= configs.get('unclean.leader.election.enable') === 'true'
-        history.isExpiring ||=
-          configs.has('retention.bytes') || keepsJobs(configs) || configs.has('remote.storage.enable')
+        history.isExpiring ||= configs.has('retention.bytes') || configs.has('remote.storage.enable')
         history.mayLoseUnflushed ||= configs.has('flush.policy')
         history.proposals.update(history.image, partition, image, history.label)
         if (history.image === partition) continue

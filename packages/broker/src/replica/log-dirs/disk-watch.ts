@@ -39,8 +39,8 @@ export interface DiskWatchOptions extends MonitorContext<DiskWatchReporter> {
     /** Starts to erase one replica per step, and yields its size. */
     evict(directory: LogDirectory, isUrgent: boolean): Iterable<number>
   }
-  /** Starts to free `bytes` by deleting expired records that are kept for unfinished jobs. */
-  readonly evictJobs: (directory: LogDirectory, bytes: number) => void
+  /** Called at each check while a log directory rejects writes for lack of space. */
+  readonly onLowSpace: () => void
 }
 
 export class DiskWatch {
@@ -142,7 +142,7 @@ export class DiskWatch {
     let headroomBytes = Number.POSITIVE_INFINITY
     for (const [directory, state] of this.#states) {
       if (this.#evictIfLow(directory, state)) headroomBytes = 0
-      else this.#evictJobsIfUrgent(directory, state)
+      if (state.isOutOfSpace) this.#options.onLowSpace()
     }
     this.#ballastWatch.check()
     for (const { space, state } of this.#monitors) {
@@ -173,16 +173,6 @@ export class DiskWatch {
       if (++count === EVICTIONS_PER_CHECK_MAX) return true
     }
     return false
-  }
-
-  /** Jobs go after the files of deleted topics, and only well below the limit at which the operator is warned. */
-  #evictJobsIfUrgent(directory: LogDirectory, state: DirectoryState): void {
-    const { disk, limits, retained, evictJobs } = this.#options
-    if (state.isStalled || retained.isErasing()) return
-    const space = tryDisk(() => disk.space(directory.path))
-    const urgentBytes = space === null ? 0 : spaceShortage(space, limits()).urgentBytes
-    if (urgentBytes > 0) evictJobs(directory, urgentBytes)
-    else if (state.isOutOfSpace) evictJobs(directory, QUOTA_EVICTION_BYTES)
   }
 
   #checkStalls(): void {

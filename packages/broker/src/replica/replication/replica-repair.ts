@@ -12,7 +12,10 @@ const RETRY_MS = 1_000
 export interface ReplicaRepairOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly nodeId: number
-  readonly partitions: Pick<ReplicaManager, 'corruptPartitions' | 'resetCorruptReplicas' | 'offlineLeaders'>
+  readonly partitions: Pick<
+    ReplicaManager,
+    'corruptPartitions' | 'resetCorruptReplicas' | 'closeUnopenableReplicas' | 'offlineLeaders'
+  >
   /** Proposes an ISR without `nodeId`, which also ends its leadership. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
   /** Whether elections compare logs. If not, a leader that steps down would be elected again. Default: true. */
@@ -49,6 +52,7 @@ export class ReplicaRepair {
       follow(replica, image.leader, image.leaderEpoch)
     }
     partitions.resetCorruptReplicas()
+    partitions.closeUnopenableReplicas()
     for (const leader of partitions.offlineLeaders()) {
       if (!this.#hasSuccessor(leader.image)) continue
       mark('a leader whose log is offline yields')

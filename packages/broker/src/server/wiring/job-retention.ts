@@ -1,5 +1,5 @@
-// Connects the retention of unfinished jobs to the coordinators, the replicas, the log and the diagnosis.
-import { evictedJobsFinding, keptJobsFindings, type Observation } from '@streambus/admin/diagnosis'
+// Connects the retention of unfinished jobs to the coordinators, the replicas and the diagnosis.
+import { keptJobsFindings, type Observation } from '@streambus/admin/diagnosis'
 import { BrokerCalls } from '../../cluster-view/broker-calls.ts'
 import { shareStarts } from '../../coordinator/group/share-state/share-starts.ts'
 import { servicesOf } from '../../rpc/other-brokers.ts'
@@ -12,9 +12,10 @@ import type { Needs } from './running.ts'
 const TIMEOUT_MS = 2_500
 
 export function createJobRetention(
-  { nodeId, clock, tasks, settings, log, repeated }: BrokerContext,
+  { nodeId, clock, tasks, settings }: BrokerContext,
   { controller, partitions, peers, maintenance }: Needs<'controller' | 'partitions' | 'peers' | 'maintenance'>,
-  { groups }: Needs<'coordinators'>['coordinators']
+  { groups }: Needs<'coordinators'>['coordinators'],
+  { reader }: Needs<'data'>['data']
 ): JobRetention {
   const local = { shareStarts: (queries: readonly ShareStartQuery[]) => shareStarts(groups, queries) }
   peers.serve(servicesOf(local satisfies RpcHandlers<'shareStarts'>))
@@ -24,22 +25,15 @@ export function createJobRetention(
     clock,
     tasks,
     partitions,
+    reader,
     image: controller.image,
     shareStarts: (brokerId, queries) => brokers.call(brokerId, 'shareStarts', queries),
     retentionNowMs: () => maintenance.retentionClock.nowMs(),
     retentionCheckMs: () => settings()['log.retention.check.interval.ms'],
-    retainSoon: replica => maintenance.housekeeping.retainSoon(replica),
-    onEvicted({ topic, index: partition }, count) {
-      const message = 'the disk is almost full: deleting expired records that were kept for unfinished jobs'
-      const fields = { event: 'queue_jobs_evicted', topic, partition, count }
-      repeated.remind(`${fields.event} ${topic}`, { log: log.named('disk'), level: 'warn', message, fields })
-    }
+    retainSoon: replica => maintenance.housekeeping.retainSoon(replica)
   })
 }
 
-export function jobRetentionFindings({ nodeId, running }: BrokerContext): Observation[] {
-  const retention = running()?.jobRetention
-  if (retention === undefined) return []
-  const evictions = retention.evictions().map(([topic, count]) => evictedJobsFinding(topic, nodeId, count))
-  return [...keptJobsFindings(retention.kept), ...evictions]
+export function jobRetentionFindings({ running }: BrokerContext): Observation[] {
+  return keptJobsFindings(running()?.jobRetention.kept ?? [])
 }

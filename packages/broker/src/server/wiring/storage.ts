@@ -55,7 +55,7 @@ export function createDiskWatch(context: BrokerContext, needs: DiskWatchNeeds): 
       isErasing: () => partitions().pendingDeletion.replicas > 0,
       evict: (directory, isUrgent) => partitions().evictRetained(directory, isUrgent)
     },
-    evictJobs: (directory, bytes) => context.running()?.jobRetention.evict(directory, bytes),
+    onLowSpace: () => context.running()?.jobRetention.checkUrgently(),
     onStuck: context.onFatal
   })
 }

@@ -91,7 +91,7 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
     fetchSessions: createFetchSessions(context),
     connector: new LocalConnector(),
     ...createQueues(context, { controller, partitions, peers, coordinators, data, configs, lag }),
-    jobRetention: createJobRetention(context, storage, coordinators),
+    jobRetention: createJobRetention(context, storage, coordinators, data),
     ...ids,
     timelines: lag.timelines,
     clusterView: monitoring.clusterView

@@ -1,32 +1,30 @@
 // Tells the replicas of topics that keep unfinished jobs which expired records they may delete. See README.md.
 import type { Clock } from '@streambus/base'
 import { type PeriodicTask, type PeriodicTasks, timeSlicer } from '@streambus/base/scheduling'
-import type { LogDirectory } from '@streambus/storage-log'
-import { isTiered } from '../../replica/bounds/bounds.ts'
 import { type ExpiredSegment, expiredSegments } from '../../replica/bounds/enforce.ts'
 import { waitsForJobs } from '../../replica/bounds/limits.ts'
 import type { Replica } from '../../replica/replica.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import { type FinishedOffset, type FinishedOffsetsOptions, finishedOffsets } from './finished-offsets.ts'
-import { RecentCounts } from './recent-counts.ts'
+import { type FinishedOffset, finishedOffsets } from './finished-offsets.ts'
+import { FollowerCheck, type FollowerCheckOptions } from './follower-check.ts'
 
 /** The interval of checks while a coordinator is unavailable, unless the retention check interval is shorter. */
 const RETRY_MS = 10_000
 /** Lets one check cover a change of many partitions. */
 const SOON_MS = 100
-/** The pause after an eviction, because large files free their space asynchronously. */
-const EVICTION_PAUSE_MS = 2_000
+/** The interval of checks while a disk is almost full. */
+const URGENT_MS = 2_000
+const FOLLOWER_CHECK_MS = 1_000
 const SLICE_MS = 5
 
-export interface JobRetentionOptions extends FinishedOffsetsOptions {
+export interface JobRetentionOptions extends FollowerCheckOptions {
   readonly nodeId: number
   readonly clock: Clock
   readonly tasks: PeriodicTasks
-  readonly partitions: Pick<ReplicaManager, 'all' | 'in'>
+  readonly partitions: Pick<ReplicaManager, 'all' | 'worklist'>
   readonly retentionNowMs: () => number
   readonly retentionCheckMs: () => number
   readonly retainSoon: (replica: Replica) => void
-  readonly onEvicted: (replica: Replica, recordCount: number) => void
 }
 
 /** A replica's expired segments, oldest first, and how far its share groups have come. */
@@ -47,30 +45,32 @@ export interface KeptRecords extends Pick<FinishedOffset, 'holder'> {
 
 export class JobRetention {
   readonly #options: JobRetentionOptions
-  readonly #pacedEviction: ReturnType<PeriodicTasks['paced']>
-  /** The evicted records by topic. */
-  readonly #evicted: RecentCounts
+  readonly #pacedCheck: ReturnType<PeriodicTasks['paced']>
   #task: PeriodicTask | null = null
+  #followerTask: PeriodicTask | null = null
   #kept: readonly KeptRecords[] = []
   #isIncomplete = false
   #isCheckDue = false
 
   constructor(options: JobRetentionOptions) {
     this.#options = options
-    this.#evicted = new RecentCounts(options.clock)
-    this.#pacedEviction = options.tasks.paced({ name: 'job_eviction', isCritical: true, intervalMs: EVICTION_PAUSE_MS })
+    this.#pacedCheck = options.tasks.paced({ name: 'job_retention', isCritical: true, intervalMs: URGENT_MS })
   }
 
   start(): void {
-    const { tasks, retentionCheckMs } = this.#options
+    const { tasks, retentionCheckMs, partitions } = this.#options
     const intervalMs = (): number => Math.min(retentionCheckMs(), this.#isIncomplete ? RETRY_MS : Infinity)
     this.#task = tasks.repeat({ name: 'job_retention', isCritical: true, intervalMs }, async () => {
       await this.check()
     })
+    const followers = new FollowerCheck(this.#options, partitions.worklist())
+    const schedule = { name: 'job_followers', isCritical: true, intervalMs: FOLLOWER_CHECK_MS }
+    this.#followerTask = tasks.repeat(schedule, () => followers.run())
   }
 
   stop(): void {
     this.#task?.stop()
+    this.#followerTask?.stop()
     this.#task = null
   }
 
@@ -87,7 +87,7 @@ export class JobRetention {
     this.#isCheckDue = false
     const expiries = await this.#expiriesOf([...partitions.all()].filter(({ isLeader }) => isLeader))
     const nowMs = retentionNowMs()
-    for (const each of expiries) this.#release(each, finishedEnd(each))
+    for (const each of expiries) this.#release(each)
     this.#isIncomplete = expiries.some(({ holder }) => holder === 'unknown')
     this.#kept = expiries.map(({ replica: { topic, index, settings }, segments, offset, holder }) => {
       const kept = segments.filter(({ endOffset }) => endOffset > offset)
@@ -98,35 +98,14 @@ export class JobRetention {
     return expiries.some(each => finishedEnd(each) > 0)
   }
 
-  /** Starts to free `bytes` in an almost full directory: finished records first, then the oldest expired ones. */
-  evict(directory: LogDirectory, bytes: number): void {
-    if (this.#task !== null) this.#pacedEviction(() => this.#evict(directory, bytes))
+  /** Call while a disk is almost full, so that the jobs that workers finish free their space at once. */
+  checkUrgently(): void {
+    if (this.#task !== null) this.#pacedCheck(async () => void (await this.check()))
   }
 
   /** What the partitions that this broker leads kept beyond their retention at the latest check. */
   get kept(): readonly KeptRecords[] {
     return this.#kept
-  }
-
-  /** The number of records that this broker has recently evicted, by topic. */
-  evictions(): [topic: string, count: number][] {
-    return this.#evicted.all()
-  }
-
-  async #evict(directory: LogDirectory, bytes: number): Promise<void> {
-    const { partitions, onEvicted } = this.#options
-    // A tiered partition frees its disk by local retention, which does not wait for jobs.
-    const replicas = [...partitions.in(directory)].filter(({ settings, remote }) => !isTiered(settings, remote))
-    const expiries = await this.#expiriesOf(replicas)
-    const endOffsets = evictionEnds(expiries, bytes)
-    for (const each of expiries) {
-      const { replica } = each
-      const fromOffset = Math.max(each.offset, replica.log.logStartOffset, replica.releasedEnd)
-      const endOffset = endOffsets.get(each) ?? finishedEnd(each)
-      if (!this.#release(each, endOffset) || endOffset <= fromOffset) continue
-      this.#evicted.add(replica.topic, endOffset - fromOffset)
-      onEvicted(replica, endOffset - fromOffset)
-    }
   }
 
   /** Queries the coordinators only for the replicas that have expired records. */
@@ -147,12 +126,13 @@ export class JobRetention {
     return candidates.map((each, index) => ({ ...each, ...(offsets[index] as FinishedOffset) }))
   }
 
-  /** False if the log may have been truncated or closed since `expiry` was measured. */
-  #release({ replica, leaderEpoch }: Expiry, endOffset: number): boolean {
-    if (this.#task === null || replica.isClosed || replica.leaderEpoch !== leaderEpoch) return false
+  #release(expiry: Expiry): void {
+    const { replica, leaderEpoch } = expiry
+    // The log may have been truncated or closed since `expiry` was measured.
+    if (this.#task === null || replica.isClosed || replica.leaderEpoch !== leaderEpoch) return
+    const endOffset = finishedEnd(expiry)
     replica.releaseJobs(endOffset)
     if (endOffset > 0) this.#options.retainSoon(replica)
-    return true
   }
 }
 
@@ -162,27 +142,6 @@ export class JobRetention {
  */
 function finishedEnd({ segments, offset }: Expiry): number {
   return segments.findLast(({ endOffset }) => endOffset <= offset)?.endOffset ?? 0
-}
-
-/** For each replica that must lose unfinished records to free `bytes`, the offset below which it deletes them. */
-function evictionEnds(expiries: readonly Expiry[], bytes: number): Map<Expiry, number> {
-  let missingBytes = bytes
-  const kept: (ExpiredSegment & { readonly expiry: Expiry })[] = []
-  for (const expiry of expiries) {
-    // A segment can go only after the ones before it, so it counts as no older than they are.
-    let newestMs = Number.NEGATIVE_INFINITY
-    for (const segment of expiry.segments) {
-      if (segment.endOffset <= expiry.offset) missingBytes -= segment.sizeBytes
-      else kept.push({ ...segment, newestMs: (newestMs = Math.max(newestMs, segment.newestMs)), expiry })
-    }
-  }
-  const endOffsets = new Map<Expiry, number>()
-  for (const { expiry, endOffset, sizeBytes } of kept.sort((a, b) => a.newestMs - b.newestMs)) {
-    if (missingBytes <= 0) break
-    endOffsets.set(expiry, endOffset)
-    missingBytes -= sizeBytes
-  }
-  return endOffsets
 }
 
 function totalBytes(segments: readonly ExpiredSegment[]): number {

@@ -64,7 +64,7 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
     limits: () => ({ ...LIMITS, ...limits }),
     reporter,
     retained: { exist: () => false, isErasing: () => false, evict: () => [] },
-    evictJobs: () => {},
+    onLowSpace: () => {},
     onStuck: error => stuck.push(error)
   })
   watch.start()

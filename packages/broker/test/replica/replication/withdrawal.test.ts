@@ -138,7 +138,8 @@ test.each([
   const partitions = {
     corruptPartitions: () => [{ topicId: 't', image, replica, step: 'resign' as const }].values(),
     offlineLeaders: () => [],
-    resetCorruptReplicas() {}
+    resetCorruptReplicas() {},
+    closeUnopenableReplicas() {}
   }
   const options = { clock: new ManualClock(), nodeId: 2, partitions, alterIsr: () => promise }
   const completeWithdrawal = () => {

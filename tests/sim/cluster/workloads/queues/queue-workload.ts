@@ -123,12 +123,12 @@ export class QueueWorkload implements Workload, Disposable {
   }
 
   async #create({ topics, groups }: QueuePlan): Promise<void> {
-    const [{ cluster, plan, has }, session] = [this.#context, this.#session]
+    const { cluster, plan } = this.#context
+    const session = this.#session
     // Internal topics are created now, so that they have all the replicas that they should.
     await retrying(session, () => findCoordinator(session.client, 'setup'))
     if (topics.some(({ hasTransactions }) => hasTransactions)) await initProducerId(session, 'setup')
-    // A broker with a full disk deletes expired jobs even if they are unfinished, and the oracle needs them all.
-    const mayExpire = cluster.image.protocolVersion >= QUEUE_STATE_VERSION && !has('disk-pressure') && !has('balance')
+    const mayExpire = cluster.image.protocolVersion >= QUEUE_STATE_VERSION
     for (const [index, { partitions: numPartitions, keys, windowMs }] of topics.entries()) {
       // The shortest retention that job ids allow.
       const keepsJobs = mayExpire && windowMs < DEFAULT_WINDOW_MS
