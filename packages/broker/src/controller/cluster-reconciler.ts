@@ -61,12 +61,13 @@ export class ClusterReconciler {
     const { clock, quorumAdmin, knownIndex, cluster, controller } = this.#options
     quorumAdmin.tick()
     await this.#removeDecommissioned()
-    await this.#leaderBalance.tick(clock.monotonicMs())
+    // Commands that change leaders are not awaited, because their handovers must not delay the next failover.
+    void this.#leaderBalance.tick(clock.monotonicMs())
     const index = knownIndex()
     if (index === this.#reconciledIndex) return
     await this.#replicaGrowth.tick()
     await controller.alignMinInSync()
-    await cluster.finishReassignments()
+    void cluster.finishReassignments()
     this.#reconciledIndex = index
   }
 
@@ -109,6 +110,7 @@ type LeaderBalanceOptions = Omit<ReconcileRules, 'internalTopics'> & Pick<Cluste
 export class LeaderBalance {
   readonly #options: LeaderBalanceOptions
   #candidates: ReadonlySet<string> = new Set()
+  #isElecting = false
   #lastCheckMs = Number.NEGATIVE_INFINITY
 
   constructor(options: LeaderBalanceOptions) {
@@ -117,12 +119,14 @@ export class LeaderBalance {
 
   async tick(nowMs: number): Promise<void> {
     const { cluster, isRebalanceEnabled, rebalanceIntervalMs } = this.#options
-    if (nowMs - this.#lastCheckMs < rebalanceIntervalMs()) return
+    if (this.#isElecting || nowMs - this.#lastCheckMs < rebalanceIntervalMs()) return
     this.#lastCheckMs = nowMs
     const candidates = isRebalanceEnabled() ? this.#findCandidates() : new Map<string, PartitionName>()
     const duePartitions = [...candidates].filter(([key]) => this.#candidates.has(key)).map(([, partition]) => partition)
     this.#candidates = new Set(candidates.keys())
-    if (duePartitions.length > 0) await cluster.electLeaders(duePartitions, false)
+    if (duePartitions.length === 0) return
+    this.#isElecting = true
+    await cluster.electLeaders(duePartitions, false).finally(() => (this.#isElecting = false))
   }
 
   /** Partitions whose preferred replica could lead but does not. */

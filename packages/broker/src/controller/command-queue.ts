@@ -6,6 +6,7 @@ import type { MinInSyncSetting } from '../metadata/min-in-sync.ts'
 import { type MetadataRecord, versionNeededBy } from '../metadata/records.ts'
 import { metadataLevelOf } from '../rpc/table.ts'
 import { type ControllerEvent, type ControllerReporter, SILENT_CONTROLLER_REPORTER } from './controller-reporter.ts'
+import { CommandHandovers, type HandoverOptions } from './handovers.ts'
 import { findViolation, type Violation } from './partition-invariants.ts'
 import type { MetadataStore } from './quorum/metadata-store.ts'
 import { type LeaderChangeListener, type MetadataStream, ProposalRefused } from './quorum/metadata-stream.ts'
@@ -24,7 +25,8 @@ export const NO_ERROR = apiError('NONE', '')
 
 /**
  * A controller command. It reads the committed metadata image, and returns the records to commit and a function that
- * builds the response after the commit.
+ * builds the response after the commit. A command that replaces a live leader waits for that handover outside the
+ * queue, and is called again if the image has changed meanwhile.
  */
 export type ControllerOperation<T> = () => { readonly records: readonly MetadataRecord[]; readonly respond: () => T }
 
@@ -36,7 +38,19 @@ export interface CommandQueueOptions {
   /** A topic's min.insync.replicas, for the partition invariants. Default: not set for any topic. */
   readonly minInSync?: (topic: TopicImage) => MinInSyncSetting
   readonly onViolation?: (event: ControllerEvent, violation: Violation) => void
+  /** Lets live leaders prepare for their replacement. Default: they are replaced at once. */
+  readonly handovers?: HandoverOptions
 }
+
+interface Command<T> {
+  readonly event: ControllerEvent
+  readonly decide: ControllerOperation<T>
+  readonly onRejected: ((rejection: ApiError) => T) | undefined
+  readonly handovers: CommandHandovers | undefined
+}
+
+/** A command has either finished, or has changed nothing and is queued again once its handovers are `prepared`. */
+type Outcome<T> = { readonly response: T; readonly committedMs?: number } | { readonly prepared: Promise<unknown> }
 
 /**
  * Thrown if a command would break a partition invariant. It is sent to other brokers as KAFKA_STORAGE_ERROR, which
@@ -87,32 +101,43 @@ export class CommandQueue implements LeaderChangeListener {
    * `onRejected` builds the response if this broker is not the active controller, the metadata log is full, or the
    * records break a partition invariant. Without it, the promise rejects.
    */
-  run<T>(event: ControllerEvent, decide: ControllerOperation<T>, onRejected?: (rejection: ApiError) => T): Promise<T> {
-    const { clock, store } = this.#options
+  async run<T>(
+    event: ControllerEvent,
+    decide: ControllerOperation<T>,
+    onRejected?: (rejection: ApiError) => T
+  ): Promise<T> {
+    const { clock, store, handovers: handoverOptions } = this.#options
+    const handovers = handoverOptions && new CommandHandovers(store, handoverOptions)
+    const command = { event, decide: oncePerImage(store, decide), onRejected, handovers }
+    let outcome = await this.#enqueue(command)
+    while ('prepared' in outcome) {
+      await outcome.prepared
+      outcome = await this.#enqueue(command)
+    }
+    const { response, committedMs } = outcome
+    await store.reached(store.knownIndex)
+    if (committedMs !== undefined) this.#reporter.applied(clock.monotonicMs() - committedMs)
+    return response
+  }
+
+  #enqueue<T>(command: Command<T>): Promise<Outcome<T>> {
+    const { clock } = this.#options
     const queuedMs = clock.monotonicMs()
     this.#reporter.queued()
     const result = this.#lastCommand.then(async () => {
       const startMs = clock.monotonicMs()
-      this.#reporter.began(event, startMs - queuedMs)
+      this.#reporter.began(command.event, startMs - queuedMs)
       try {
-        return await this.#execute(event, decide, onRejected)
+        return await this.#execute(command)
       } finally {
-        this.#reporter.ended(event, clock.monotonicMs() - startMs)
+        this.#reporter.ended(command.event, clock.monotonicMs() - startMs)
       }
     })
     this.#lastCommand = result.catch(() => {})
-    return result.then(async ({ response, committedMs }) => {
-      await store.reached(store.knownIndex)
-      if (committedMs !== undefined) this.#reporter.applied(clock.monotonicMs() - committedMs)
-      return response
-    })
+    return result
   }
 
-  async #execute<T>(
-    event: ControllerEvent,
-    decide: ControllerOperation<T>,
-    onRejected?: (rejection: ApiError) => T
-  ): Promise<{ readonly response: T; readonly committedMs?: number }> {
+  async #execute<T>({ event, decide, onRejected, handovers }: Command<T>): Promise<Outcome<T>> {
     const { store, clock } = this.#options
     try {
       if (!this.#isActive) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is not the active controller')
@@ -120,6 +145,8 @@ export class CommandQueue implements LeaderChangeListener {
       if (records.length === 0) return { response: respond() }
       requireVersion(records, store.image.protocolVersion)
       this.#checkInvariants(event, records)
+      const prepared = handovers?.prepare(records)
+      if (prepared != null) return { prepared }
       await this.#propose(records)
       return { response: respond(), committedMs: clock.monotonicMs() }
     } catch (error) {
@@ -147,6 +174,15 @@ export class CommandQueue implements LeaderChangeListener {
       throw error
     }
     this.#reporter.committed(clock.monotonicMs() - decidedMs)
+  }
+}
+
+/** Reuses a command's decision until the metadata changes. */
+function oncePerImage<T>(store: MetadataStore, decide: ControllerOperation<T>): ControllerOperation<T> {
+  let last: { readonly index: number; readonly decision: ReturnType<ControllerOperation<T>> } | null = null
+  return () => {
+    if (last === null || last.index !== store.knownIndex) last = { index: store.knownIndex, decision: decide() }
+    return last.decision
   }
 }
 

@@ -124,10 +124,13 @@ export class BatchWrites {
 
   /** Checks the write, and passes it to the appender unless it is rejected. */
   write(topic: string, records: Buffer, write: PartitionWrite): void {
-    const { index } = write.response
-    const requestError = this.#validateRequest(topic, index)
+    const requestError = this.#validateRequest(topic, write.response.index)
     if (requestError !== null) return this.reject(write, requestError)
+    this.#writeToLeader(topic, records, write)
+  }
 
+  #writeToLeader(topic: string, records: Buffer, write: PartitionWrite): void {
+    const { index } = write.response
     const leader = this.#partitions.leader(topic, index)
     if (typeof leader === 'string') return this.reject(write, noLeaderError({ topic, index }, leader))
 
@@ -139,6 +142,10 @@ export class BatchWrites {
     const mirrorProblem = mirrorRejection(leader.replica, batch)
     if (mirrorProblem !== null) return this.reject(write, errorFields('NOT_ENOUGH_REPLICAS', mirrorProblem))
 
+    // An acks=0 batch is not held: its producer never retries, so the batch survives only if it is replicated in time.
+    const released = this.#acks === 1 ? leader.handover?.untilReleased() : null
+    if (released != null) return this.#writeAfter(released, topic, batch, write)
+
     const orderError = this.#validateOrder(leader, write.sequenced)
     if (orderError !== null) return this.reject(write, orderError, leader.replica)
 
@@ -147,6 +154,18 @@ export class BatchWrites {
     } catch (error) {
       this.#rejectBatch(write, error, leader.replica, batch)
     }
+  }
+
+  /** Holds a batch during a handover. The connection's later requests wait, so that its batches stay in order. */
+  #writeAfter(released: Promise<void>, topic: string, batch: Buffer, write: PartitionWrite): void {
+    const copy = Buffer.from(batch)
+    const resume = (): void => {
+      this.#writeToLeader(topic, copy, write)
+      this.endWait()
+    }
+    this.#context.holdBack()
+    this.beginWait()
+    released.then(resume).catch(error => this.fail(error))
   }
 
   /** The checks that do not need the partition. */
@@ -219,7 +238,7 @@ export class BatchWrites {
     run().catch(error => this.fail(error))
   }
 
-  /** Completes the response of an appended batch: immediately, or with acks=all once the batch is committed. */
+  /** Completes the response of an appended batch: immediately, or once the batch is committed. */
   acknowledge(leader: Leadership, batch: Buffer, appendResult: AppendedBatch, write: PartitionWrite): void {
     const { response } = write
     if (!appendResult.isDuplicate)
@@ -227,10 +246,16 @@ export class BatchWrites {
     response.baseOffset = appendResult.baseOffset
     response.logAppendTimeMs = appendResult.logAppendTimeMs
     response.logStartOffset = leader.replica.clientLogStart
-    if (this.#acks === ACKS_ALL) return this.#waitForCommit(leader, appendResult, write)
+    if (this.#needsCommit(leader)) return this.#waitForCommit(leader, appendResult, write)
     response.errorCode = successCodeOf(appendResult)
     leader.commitLater(appendResult)
     leader.replica.reporter.produceResponded(response.errorCode)
+  }
+
+  /** During a handover, acks=1 waits like acks=all, unless the ISR is too small to commit anything. */
+  #needsCommit(leader: Leadership): boolean {
+    if (this.#acks !== 1) return this.#acks === ACKS_ALL
+    return leader.handover !== null && leader.inSyncCount >= leader.minInSync
   }
 
   #waitForCommit(leader: Leadership, appendResult: AppendedBatch, write: PartitionWrite): void {

@@ -425,6 +425,13 @@ export class IsrTracker {
     return this.#followers.find(follower => follower.brokerId === brokerId)?.endOffset ?? -1
   }
 
+  /** Whether the follower has yet to reach `endOffset`, and has fetched recently enough to be worth waiting for. */
+  isCopyingUpTo(brokerId: number, endOffset: number): boolean {
+    const follower = this.#followers.find(each => each.brokerId === brokerId)
+    if (follower === undefined || follower.endOffset >= endOffset) return false
+    return !this.#isSilent(follower, this.#host.clock.monotonicMs())
+  }
+
   #applyRoles(roles: ReplicaRoles): void {
     assert(roles.isr.includes(this.#host.nodeId), 'a leader is in its ISR')
     const nowMs = this.#host.clock.monotonicMs()
@@ -462,11 +469,17 @@ export class IsrTracker {
       this.#host.isEligible(brokerId, contact.brokerEpoch)
   }
 
-  #isOutOfSync({ brokerId, contact, caughtUpMs, stuckSinceMs }: Follower, nowMs: number): boolean {
+  #isOutOfSync(follower: Follower, nowMs: number): boolean {
+    const { brokerId, caughtUpMs } = follower
+    return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || this.#isSilent(follower, nowMs)
+  }
+
+  /** Whether the follower has not fetched, or has been stuck, for a session timeout. */
+  #isSilent({ contact, stuckSinceMs }: Follower, nowMs: number): boolean {
     // A follower may need many seconds to create the replicas of a large topic. That delays nothing before a write.
     const activeMs = Math.min(contact?.lastContactMs ?? this.#firstRecordMs, stuckSinceMs)
     const lastContactMs = Math.max(activeMs, this.#host.lastPauseEndMs())
-    return nowMs - caughtUpMs > this.#host.lagMsMax(brokerId) || nowMs - lastContactMs > this.#host.sessionTimeoutMs()
+    return nowMs - lastContactMs > this.#host.sessionTimeoutMs()
   }
 
   #hasPurgeWaitExpired(follower: Follower, nowMs: number): boolean {

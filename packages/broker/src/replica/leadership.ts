@@ -22,6 +22,7 @@ import { batchRulesOf } from '../config/topic.ts'
 import { CommitQueue, type CommitWaiter, type NotLeaderError } from './commit-queue.ts'
 import { checkDuplicate } from './duplicate-check.ts'
 import { type FetchWatcher, FetchWatchers } from './fetch-watchers.ts'
+import { Handover } from './handover.ts'
 import { type FollowerContact, type IsrHost, IsrTracker, type LeaderOffsets, type ReplicaRoles } from './isr-tracker.ts'
 import { type LargeBatchValidator, RECOMPRESSED_BYTES_MAX, validateLargeBatch } from './large-batches/validate.ts'
 import { importedProducerId, prepareImport } from './mirrored/imported-batches.ts'
@@ -81,6 +82,9 @@ export class Leadership {
   readonly #startOffset: number
   /** The log end offset when this broker took over. No earlier leader has acknowledged more. */
   #takeoverOffset: number
+  /** The end of the records that this or an earlier leader may have acknowledged before their commit. */
+  #earlyAckOffset: number
+  #handover: Handover | null = null
   /** The ISR tracker, or null as long as the partition has no other replica. */
   #isr: IsrTracker | null = null
   #logEndWatchers: readonly LogEndWatcher[] = []
@@ -98,6 +102,7 @@ export class Leadership {
     this.startedMs = replica.clock.monotonicMs()
     this.#startOffset = replica.log.logEndOffset
     this.#takeoverOffset = this.#startOffset
+    this.#earlyAckOffset = this.#startOffset
     this.#onLatency = latencyMs => replica.reporter.committed(latencyMs)
     // No CRC covers a batch's leader epoch, so the epoch cache may have a corrupt, too high epoch. That entry outlives
     // its records, and new records would be attributed to it.
@@ -168,6 +173,19 @@ export class Leadership {
   /** Counts the records so far as acknowledged, so that no lower end offset is reported to a client or a backup. */
   extendTakeover(): void {
     this.#takeoverOffset = this.replica.log.logEndOffset
+  }
+
+  /** The pending handover, or null. */
+  get handover(): Handover | null {
+    if (this.#handover?.isExpired === true) this.#handover = null
+    return this.#handover
+  }
+
+  /** Stops acknowledging uncommitted records. Returns the offset that the successor must reach. */
+  beginHandover(): number {
+    this.handover?.renew()
+    this.#handover ??= new Handover(this.replica.clock)
+    return this.#earlyAckOffset
   }
 
   /** Called for each change of the partition's metadata, in order. */
@@ -420,6 +438,7 @@ export class Leadership {
     const nowMs = clock.monotonicMs()
     this.#leadershipsWithWaiters.add(this)
     this.#commits.push(appended.lastOffset, nowMs, nowMs, null)
+    this.#earlyAckOffset = Math.max(this.#earlyAckOffset, appended.lastOffset + 1)
     log.requestSync()
   }
 
@@ -490,6 +509,7 @@ export class Leadership {
   end(error: NotLeaderError): void {
     this.#endedBy = error
     this.replica.detachLeader()
+    this.#handover?.release()
     this.#commits.end(error)
     this.#pendingDeletions.end(error)
     this.#watchers.wakeAll()

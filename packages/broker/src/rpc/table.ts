@@ -4,6 +4,7 @@
 import * as backup from './backup-shapes.ts'
 import { clientsResponse } from './client-shapes.ts'
 import { diagnosisResponse, findingsReport } from './diagnosis-shapes.ts'
+import { handoverRequest } from './handover-shapes.ts'
 import { exchangeRequest, exchangeResponse } from './history-shapes.ts'
 import type { LogCondition } from './log-report.ts'
 import { partitionProgress, sourceLog } from './mirror/copy-shapes.ts'
@@ -546,6 +547,7 @@ export const RPCS = {
     { since: 4 }
   ),
   replicaSizes: rpc('replicaSizes', [array(struct(partitionName))], array(nullable(number)), { since: 1 }),
+  prepareHandover: rpc('prepareHandover', [handoverRequest], ignored, OPTIONAL_RPC),
   spareSpace: rpc(
     'spareSpace',
     [],

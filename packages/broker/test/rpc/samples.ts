@@ -158,6 +158,10 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
     { topics: new Map([['T', { partitions: [0], sizeBytes: 4_096 }]]), groupShards: [1], transactionShards: [2] }
   ],
   replicaSizes: [[[{ topicId: 'T', index: 0 }]], [4_096]],
+  prepareHandover: [
+    [{ metadataIndex: 9, timeoutMs: 2_000, partitions: [{ ...place, leaderEpoch: 3, successorIds: [2] }] }],
+    undefined
+  ],
   spareSpace: [[], { untilWarningBytes: 4_096, untilRejectionBytes: 2 ** 40 }],
   verify: [['x', producer, partitions], undefined],
   addPartitions: [['x', producer, { partitions, version: 2 }], undefined],

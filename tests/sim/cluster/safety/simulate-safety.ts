@@ -16,6 +16,7 @@ import { Disaster } from './disaster.ts'
 import { playEpisode } from './episode.ts'
 import { drawFocus } from './focus.ts'
 import { checkSurvivors, type Forfeit, forfeit, isOnlyCopy } from './forfeits.ts'
+import { checkHandovers } from './handovers.ts'
 import type { PartitionHistory } from './history.ts'
 import { resignLastMember, sendInvalidCommands, unregisterOnlyBroker } from './invalid-commands.ts'
 import { drawCalendar } from './kept-cuts.ts'
@@ -157,6 +158,7 @@ export class SafetyRun {
     }
     if (plan.checksService) await checkService(this.#context, this.#workload, this.#verifier)
     if (has('wide')) await checkRoutineWork(this.#context, this.#processes)
+    await checkHandovers(this.#context)
     // Checks that every partition accepts writes again.
     for (const ledger of model.partitions) this.#workload.write(ledger, 1)
     await this.#quiesce()

@@ -101,7 +101,13 @@ export class ReplicaBalancer {
       spareSpace,
       moves.flatMap(({ replicas }) => replicas)
     )
-    const decide = (): BalanceStep | null => (image.balance === state ? this.#decide(slots, sizeOf, reports) : null)
+    let isRepeated = false
+    const decide = (): BalanceStep | null => {
+      // A decision that was discarded after a handover has taken moves from the queue, so they are planned again.
+      if (isRepeated) this.#queue = null
+      isRepeated = true
+      return image.balance === state ? this.#decide(slots, sizeOf, reports) : null
+    }
     this.#knownState = await cluster.rebalance(decide)
   }
 

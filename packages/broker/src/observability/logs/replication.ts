@@ -46,7 +46,6 @@ export function violationLines(log: Log, repeated: RepeatedLines) {
 
 /** Logs truncations, resyncs and corruption of this broker's replicas. */
 export function replicationLines(log: Log, repeated: RepeatedLines): ReplicationEvents {
-  const partitionFields = ({ topic, index: partition }: Replica) => ({ topic, partition })
   return {
     truncated(replica, fromOffset, toOffset) {
       const fields = {
@@ -75,11 +74,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
         "after an unclean election the follower cannot save the records that it must truncate, and does not catch up: free disk space, or stop the broker and move this partition's directory away"
       repeated.remind(`not saved ${replica.topic}-${replica.index}`, { log, level: 'error', message, fields })
     },
-    yielded(replica, reason) {
-      const fields = { event: 'leadership_yielded', ...partitionFields(replica), reason }
-      const message = 'the leader cannot serve a partition, and asks the controller to elect another replica'
-      repeated.write('yielded', { log, level: 'warn', message, fields })
-    },
+    ...leaderChangeLines(log, repeated),
     committedDivergence(replica, offset) {
       const fields = {
         event: 'replica_contradicted',
@@ -112,6 +107,23 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       const lastResort =
         'If no replica is intact, keep all -stray directories and follow "Repairing a batch by hand" in docs/CLUSTER.md'
       log.error(`a replica is corrupt: ${remedy}. ${lastResort}`, fields)
+    }
+  }
+}
+
+const partitionFields = ({ topic, index: partition }: Replica) => ({ topic, partition })
+
+function leaderChangeLines(log: Log, repeated: RepeatedLines): Pick<ReplicationEvents, 'yielded' | 'handoverTimedOut'> {
+  return {
+    yielded(replica, reason) {
+      const fields = { event: 'leadership_yielded', ...partitionFields(replica), reason }
+      const message = 'the leader cannot serve a partition, and asks the controller to elect another replica'
+      repeated.write('yielded', { log, level: 'warn', message, fields })
+    },
+    handoverTimedOut(replica) {
+      const fields = { event: 'handover_timed_out', ...partitionFields(replica) }
+      const message = 'the next leader has not caught up in time: records written with acks=1 or acks=0 may be lost'
+      repeated.write('handover', { log, level: 'warn', message, fields })
     }
   }
 }

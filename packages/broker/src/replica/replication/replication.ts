@@ -10,6 +10,7 @@ import {
 } from '@streambus/base/scheduling'
 import type { FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import type { Socket } from '@streambus/raft/network'
+import type { HandoverRequest } from '../../rpc/handover-shapes.ts'
 import type { LogReport } from '../../rpc/log-report.ts'
 import { LOG_COMPARISON_VERSION, PURGED_OFFSET_VERSION, PUSH_VERSION } from '../../rpc/table.ts'
 import type { IsrHost, IsrProposal, IsrResponse } from '../isr-tracker.ts'
@@ -22,6 +23,7 @@ import { type FollowerEvents, FollowerFetchState } from './follower-fetch-state.
 import type { ResponseContext } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
 import { LeaderChecks } from './leader-checks.ts'
+import { type HandoverHost, prepareHandover } from './prepare-handover.ts'
 import type { PushConnection } from './push-connection.ts'
 import { PushConnections, type PushNetwork } from './push-connections.ts'
 import type { SubscribeMessage } from './push-messages.ts'
@@ -59,6 +61,8 @@ export interface ReplicationEvents extends FollowerEvents {
   corrupt(replica: Replica, hasOtherIsrMember: boolean): void
   /** A leader has asked the controller to elect another replica. */
   yielded?(replica: Replica, reason: string): void
+  /** A leader is about to be replaced by a follower that has not caught up in time. */
+  handoverTimedOut?(replica: Replica): void
 }
 
 export interface ReplicationOptions {
@@ -233,6 +237,13 @@ export class Replication implements ReplicationHost {
     peerId?: number | null
   ): ReturnType<Replication['handleFetch']> {
     return peerId === request.replicaState.replicaId ? this.handleFetch(request, context) : null
+  }
+
+  /** Resolves when this broker's successors have the records that it has acknowledged, or at the request's timeout. */
+  async prepareHandover(request: HandoverRequest, reached: HandoverHost['reached']): Promise<void> {
+    const partitions = this.#partitions
+    const onTimeout = (replica: Replica): void => this.#events.handoverTimedOut?.(replica)
+    if (partitions !== null) await prepareHandover({ clock: this.clock, partitions, reached, onTimeout }, request)
   }
 
   /** See ReplicaManager.describeLog. */

@@ -15,6 +15,7 @@ import { ClusterCommands } from '../../controller/cluster-commands.ts'
 import { CommandQueue } from '../../controller/command-queue.ts'
 import { Controller, type ControllerOptions } from '../../controller/controller.ts'
 import { ElectionReporter } from '../../controller/election-watch.ts'
+import type { HandoverOptions } from '../../controller/handovers.ts'
 import { MinInSyncPolicy } from '../../controller/min-in-sync-policy.ts'
 import { removedVoters } from '../../controller/quorum/lost-voters.ts'
 import { ignoresCase } from '../../controller/quorum/meta-properties.ts'
@@ -36,6 +37,9 @@ import {
   violationLines
 } from '../../observability/logs/replication.ts'
 import { bindMetadataLog, bindQuorum, bindReplication } from '../../observability/metrics/cluster.ts'
+import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import type { HandoverRequest } from '../../rpc/handover-shapes.ts'
+import { servicesOf } from '../../rpc/other-brokers.ts'
 import { configRules } from '../../tiered/config-rules.ts'
 import { TieringPolicy } from '../../tiered/tiering-policy.ts'
 import { formatListenAddress, machineAddress } from '../startup/identity.ts'
@@ -135,7 +139,8 @@ export function createMetadata(context: BrokerContext, needs: MetadataNeeds): Me
   const committed = new EffectiveSettings(config)
   const settings = (): ConfigValues => committed.valuesAt(metadata.image)
   const quorum = createQuorum(context, needs, metadata)
-  const { queue, minInSync, settingsOf } = createCommandQueue(context, { quorum, metadata, settings, instruments })
+  const queueNeeds = { quorum, metadata, peers, settings, instruments }
+  const { queue, minInSync, settingsOf } = createCommandQueue(context, queueNeeds)
   const controller = new Controller({
     clock,
     prng,
@@ -222,7 +227,24 @@ function createQuorum(context: BrokerContext, needs: MetadataNeeds, metadata: Me
   })
 }
 
-interface CommandQueueNeeds extends Needs<'quorum' | 'metadata'> {
+/** Serves the controller's handover requests, and returns the means to send them as the controller. */
+function connectHandovers({ nodeId, clock }: BrokerContext, peers: Peers, store: MetadataStore): HandoverOptions {
+  const prepareHandover = async (request: HandoverRequest): Promise<void> =>
+    peers.replication?.prepareHandover(request, index => store.reached(index))
+  peers.serve(servicesOf({ prepareHandover }))
+  return {
+    clock,
+    async prepare(leaderId, request) {
+      try {
+        await (leaderId === nodeId ? prepareHandover(request) : peers.call(leaderId, 'prepareHandover', [request]))
+      } catch (error) {
+        if (!(error instanceof CoordinatorError)) throw error
+      }
+    }
+  }
+}
+
+interface CommandQueueNeeds extends Needs<'quorum' | 'metadata' | 'peers'> {
   readonly instruments: Instruments
   /** The settings in the committed metadata. */
   readonly settings: () => ConfigValues
@@ -231,7 +253,7 @@ interface CommandQueueNeeds extends Needs<'quorum' | 'metadata'> {
 /** Must be called before any dynamic setting is applied. */
 function createCommandQueue(
   context: BrokerContext,
-  { quorum: stream, metadata: store, settings, instruments }: CommandQueueNeeds
+  { quorum: stream, metadata: store, peers, settings, instruments }: CommandQueueNeeds
 ): Pick<MetadataParts, 'settingsOf'> & { readonly queue: CommandQueue; readonly minInSync: MinInSyncPolicy } {
   const { image } = store
   const minInSync = new MinInSyncPolicy({
@@ -246,6 +268,7 @@ function createCommandQueue(
     clock: context.clock,
     reporter: instruments.controller,
     minInSync: topic => minInSync.forController(topic),
+    handovers: connectHandovers(context, peers, store),
     onViolation: violationLines(context.log, context.repeated)
   })
   const settingsOf = (topic: TopicImage): TopicSettings => ({
