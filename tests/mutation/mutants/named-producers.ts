@@ -1,4 +1,4 @@
-// The named mutants of the responses to idempotent and transactional producers (pr). Each reverts a fix.
+// The named mutants of the responses to producers (pr). Each reverts a fix.
 import type { NamedMutant } from './mutant.ts'
 
 export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
@@ -50,5 +50,21 @@ export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
     within: 'checkDuplicate',
     text: 'baseOffset < 0',
     replacement: 'true'
+  },
+  {
+    id: 'pr7',
+    name: 'the controller replaces a live leader without a handover',
+    file: 'controller/handovers.ts',
+    within: 'prepare',
+    text: 'unprepared.length === 0',
+    replacement: 'true'
+  },
+  {
+    id: 'pr8',
+    name: 'a leader acknowledges uncommitted records during its handover',
+    file: 'replica/leadership.ts',
+    within: 'beginHandover',
+    text: 'this.#handover ??= new Handover(this.replica.clock)',
+    replacement: 'this.#handover = null'
   }
 ]

@@ -97,6 +97,18 @@ test.for(CHANGES)('%s loses, reorders and duplicates nothing', ([, change, setti
   }, settings)
 )
 
+test('planted: a handover does not wait for the successor', () =>
+  withScene(async scene => {
+    const { cluster, leader, successor } = scene
+    cluster.tcp.network.cuts.add(`n${leader}>n${successor}`)
+    await cluster.sleep(100)
+    await elect(scene)
+    await cluster.sleep(300)
+    cluster.reconnect()
+    expect((await outcomeOf(scene)).lost).toEqual([])
+    expect(cluster.partition(scene.orders)?.leader).toBe(successor)
+  }))
+
 test('a cancelled reassignment that removes the leader loses nothing', () =>
   withScene(async scene => {
     const { cluster, orders, successor, leader, controller, spare } = scene

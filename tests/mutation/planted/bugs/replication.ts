@@ -2,6 +2,7 @@
 import type { Bug } from '../bug.ts'
 
 const CONVERGENCE = 'packages/broker/test/replica/replication/convergence.test.ts'
+const HANDOVER = 'tests/sim/cluster/handover.test.ts'
 const ISR_TRACKER = 'packages/broker/test/replica/replication/isr-tracker.test.ts'
 const SESSIONS = 'packages/broker/test/replica/replication/follower-session.test.ts'
 const SIMULATION = 'tests/sim/cluster/planted.test.ts'
@@ -66,5 +67,9 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     'what a broker had before its restart counts for it afterwards',
     'replica/replication/follower-sessions.ts',
     ["if (existing !== undefined && brokerEpoch < existing.brokerEpoch) return errorResponse('STALE_BROKER_EPOCH')", '']
-  )
+  ),
+  rareBug(HANDOVER, 'p15', 'a handover does not wait for the successor', 'replica/replication/prepare-handover.ts', [
+    '!successorIds.some(isCopying)',
+    'true'
+  ])
 ]
