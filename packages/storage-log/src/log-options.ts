@@ -56,6 +56,8 @@ export interface ReadOptions {
   readonly bytesAtOnce?: number
   /** Provides the buffer of a read that is not larger than `bytesAtOnce`. Default: the log's pool. */
   readonly pool?: ReadBufferPool
+  /** Returns corrupt batches too, for a caller that checks each CRC itself. Default: false. */
+  readonly isUnverified?: boolean
 }
 
 export interface ReadResult {

@@ -37,8 +37,7 @@ export class LogReader implements ReadHost {
   /** Reads from the first segment with a batch at or after `fromOffset`. Throws the errors of `attempt`. */
   read(options: ReadOptions): ReadResult {
     const result = this.attempt(() => this.#read(options))
-    if (this.#verification !== null) this.#verifyLastRead(result, options)
-    return result
+    return this.#verification === null || options.isUnverified === true ? result : this.#verified(result, options)
   }
 
   /** Enables CRC verification of each batch at its first read, and sets the corruption listener. */
@@ -100,14 +99,19 @@ export class LogReader implements ReadHost {
     }
   }
 
-  /** Verifies the batches just read. A corrupt batch fails only this read; the rest of its segment stays readable. */
-  #verifyLastRead(result: ReadResult, options: ReadOptions): void {
+  /** Verifies the batches just read. A corrupt batch ends the read, and fails it only if it is the first one. */
+  #verified(result: ReadResult, options: ReadOptions): ReadResult {
+    let isServed = false
     try {
-      const corruption = this.attempt(() => this.#findOverlap(result, options) ?? this.#findCorruption(result))
-      if (corruption !== null && this.#reportCorruption(corruption)) throw corruption
-    } catch (error) {
-      result.release()
-      throw error
+      const overlap = this.attempt(() => this.#findOverlap(result, options))
+      const corruption = overlap ?? this.attempt(() => this.#findCorruption(result))
+      isServed = corruption === null || !this.#reportCorruption(corruption)
+      if (corruption === null || isServed) return result
+      const intactBytes = corruption.position - this.#lastPosition
+      if (overlap !== null || intactBytes <= 0 || intactBytes >= result.bytes) throw corruption
+      return this.read({ ...options, bytesMax: intactBytes })
+    } finally {
+      if (!isServed) result.release()
     }
   }
 

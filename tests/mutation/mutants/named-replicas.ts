@@ -40,7 +40,7 @@ export const REPLICA_MUTANTS: readonly NamedMutant[] = [
     name: 'a replica that cannot open a segment stays in the ISR',
     file: 'replica/faulty-replicas.ts',
     within: 'checkSegments',
-    text: 'replicas.length === 1',
+    text: 'replica.isSoleReplica',
     replacement: 'true',
     cluster: ['open-errors']
   },

@@ -103,15 +103,16 @@ test('a transaction times out although the former coordinator had a clock that w
 test('a new coordinator that cannot read its log loads it once the disk error has ended', () =>
   withSimCluster({ brokers: 3, settings }, async cluster => {
     const first = await initProducerId(cluster.session(), 'a')
-    const [leader = 0, successor = 0] = cluster.image.topicByName('__transaction_state')?.partitions[0]?.replicas ?? []
-    const { log } = cluster.machine(successor).running!.partitions.find('__transaction_state', 0)!
-    const error = new DiskError({ code: 'EMFILE', operation: 'open', path: log.directory })
-    const read = vi.spyOn(log, 'read').mockImplementation(() => {
-      throw error
+    const [leader = 0, ...followers] = cluster.image.topicByName('__transaction_state')?.partitions[0]?.replicas ?? []
+    const reads = followers.map(id => {
+      const { log } = cluster.machine(id).running!.partitions.find('__transaction_state', 0)!
+      return vi.spyOn(log, 'read').mockImplementation(() => {
+        throw new DiskError({ code: 'EMFILE', operation: 'open', path: log.directory })
+      })
     })
     await cluster.stop('graceful', leader)
     await logged(cluster, 'failed to load transactions')
-    read.mockRestore()
+    for (const read of reads) read.mockRestore()
     const second = initProducerId(cluster.session(), 'a').catch(() => null)
     expect(await Promise.race([second, cluster.sleep(15_000)])).toMatchObject({ producerId: first.producerId })
   }))

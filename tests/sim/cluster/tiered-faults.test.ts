@@ -278,9 +278,13 @@ test.for([false, true])('a share group receives the jobs on both sides of a gap;
   }, ONE_COORDINATOR)
 )
 
-test('a share group does not receive a corrupt job from the store', () =>
+test('neither a share group nor another reader receives a corrupt batch from the store', () =>
   withTiering(async cluster => {
     const orders = await corruptBatch(cluster, 200)
     await orders.until(() => orders.localStarts(1), '10')
     expect(await deliveredLetters(cluster)).toBe('abcdef')
+    const read = cluster
+      .machine(1)
+      .running!.data.reader.read({ topic: orders.topic.name, partition: 0, fromOffset: 6, isReadCommitted: false })
+    await expect(read).rejects.toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR' })
   }, ONE_COORDINATOR))

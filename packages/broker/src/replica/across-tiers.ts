@@ -1,6 +1,7 @@
 // Reads and lookups that cover a replica's remote segments as well as its local log. All may throw RemoteMiss.
 import type { Clock } from '@streambus/base'
-import type { EpochEnd, TimestampOffset } from '@streambus/storage-log'
+import { computeCrc, readBaseOffset, readCrc, walkBatches } from '@streambus/protocol/records'
+import { type EpochEnd, LogCorrupt, type TimestampOffset } from '@streambus/storage-log'
 import { isTiered } from './bounds/bounds.ts'
 import { type RemoteBatches, RemoteMiss, type RemoteRange, type RemoteRead } from './remote-tier.ts'
 import type { Replica } from './replica.ts'
@@ -25,7 +26,23 @@ export function readRemote(replica: Replica, fromOffset: number, limits: RemoteR
   const range = remoteRange(replica, fromOffset)
   if (range === null) return null
   const result = replica.tier.read(range, limits)
-  return result.batches.length === 0 && result.nextOffset >= range.endOffset ? null : result
+  return result.batches.length === 0 && result.nextOffset >= range.endOffset ? null : intactPart(replica, result)
+}
+
+/** A sole replica uploads a corrupt batch unchanged. As a local read does, this one ends before such a batch. */
+function intactPart({ topic, index }: Replica, result: RemoteBatches): RemoteBatches {
+  const { batches } = result
+  let intactBytes = 0
+  walkBatches(batches, (at, sizeBytes) => {
+    if (readCrc(batches, at) === computeCrc(batches, at, at + sizeBytes)) intactBytes += sizeBytes
+    return intactBytes > at
+  })
+  if (intactBytes === batches.length) return result
+  const nextOffset = readBaseOffset(batches, intactBytes)
+  if (intactBytes > 0) return { ...result, batches: batches.subarray(0, intactBytes), nextOffset }
+  const path = `the remote batch at offset ${nextOffset} of ${topic}-${index}`
+  const way = 'Move its readers past it, or delete the records up to its end'
+  throw new LogCorrupt({ path, position: 0, reason: 'the checksum is wrong', quarantined: null, way })
 }
 
 /**

@@ -60,18 +60,16 @@ export class FaultyReplicas {
    * Tries to open each segment of a replicated log, and returns the error if the replica must go offline. It stays
    * online while no other ISR member could serve its other records, and for the steps of a resync.
    */
-  checkSegments(replica: Replica, { replicas, leader, isr }: PartitionImage): DiskError | null {
+  checkSegments(replica: Replica): DiskError | null {
     this.#suspects.delete(replica)
-    if (replicas.length === 1) return null
-    replica.watchCorruption()
+    if (replica.isSoleReplica) return null
     try {
       const { log } = replica
       log.lookUp(({ all }) => all.forEach(each => each.endOffset > log.logStartOffset && each.checkReadable()))
       return null
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      const hasSuccessor = leader >= 0 && isr.some(id => id !== this.#options.nodeId)
-      return isTransientOpenError(error) && hasSuccessor && !replica.needsResync ? error : null
+      return isTransientOpenError(error) && replica.hasOtherIsrMember && !replica.needsResync ? error : null
     }
   }
 
@@ -79,10 +77,9 @@ export class FaultyReplicas {
   *unopenable(): IterableIterator<readonly [Replica, DiskError]> {
     // A failed check adds its replica to the set again.
     for (const replica of Array.from(this.#suspects)) {
-      const image = this.#topicsById.get(replica.topicId)?.image.partitions[replica.index]
-      if (image === undefined || replica.isClosed) this.#suspects.delete(replica)
+      if (replica.isClosed) this.#suspects.delete(replica)
       else if (replica.hasOtherIsrMember && !replica.needsResync && !replica.directory.isStalled) {
-        const error = this.checkSegments(replica, image)
+        const error = this.checkSegments(replica)
         if (error !== null) yield [replica, error]
       }
     }

@@ -2,7 +2,7 @@
 
 import { assert, DiskError, mark } from '@streambus/base'
 import type { EndMarker } from '@streambus/protocol/records'
-import { isUnreadable, LogCorrupt } from '@streambus/storage-log'
+import { AppendError, fillerFor, isUnreadable, LogCorrupt } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { mayHaveDiverged, type RemoteLog } from '../metadata/remote-table.ts'
@@ -71,6 +71,7 @@ export function applyRole(
     if (isLeader) catchUpLogStart(replica, roles)
     if (isLeader) catchUpRemoteEnd(replica, host)
     if (isLeader) dropUploadedLoss(replica)
+    if (isLeader) skipLostTail(replica, leaderEpoch)
     if (isLeader && roles.undeletions !== undefined) markers = missedMarkers(replica, roles.undeletions)
     partition.leadership = isLeader ? new Leadership(replica, leaderEpoch, withWaiters) : null
     if (previousLeadership !== null) partition.leadership?.continueFrom(previousLeadership)
@@ -170,6 +171,26 @@ function dropUploadedLoss(replica: Replica): void {
   const offset = Math.min(lostRange.untilOffset, remote.endOffset)
   replica.updateHighWatermark(offset)
   replica.moveLogStart(offset)
+}
+
+/**
+ * Makes a sole replica continue after the offsets that it has lost at its end. A group that had committed them would
+ * skip new records there. A mirrored log copies them again instead. Throws DiskError.
+ */
+function skipLostTail(replica: Replica, leaderEpoch: number): void {
+  const { log } = replica
+  const endOffset = log.lostRanges.at(-1)?.untilOffset ?? 0
+  if (!replica.isSoleReplica || replica.limits.isMirrored || endOffset <= log.logEndOffset) return
+  try {
+    while (log.logEndOffset < endOffset)
+      replica.appendAsFollower(fillerFor(log.logEndOffset, endOffset, leaderEpoch), leaderEpoch)
+  } catch (error) {
+    if (!(error instanceof AppendError)) throw error
+    throw new DiskError({ code: 'EIO', operation: 'write', path: log.directory, message: error.message })
+  }
+  // Recovery would repeat this step, so the empty batches count as committed before their fsync.
+  replica.updateHighWatermark(endOffset)
+  log.requestSync()
 }
 
 /** Whether the local log differs from the remote log. Logs with the same epoch at an offset are equal up to it. */

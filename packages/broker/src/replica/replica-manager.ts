@@ -485,7 +485,8 @@ export class ReplicaManager {
       const options = { remote, onCorruption, onOpenError, onActive: this.#active.add }
       const replica = this.#opener.open(entry, image, settings, options)
       const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
-      const openError = this.#faulty.checkSegments(replica, image)
+      replica.updateRoles(image, this.#options.nodeId)
+      const openError = this.#faulty.checkSegments(replica)
       if (openError === null) return this.#tryApplyRole(entry, hosted, image)
       this.#closeForRecovery(entry, hosted, openError)
       return null

@@ -33,8 +33,9 @@ export function* replayLog<R>(options: ReplayOptions<R>): Generator<void, void> 
   const { replica } = options
   const untilOffset = replica.log.logEndOffset
   let fromOffset = replica.sharedLogStart
+  const limits = { untilOffset, bytesMax: READ_BYTES, minOneBatch: true }
   while (fromOffset < untilOffset) {
-    const readResult = replica.read({ fromOffset, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
+    const readResult = replica.read({ fromOffset, ...limits, isUnverified: replica.isSoleReplica })
     if (readResult.buffer !== null) replayBatches(readResult.buffer, options)
     fromOffset = readResult.nextOffset
     readResult.release()

@@ -106,7 +106,7 @@ export function replicationLines(log: Log, repeated: RepeatedLines): Replication
       // This advice applies even with another ISR member, which may be corrupt too and leave the ISR first.
       const lastResort =
         'If no replica is intact, keep all -stray directories and follow "Repairing a batch by hand" in docs/CLUSTER.md'
-      log.error(`a replica is corrupt: ${remedy}. ${lastResort}`, fields)
+      log.error(`a replica is corrupt or incomplete: ${remedy}. ${lastResort}`, fields)
     }
   }
 }
