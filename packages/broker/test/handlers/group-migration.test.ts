@@ -57,6 +57,24 @@ async function classicGroup(): Promise<string> {
   return memberId
 }
 
+test.each([
+  [[2, 3], 'PreparingRebalance'],
+  [[], 'Stable']
+])('a static member that owned the unassigned partitions %j restarts: %s', async (owned, state) => {
+  const leader = classic.join({ groupInstanceId: 'a', ...range([0, 1]) })
+  classic.join({ groupInstanceId: 'b', ...range(owned) })
+  for (let round = 0; round < 3; round++) {
+    plane.clock.advance(3_000)
+    await plane.settle()
+  }
+  const { memberId, generationId } = leader.body as JoinGroupResponse
+  const partitions = [{ topic: 't', partitions: [0, 1] }]
+  classic.sync(memberId, generationId, { [memberId]: encodeAssignment({ partitions }) }, 'a')
+  await plane.settle()
+  classic.join({ groupInstanceId: 'b', ...range() })
+  expect(await classic.state()).toBe(state)
+})
+
 describe('a classic group whose first member of the consumer protocol joins', () => {
   test('keeps its assignments, and partitions move once the classic member has rejoined without them', async () => {
     const old = await classicGroup()
@@ -168,6 +186,12 @@ describe('a group whose last member of the consumer protocol leaves', () => {
     const join = classic.join({ memberId: old, ...range([0, 1]) })
     await plane.settle()
     expect(join.body).toMatchObject({ errorCode: 0, generationId: 3, leader: old })
+  })
+
+  test('lets that member join again if it was only paused', async () => {
+    await mixed()
+    await modern.leave('new')
+    expect(await modern.beat('new', 2)).toBe('UNKNOWN_MEMBER_ID')
   })
 
   test('is a classic one after a kill, too', async () => {

@@ -244,6 +244,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     checkHeartbeat(request, this.#options.settings().consumer.assignors)
     if (this.share.find(groupId) !== undefined) throw notConsumerGroup(groupId)
     const existingGroup = this.#consumerGroup(groupId)
+    // The eviction of this member may have made the group classic. Java's consumer exits on GROUP_ID_NOT_FOUND.
+    if (request.memberEpoch > JOIN_EPOCH && this.#groups.get(groupId)?.type === 'classic')
+      throw new CoordinatorError('UNKNOWN_MEMBER_ID', `group ${groupId} has no member '${request.memberId}'`)
     if (existingGroup === undefined && request.memberEpoch !== JOIN_EPOCH) throw groupNotFoundError(groupId)
     if (request.memberEpoch < JOIN_EPOCH)
       return this.#consumerManager.leave(existingGroup ?? this.#newConsumerGroup(groupId), request, nowMs)

@@ -40,7 +40,7 @@ export class ConsumerMembership extends Membership {
       const error = response && errorName(response.errorCode)
       if (response === null || error !== 'NONE') {
         this.#sent.clear()
-        // Java also exits on GROUP_ID_NOT_FOUND, which a downgrade to the classic protocol causes.
+        // Java also exits on GROUP_ID_NOT_FOUND, which it gets if its group was deleted after its eviction.
         if (error === 'UNRELEASED_INSTANCE_ID' || error === 'FENCED_INSTANCE_ID' || error === 'GROUP_ID_NOT_FOUND')
           return
         if (error !== 'FENCED_MEMBER_EPOCH' && error !== 'UNKNOWN_MEMBER_ID') await this.backOff(error)

@@ -222,8 +222,7 @@ function drawPlan(random: Random, transactionVersion: 1 | 2 | null) {
     protocol: random.pick(['classic', 'classic', 'consumer', 'consumer', 'mixed'] as const),
     size: random.pick([1, 2, 2, 3, 4]),
     isCooperative,
-    // As in Kafka, a static member that restarts between the two cooperative rebalances does not trigger the second.
-    staticCount: isCooperative ? 0 : random.pick([0, 0, 1, 4]),
+    staticCount: random.pick([0, 0, 1, 4]),
     hasTopicIds: transactionVersion !== 1 && random.chance(0.5),
     pauseMsMax: random.pick([150, 600]),
     transactionVersion,

@@ -14,6 +14,7 @@ import {
   type JoinResponse,
   type MemberMetadata,
   newMemberId,
+  ownsPartitions,
   type SyncResponse
 } from './classic-member.ts'
 import { joinFailure, joinResponse, memberList, Rebalance } from './rebalance.ts'
@@ -253,6 +254,7 @@ export class ClassicGroupManager {
     const { leaderId } = group
     const subscription = (): string | undefined => group.topicsOf(member)?.toSorted().join()
     const formerSubscription = subscription()
+    const wasCooperative = formerSubscription !== undefined && ownsPartitions(member.metadataFor(group.protocol))
     this.#rebalance.cancelSessionTimeout(group, member.memberId)
     member.completeJoin(joinFailure('FENCED_INSTANCE_ID', member.memberId))
     member.completeSync({ errorCode: Errors.FENCED_INSTANCE_ID.code, assignment: Buffer.alloc(0) })
@@ -266,7 +268,8 @@ export class ClassicGroupManager {
     const hasOtherTopics = subscription() !== formerSubscription
     const isLeader = group.isLeader(memberId)
     // The leader watches for new partitions, but its new process cannot know which were added since the assignment.
-    const isOutdated = hasOtherTopics || (isLeader && this.#hasUnassignedPartitions(group))
+    // A cooperative member rejoins after it has revoked partitions, but its new process has none to revoke.
+    const isOutdated = hasOtherTopics || ((isLeader || wasCooperative) && this.#hasUnassignedPartitions(group))
     if (group.state !== 'Stable' || group.selectProtocol() !== group.protocol || isOutdated) {
       return this.#rebalance.memberChanged(group, cause)
     }

@@ -94,6 +94,11 @@ export function subscribedTopics(metadata: Buffer): readonly string[] | null {
   return tryDecode(() => decodeSubscription(metadata, 0).topics)
 }
 
+/** Whether a classic consumer's subscription lists partitions that it kept while it rejoined. */
+export function ownsPartitions(metadata: Buffer): boolean {
+  return tryDecode(() => decodeSubscription(metadata).ownedPartitions.length > 0) === true
+}
+
 /**
  * The partitions in a classic consumer's assignment, by topic. The assignment is empty during a rebalance. Returns null
  * if it cannot be decoded.
