@@ -1,6 +1,6 @@
 // A queue keeps its state through a topic restore, an undelete, `apply --prune` and a standby's failover.
 import { alterSchedule, JobControl } from '@streambus/client'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { Random } from '../kit/random.ts'
 import { Watcher } from './incidents/watcher.ts'
 import { backUpCluster } from './mirror/cluster-backup.ts'
@@ -52,6 +52,12 @@ test('a restore into another cluster brings the settings, and names what it leav
     expect((await plan())[0]?.warnings).toEqual([
       expect.stringMatching(/cancelled jobs can run again.*--group resumed/)
     ])
+    const logsOf = backup.logsOf.bind(backup)
+    const unreadable = vi
+      .spyOn(backup, 'logsOf')
+      .mockImplementation(topic => (topic === '__consumer_offsets' ? Promise.reject(new Error('EIO')) : logsOf(topic)))
+    expect((await plan())[0]?.warnings).toEqual([expect.stringMatching(/cannot be read \(EIO\).*jobs can run again/)])
+    unreadable.mockRestore()
     const plans = await plan({ groups: [GROUP] })
     expect(plans[0]?.warnings.join()).toMatch(/restore topic dlq.jobs too.*rate limit/)
     await restoreTopics(await plan({ groups: 'all', names: ['jobs', 'dlq.jobs'] }), targetOf(target), () => {})

@@ -4,7 +4,7 @@ import { beginTopicRestoreApi } from '@streambus/protocol'
 import { BrokerError } from '@streambus/wire-client'
 import { BackupUsageError } from '../errors.ts'
 import { readSavedGroups, type SavedGroups, type SavedOffset } from './group-offsets.ts'
-import { omittedQueueWarnings, planQueues, type QueuePlan } from './saved-queues.ts'
+import { omittedQueueWarnings, planQueues, type QueuePlan, unknownQueuesWarning } from './saved-queues.ts'
 import { requireSameSchemas } from './schema-ids.ts'
 import type { CatalogTopic, SourceLog, TopicSource } from './source.ts'
 import type { RestoreList, TargetCluster } from './target-cluster.ts'
@@ -85,6 +85,7 @@ export async function planTopicRestore(
       records.filter(each => !isSelected(each))
     )
     const warnings = [...plan.warnings, ...queues.flatMap(queue => queue.warnings), ...omissions]
+    if (saved.readError !== undefined) warnings.push(unknownQueuesWarning(plan.savedName, saved.readError))
     return { ...plan, offsets: offsetsOf(plan, saved.offsets.filter(isSelected)), queues, warnings }
   }
   return Promise.all(plans.map(withGroups))
@@ -154,14 +155,19 @@ function configsOf({ settings }: CatalogTopic, overrides: ReadonlyMap<string, st
 }
 
 /** Without selected groups, reads only if the backup may have a queue to warn of: a queue stores group settings. */
-async function selectGroups(source: TopicSource, { names, groups }: TopicRestoreOptions): Promise<SavedGroups> {
+async function selectGroups(
+  source: TopicSource,
+  { names, groups }: TopicRestoreOptions
+): Promise<SavedGroups & { readonly readError?: Error }> {
   const { catalog } = source
   const read = (): Promise<SavedGroups> =>
     readSavedGroups(source, new Map(names.map(name => [catalog.find(name)?.topicId ?? '', name])), catalog.offsetOwners)
   if (groups === undefined) {
     const none = { offsets: [], queueRecords: [] }
     // The records of the topics must stay restorable if the backup's groups are missing or corrupt.
-    return (catalog.groupSettings?.size ?? 0) === 0 ? none : read().catch(() => none)
+    return (catalog.groupSettings?.size ?? 0) === 0
+      ? none
+      : read().catch((readError: Error) => ({ ...none, readError }))
   }
   const saved = await read()
   const savedIds = new Set([...saved.offsets, ...saved.queueRecords].map(({ groupId }) => groupId))

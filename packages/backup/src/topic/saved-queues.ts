@@ -123,10 +123,16 @@ async function deadLetterProblems({ target, catalog, restoredNames }: QueueConte
   return [`topic ${topic} of this cluster may lack the saved dead letters; restore that topic with --as to read them`]
 }
 
+const QUEUE_LOSS = 'its completed and cancelled jobs can run again, and its schedules and settings are left out'
+
 /** Says what a restore without these share groups leaves out. */
 export function omittedQueueWarnings(topic: string, records: readonly QueueRecord[]): string[] {
-  return [...new Set(records.map(({ groupId }) => groupId))].sort().map(groupId => {
-    const loss = 'its completed and cancelled jobs can run again, and its schedules and settings are left out'
-    return `queue ${groupId} of topic ${topic} is not restored, so ${loss}; add --group ${groupId}`
-  })
+  return [...new Set(records.map(({ groupId }) => groupId))]
+    .sort()
+    .map(groupId => `queue ${groupId} of topic ${topic} is not restored, so ${QUEUE_LOSS}; add --group ${groupId}`)
+}
+
+/** The same warning for a backup whose groups cannot be read, so that the topic's queues are unknown. */
+export function unknownQueuesWarning(topic: string, { message }: Error): string {
+  return `the backup's groups cannot be read (${message}): if topic ${topic} has a queue, ${QUEUE_LOSS}`
 }
