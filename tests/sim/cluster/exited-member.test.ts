@@ -1,5 +1,6 @@
 // How a broker that has exited or was unregistered leaves the metadata quorum.
 import { expect, test } from 'vitest'
+import { logged, startServing } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -59,6 +60,29 @@ test('an unregistered broker exits although the controller has joined since it l
     }
     cluster.reconnect()
     await cluster.forget(id)
+  }))
+
+test('an unregistered broker whose known members have all left asks the brokers in cluster.join', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const oldIds = cluster.ids
+    const newId = cluster.addMachine()
+    // A restart adds the new broker's address to `cluster.join`.
+    for (const each of oldIds) {
+      await cluster.stop('graceful', each)
+      await startServing(cluster, each)
+    }
+    await cluster.sleep(3_000)
+    const id = await unregisterAndIsolate(cluster)
+    await startServing(cluster, newId)
+    await cluster.sleep(50_000)
+    for (const each of oldIds.filter(other => other !== id)) {
+      cluster.machine(each).isLeaving = true
+      await cluster.machine(newId).running?.cluster.unregister(each)
+      await cluster.forget(each)
+    }
+    cluster.reconnect()
+    await cluster.forget(id)
+    await logged(cluster, 'until an active controller confirms')
   }))
 
 test('an unregistered broker does not exit on a demotion that is not committed', () =>

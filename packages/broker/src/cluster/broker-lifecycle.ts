@@ -19,11 +19,16 @@ const PEER_CONNECTION_POLL_MS = 2
 /** How often a broker without a quorum leader checks that it is still a member. */
 const REJOIN_INTERVAL_MS = 2_000
 const DECOMMISSION_POLL_MS = 100
+const UNCONFIRMED_REMOVAL =
+  'this broker was decommissioned, and runs until an active controller confirms that its vote is not needed; ' +
+  'stop it if `streambus quorum describe` on another broker no longer lists it'
 
 export interface BrokerLifecycleOptions {
   readonly routed: Pick<RoutedCluster, 'changeBrokerState'>
   /** Called when this broker has been decommissioned, and the quorum no longer needs its vote. */
   readonly onLeft: () => void
+  /** Called once if a decommissioned broker cannot exit yet, with the reason. */
+  readonly onWaiting: (description: string) => void
 }
 
 export class BrokerLifecycle {
@@ -32,6 +37,9 @@ export class BrokerLifecycle {
   readonly #sleeper: Sleeper
   /** The member that accepted this broker's join request. */
   #seed: PeerId | null = null
+  #configuredSeeds: readonly string[] = []
+  /** The member that has responded at each seed address since this broker was decommissioned. */
+  readonly #seedIds = new Map<string, PeerId>()
   #rejoinTask: PeriodicTask | null = null
   #hasLeft = false
   #isRegistered = false
@@ -82,6 +90,7 @@ export class BrokerLifecycle {
    */
   rejoinWhenLeaderless(seeds: readonly string[]): void {
     if (this.#sleeper.isStopped) return
+    this.#configuredSeeds = seeds
     this.#rejoinTask = this.#context.tasks.repeat(
       { name: 'quorum_rejoin', isCritical: true, intervalMs: REJOIN_INTERVAL_MS },
       () => this.#rejoin(seeds)
@@ -179,20 +188,24 @@ export class BrokerLifecycle {
   /** Waits until this broker's demotion is committed. Exiting as a voter could cost the quorum its majority. */
   async #leave(): Promise<void> {
     const { quorum, memberId } = this.#context
-    const { onLeft } = this.#options
+    const { onLeft, onWaiting } = this.#options
     const isDemoted = (): boolean => {
       const { voters, commitIndex, lastIndex } = quorum.status
       return commitIndex === lastIndex && !voters.some(voter => peerIdOf(voter) === memberId)
     }
+    let hasLogged = false
     for (let isRemoved = false; !isRemoved && !isDemoted(); ) {
       await this.#sleeper.sleep(quorum.status.leader === null ? REJOIN_INTERVAL_MS : DECOMMISSION_POLL_MS)
       if (!this.#sleeper.isStopped && quorum.status.leader === null) isRemoved = await this.#isRemovedElsewhere()
       if (this.#sleeper.isStopped || !this.#hasLeft) return
+      if (isRemoved || hasLogged || quorum.status.leader !== null) continue
+      hasLogged = true
+      onWaiting(UNCONFIRMED_REMOVAL)
     }
     onLeft()
   }
 
-  /** Asks the controller through the known members, because it sends nothing more to a member that it has removed. */
+  /** Asks the controller through other members, because it sends nothing more to a member that it has removed. */
   async #isRemovedElsewhere(): Promise<boolean> {
     const { quorum, network, memberId } = this.#context
     const ask = async (id: PeerId): Promise<boolean> => {
@@ -203,7 +216,23 @@ export class BrokerLifecycle {
       const lastIndexes = [...view.voters, ...view.learners].map(({ lastIndex }) => lastIndex)
       return view.commitIndex >= Math.max(quorum.status.commitIndex, ...lastIndexes)
     }
-    const responses = await Promise.all(quorum.members.flatMap(({ id }) => (id === memberId ? [] : ask(id))))
+    this.#connectToSeeds()
+    const ids = new Set([...quorum.members.map(({ id }) => id), ...this.#seedIds.values()])
+    const responses = await Promise.all([...ids].flatMap(id => (id === memberId ? [] : ask(id))))
     return responses.includes(true)
+  }
+
+  /** The members that this broker knows may all have left or moved. The next round of requests uses the connections. */
+  #connectToSeeds(): void {
+    const { quorum, network, memberId } = this.#context
+    const connect = async (seed: string): Promise<void> => {
+      const peer = await network.handshake(seed).catch(() => null)
+      if (peer === null || peer.isNew || peer.id === memberId || this.#sleeper.isStopped) return
+      this.#seedIds.set(seed, peer.id)
+      const seeds = [...this.#seedIds].map(([address, id]) => ({ id, address }))
+      network.follow([...new Map([...seeds, ...quorum.members].map(member => [member.id, member])).values()])
+      network.updateAddress({ id: peer.id, address: seed })
+    }
+    for (const seed of new Set([...this.#configuredSeeds, ...network.callers])) void connect(seed)
   }
 }

@@ -221,7 +221,7 @@ export class NetworkPeers implements Peers, LogReportSource {
 
   connect(local: LocalMetadata): RoutedCommands {
     this.#localMetadata = local
-    const { clock, tasks, nodeId, sessionTimeoutMs, balance, onLeft } = this.#options
+    const { clock, tasks, nodeId, sessionTimeoutMs, balance, onLeft, onSlowStep } = this.#options
     const { quorum, queue, store, controller, cluster, balancer, rules } = local
     const { network } = this
     const memberId = this.#memberId
@@ -245,7 +245,7 @@ export class NetworkPeers implements Peers, LogReportSource {
     const apis = new ControllerApis(context, liveness, quorumAdmin)
     const beforeRetry = (): void => this.#beforeRetry()
     const client = new ControllerClient(context, { liveness, quorumAdmin, apis, beforeRetry })
-    const lifecycle = new BrokerLifecycle(context, { routed: client.cluster, onLeft })
+    const lifecycle = new BrokerLifecycle(context, { routed: client.cluster, onLeft, onWaiting: onSlowStep })
     const onQuorumLost = (): void => {
       this.#options.onQuorumLost()
       this.#connections.disconnectClients()
