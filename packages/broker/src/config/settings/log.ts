@@ -11,7 +11,7 @@ export const LOG_SETTINGS = {
   'log.dirs': list({ default: ['./data'], doc: 'Log directories. Partitions are distributed across them.' }),
   'log.dirs.lost': list({
     default: [],
-    doc: 'Ids (directory.id in meta.properties) of permanently lost log directories. Their partitions are recreated empty. A path allows a new log directory there although /etc/fstab lists an unmounted disk for it.'
+    doc: 'Ids (directory.id in meta.properties) of permanently lost log directories. Their partitions are recreated empty. A path allows a new log directory there although it has other files, or /etc/fstab lists an unmounted disk for it.'
   }),
   'log.dirs.require.data': boolean({
     default: false,

@@ -31,6 +31,7 @@ import {
 import { randomUuid } from '../../metadata/uuid.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import { MountCheck } from '../../replica/log-dirs/mount-check.ts'
+import { checkNoForeignFiles } from './foreign-files.ts'
 
 /** The broker's log directories, locked and verified to belong to it. */
 export interface ClaimedDirectories {
@@ -95,6 +96,7 @@ export function checkLogDirs(disk: Disk, values: ConfigValues): void {
   checkNotDecommissioned(disk, paths)
   throwIfSecondCluster(disk, paths)
   if (values['log.dirs.require.data']) requireData(disk, paths)
+  checkNoForeignFiles(disk, values)
 }
 
 /** The first directory that has this file. With `--brokers`, the user names the parent of the numbered directories. */
