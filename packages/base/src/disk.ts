@@ -51,6 +51,11 @@ export interface Disk {
   exists(path: string): boolean
   /** The size of a file; null if it does not exist. */
   sizeOf(path: string): number | null
+  /**
+   * A value that changes if another directory takes the place of this one; null if it does not exist. Absent or
+   * undefined if the disk cannot tell.
+   */
+  identityOf?(directory: string): string | null | undefined
   /** Entries sorted by name. */
   list(directory: string): readonly DirectoryEntry[]
   /** Like `mkdir -p`. */

@@ -243,6 +243,8 @@ export class LogTail {
 
   roll(nowMs: number): void {
     this.flusher.onActivity?.()
+    // A new segment in a replaced directory would hide the loss of the earlier ones.
+    this.guarded(() => this.#layout.active.checkStored())
     this.guarded(() => this.rolls.roll(nowMs))
     this.#reporter.rolled()
   }

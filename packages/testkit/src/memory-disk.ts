@@ -68,6 +68,8 @@ const SYSTEM_CALLS: Record<FaultyOperation, string> = {
 export class MemoryDisk implements Disk {
   readonly #options: MemoryDiskOptions
   readonly platform: DiskPlatform
+  readonly #identities = new WeakMap<object, number>()
+  #lastIdentity = 0
   readonly #locks = new Set<string>()
   readonly #faults = new Faults()
   #tree: DiskTree
@@ -184,6 +186,13 @@ export class MemoryDisk implements Disk {
   sizeOf(path: string): number | null {
     const node = this.#tree.find(this.#canonicalPath(path))
     return node === undefined || node instanceof MemoryDirectory ? null : node.size
+  }
+
+  identityOf(directory: string): string | null {
+    const node = this.#tree.find(this.#canonicalPath(directory))
+    if (node === undefined) return null
+    if (!this.#identities.has(node)) this.#identities.set(node, ++this.#lastIdentity)
+    return String(this.#identities.get(node))
   }
 
   list(directory: string): readonly DirectoryEntry[] {

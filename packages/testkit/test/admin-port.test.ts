@@ -142,10 +142,10 @@ describe('the probes of a broker', () => {
 
   test('when disk writes fail', async () => {
     await begin()
-    const end = disk.failAlways('write', { code: 'EROFS', path: '/.health' })
+    const end = disk.failAlways('write', { code: 'EACCES', path: '/.health' })
     expect(await storage()).toMatchObject({
       status: 'error',
-      message: '/data: a test write failed: write /data/.health: EROFS; check its disk (dmesg)'
+      message: '/data: a test write failed: write /data/.health: EACCES; check its disk (dmesg)'
     })
     expect(await (await get('/health')).json()).toMatchObject({
       status: 'unhealthy',

@@ -20,6 +20,14 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   ...MIRROR_RECORD_MUTANTS,
   ...MIRROR_RESOURCE_MUTANTS,
   {
+    id: 'lost1',
+    name: 'a broker keeps running without its directory',
+    file: 'replica/log-dirs/disk-watch.ts',
+    within: '#checkLosses',
+    text: 'failure !== null',
+    replacement: 'false'
+  },
+  {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
     file: 'replica/replication/follower-fetch-state.ts',

@@ -278,6 +278,7 @@ export const nodeDisk: Disk = {
   },
   exists: path => fs.existsSync(path),
   sizeOf: path => attempt('stat', path, () => fs.statSync(path, { throwIfNoEntry: false })?.size ?? null),
+  identityOf: directory => attempt('stat', directory, () => identityOf(directory)),
   list: directory =>
     attempt('readdir', directory, () =>
       fs
@@ -349,8 +350,12 @@ export interface Place {
 
 /** Resolves a path, so that two paths to the same directory can be recognized. */
 export function placeOf(path: string): Place {
+  return { path: realPath(resolve(path)), identity: identityOf(path) }
+}
+
+function identityOf(path: string): string | null {
   const stat = fs.statSync(path, { throwIfNoEntry: false, bigint: true })
-  return { path: realPath(resolve(path)), identity: stat === undefined ? null : `${stat.dev}:${stat.ino}` }
+  return stat === undefined ? null : `${stat.dev}:${stat.ino}`
 }
 
 function realPath(path: string): string {

@@ -1,7 +1,7 @@
 // Finds a partition's log directory from the metadata. A missing log is never replaced by an empty one.
 
 import { type Disk, DiskError, parentOf } from '@streambus/base'
-import type { LogDirectory } from '@streambus/storage-log'
+import { type LogDirectory, logFileName } from '@streambus/storage-log'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { interruptedMove, markerPath, RETAINING_MARKER, readTopicId, setAsideDurably } from './partition-files.ts'
 import { hasOneCopy } from './replica-state.ts'
@@ -112,6 +112,22 @@ export class PartitionLocator {
     if (!isNew && !isLossAccepted) this.#throwIfDeleted(topic, index, assignedDir)
     // The partition is new, or the broker crashed before creating it.
     return assignedDir === undefined ? null : { directory: assignedDir, exists: false, hasTopicId: false }
+  }
+
+  /**
+   * A replica is created again while its log directory is offline. If that directory is back before the new log has any
+   * record, this quarantines the new log, because an election may need the old one. Throws DiskError.
+   */
+  dropEmptyCopy(topic: TopicImage, index: number): void {
+    const { disk, directories } = this.#options
+    if (directories.length === 1) return
+    const paths = this.#findCopies(topic, index).map(({ directory }) => directory.partitionPath(topic.name, index))
+    if (paths.length !== 2) return
+    const isEmpty = (path: string): boolean =>
+      disk.sizeOf(`${path}/${logFileName(0, 'log')}`) === 0 &&
+      disk.list(path).filter(({ name }) => name.includes('.log')).length === 1
+    const [emptyPath, secondEmptyPath] = paths.filter(isEmpty)
+    if (emptyPath !== undefined && secondEmptyPath === undefined) this.#quarantine(emptyPath, topic.id)
   }
 
   /** A sole replica has no peer to resync from, so an empty log would reuse its offsets and hide the loss. */

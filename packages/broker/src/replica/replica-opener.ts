@@ -34,6 +34,8 @@ export interface ReplicaOpenerOptions extends PartitionLocatorOptions {
   readonly nodeId: number
   /** The ids of log directories whose disks are not mounted. Default: none. */
   readonly unmountedIds?: ReadonlySet<string>
+  /** Whether an entry of `log.dirs` could not be used at startup. Default: false. */
+  readonly hasOfflineLogDir?: boolean
   /** The disk monitors' state of a directory; always the same object. */
   readonly stateOf: (directory: LogDirectory) => DirectoryState
   /** Read buffers. A fetch returns its buffer once it is written to the socket. */
@@ -223,6 +225,12 @@ export class ReplicaOpener {
     return !this.#options.directories.some(directory => idOf(directory) === assignedId)
   }
 
+  /** Whether the replica's records may be in an offline log directory, and its empty log was created in their place. */
+  mayHaveOfflineCopy({ log }: Replica, { eligible = [] }: PartitionImage): boolean {
+    const { nodeId, hasOfflineLogDir = false } = this.#options
+    return hasOfflineLogDir && log.logEndOffset === 0 && !eligible.includes(nodeId)
+  }
+
   /** Returns and clears the directory assignments that differ from the metadata, to be sent to the controller. */
   takeAssignments(): readonly DirectoryAssignment[] {
     return this.#assignments.splice(0)
@@ -274,7 +282,9 @@ export class ReplicaOpener {
     const { index, replicas, directories, isr, eligible = [], adding = [] } = partition
     const { nodeId, idOf } = this.#options
     const assignedId = directories?.[replicas.indexOf(nodeId)]
-    const isNew = adding.includes(nodeId) && ![...isr, ...eligible].includes(nodeId)
+    const isElectable = [...isr, ...eligible].includes(nodeId)
+    const isNew = adding.includes(nodeId) && !isElectable
+    if (!isElectable && !isNew) this.#locator.dropEmptyCopy(topic, index)
     const existingLocation = this.#locator.find(topic, index, assignedId, isNew)
     if (existingLocation === null && assignedId === '') this.#throwIfUnmounted(topic, partition)
     const location = existingLocation ?? { directory: this.#directoryForNew(), exists: false, hasTopicId: false }

@@ -142,7 +142,7 @@ export class EntryLog {
   }
 
   /** The statistics of the underlying log, for monitoring. */
-  get stats(): Pick<Log, 'sizeBytes' | 'indexFiles' | 'syncRunningMs'> {
+  get stats(): Pick<Log, 'sizeBytes' | 'indexFiles' | 'syncRunningMs' | 'activeSegment'> {
     return this.#log
   }
 

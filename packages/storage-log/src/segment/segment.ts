@@ -1,5 +1,5 @@
 // One segment of a log: a data file of record batches, with its indexes.
-import { assert, type Disk, type DiskError, type DiskFile } from '@streambus/base'
+import { assert, type Disk, DiskError, type DiskFile } from '@streambus/base'
 import { HEADER_BYTES, readLastOffset, readMaxTimestamp } from '@streambus/protocol/records'
 import type { SegmentExtent } from '../compaction-gaps.ts'
 import { LogCorrupt } from '../errors.ts'
@@ -154,6 +154,19 @@ export class Segment {
 
   pathOf(kind: LogFileKind): string {
     return `${this.#context.directory}/${logFileName(this.baseOffset, kind)}`
+  }
+
+  /**
+   * Throws DiskError if the open data file is no longer at its path, which no write to it reveals. A copy in its place
+   * lacks the batches that were appended since. A closed file needs no check, because it is opened by its path.
+   */
+  checkStored(): void {
+    const { path } = this
+    const storedBytes = this.isOpen ? this.disk.sizeOf(path) : this.sizeBytes
+    if (storedBytes !== null && storedBytes >= this.sizeBytes) return
+    const change = storedBytes === null ? 'deleted or renamed' : 'replaced or truncated'
+    const message = `${path} was ${change} while the broker was using it`
+    throw new DiskError({ code: 'ENOENT', operation: 'stat', path, message })
   }
 
   createFile(): void {

@@ -7,6 +7,7 @@ import { DiskFaults } from './disk-fault.ts'
 import { playOpening } from './election-openings.ts'
 import type { Forfeit } from './forfeits.ts'
 import { journalStep } from './journal-step.ts'
+import { lostDirectorySteps } from './lost-directory.ts'
 import { glitch, networkSteps } from './network-steps.ts'
 import { processSteps } from './process-steps.ts'
 import { producerSteps } from './producer-steps.ts'
@@ -34,6 +35,7 @@ export async function playEpisode(scene: Scene, forfeits: readonly Forfeit[], wo
     ...operatorSteps(scene),
     ...balanceSteps(scene, disks),
     ...disks.steps(),
+    ...lostDirectorySteps(scene, disks),
     ...topicRestoreSteps(scene),
     ...workloads.steps,
     journalStep(scene),

@@ -52,6 +52,10 @@ export class MeasuredDisk implements Disk {
     return this.#meter.countingErrors(() => this.#disk.sizeOf(path))
   }
 
+  identityOf(directory: string): string | null | undefined {
+    return this.#meter.countingErrors(() => this.#disk.identityOf?.(directory))
+  }
+
   list(directory: string): readonly DirectoryEntry[] {
     return this.#meter.countingErrors(() => this.#disk.list(directory))
   }

@@ -22,6 +22,11 @@ export function diskFailure(error: unknown, logDirs: readonly string[]): DiskFai
   if (isResourceExhausted(error)) {
     return { logDir, message: `${exitMessage}: free space on its disk or raise the file descriptor limit, and restart` }
   }
+  if (error.code === 'ENOENT') {
+    const remedy =
+      'restore or mount it and restart; in a cluster, a restart copies lost replicas from the other brokers'
+    return { logDir, message: `${exitMessage}: ${error.path} is missing or was replaced: ${remedy}` }
+  }
   const otherDirsHint =
     '. Unless it has the metadata, the restarted broker serves the other log directories; if it exits again, ' +
     'remove this one from log.dirs'

@@ -1,4 +1,4 @@
-// Checks every log directory at least once a second for stalled fsyncs and low disk space.
+// Checks every log directory at least once a second for stalled fsyncs, lost files and low disk space.
 
 import { assert, type DiskError } from '@streambus/base'
 import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
@@ -6,6 +6,7 @@ import type { LogDirectory } from '@streambus/storage-log'
 import { type BallastReporter, BallastWatch } from './ballast-watch.ts'
 import { DirectoryState, type MonitorContext } from './directory-state.ts'
 import { tryDisk } from './disk-failure.ts'
+import type { LossWatch } from './loss-watch.ts'
 import { type SpaceReporter, SpaceWatch, type SpareSpace, spaceShortage, spareSpace } from './space-watch.ts'
 import { type StallReporter, StallWatch } from './stall-watch.ts'
 
@@ -27,9 +28,8 @@ export interface DiskWatchOptions extends MonitorContext<DiskWatchReporter> {
   readonly directories: readonly LogDirectory[]
   /** The duration in ms of the oldest pending fsync in a directory; 0 if there is none. */
   readonly syncRunningMs: (directory: LogDirectory, nowMs: number) => number
-  /**
-   * Called once, after which monitoring stops. The process must exit, because the directory's fsyncs never complete.
-   */
+  readonly losses: Pick<LossWatch, 'findFailure'>
+  /** Called once, after which monitoring stops. The process must exit, because no write can become durable. */
   readonly onStuck: (error: DiskError) => void
   /** The files of deleted topics that can still be undeleted. */
   readonly retained: {
@@ -121,6 +121,7 @@ export class DiskWatch {
       { name: 'disk_space', isCritical: true, intervalMs: () => this.#spaceIntervalMs, firstDelayMs: 'now' },
       () => this.#checkSpace()
     )
+    this.#checkLosses()
   }
 
   /** Checks the free space without waiting for the next interval. */
@@ -186,6 +187,12 @@ export class DiskWatch {
       // The free space was not checked during the stall.
       if (wasStalled && !state.isStalled) space.check()
     }
+    this.#checkLosses()
+  }
+
+  #checkLosses(): void {
+    const failure = this.#options.losses.findFailure(this.#states.values())
+    if (failure !== null) this.#onStuck(failure)
   }
 
   #onStuck(error: DiskError): void {

@@ -19,6 +19,7 @@ import { Housekeeping } from '../../replica/housekeeping.ts'
 import { LogCleaner } from '../../replica/log-dirs/cleaner/cleaner.ts'
 import { WorkerRunner } from '../../replica/log-dirs/cleaner/worker-runner.ts'
 import { DiskWatch } from '../../replica/log-dirs/disk-watch.ts'
+import { LossWatch } from '../../replica/log-dirs/loss-watch.ts'
 import { LogChecks } from '../../replica/log-dirs/recovery/log-checks.ts'
 import { spareBytesIn } from '../../replica/log-dirs/space-watch.ts'
 import { type LogMaintenance, logMaintenance } from '../../replica/log-maintenance.ts'
@@ -56,6 +57,13 @@ export function createDiskWatch(context: BrokerContext, needs: DiskWatchNeeds): 
       evict: (directory, isUrgent) => partitions().evictRetained(directory, isUrgent)
     },
     onLowSpace: () => context.running()?.jobRetention.checkUrgently(),
+    losses: new LossWatch({
+      disk,
+      home: claimed.home,
+      metadataLog: () => quorum.files,
+      createWorklist: () => partitions().worklist(),
+      testWriteError: path => diskProbe.lastError(path)
+    }),
     onStuck: context.onFatal
   })
 }
@@ -86,6 +94,7 @@ export function createPartitions(context: BrokerContext, needs: PartitionsNeeds)
     idOf: ({ path }) => claimed.directoryIds.get(path) ?? '',
     lostIds: new Set([...config.values['log.dirs.lost'], ...claimed.formerIds]),
     unmountedIds: claimed.unmountedIds,
+    hasOfflineLogDir: claimed.failedDirectories.length > 0,
     stateOf: directory => diskWatch.stateOf(directory),
     buffers: context.fetchPool,
     openFiles,

@@ -65,6 +65,7 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
     reporter,
     retained: { exist: () => false, isErasing: () => false, evict: () => [] },
     onLowSpace: () => {},
+    losses: { findFailure: () => null },
     onStuck: error => stuck.push(error)
   })
   watch.start()
