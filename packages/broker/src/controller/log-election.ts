@@ -228,9 +228,10 @@ function findSurvivor(
     furthestLogs.find(isIntact) ??
     furthestLogs.find(({ condition }) => condition === 'damaged') ??
     furthestLogs.find(isEmpty)
-  // After an unclean election, a log that is offline now would be truncated although it may be the most advanced.
+  // An offline log may be the most advanced, even outside the ELR: a broker that starts without one of its log
+  // directories is removed from the ELR. Only the operator may give up that log's records.
   const isAnyOffline = candidates.some(({ condition }) => condition === 'offline')
-  return isAnyOffline && !isRepairable(survivor) ? undefined : survivor
+  return isAnyOffline && !(election.isUncleanAllowed && isRepairable(survivor)) ? undefined : survivor
 }
 
 /**

@@ -213,6 +213,7 @@ export class ReplicaManager {
     const image = entry?.image.partitions[index]
     if (entry === undefined || image?.leader !== -1 || hosted === undefined) return null
     if (hosted !== null && pendingRewind(hosted, entry.image, this.#options.nodeId) !== null) return null
+    if (hosted !== null && this.#opener.mayHaveOfflineCopy(hosted.replica, image)) return OFFLINE_REPORT
     if (hosted !== null)
       return hosted.leadership === null && hosted.followedEpoch < 0 ? reportReplica(hosted.replica) : null
     const corruptLog = this.#faulty.corruptLog(topicId, index)

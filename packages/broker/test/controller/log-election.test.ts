@@ -55,7 +55,6 @@ describe('after a full stop', () => {
     const lost = { ...reportOf([], 'offline'), isDirectoryLost: true }
     const two = { replicas: [1, 2], eligible: [1, 2] }
     expect(run(two, { 1: lost, 2: FULL })).toMatchObject({ leader: 2, eligible: [] })
-    expect(run(two, { 1: lost, 2: reportOf([0], 'damaged') })).toMatchObject({ leader: 2 })
     expect(run(ALL, { 1: lost, 2: SHORT })).toMatchObject({ leader: -1, ...ALL })
     expect(run({ eligible: [1, 2] }, { 1: lost, 2: lost, 3: SHORT }).leader).toBe(-1)
   })
@@ -63,6 +62,11 @@ describe('after a full stop', () => {
   test('an election that would give up records waits for a lost directory, which may come back', () => {
     const lost = { ...reportOf([], 'offline'), isDirectoryLost: true }
     expect(run({ eligible: [1, 2] }, { 1: lost, 2: reportOf([0], 'damaged'), 3: SHORT }).leader).toBe(-1)
+    const two = { replicas: [1, 2], eligible: [1, 2] }
+    const reports = { 1: lost, 2: reportOf([0], 'damaged') }
+    expect(run(two, reports).leader).toBe(-1)
+    const { leader, uncleanEpoch } = run(two, reports, { isUncleanAllowed: true })
+    expect([leader, uncleanEpoch]).toEqual([2, undefined])
   })
 
   test('a log that ends in an epoch that has not begun is corrupt', () => {

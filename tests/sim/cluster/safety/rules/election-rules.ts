@@ -83,6 +83,10 @@ export function checkElection(broker: WatchedBroker, change: Change, reports: Re
   }
   if (isUnclean && history?.isUncleanAllowed !== false) return rule(!isStaleWinner(change, reports), 'a stale log wins')
   rule(haveAllReported && eligible.every(isKnown), 'a leader is elected while a longer log may be down')
+  rule(
+    history?.isUncleanAllowed !== false || replicas.every(id => conditionOf(id) !== 'offline'),
+    'a damaged log wins while a complete one may be offline'
+  )
   const isCorruptElrMember = eligible.includes(after.leader) && conditionOf(after.leader) === 'damaged'
   rule(isUnclean !== isCorruptElrMember, 'followers keep their logs only for a damaged leader that was eligible')
 }
