@@ -1,6 +1,6 @@
 // A cache of object store downloads. Its size limit also counts the downloads in flight.
 
-import type { Clock, Timer } from '@streambus/base'
+import { assert, type Clock, type Timer } from '@streambus/base'
 import { backoffMs } from '@streambus/base/scheduling'
 import type { FetchWatcher } from '../replica/fetch-watchers.ts'
 import { RemoteMiss } from '../replica/remote-tier.ts'
@@ -213,6 +213,7 @@ export class DownloadCache<T extends object> {
   async #load(entry: Entry<T>): Promise<void> {
     const { clock, bytesPerSecond } = this.#options
     const { download } = entry
+    assert(entry.value === null && !this.#loadingEntries.has(entry), 'a download counts once towards the cache size')
     this.#queuedEntries.delete(entry)
     this.#loadingEntries.add(entry)
     this.sizeBytes += download.sizeBytes

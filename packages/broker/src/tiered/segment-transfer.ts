@@ -1,6 +1,6 @@
 // Uploads one segment to the cluster's object store, from the local log or from the object store that the cluster was
 // restored from.
-import type { BufferPool, Clock, Prng } from '@streambus/base'
+import { assert, type BufferPool, type Clock, type Prng } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import { fillerFor, LogCorrupt, type LostRange } from '@streambus/storage-log'
 import {
@@ -10,7 +10,7 @@ import {
   segmentKey,
   verifySegmentObject
 } from '@streambus/tiered-storage'
-import type { RemoteLog, RemoteSegment } from '../metadata/remote-table.ts'
+import type { RemoteSegment } from '../metadata/remote-table.ts'
 import { reconcileEpochs } from '../replica/batch-epochs.ts'
 import type { Leadership } from '../replica/leadership.ts'
 import type { Replica } from '../replica/replica.ts'
@@ -69,6 +69,9 @@ export async function uploadSegment(
   const { replica } = leadership
   const { remote, truncationCount } = replica
   const startOffset = uploadOffsetOf(replica)
+  const { endOffset } = dueSegment.segment
+  assert(startOffset < endOffset, 'an upload extends the remote log')
+  assert(endOffset <= replica.lastStableOffset, 'only records below the last stable offset are uploaded')
   const baseOffset = remote !== null && remote.segments.length > 0 ? remote.endOffset : startOffset
   // Each attempt has a key of its own, so a late PUT of an earlier one cannot replace the committed object.
   const name = { baseOffset, sequence: remote?.sequence ?? 0, nonce: host.prng.u32() >>> 1 }
@@ -125,7 +128,8 @@ export async function uploadGap(
   replica: Replica,
   { fromOffset, untilOffset }: LostRange
 ): Promise<RemoteSegment> {
-  const { segments, sequence } = replica.remote as RemoteLog
+  assert(replica.remote?.endOffset === fromOffset, 'a gap begins at the end of the remote log')
+  const { segments, sequence } = replica.remote
   // Reuse the previous segment's timestamp, so that retention deletes both together.
   const { lastEpoch, maxTimestampMs } = segments.at(-1) as RemoteSegment
   const builder = new SegmentObjectBuilder(replica, fromOffset)

@@ -1,6 +1,6 @@
 // Schedules partitions round-robin on a few concurrent transfers, and backs off after failures.
 
-import type { Clock } from '@streambus/base'
+import { AssertionError, assert, type Clock } from '@streambus/base'
 import { nextBackoffMs } from '@streambus/base/scheduling'
 import { StoreError } from '@streambus/tiered-storage'
 import type { Leadership } from '../replica/leadership.ts'
@@ -67,9 +67,11 @@ export class TransferQueue {
   }
 
   async #run(leadership: Leadership): Promise<void> {
+    assert(!this.#runningTransfers.has(leadership), 'a partition has one transfer at a time')
     this.#usedSlots++
     let hasSlot = true
     const onStored = (): void => {
+      assert(hasSlot, 'a transfer releases its slot once')
       hasSlot = false
       this.#usedSlots--
       this.#outageBackoff = undefined
@@ -77,6 +79,7 @@ export class TransferQueue {
       this.pump()
     }
     const hasMore = await this.#options.transfer(leadership, onStored).catch((error: Error) => {
+      if (error instanceof AssertionError) throw error
       this.#onFailure(leadership, error)
       return false
     })

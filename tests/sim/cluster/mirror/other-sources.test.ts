@@ -1,4 +1,5 @@
 // Sources that differ from StreamBus: old message formats, quotas, missing APIs, and a vendor's topics and settings.
+
 import {
   alterMirrorApi,
   controlMirrorApi,
@@ -14,11 +15,23 @@ import {
   metadataApi,
   ZERO_UUID
 } from '@streambus/protocol'
-import { type CodecName, readRecords, walkBatches } from '@streambus/protocol/records'
+import {
+  ATTRIBUTES_AT,
+  type CodecName,
+  LAST_OFFSET_DELTA_AT,
+  LEADER_EPOCH_AT,
+  PRODUCER_ID_AT,
+  RECORD_COUNT_AT,
+  readRecords,
+  readSizeInBytes,
+  recomputeCrc,
+  walkBatches
+} from '@streambus/protocol/records'
 import { Connection } from '@streambus/wire-client'
 import { afterEach, expect, test, vi } from 'vitest'
 import type { PartitionRef } from '../../../faults/safety/session.ts'
 import { legacyMessages } from '../../kit/legacy-messages.ts'
+import { type Random } from '../../kit/random.ts'
 import { Group } from './group-script.ts'
 import { contents, promote } from './promotion-script.ts'
 import { withSimMirror } from './scripted.ts'
@@ -290,3 +303,40 @@ test("a vendor's topics are copied only if the pattern lists their names", () =>
     for (const name of copied) await sim.caughtUp(name)
     expect((await promote(sim)).topics.map(({ name }) => name).toSorted()).toEqual(copied)
   }))
+
+/** Changes one field of a response, or of its first batch. The batch keeps a valid CRC. */
+function falsify(partition: PartitionResponse, random: Random): void {
+  const value = random.pick([-(2 ** 31), -2, -1, 0, 1, 2, 5, 48, 1_000, 2 ** 31 - 1])
+  const batch = partition.records
+  if (batch === null || batch.length === 0 || random.chance(0.3))
+    return void Object.assign(partition, { [random.pick(['highWatermark', 'logStartOffset', 'purgedOffset'])]: value })
+  // A 32-bit write at these positions changes the low half of the base offset, or the 16 bits of the attributes.
+  const [baseOffsetAt, attributesAt] = [4, ATTRIBUTES_AT - 2]
+  const positions = [baseOffsetAt, attributesAt, LEADER_EPOCH_AT, LAST_OFFSET_DELTA_AT, PRODUCER_ID_AT, RECORD_COUNT_AT]
+  batch.writeInt32BE(value, random.pick(positions))
+  recomputeCrc(batch, 0, readSizeInBytes(batch, 0))
+}
+
+test('repeated partitions and invalid offsets in Fetch responses fail no assertion, and stop no other topic', () => {
+  const { edits } = disguise()
+  return withSimMirror(SINGLE, async sim => {
+    const { source, target } = sim
+    const orders = await create(sim, 'orders', 'ab')
+    const others = await Promise.all(Array.from({ length: 60 }, (_, index) => create(sim, `invalid-${index}`, 'ab')))
+    const random = source.random.fork('responses')
+    edits.set(fetchApi, (response: FetchResponse) => {
+      for (const { topicId, partitions } of response.responses)
+        for (const partition of partitions)
+          if (topicId !== orders.topic.id && random.chance(partition.records?.length ? 0.5 : 0.01))
+            falsify(partition, random)
+      Object.assign(response, { responses: [...response.responses, ...response.responses] })
+    })
+    await sim.createMirror()
+    for (const value of 'cdef') {
+      await Promise.all([orders, ...others].map(each => source.produce(each, [value])))
+      await target.sleep(1_000)
+    }
+    expect(await copyOf(sim)).toBe(await contents(source, orders))
+    expect(target.machine(1).startCount).toBe(1)
+  })
+})

@@ -1,6 +1,6 @@
 // Sends one Fetch request to a broker of the source, and applies the response to its partitions.
 import { ConfigResourceType } from '@streambus/admin'
-import { type Clock, mark } from '@streambus/base'
+import { AssertionError, type Clock, mark } from '@streambus/base'
 import { timeSlicer } from '@streambus/base/scheduling'
 import { check, fetchVersion } from '@streambus/client'
 import { describeConfigsApi, Errors, fetchApi, listOffsetsApi, metadataApi } from '@streambus/protocol'
@@ -156,14 +156,20 @@ export async function applyFetched(
   return bytes
 }
 
-/** Skips the partitions that were stopped or rerouted meanwhile. An error interrupts only its own partition. */
+/** False if the partition was rerouted, or if its log has grown, as when the source lists it twice in a response. */
+function isCurrent({ copy, position }: Fetched): boolean {
+  return copy.route === position.route && copy.replica.log.logEndOffset === position.logEndOffset
+}
+
+/** Skips stopped partitions and stale responses. An error interrupts only its own partition. */
 function forEachActive<T extends Fetched>(items: readonly T[], apply: (item: T) => void): void {
   for (const item of items) {
     try {
       // A partition that skips one step must skip the later ones, even if the mirror is resumed in between.
       if (!item.copy.isActive) item.copy.route = null
-      else if (item.copy.route === item.position.route) apply(item)
+      else if (isCurrent(item)) apply(item)
     } catch (error) {
+      if (error instanceof AssertionError) throw error
       item.copy.interrupt(error as Error)
     }
   }

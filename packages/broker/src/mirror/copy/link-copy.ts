@@ -1,4 +1,5 @@
 // Copies the partitions of one mirror that this broker leads, with a fetch loop for each broker of the source.
+import { AssertionError, assert } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
 import { ZERO_UUID } from '@streambus/protocol'
 import { type Connection, sleep } from '@streambus/wire-client'
@@ -182,6 +183,7 @@ export class LinkCopy {
   }
 
   async #run(key: number, loop: Loop): Promise<void> {
+    assert(!this.#loops.has(key), 'a connection to the source has one fetch loop')
     this.#loops.set(key, loop)
     for (;;) {
       loop.startedMs = this.#context.clock.monotonicMs()
@@ -193,6 +195,7 @@ export class LinkCopy {
         const pauseMs = Math.min(this.#throttle.delayMs, FETCH_WAIT_MS) || (await this.#fetch(loop, copies))
         if (pauseMs > 0) await sleep(this.#context.clock, pauseMs)
       } catch (error) {
+        if (error instanceof AssertionError) throw error
         for (const copy of copies) if (this.#loopKeyOf(copy) === key) copy.interrupt(error as Error)
       }
     }

@@ -1,5 +1,5 @@
 // One mirrored partition during one leadership: checks what the source returns, and appends it.
-import { mark } from '@streambus/base'
+import { assert, mark } from '@streambus/base'
 import type { FetchResponse } from '@streambus/protocol'
 import { AppendError, isDiskFull } from '@streambus/storage-log'
 import { type Connection, formatAddress } from '@streambus/wire-client'
@@ -52,6 +52,8 @@ export interface Route {
 
 export interface FetchPosition {
   readonly route: Route | null
+  /** The end of the copy when the request was sent. */
+  readonly logEndOffset: number
   readonly fetchOffset: number
   readonly lastFetchedEpoch: number
   readonly connection: Connection
@@ -151,7 +153,8 @@ export class PartitionCopy {
     const fetchOffset = Math.max(this.sourceStartOffset, logEndOffset - (isComparing ? 1 : 0))
     const isUnchecked = fetchOffset > logEndOffset || this.route?.leaderEpoch === this.uncheckedEpoch
     const lastFetchedEpoch = isUnchecked ? UNKNOWN_EPOCH : this.lastSourceEpoch
-    return { route: this.route, fetchOffset, lastFetchedEpoch, connection, sentMs: this.#context.clock.wallMs() }
+    const sentMs = this.#context.clock.wallMs()
+    return { route: this.route, logEndOffset, fetchOffset, lastFetchedEpoch, connection, sentMs }
   }
 
   /**
@@ -160,6 +163,8 @@ export class PartitionCopy {
    */
   check(position: FetchPosition, response: PartitionResponse): SourceBatches | null {
     const { log, settings } = this.replica
+    assert(position.logEndOffset === log.logEndOffset, 'a response is checked against the log that requested it')
+    assert(position.fetchOffset >= log.logEndOffset - 1, 'a fetch repeats at most the last copied offset')
     const { highWatermark, divergingEpoch } = response
     const records = response.records ?? NO_RECORDS
     if (divergingEpoch.endOffset >= 0) {
@@ -224,6 +229,10 @@ export class PartitionCopy {
   /** Throws AppendError or DiskError. */
   append({ fetchOffset }: FetchPosition, { bytes, timestampMs }: SourceBatches): void {
     const { log, directory } = this.replica
+    assert(this.isActive, 'only the leader of a mirroring topic appends copied batches')
+    assert(fetchOffset >= log.logEndOffset, 'a response that repeats the last copied batch is only compared')
+    const missedEndOffset = this.#stored.missed?.untilOffset ?? 0
+    assert(fetchOffset <= Math.max(log.logEndOffset, missedEndOffset), 'offsets are stored before they are skipped')
     const nowMs = this.#context.clock.wallMs()
     try {
       if (skippedEnd(bytes, fetchOffset) > log.logEndOffset) {

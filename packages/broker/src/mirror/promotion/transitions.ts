@@ -1,5 +1,5 @@
 // The metadata records that begin, complete and cancel a promotion.
-import { mark } from '@streambus/base'
+import { assert, mark } from '@streambus/base'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { TopicMirror } from '../../rpc/mirror/link-shapes.ts'
@@ -96,5 +96,6 @@ function promotedRecords(topic: MirroredTopic, promotion: Promotion | null): Met
 }
 
 function stateRecord({ id, mirror }: MirroredTopic, change: Partial<TopicMirror>): MetadataRecord {
+  assert(mirror.state !== 'promoted', 'a completed promotion is neither repeated nor cancelled')
   return { type: 'mirror-topic', topicId: id, mirror: { ...mirror, ...change } }
 }

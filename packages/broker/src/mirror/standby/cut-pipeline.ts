@@ -1,6 +1,6 @@
 // Takes the cuts of one standby on the active controller, and stores the newest cut that is copied completely.
 import { WireSource } from '@streambus/backup/source'
-import { mark } from '@streambus/base'
+import { AssertionError, assert, mark } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
 import type { ClusterClient } from '@streambus/wire-client'
 import { apiError } from '../../controller/command-queue.ts'
@@ -88,6 +88,7 @@ export class CutPipeline {
   async #take(link: MirrorLink): Promise<void> {
     const { clock, image, prng } = this.#context
     const { copier, groups } = this.#parts
+    assert(this.#nextCutMs !== Infinity, 'a standby takes one cut at a time')
     this.#nextCutMs = Infinity
     let heldMs = 0
     let intervalMs = CUT_INTERVAL_MS * (1 + this.#pending.length)
@@ -137,6 +138,7 @@ export class CutPipeline {
       // A backup's hold treats this like a transaction's commit, so the backup gets one cut with its group offsets.
       if (cut !== undefined) await this.#context.coordinators.transactions.hold.run('', () => this.#commit(link, cut))
     } catch (error) {
+      if (error instanceof AssertionError) throw error
       this.#stallReason = errorText(error)
     } finally {
       this.#isStoring = false
@@ -147,6 +149,7 @@ export class CutPipeline {
   async #commit(link: MirrorLink, cut: SourceCut): Promise<void> {
     const { image, clock, isActiveController } = this.#context
     const { groups } = this.#parts
+    assert(cut.atMs >= (this.#storedCutMs ?? cut.atMs), 'cuts are stored in the order in which they were taken')
     let records: MetadataRecord[] = []
     const { errorCode, errorMessage } = await changeMetadata(this.#context, () => {
       // A former controller must not overwrite its successor's cut.

@@ -1,7 +1,7 @@
 // The continuous backup. The active controller periodically takes a cut (a consistent restore point of the cluster) and
 // garbage-collects the object store. Every broker serves the controller's backup RPCs.
 
-import type { Clock } from '@streambus/base'
+import { AssertionError, type Clock } from '@streambus/base'
 import { backoffMs, type PeriodicTask, type PeriodicTasks, Sleeper } from '@streambus/base/scheduling'
 import { listCuts } from '@streambus/tiered-storage'
 import type { MetadataQuorum } from '../../controller/quorum/metadata-quorum.ts'
@@ -108,6 +108,7 @@ export class ContinuousBackup {
         failingSinceMs = Number.POSITIVE_INFINITY
         failures = 0
       } catch (error) {
+        if (error instanceof AssertionError) throw error
         if (term.isCurrent() && clock.monotonicMs() - failingSinceMs >= REPORT_AFTER_MS)
           reporter.cutFailed(error as Error)
         if (!(error instanceof UploadsBehindError)) backoffDelayMs = retryMs(isChecked ? failures++ : 1)

@@ -1,6 +1,7 @@
 // Takes the cuts (restore points) of one controller term. The next attempt reuses the uploads of a failed attempt.
 
 import { nameOf } from '@streambus/backup/cut'
+import { assert } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import {
   type Cut,
@@ -106,6 +107,7 @@ export class Cutter {
    * recorded in the metadata.
    */
   take(): Promise<number> {
+    assert(!this.#isAttemptRunning, 'a controller takes one restore point at a time')
     this.#isAttemptRunning = true
     return this.#runAttempt().finally(() => {
       this.#isAttemptRunning = false

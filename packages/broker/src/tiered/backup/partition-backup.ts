@@ -1,4 +1,5 @@
 // Tracks which offsets of one partition are backed up, and decides which ranges its leader uploads next.
+import { assert } from '@streambus/base'
 import type { CutPartition, Extent } from '@streambus/tiered-storage'
 import type { PartitionEnd } from './backup-source.ts'
 
@@ -82,6 +83,7 @@ export class PartitionBackup {
 
   /** Returns the partition's entry for a new restore point. Call it only when all ranges are uploaded. */
   save(): CutPartition {
+    assert(this.#missingRanges.length === 0, 'a restore point has every offset of a partition')
     const extents = this.#extents
     this.#unreadableCuts = Math.max(0, this.#unreadableCuts - 1)
     this.#savedEntry = {
