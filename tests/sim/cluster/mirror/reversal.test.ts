@@ -455,7 +455,7 @@ test.each(['a rejoin', 'mirror delete'])(
       await register(source, 'Copied')
       await sim.createMirror({ isStandby: true })
       await target.sleep(7_000)
-      if (end === 'mirror delete') await target.send(controlMirrorApi, { name: 'main', action: 'delete' })
+      if (end === 'mirror delete') await target.send(controlMirrorApi, { name: 'main', action: 'delete', topics: null })
       expect((await promote(sim, { isForced: end === 'mirror delete' })).error).toBe('NONE')
       expect(await register(source, 'Late')).toBe(2)
       if (end === 'a rejoin') await run(target, mirrorRejoin)
