@@ -162,5 +162,50 @@ export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
     within: '#isBehind',
     text: 'this.#nextOffset < replica.log.logEndOffset',
     replacement: 'this.#nextOffset < replica.highWatermark'
+  },
+  {
+    id: 'b31',
+    name: 'a metadata change that is still being applied undoes a later failover',
+    file: 'replica/topic-applier.ts',
+    within: 'applyRoles',
+    text: 'this.#updatingTopics.has(name)',
+    replacement: 'false',
+    cluster: ['wide']
+  },
+  {
+    id: 'b32',
+    name: "an election uses a log report from before the broker's restart",
+    file: 'controller/log-survey.ts',
+    within: 'surveyLogs',
+    text: 'entry.brokerEpoch === image.brokers.get(nodeId)?.epoch',
+    replacement: 'true',
+    cluster: ['crashes', 'damage']
+  },
+  {
+    id: 'b33',
+    name: "a push acknowledgement counts with the leader's log start instead of the follower's",
+    file: 'replica/replication/follower-session.ts',
+    within: 'subscribe',
+    text: 'requested.logStartOffset',
+    replacement: 'leadership.replica.sharedLogStart',
+    cluster: ['push', 'delete-records']
+  },
+  {
+    id: 'b34',
+    name: "a deleted topic's directory is renamed while only the journal has fsynced its last records",
+    file: 'replica/retained-replicas.ts',
+    within: '#collectOne',
+    text: 'syncLastSegment(disk, path)',
+    replacement: '',
+    cluster: ['crashes', 'undelete']
+  },
+  {
+    id: 'b35',
+    name: "a producer's next transaction replaces the outcome of its interrupted one",
+    file: 'coordinator/transaction/interrupted.ts',
+    within: 'outcomeRecords',
+    text: '!outcomes.has(producerId)',
+    replacement: 'true',
+    cluster: ['undelete']
   }
 ]

@@ -454,3 +454,24 @@ test("a new leader does not abort a transaction that it has merged with the prod
     expect((await cluster.read(ledger)).records.map(({ offset }) => offset)).toEqual([1, 2])
   })
 )
+
+test.for(['commit', 'abort'] as const)(
+  "a producer's next transaction does not reverse its %s in a deleted topic",
+  LIMIT,
+  outcome =>
+    withSimCluster({ brokers: 1, settings }, async cluster => {
+      const old = await create(cluster, 't')
+      const producer = await openTransaction(cluster, old)
+      await cluster.admin.deleteTopic(old)
+      await producer.end(outcome)
+      const namesake = await create(cluster, 't')
+      await producer.write(new PartitionLedger({ topic: namesake, index: 0 }, false), 1)
+      await cluster.admin.deleteTopic(namesake)
+      await purge(cluster.session(), namesake)
+      await producer.end(outcome === 'commit' ? 'abort' : 'commit')
+      await cluster.sleep(500)
+      expect(await undelete(cluster.session(), old)).toBe('NONE')
+      await cluster.healed()
+      expect((await cluster.read({ topic: old, index: 0 })).records).toHaveLength(outcome === 'commit' ? 1 : 0)
+    })
+)

@@ -1,9 +1,13 @@
 // Elections after restarts in which one replica has lost data.
+
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { describe, expect, test } from 'vitest'
 import type { Damage } from '../../faults/safety/damage.ts'
 import { produce } from '../../faults/safety/producers.ts'
 import type { PartitionRef } from '../../faults/safety/session.ts'
+import { shortenLog, startServing } from './partition-script.ts'
+import { type NetworkPeers } from './parts.ts'
+import { applySurveyHolds, holdSurveys } from './safety/slow-survey.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
@@ -195,4 +199,27 @@ test('of two replicas that fail together, the one fenced first recovers if the o
     cluster.start(4, 5)
     await cluster.healed()
     expect(await valuesOf(cluster, orders)).toEqual(VALUES)
+  }))
+
+test('a replica that loses its tail in a restart is not elected for the log that it reported before', () =>
+  withSimCluster({ brokers: 5 }, async cluster => {
+    const [first, second] = cluster.ids.filter(id => id !== cluster.controllerId) as [number, number]
+    const orders = await populate(cluster, 'orders', [first, second], {
+      'segment.bytes': '1000000',
+      'min.insync.replicas': '2'
+    })
+    const peers = cluster.machine(cluster.controllerId ?? -1).running?.peers as NetworkPeers
+    applySurveyHolds({ cluster, peers })
+    const { held, release } = holdSurveys(cluster, orders)
+    await cluster.stop('kill', first, second)
+    cluster.start(first, second)
+    await held
+    await cluster.stop('kill', first)
+    shortenLog(cluster, orders, first, 0)
+    for (const { path } of cluster.files(first).filter(file => file.class === 'journal'))
+      cluster.damage(first, { kind: 'delete', path })
+    await startServing(cluster, first)
+    release()
+    expect(await cluster.produce(orders, ['more'])).toBe(VALUES.length)
+    expect(await valuesOf(cluster, orders)).toEqual([...VALUES, 'more'])
   }))

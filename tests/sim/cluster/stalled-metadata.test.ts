@@ -1,10 +1,12 @@
 // A broker whose fsyncs hang cannot apply metadata changes, so its clients must use other brokers.
+
 import { deleteTopicsApi, ZERO_UUID } from '@streambus/protocol'
 import { expect, test } from 'vitest'
 import { errorName } from '../../faults/safety/session.ts'
-import { createPartition, untilIsr, valuesOf } from './partition-script.ts'
+import { controllerFirst, createPartition, untilIsr, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
+import { failOverDuringChange } from './slow-change.ts'
 
 const hasLoggedStall = (cluster: SimCluster) => cluster.trace.lines().some(line => line.includes('cannot apply'))
 
@@ -153,4 +155,14 @@ test('a controller keeps its leadership while the fsyncs of all voters are equal
     await created
     await cluster.sleep(1_000)
     expect(termOf()).toBe(term)
+  }))
+
+test('a change of settings that is still being applied does not undo a later failover', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const [controller, leader, successor] = controllerFirst(cluster)
+    const assignment = Array.from({ length: 8 }, () => [leader, successor, controller])
+    const topic = await cluster.admin.createTopic({ name: 'wide', assignment })
+    await cluster.healed()
+    await failOverDuringChange(cluster, topic, leader)
+    for (const index of assignment.keys()) expect(await cluster.produce({ topic, index }, ['a'])).toBe(0)
   }))

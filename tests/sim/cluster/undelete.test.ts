@@ -345,3 +345,19 @@ test('no empty log is elected if the disks of all replicas were replaced meanwhi
     expect(cluster.image.topicById(topic.id)?.partitions[0]).toMatchObject({ leader: -1, eligible: ids })
   })
 )
+
+test('journaled records survive a power loss after a restarted broker has renamed their directory', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    const topic = await filled(cluster, 't', [3])
+    await cluster.stop('kill', 3)
+    await cluster.admin.deleteTopic(topic)
+    cluster.start(3)
+    await cluster.healed()
+    await cluster.stop('kill', 3)
+    cluster.machine(3).disk.crash({ choice: { kind: 'none' } })
+    cluster.start(3)
+    await cluster.healed()
+    expect(await undelete(cluster.session(), topic)).toBe('NONE')
+    expect(await valuesOf(cluster, topic)).toEqual(['old'])
+  })
+)

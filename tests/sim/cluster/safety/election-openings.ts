@@ -1,14 +1,18 @@
 // An opening is a sequence of events at the start of an episode. These lead to elections that need a healthy cluster
 // and several faults in a fixed order, which independent random events rarely produce.
+
 import { shuffled } from '../../kit/random.ts'
 import type { DiskFaults } from './disk-fault.ts'
 import { completeReplicas } from './model.ts'
 import type { Scene } from './scene.ts'
+import { holdSurveys } from './slow-survey.ts'
 
 /** Enough for a write, a deletion or an election to complete. */
 const SETTLE_MS = 400
 /** With SETTLE_MS, more than `broker.session.timeout.ms`. */
 const FAILOVER_MS = 1_800
+/** Enough for restarted brokers to elect a controller, register and report their logs. */
+const SURVEY_MS = 4_000
 
 interface Opening extends Scene {
   readonly disks: DiskFaults
@@ -31,6 +35,7 @@ export async function playOpening(scene: Scene, disks: DiskFaults): Promise<void
   else if (has('rollback') && random.chance(0.6)) await restoreUncommittedTail(opening)
   else if (has('damage') && random.chance(0.2)) await shortenAfterShutdown(opening)
   else if (has('open-errors') && cluster.nowMs < scene.plan.checkpointMs / 20) await shutDownWithOfflineLog(opening)
+  else if (has('damage') && has('crashes') && random.chance(0.3)) await shortenAfterReport(opening)
 }
 
 /** The other replicas must be able to delete records without `first`, and the metadata quorum must not need them. */
@@ -117,6 +122,26 @@ async function shortenAfterShutdown(opening: Opening): Promise<void> {
   await startBeforeElr(opening)
   await processes.stop([first], 'graceful')
   await processes.startAndWait(first)
+  await cluster.sleep(SETTLE_MS)
+}
+
+/** All replicas crash. One reports its log, and restarts without its tail before the controller uses that report. */
+async function shortenAfterReport(opening: Opening): Promise<void> {
+  const { cluster, processes, disks, ledger, first, others, count } = opening
+  await write(opening, 3)
+  await processes.stop([first, ...others], 'kill')
+  const { held, release } = holdSurveys(cluster, ledger)
+  processes.start(first, ...others)
+  const reporterIds = await Promise.race([held, cluster.sleep(SURVEY_MS)])
+  // Among equal logs, the first eligible replica wins.
+  const id = reporterIds?.find(each => cluster.partition(ledger)?.eligible?.includes(each))
+  if (id !== undefined && id !== cluster.controllerId && !cluster.machine(id).isLeaving) {
+    count('restart after a log report')
+    await processes.stop([id], 'kill')
+    disks.shortenLog(id)
+    await processes.startAndWait(id)
+  }
+  release()
   await cluster.sleep(SETTLE_MS)
 }
 

@@ -1,9 +1,11 @@
 // The feature `wide`: a topic with many partitions is created, rolls all its segments at once, and is deleted. A
 // producer of another topic must not notice, and a failover must not wait for that work.
+
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { produce } from '../../../faults/safety/producers.ts'
 import { type PartitionRef, retrying } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
+import { failOverDuringChange } from '../slow-change.ts'
 import type { Context } from './context.ts'
 import type { Processes } from './processes.ts'
 
@@ -38,6 +40,13 @@ export async function checkRoutineWork(context: Context, processes: Processes): 
     Promise.all(assignment.map((_, index) => cluster.produce({ topic, index }, ['x'.repeat(SEGMENT.valueBytes)])))
   await writeAll()
   await watcher.during('the segment rolls', writeAll, false)
+  const { leader = -1 } = cluster.partition({ topic, index: WIDE.partitions - 1 }) ?? {}
+  if (failover !== null && leader >= 0 && leader !== cluster.controllerId && random.chance(0.5)) {
+    count('failover during a change of settings')
+    await failOverDuringChange(cluster, topic, leader)
+    processes.start(leader)
+    await cluster.healed({ mayHang: oracle.hasUncleanElection })
+  }
   await watcher.during('the deletion', () => cluster.admin.deleteTopic(topic), failover === 'deletion')
   await cluster.admin.deleteTopic(bystander)
 }

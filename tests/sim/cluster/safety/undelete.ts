@@ -4,6 +4,7 @@ import { coordinatorOf } from '@streambus/client'
 import { OFFSETS_TOPIC, offsetFetchApi, TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import { Admin } from '../../../faults/safety/admin.ts'
 import { beginOffsetCommit, commitOffset, offsetsOf, purge, undelete } from '../../../faults/safety/deleted-topics.ts'
+import { PartitionLedger } from '../../../faults/safety/ledger.ts'
 import { TransactionalProducer } from '../../../faults/safety/producers.ts'
 import type { Session, TopicRef } from '../../../faults/safety/session.ts'
 import { holds } from '../../kit/violation.ts'
@@ -17,6 +18,8 @@ import { storeUrlOf } from './store-faults.ts'
 
 const PAUSES_MS = [0, 0, 30, 300, 1_000, 2_500]
 const GROUP_OFFSET = 7
+/** Such records rarely roll a segment, which would fsync it. */
+const SMALL_VALUE_BYTES = 16
 const FETCHES_MAX = 30
 /** Long enough for a leader to be fenced, and for a producer to begin its next transaction. */
 const ISOLATION_MS = 6_000
@@ -38,12 +41,44 @@ async function startRoundTrip(scene: Scene): Promise<void> {
   topic.isDeleted = true
   const roundTrip = new RoundTrip(scene)
   const prepared = roundTrip.prepare()
+  if (has('crashes') && scene.random.chance(0.4)) return crashAroundDeletion(scene, roundTrip, prepared)
   // Only a step may start a network fault, because the progress checks between steps rely on a repaired network.
   const isolated = Promise.race([prepared, cluster.sleep(1_000)]).then(() => isolateLeader(scene))
   operator.tasks.start(`delete and undelete ${topic.ref.id}`, () =>
     prepared.then(async () => roundTrip.run(await isolated))
   )
   if ((await isolated) !== null) await cluster.sleep(scene.random.pick([0, ISOLATION_MS]))
+}
+
+/**
+ * An in-sync replica crashes before it learns of the deletion, while only its journal has fsynced the last records. It
+ * renames the directory at its next startup, and then loses power before the undeletion.
+ */
+async function crashAroundDeletion(scene: Scene, roundTrip: RoundTrip, prepared: Promise<void>): Promise<void> {
+  const { cluster, random, operator, processes, workload, topic, ledger, count } = scene
+  const [paused, restarted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  operator.tasks.start(`delete and undelete ${topic.ref.id}`, () =>
+    Promise.all([prepared, paused.promise]).then(() => roundTrip.run(null, restarted.promise))
+  )
+  await Promise.race([prepared, cluster.sleep(1_000)])
+  workload.append(ledger, 4, undefined, SMALL_VALUE_BYTES)
+  await cluster.sleep(200)
+  const isCandidate = (id: number): boolean =>
+    id !== cluster.controllerId && cluster.machines.get(id)?.isLeaving === false
+  const ids = cluster.partition(ledger)?.isr.filter(isCandidate) ?? []
+  paused.resolve()
+  if (ids.length > 0) {
+    const id = random.pick(ids)
+    count('power loss after a missed deletion')
+    // A paused broker stays in the ISR until its session times out.
+    cluster.pause(id)
+    await cluster.sleep(300)
+    for (let left = 2; left > 0; left--) {
+      await processes.stop([id], 'power')
+      await processes.startAndWait(id)
+    }
+  }
+  restarted.resolve()
 }
 
 /** Sometimes makes the leader miss the deletion, and returns its id. It may still reach the coordinators. */
@@ -106,16 +141,19 @@ class RoundTrip {
     }
   }
 
-  async run(staleLeaderId: number | null): Promise<void> {
+  /** The topic stays deleted at least until `mayUndelete` resolves. */
+  async run(staleLeaderId: number | null, mayUndelete?: Promise<void>): Promise<void> {
     const { cluster, random, plan, topic, workload, ledger } = this.#scene
     const { name, id } = this.#ref
     this.#fetchUntilDeleted().catch((error: unknown) => cluster.loop.fail(error))
     await deleteOnce(this.#scene.cluster, this.#ref.id)
     if (random.chance(0.7)) workload.endTransaction()
     await this.#producer.end('commit')
+    await mayUndelete
     if (staleLeaderId === null) await this.#pause()
     const isWrittenByName = workload.writesByName || plan.processorVersion === 1
     const hasNamesake = !isWrittenByName && (staleLeaderId !== null || random.chance(0.5))
+    if (!isWrittenByName && !hasNamesake && random.chance(0.5)) await this.#abortInPurgedNamesake()
     const namesake = hasNamesake ? await this.#createNamesake() : null
     if (namesake !== null && staleLeaderId !== null) {
       // The second transaction has a new producer epoch, so the leader calls the coordinator.
@@ -160,6 +198,20 @@ class RoundTrip {
       const problem = `during a deletion, group ${this.#group} has offset ${committedOffset}`
       holds(committedOffset === GROUP_OFFSET, 'OFFSET_LOST', () => problem)
     }
+  }
+
+  /** Once the namesake is purged, the coordinator cannot tell which topic of that name the transaction has used. */
+  async #abortInPurgedNamesake(): Promise<void> {
+    const { cluster, count } = this.#scene
+    const topic = await this.#createNamesake()
+    if (topic === null) return
+    count('transaction in a purged topic')
+    const ledger = new PartitionLedger({ topic, index: 0 }, false)
+    await this.#pause()
+    await this.#producer.writeToBroker(ledger, cluster.partition(ledger)?.leader ?? -1)
+    await deleteOnce(cluster, topic.id)
+    await purge(this.#session, topic)
+    await this.#producer.end('abort')
   }
 
   async #createNamesake(): Promise<TopicRef | null> {

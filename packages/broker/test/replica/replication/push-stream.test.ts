@@ -16,8 +16,8 @@ import {
   TOPIC_ID
 } from './replicas.ts'
 
-/** The follower has fetched offset 0, and the leader has appended `laterValues` before the subscription arrives. */
-async function subscribe({ partitionMaxBytes = 1 << 20, laterValues = [] as string[] } = {}) {
+/** The follower has fetched its first record, and the leader appends `laterValues` before the subscription arrives. */
+async function subscribe({ partitionMaxBytes = 1 << 20, laterValues = [] as string[], logStartOffset = 0 } = {}) {
   const clock = new ManualClock()
   const { replica } = newReplica(clock, { flushPolicy: 'os' })
   const leadership = new Leadership(replica, 1)
@@ -26,15 +26,15 @@ async function subscribe({ partitionMaxBytes = 1 << 20, laterValues = [] as stri
   leadership.update(rolesOf([1, 2]), host)
   const sessions = followerSessionsFor(clock, leadership)
   const append = (value = 'a'): void => void leadership.appendInternal(batchOf(value))
-  append()
-  await sendFetch(sessions, [{ ...fetchFrom(0), partitionMaxBytes }])
+  for (let offset = 0; offset <= logStartOffset; offset++) append()
+  await sendFetch(sessions, [{ ...fetchFrom(logStartOffset), logStartOffset, partitionMaxBytes }])
   for (const value of laterValues) append(value)
   /** The end offset of each pushed message with records, and the end of the stream. */
   const sent: unknown[] = []
   const send = (message: PushMessage): void =>
     void sent.push(message.kind === 'records' ? message.endOffset : message.kind)
   const connection = { peerId: 2, outbound: new Map(), isBackpressured: false, send, sendLater() {} }
-  const request = { sessionId: 1, sessionEpoch: 0, topicId: TOPIC_ID, index: 0, logEndOffset: 1 }
+  const request = { sessionId: 1, sessionEpoch: 0, topicId: TOPIC_ID, index: 0, logEndOffset: logStartOffset + 1 }
   sessions.subscribe(connection as never, { kind: 'subscribe', streamId: 1, ...request })
   const acknowledge = (offset: number): void => connection.outbound.get(1)?.acknowledge(offset)
   return { clock, replica, leadership, host, alterIsr, sessions, connection, append, acknowledge, sent }
@@ -92,4 +92,18 @@ test.each<[string, (rig: Awaited<ReturnType<typeof subscribe>>) => unknown]>([
   await act(rig)
   if (rig.leadership.endedBy === null) rig.append()
   expect([rig.sent, rig.connection.outbound.size]).toEqual([['end'], 0])
+})
+
+// A follower's retention can be ahead of the leader's. Its stream then stays open, and no fetch corrects the leader.
+test('DeleteRecords waits only for records that the follower still has', async () => {
+  const { leadership, acknowledge, sent } = await subscribe({ logStartOffset: 2 })
+  const isDeletionAcknowledged = (offset: number): boolean => {
+    const committed = vi.fn<() => void>()
+    leadership.deleteRecordsBefore(offset)
+    leadership.whenLogStartReplicated(Infinity, { committed, failed() {} })
+    return committed.mock.calls.length > 0
+  }
+  acknowledge(3)
+  expect([isDeletionAcknowledged(2), sent]).toEqual([true, []])
+  expect([isDeletionAcknowledged(3), sent]).toEqual([false, ['end']])
 })

@@ -1,9 +1,11 @@
 // Checks the changes and the response of each controller command against the metadata on which it was decided.
+
 import type { ErrorName } from '@streambus/protocol'
 import type { PartitionImage, TopicImage } from '../../../broker-parts.ts'
 import { holds } from '../../../kit/violation.ts'
 import type { IsrChange, LogReport, MetadataRecord, Reassignment } from '../../parts.ts'
 import { completeReplicas } from '../model.ts'
+import { applySurveyHolds } from '../slow-survey.ts'
 import { checkElection } from './election-rules.ts'
 import { type Change, type Command, checkChange, originalReplicas } from './partition-rules.ts'
 import { intercept, isLive as isLiveNow, keyOf, type WatchedBroker } from './watched-broker.ts'
@@ -28,6 +30,7 @@ export function watchController(broker: WatchedBroker): void {
   )
   watchPeriodicTasks(broker)
   watchPromotions(broker)
+  applySurveyHolds(broker)
   const surveyed = new Map<string, ReadonlyMap<number, LogReport>>()
   intercept(peers, 'surveyLogs', async (run, partitions) => {
     const reportsOf = await run(partitions)

@@ -92,8 +92,15 @@ function watchStream(broker: WatchedBroker, connection: PushConnection, subscrip
   const rule = ruleOf(broker)
   intercept(stream, 'acknowledge', (acknowledge, offset) => {
     watched.acknowledged(offset)
+    if (typeof leadership !== 'object') return acknowledge(offset)
+    const onFollowerFetch = Reflect.get(leadership, 'onFollowerFetch')
+    intercept(leadership, 'onFollowerFetch', (fetched, contact, endOffset, logStartOffset) => {
+      const isReported = logStartOffset === partition.requested.logStartOffset
+      rule(isReported, connection, `records the log start ${logStartOffset}, which the follower has not reported`)
+      return fetched(contact, endOffset, logStartOffset)
+    })
     acknowledge(offset)
-    if (typeof leadership !== 'object') return
+    Object.assign(leadership, { onFollowerFetch })
     const isInSync = leadership.inSync?.members.includes(connection.peerId) === true
     rule(isInSync || !isOpen(), connection, 'keeps a stream outside its ISR')
   })
