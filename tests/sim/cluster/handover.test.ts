@@ -18,7 +18,7 @@ interface Scene extends Readonly<Record<'controller' | 'leader' | 'successor' | 
   readonly producer: producers.AcksOneProducer
 }
 
-/** The successor is 100 ms away from the other brokers, so it always lacks acknowledged records. */
+/** The successor is 100 ms away from the other brokers, so each commit takes 200 ms. */
 function withScene(script: (scene: Scene) => Promise<void>, settings: Record<string, string> = {}): Promise<void> {
   const options = { brokers: 5, settings: { 'auto.leader.rebalance.enable': 'false', ...settings } }
   return withSimCluster(options, async cluster => {
@@ -52,6 +52,21 @@ async function untilHandover({ cluster, leader }: Scene): Promise<void> {
 
 function untilReplaced(cluster: SimCluster, partition: PartitionRef, id: number, timeoutMs?: number): Promise<void> {
   return cluster.until(() => (cluster.partition(partition)?.leader === id ? `${id} still leads` : null), timeoutMs)
+}
+
+/** Until the leader changes, its records reach the successor only in bursts, and so later than the metadata. */
+async function stallSuccessor({ cluster, orders, leader, successor }: Scene): Promise<void> {
+  cluster.tcp.distances.clear()
+  const isLeading = (): boolean => cluster.partition(orders)?.leader === leader
+  const endOn = (id: number): number => replicaOn(cluster, orders, id)?.log.logEndOffset ?? 0
+  while (isLeading()) {
+    cluster.tcp.network.cuts.add(`n${leader}>n${successor}`)
+    await cluster.sleep(100)
+    cluster.reconnect()
+    // The link stays open until TCP has retransmitted.
+    const endOffset = endOn(leader)
+    while (isLeading() && endOn(successor) < endOffset) await cluster.sleep(1)
+  }
 }
 
 async function outcomeOf({ cluster, producer }: Scene): Promise<producers.ProducerOutcome> {
@@ -91,8 +106,11 @@ test.for(CHANGES)('%s loses, reorders and duplicates nothing', ([, change, setti
   withScene(async scene => {
     const { cluster, orders, leader } = scene
     await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', '1')
+    const stalls = stallSuccessor(scene)
+    await cluster.sleep(50)
     await change(scene)
     await untilReplaced(cluster, orders, leader)
+    await stalls
     expect(await outcomeOf(scene)).toEqual(FLAWLESS)
   }, settings)
 )
@@ -107,6 +125,16 @@ test('planted: a handover does not wait for the successor', () =>
     cluster.reconnect()
     expect((await outcomeOf(scene)).lost).toEqual([])
     expect(cluster.partition(scene.orders)?.leader).toBe(successor)
+  }))
+
+test('a controlled shutdown chooses another successor if the first one cannot fetch', () =>
+  withScene(async scene => {
+    const { cluster, orders, leader, successor, follower } = scene
+    cluster.tcp.network.cuts.add(`n${leader}>n${successor}`)
+    await cluster.sleep(300)
+    await cluster.stop('graceful', leader)
+    expect((await outcomeOf(scene)).lost).toEqual([])
+    expect(cluster.partition(orders)?.leader).toBe(follower)
   }))
 
 test('a cancelled reassignment that removes the leader loses nothing', () =>
@@ -155,12 +183,15 @@ test('a successor that does not catch up delays its election for a bounded time,
       const { cluster, orders, leader, successor, follower, spare } = scene
       const other = await createPartition(cluster, 'other', [spare, follower])
       // A broker that has just started is not elected automatically.
-      await cluster.sleep(12_000)
+      await cluster.sleep(5_000)
+      // The session of this broker expires during the handover.
+      cluster.pause(spare)
+      await cluster.sleep(6_700)
       await preferSuccessor(scene)
       cluster.tcp.network.cuts.add(`n${leader}>n${successor}`)
       await untilHandover(scene)
-      await cluster.stop('kill', spare)
-      await untilReplaced(cluster, other, spare, 300)
+      expect(cluster.partition(other)?.leader).toBe(spare)
+      await untilReplaced(cluster, other, spare)
       expect(cluster.partition(orders)?.leader).toBe(leader)
       await untilReplaced(cluster, orders, leader, 2_300)
       await logged(cluster, 'the next leader has not caught up in time')

@@ -425,11 +425,14 @@ export class IsrTracker {
     return this.#followers.find(follower => follower.brokerId === brokerId)?.endOffset ?? -1
   }
 
-  /** Whether the follower has yet to reach `endOffset`, and has fetched recently enough to be worth waiting for. */
+  /**
+   * Whether a handover must wait for the follower to reach `endOffset`. It waits until a silent follower has left the
+   * ISR, because the controller then chooses another successor.
+   */
   isCopyingUpTo(brokerId: number, endOffset: number): boolean {
     const follower = this.#followers.find(each => each.brokerId === brokerId)
     if (follower === undefined || follower.endOffset >= endOffset) return false
-    return !this.#isSilent(follower, this.#host.clock.monotonicMs())
+    return this.members.includes(brokerId) || !this.#isSilent(follower, this.#host.clock.monotonicMs())
   }
 
   #applyRoles(roles: ReplicaRoles): void {
