@@ -1,10 +1,12 @@
-// A partition with one replica whose directory is missing: lost, or not created yet.
+// A partition with one replica whose files are corrupt, lost, or not created yet.
 import { expect, test } from 'vitest'
+import { createPartition, replicaOn, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster, StopKind } from './sim-cluster.ts'
 
 const LIMIT = { timeout: 60_000 }
 const PATH = '/data/t-0'
+const SEGMENT = `${PATH}/${'0'.repeat(20)}.log`
 
 function remove(cluster: SimCluster, id: number): void {
   const { disk } = cluster.machine(id)
@@ -85,3 +87,31 @@ test('a crash at any moment of its creation, over a deleted topic of its name, l
   }
   expect(uncreatedCount).toBeGreaterThan(0)
 })
+
+test('a corrupt batch is withheld, and the batches around it are served', () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const partition = await createPartition(cluster, 't', [1])
+    for (const value of ['first', 'second', 'third']) await cluster.produce(partition, [value])
+    await cluster.stop('graceful', 1)
+    const position = cluster.machine(1).readFile(SEGMENT).indexOf('second')
+    cluster.damage(1, { kind: 'flip', path: SEGMENT, position, bit: 0 })
+    await start(cluster, 1)
+    const endOfRead = (fromOffset: number) =>
+      replicaOn(cluster, partition, 1)!.read({ fromOffset, untilOffset: 3, bytesMax: 9_999, minOneBatch: true })
+        .nextOffset
+    expect([endOfRead(0), endOfRead(2)]).toEqual([1, 3])
+    expect(() => endOfRead(1)).toThrow('the checksum is wrong')
+  }))
+
+test('the offsets of lost segments are not used again', () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const partition = await createPartition(cluster, 't', [1])
+    await cluster.produce(partition, ['a', 'b', 'c'])
+    await cluster.stop('graceful', 1)
+    cluster.damage(1, { kind: 'delete', path: SEGMENT })
+    await start(cluster, 1)
+    await cluster.stop('power', 1)
+    await start(cluster, 1)
+    expect(await cluster.produce(partition, ['d'])).toBe(3)
+    expect(await valuesOf(cluster, partition)).toEqual(['d'])
+  }))

@@ -216,7 +216,7 @@ export class Replica extends ReplicaState {
     this.#unread = null
     this.#listenTo(log)
     this.markActive()
-    if (!this.isSoleReplica) this.watchCorruption()
+    this.watchCorruption()
     // The reopened log starts later if a pending DeleteRecords request had already stored its new log start.
     if (log.logStartOffset > logStartOffset) this.#onRecordsDeleted()
     // Closing the old log has fsynced it.
@@ -326,8 +326,8 @@ export class Replica extends ReplicaState {
   override updateRoles(roles: PartitionImage, nodeId: number): void {
     super.updateRoles(roles, nodeId)
     this.markActive()
-    if (this.isSoleReplica) return
     this.watchCorruption()
+    if (this.isSoleReplica) return
     const lostRange = this.#log.lostRanges.at(-1)
     if (lostRange === undefined || this.needsRepair) return
     const error = new Error(
@@ -340,13 +340,14 @@ export class Replica extends ReplicaState {
 
   /**
    * From now on, records written before broker startup are checked when they are first read. A corrupt batch is not
-   * served while any other replica is assigned: even one that is down or outside the ISR may have it intact.
+   * served, because many clients do not check its CRC. Only a replicated log can be repaired.
    */
   watchCorruption(): void {
     this.#log.onCorruption((error, endOffset) => {
+      if (this.isSoleReplica) return true
       if (isTransientOpenError(error)) this.#onOpenError?.(this)
       else this.markCorrupt(error, endOffset)
-      return !this.isSoleReplica
+      return true
     })
   }
 

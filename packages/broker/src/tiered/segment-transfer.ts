@@ -174,11 +174,12 @@ function* readObject(
   for (let fromOffset = startOffset; fromOffset < untilOffset; fromOffset = builder.endOffset) {
     const bytesMax = Math.min(SLICE_BYTES, freeBytes())
     try {
-      const { buffer: batches } = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool })
+      // The only replica uploads a corrupt batch unchanged, so that its disk does not fill. Remote reads withhold it.
+      const isUnverified = replica.isSoleReplica
+      const batches = replica.read({ fromOffset, untilOffset, bytesMax, minOneBatch: true, pool, isUnverified }).buffer
       if (batches === null || (builder.sizeBytes > 0 && batches.length > freeBytes())) break
       reconcileEpochs(replica, batches, leadership.epoch)
-      // As in local reads, the only replica keeps a corrupt batch unchanged, and consumers detect it by its CRC.
-      builder.add(batches, replica.isSoleReplica)
+      builder.add(batches, isUnverified)
       if (builder.endOffset > untilOffset) throw new StoreError('corrupt', 'a local batch ends after its segment')
     } catch (error) {
       throw withRemedy(error, replica, segment)

@@ -78,7 +78,7 @@ describe('a lost range between two compaction gaps', () => {
   })
 })
 
-test.each([false, true])('a moved log verifies checksums unless it is the only replica (%s)', isSoleReplica => {
+test.each([false, true])('a moved log verifies checksums, also as the only replica (%s)', isSoleReplica => {
   const { disk, replica } = newReplica()
   withRoles(replica, { isSoleReplica })
   replica.appendAsFollower(batchAt(0, 'a'), 1)
@@ -86,7 +86,6 @@ test.each([false, true])('a moved log verifies checksums unless it is the only r
   const { log, directory } = reopenReplica(disk, new ManualClock(), 1)
   replica.replaceLog(log, directory)
   disk.flipBit(segmentPath(0), HEADER_BYTES, 0)
-  if (isSoleReplica) expect(readFrom(replica, 0)).toBe(1)
-  else expect(() => readFrom(replica, 0)).toThrow(LogCorrupt)
+  expect(() => readFrom(replica, 0)).toThrow(LogCorrupt)
   expect(replica.needsRepair).toBe(!isSoleReplica)
 })
