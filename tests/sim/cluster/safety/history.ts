@@ -41,6 +41,8 @@ export class PartitionHistory implements PartitionRef {
   image: PartitionImage
   /** The offset of the last acknowledged DeleteRecords. */
   deletedBefore = 0
+  /** A DeleteRecords request was sent, which a failover can leave applied on only some replicas. */
+  hasHadDeletion = false
   /** An operator or the topic's setting has allowed an unclean election. */
   isUncleanAllowed = false
   /** The topic has had a retention limit or remote segments, so each replica deletes committed records by itself. */
@@ -109,6 +111,7 @@ export class PartitionHistory implements PartitionRef {
   /** Tracks a DeleteRecords request, which may outlast an unclean election. Call the result once it is acknowledged. */
   beginDeletion(offset: number): () => void {
     const deletion = { offset }
+    this.hasHadDeletion = true
     this.#pendingDeletions.add(deletion)
     this.allowDeletion(offset)
     return () => void this.#pendingDeletions.delete(deletion)

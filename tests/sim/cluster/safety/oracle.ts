@@ -179,7 +179,8 @@ export class Oracle {
     const state = history.stateOf(id)
     const machine = this.#cluster.machines.get(id)
     // Fails on a false report of corruption, which the replica's resync would otherwise hide.
-    if (replica.corruption !== null && !this.#hasHadFault && machine?.running === running && !machine.hasDiskErrors)
+    const isExplained = this.#hasHadFault || (history.hasHadDeletion && replica.corruption?.name === 'MissingJobs')
+    if (replica.corruption !== null && !isExplained && machine?.running === running && !machine.hasDiskErrors)
       throw new Violation('FALSE_DAMAGE', `${history.label} on broker ${id}: ${replica.corruption.message}`)
     if (replica.needsRepair && !replica.isCorrupt && !this.#distrusted.has(replica)) {
       this.#distrusted.add(replica)

@@ -6,7 +6,7 @@ import type { Scene } from './scene.ts'
 /** A few checks of the replica's repair. */
 const NOTICE_MS = 1_000
 
-/** Stops the broker, and makes `open` fail with `code` for a sealed segment. Returns its path, or null if it has none. */
+/** Stops the broker, and makes `open` fail with `code` for a sealed segment. Returns its path, if there is one. */
 export async function denySegment(scene: Scene, machine: Machine, code: string): Promise<string | null> {
   const { cluster, random, processes, workload, ledger, count } = scene
   workload.append(ledger, 14)

@@ -13,9 +13,14 @@ export interface FollowerCheckOptions extends FinishedOffsetsOptions {
   readonly reader: Pick<PartitionReader, 'offsets'>
 }
 
+class MissingJobs extends Error {
+  override readonly name = 'MissingJobs'
+}
+
 /**
  * While a topic keeps its jobs, a follower only adopts its leader's log start, so one check per leader epoch is enough.
- * The follower may have deleted more before the topic had that setting, or under release 0.3.0 on a full disk.
+ * The follower may have deleted more before the topic had that setting, under release 0.3.0 on a full disk, or for a
+ * DeleteRecords request that a failover has interrupted.
  */
 export class FollowerCheck {
   readonly #options: FollowerCheckOptions
@@ -62,8 +67,8 @@ export class FollowerCheck {
       if (holder === 'unknown' || replica.isClosed || replica.leaderEpoch !== leaderEpoch) continue
       this.#checkedEpochs.set(replica, leaderEpoch)
       if (offset >= startOffset || replica.log.logStartOffset !== startOffset) continue
-      const error = new Error(`it has deleted unfinished jobs below offset ${startOffset}, which its leader still has`)
-      replica.markCorrupt(error, startOffset + 1)
+      const problem = `it has deleted unfinished jobs below offset ${startOffset}, which its leader still has`
+      replica.markCorrupt(new MissingJobs(problem), startOffset + 1)
     }
   }
 }
