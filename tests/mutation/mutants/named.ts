@@ -28,6 +28,14 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     replacement: 'false'
   },
   {
+    id: 'lost2',
+    name: 'a corrupt log wins while another log is offline',
+    file: 'controller/log-election.ts',
+    within: 'findSurvivor',
+    text: 'election.isUncleanAllowed',
+    replacement: 'true'
+  },
+  {
     id: 'r1',
     name: 'a withdrawn follower reports its own log start',
     file: 'replica/replication/follower-fetch-state.ts',

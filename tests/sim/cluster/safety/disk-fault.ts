@@ -211,6 +211,19 @@ export class DiskFaults {
     this.#reportStoppedFault(id, this.#loseTail(id))
   }
 
+  /** Deletes the last closed segment of a stopped broker, which stays down. */
+  deleteSegment(id: number): void {
+    const { cluster, oracle } = this.#scene
+    const target = cluster
+      .files(id)
+      .filter(each => this.#isSegment(each))
+      .at(-2)
+    if (!this.#mayLoseData || target === undefined) return
+    oracle.observe()
+    cluster.damage(id, { kind: 'delete', path: target.path })
+    this.#reportStoppedFault(id, [target])
+  }
+
   /** Deletes the partition's directory on a stopped broker, which stays down. */
   deleteLog(id: number): void {
     const { cluster, oracle, ledger, count } = this.#scene

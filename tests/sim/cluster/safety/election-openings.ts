@@ -35,6 +35,7 @@ export async function playOpening(scene: Scene, disks: DiskFaults): Promise<void
   else if (has('rollback') && random.chance(0.6)) await restoreUncommittedTail(opening)
   else if (has('damage') && random.chance(0.2)) await shortenAfterShutdown(opening)
   else if (has('open-errors') && cluster.nowMs < scene.plan.checkpointMs / 20) await shutDownWithOfflineLog(opening)
+  else if (has('damage') && random.chance(0.2)) await damageBesideOfflineLog(opening)
   else if (has('damage') && has('crashes') && random.chance(0.3)) await shortenAfterReport(opening)
 }
 
@@ -166,6 +167,23 @@ async function shutDownWithOfflineLog(opening: Opening): Promise<void> {
   await processes.stop([id], 'graceful')
   cluster.machine(id).failOpen(null)
   await processes.startAndWait(id)
+}
+
+/** The only eligible replica loses a segment, and another replica, which has that segment, cannot open its log. */
+async function damageBesideOfflineLog(opening: Opening): Promise<void> {
+  const { cluster, model, oracle, processes, disks, topic, ledger, first, others, count } = opening
+  if (model.minIsr(topic.ref.id, oracle.historyOf(ledger).image) > 1) return
+  count('damage beside an offline log')
+  await write(opening, 24)
+  for (const id of [...others, first]) await processes.stop([id], 'graceful')
+  disks.deleteSegment(first)
+  const machine = cluster.machine(others[0] as number)
+  machine.failOpen({ code: 'EIO', path: `${ledger.topic.name}-${ledger.index}/partition.metadata` })
+  await Promise.all([first, ...others].map(id => processes.startAndWait(id)))
+  await cluster.sleep(2 * SETTLE_MS)
+  await processes.stop([machine.id], 'graceful')
+  machine.failOpen(null)
+  await processes.startAndWait(machine.id)
 }
 
 /** Without a comparison of logs, replica `first` is elected although its log is missing. It must then resign. */
