@@ -11,6 +11,7 @@ import { holdSurveys } from './slow-survey.ts'
 const SETTLE_MS = 400
 /** With SETTLE_MS, more than `broker.session.timeout.ms`. */
 const FAILOVER_MS = 1_800
+const OFFLINE_LOG_CHANCE = 0.2
 /** Enough for restarted brokers to elect a controller, register and report their logs. */
 const SURVEY_MS = 4_000
 
@@ -35,7 +36,7 @@ export async function playOpening(scene: Scene, disks: DiskFaults): Promise<void
   else if (has('rollback') && random.chance(0.6)) await restoreUncommittedTail(opening)
   else if (has('damage') && random.chance(0.2)) await shortenAfterShutdown(opening)
   else if (has('open-errors') && cluster.nowMs < scene.plan.checkpointMs / 20) await shutDownWithOfflineLog(opening)
-  else if (has('damage') && random.chance(0.2)) await damageBesideOfflineLog(opening)
+  else if (has('damage') && random.chance(OFFLINE_LOG_CHANCE)) await damageBesideOfflineLog(opening)
   else if (has('damage') && has('crashes') && random.chance(0.3)) await shortenAfterReport(opening)
 }
 
