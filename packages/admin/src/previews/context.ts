@@ -73,6 +73,7 @@ type AccessCheck = (operation: Operation, type: ResourceType, name: string) => b
 /** The inputs of the planners for one request of one caller. */
 export interface TaskContext {
   readonly image: MetadataImage
+  readonly clock?: Clock
   readonly topicRules: TopicRules
   readonly settings: {
     readonly 'authorizer.class.name': string

@@ -80,6 +80,7 @@ async function addConfigCauses(
   partitions: readonly AffectedPartition[],
   updates: readonly ConfigUpdate[]
 ): Promise<void> {
+  const nowMs = cluster.clock.wallMs()
   const addFrom = async (brokerId: number): Promise<void> => {
     const hosted = partitions.filter(({ replicas }) => replicas.includes(brokerId))
     // A broker that is down most likely has the same defaults as the others.
@@ -88,7 +89,9 @@ async function addConfigCauses(
     const transitions = await predictCleanupConfigs(sender, brokerId, topics, updates).catch(() => null)
     for (const { topic, causes } of hosted) {
       const transition = transitions?.get(topic)
-      causes.push(...(transition === undefined ? [UNKNOWN_CONFIGS] : lossCauses(transition.before, transition.after)))
+      causes.push(
+        ...(transition === undefined ? [UNKNOWN_CONFIGS] : lossCauses(transition.before, transition.after, nowMs))
+      )
     }
   }
   await Promise.all([...new Set(partitions.flatMap(({ replicas }) => replicas))].map(addFrom))

@@ -1,6 +1,7 @@
 // Warns of topic configurations that lose data, or reduce durability or availability.
 
 import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
+import { parsePause } from '@streambus/protocol/cleanup-pause'
 import { counted } from '../format.ts'
 import { addedPolicies, dataLossWarnings } from './config-diff.ts'
 
@@ -11,10 +12,11 @@ export type EffectiveConfigValues = ReadonlyMap<string, string | null>
 export function configWarnings(
   before: EffectiveConfigValues | null,
   after: EffectiveConfigValues,
-  replicationFactor: number
+  replicationFactor: number,
+  nowMs?: number
 ): string[] {
   const isChanged = (name: string): boolean => before === null || before.get(name) !== after.get(name)
-  const warnings = before === null ? [] : lossCauses(before, after).map(({ warning }) => warning)
+  const warnings = before === null ? [] : lossCauses(before, after, nowMs).map(({ warning }) => warning)
   if (before !== null && hasDeletionProtection(before) && !hasDeletionProtection(after))
     warnings.push('Deletion protection ends: clients can delete the topic and its records.')
   const minIsr = Number(after.get('min.insync.replicas') ?? Number.NaN)
@@ -60,9 +62,9 @@ const DATA_LOSS_BY_CONFIG = [
 ] as const
 
 /** Decides, for the console and the CLI, whether a change of a topic's effective settings removes records. */
-export function lossCauses(current: EffectiveConfigValues, after: EffectiveConfigValues): LossCause[] {
-  // Ending a cleanup pause has the same effect as setting the cleanup policy for the first time.
-  const endsPause = Boolean(current.get(CLEANUP_PAUSE)) && !after.get(CLEANUP_PAUSE)
+export function lossCauses(current: EffectiveConfigValues, after: EffectiveConfigValues, nowMs?: number): LossCause[] {
+  // Ending or shortening a cleanup pause has the same effect as setting the cleanup policy for the first time.
+  const endsPause = endsSooner(current.get(CLEANUP_PAUSE) ?? '', after.get(CLEANUP_PAUSE) ?? '', nowMs)
   const before = endsPause ? new Map(current).set('cleanup.policy', '') : current
   const causes: LossCause[] = []
   for (const [name, consequence] of DATA_LOSS_BY_CONFIG) {
@@ -74,6 +76,15 @@ export function lossCauses(current: EffectiveConfigValues, after: EffectiveConfi
     ...causes,
     ...compactionWarnings(before, after).map((warning): LossCause => ({ kind: 'compaction', warning }))
   ]
+}
+
+/** Compares two values of a cleanup pause. Without `nowMs`, a duration counts as shorter than any end time. */
+function endsSooner(before: string, after: string, nowMs = 0): boolean {
+  const endMsOf = (value: string): number => {
+    const pause = parsePause(value) ?? { endMs: Number.NEGATIVE_INFINITY }
+    return 'endMs' in pause ? pause.endMs : nowMs + pause.durationMs
+  }
+  return endMsOf(after) < endMsOf(before)
 }
 
 function compactionWarnings(before: EffectiveConfigValues, after: EffectiveConfigValues): string[] {

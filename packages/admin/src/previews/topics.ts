@@ -87,7 +87,10 @@ export async function planTopicConfigs(
       before: valueText(name, before, oldOverrides),
       after: valueText(name, after, newOverrides)
     })),
-    warnings: [...internalWarnings(context, topic), ...configWarnings(before, after, lowestReplicationFactor(topic))],
+    warnings: [
+      ...internalWarnings(context, topic),
+      ...configWarnings(before, after, lowestReplicationFactor(topic), context.clock?.wallMs())
+    ],
     basis: topic.id,
     async apply() {
       requireSuccess(await incrementalAlterConfigs(context.sender, [update], false))

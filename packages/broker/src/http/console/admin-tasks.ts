@@ -75,6 +75,7 @@ export async function handleConsoleAdmin(
   const connection = broker.connector.connect({ principal, host, listener: 'ADMIN' }, CLIENT_ID)
   const tasks = adminTasks({
     image: broker.controller.image,
+    clock: options.clock,
     topicRules: topicRulesOf(broker),
     settings,
     superUsers: superUsersOf(settings['super.users']),
