@@ -1,6 +1,7 @@
 // Checks a member's acknowledgements for one partition, and applies all of them or none.
 import { AcknowledgeType, DUE_AHEAD_MS_MAX, type ErrorName } from '@streambus/protocol'
 import { JOB_CONTROL_VERSION, metadataLevelOf } from '../rpc/table.ts'
+import { firstWhere } from './binary-search.ts'
 import type { DeliveryState } from './delivery-state.ts'
 import type { InFlightRecord } from './in-flight-record.ts'
 
@@ -82,17 +83,36 @@ export function acknowledge(
     for (let offset = fromOffset; offset <= lastOffset; offset++) {
       const type = types[types.length === 1 ? 0 : offset - firstOffset] as number
       const record = delivery.table.get(offset)
-      if (record?.memberHash !== memberHash) {
-        const message = `offset ${offset} is not locked by this member, or its lock has expired`
-        return { errorName: 'INVALID_RECORD_STATE', message }
-      }
+      if (record?.memberHash !== memberHash) return notLockedError(offset)
       if (type === AcknowledgeType.gap) return invalidRequest(`offset ${offset} is a record, not a gap`)
       const error = retryDelayMs < 0 ? null : retryError(offset, retryDelayMs)
       if (error !== null) return error
       acknowledgements.push([record, type, batch])
     }
   }
+  const deadOffset = acceptedDeadOffset(delivery, batches)
+  if (deadOffset !== null) return notLockedError(deadOffset)
   for (const [record, type, batch] of acknowledgements) apply(delivery, record, type, batch)
+  return null
+}
+
+function notLockedError(offset: number): ShareError {
+  const message = `offset ${offset} is not locked by this member, or its lock has expired`
+  return { errorName: 'INVALID_RECORD_STATE', message }
+}
+
+/** Finds an accepted offset below the start offset whose record is dead. Ignoring it would confirm it as completed. */
+function acceptedDeadOffset(
+  { startOffset, deadOffsets }: DeliveryState,
+  batches: readonly AcknowledgementBatch[]
+): number | null {
+  if ((batches[0]?.firstOffset ?? startOffset) >= startOffset) return null
+  for (const offset of deadOffsets) {
+    const batch = batches[firstWhere(batches.length, at => (batches[at] as AcknowledgementBatch).lastOffset >= offset)]
+    if (batch === undefined || batch.firstOffset > offset) continue
+    const { firstOffset, acknowledgeTypes: types } = batch
+    if (types[types.length === 1 ? 0 : offset - firstOffset] === AcknowledgeType.accept) return offset
+  }
   return null
 }
 

@@ -30,6 +30,9 @@ const ERRORS_MAX = 10_000
 const SHORT_ERRORS_MAX = 100_000
 const SHORT_ERROR_BYTES = 128
 
+/** Bounds the memory for `deadOffsets`. */
+const DEAD_OFFSETS_MAX = 2_000
+
 /** ControlJob responses contain these names. */
 export type RecordState = 'ready' | 'inFlight' | 'delayed' | 'backingOff' | 'blocked' | 'deadLetterPending'
 
@@ -59,6 +62,8 @@ export class DeliveryState {
   readonly table: InFlightTable
   /** Every record below this offset is either finished (acknowledged or archived) or in the table. */
   nextOffset = 0
+  /** The latest dead-lettered or discarded records that a member which has lost its lock may still acknowledge. */
+  readonly deadOffsets = new Set<number>()
   readonly #options: DeliveryStateOptions
   readonly #availableOffsets = new OffsetHeap()
   readonly #delayedOffsets = new OffsetHeap()
@@ -229,6 +234,10 @@ export class DeliveryState {
     this.table.delete(record)
     this.#options.reporter.finished(outcome, 1)
     this.#releaseKey(record)
+    if (!record.mayBeHeld || (outcome !== 'dead_lettered' && outcome !== 'discarded')) return
+    const { deadOffsets } = this
+    if (deadOffsets.add(record.offset).size > DEAD_OFFSETS_MAX)
+      deadOffsets.delete(deadOffsets.values().next().value as number)
   }
 
   /** Releases an acquired record for redelivery, or archives it at the delivery count limit. */
@@ -356,12 +365,12 @@ export class DeliveryState {
 
   /** Ends a delivery that has no acknowledgement. Unless the record ran alone, another may have crashed the member. */
   #loseDelivery(record: InFlightRecord, cause: RetryCause): void {
+    record.mayBeHeld = true
     const isLastAttempt = record.deliveryCount >= this.#options.settings().deliveryCountLimit
     if (record.isProtected && (isLastAttempt || isSuspect(record)) && record.lostCount < LOST_COUNT_MAX)
       record.deliveryCount--
     else if (isLastAttempt) return this.archive(record, 'exhausted', null)
     record.lostCount++
-    record.mayBeHeld = true
     this.#backOff(record, cause)
   }
 

@@ -410,3 +410,17 @@ describe('state', () => {
     expect(fixture.clock.timerCount).toBeLessThanOrEqual(timerCount)
   })
 })
+
+test.for(['dlq.t', null])(
+  'a stalled member cannot complete a dead record; dead-letter topic: %s',
+  async deadLetterTopic => {
+    const { fixture, a } = await openWith(plain(3), { deadLetterTopic, deliveryCountLimit: 1 })
+    await a.fetch()
+    await a.accept(0, 2)
+    await fixture.advance(31_000)
+    await fixture.advance(1_000)
+    expect(await fixture.stats()).toMatchObject({ startOffset: 3 })
+    expect(await a.accept(0, 1, 2)).toBe('INVALID_RECORD_STATE')
+    expect([await a.accept(0, 2), await a.reject(1)]).toEqual(['NONE', 'NONE'])
+  }
+)
