@@ -164,7 +164,8 @@ export class QueueSetup {
     if (defaults.length === 0) return []
     const offsets = await readOffsets(client, groupId)
     if (!this.#isNewGroup(offsets)) {
-      if (groupConfigs === null || offsets === null || offsets.some(each => each.topic === topic.name)) return []
+      if (groupConfigs === null || offsets === null) return []
+      if (offsets.some(each => each.topic === topic.name)) return this.#checkDeadLetterTopic(defaults)
       return defaults.map(({ option }) => `${WITHOUT_DEFAULT[option]} (group ${groupId} already runs other topics)`)
     }
     const problems: string[] = []
@@ -177,6 +178,16 @@ export class QueueSetup {
       })
     }
     return problems
+  }
+
+  /** Resolves to a problem if a group that is in use discards failed jobs, although no option or setting says so. */
+  async #checkDeadLetterTopic(defaults: readonly DefaultSettings[]): Promise<string[]> {
+    const { client, groupId } = this.#options
+    if (!defaults.some(({ option }) => option === 'deadLetter')) return []
+    // Read the settings again: another process may just have stored the defaults and initialized the group.
+    const groupConfigs = await client.describe(this.#group)
+    if (groupConfigs === null || hasValue(groupConfigs, DEAD_LETTER_SETTING, null)) return []
+    return [`${WITHOUT_DEFAULT.deadLetter} (group ${groupId} has no dead-letter topic)`]
   }
 
   /**

@@ -145,6 +145,18 @@ test('a topic with other records does not become the dead-letter topic, and the 
   expect(await settingsOf(name)).toHaveProperty([BACKOFF])
 })
 
+test('each start warns of a missing dead-letter topic, until an option accepts that', async () => {
+  const name = uniqueName()
+  await broker.produce(`dlq.${name}`, 'other')
+  const warningCounts = []
+  for (const options of [{}, {}, { deadLetter: false }, {}]) {
+    const { queue, errors } = open(options, name)
+    await queue.work(() => {}).ready()
+    warningCounts.push(errors.filter(error => String(error).includes('may discard failed jobs')).length)
+  }
+  expect(warningCounts).toEqual([1, 1, 0, 0])
+})
+
 test('a late initialization by another process does not undo a cancellation', async () => {
   const { queue, name } = open()
   expect(await queue.cancel(await queue.add('job'))).toBe(true)
@@ -163,7 +175,7 @@ test.for([0, 1])('a group without settings is new only if it has finished no job
   const { queue, name, errors } = open({}, await existingTopic())
   await withClient(connection(), cluster => alterShareOffsets(cluster, name, [{ topic: name, partition: 0, offset }]))
   await queue.work(() => {}).ready()
-  expect([BACKOFF in (await settingsOf(name)), errors]).toEqual([offset === 0, []])
+  expect([BACKOFF in (await settingsOf(name)), errors.length]).toEqual([offset === 0, offset])
 })
 
 test('a dead-letter reader may start first in the same group', async () => {
