@@ -1,4 +1,5 @@
 // Deleted topics: undelete, purge, expiry and eviction on whole simulated brokers.
+import { decommissionBrokers } from '@streambus/admin'
 import { alterShareGroupOffsetsApi, DELETION_PROTECTION, deleteTopicsApi, Errors } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
 import { commitOffset, offsetsOf, purge, undelete } from '../../faults/safety/deleted-topics.ts'
@@ -359,5 +360,23 @@ test('journaled records survive a power loss after a restarted broker has rename
     await cluster.healed()
     expect(await undelete(cluster.session(), topic)).toBe('NONE')
     expect(await valuesOf(cluster, topic)).toEqual(['old'])
+  })
+)
+
+test('a decommission names the deleted topics that it would lose, before the confirmation', LIMIT, () =>
+  withSimCluster({ brokers: 3, settings }, async cluster => {
+    for (const [name, replicas] of Object.entries({ sole: [3], pair: [2, 3], other: [1] }))
+      await cluster.admin.deleteTopic(await filled(cluster, name, replicas))
+    const warningsFor = async (...ids: number[]): Promise<string> => {
+      const lines: string[] = []
+      const options = { isUnclean: false, isDryRun: true, confirm: async () => false }
+      await decommissionBrokers(cluster.session().client, ids, { ...options, notify: line => lines.push(line) })
+      return lines.join()
+    }
+    expect(await warningsFor(2)).toBe('')
+    expect(await warningsFor(3)).toContain('has the last replica of 1 deleted topic: sole.')
+    expect(await warningsFor(2, 3)).toContain('2 deleted topics: sole, pair.')
+    await cluster.stop('graceful', 3)
+    expect(await warningsFor(3)).toContain('1 deleted topic: sole.')
   })
 )

@@ -1,8 +1,9 @@
 // Decommissions brokers: reassigns their partitions, unregisters them, and waits until they are no longer voters.
 import { check } from '@streambus/client'
-import { Errors, unregisterBrokerApi } from '@streambus/protocol'
+import { Errors, listDeletedTopicsApi, unregisterBrokerApi } from '@streambus/protocol'
 import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
 import { counted } from '../format.ts'
+import { viaAnyBroker } from '../requests/sender.ts'
 import { isInternalTopic } from '../requests/topics.ts'
 import { leavingIdsOf, readBalance } from './balance.ts'
 import {
@@ -77,6 +78,7 @@ export async function decommissionBrokers(
   const decommission = { ...options, leaving, leavingIds: [...ids, ...leavingIdsOf(balance)] }
   const plan = await planDecommission(decommission, cluster, state, ids)
   const memberIds = ids.filter(id => isStillInUse(state, id) || offlinePartitionsOn(state, id).length > 0)
+  if (memberIds.length > 0) await warnOfDeletedTopics(options, cluster, memberIds)
   if (memberIds.length > 0 && !(await options.confirm(plan))) return null
   const liveIds = ids.filter(id => isLive(state, id))
   if (balance !== null) await leaving.mark(ids.filter(id => state.brokers.some(broker => broker.id === id)))
@@ -101,6 +103,26 @@ export async function decommissionBrokers(
   const movedFrom = (id: number): number =>
     new Set(moves.filter(({ replicas }) => replicas.includes(id)).map(partitionName)).size
   return new Map(ids.map(id => [id, { moved: movedFrom(id), wasMember: memberIds.includes(id) }]))
+}
+
+/** The replicas of a deleted topic cannot be reassigned, so they are lost with their broker. */
+async function warnOfDeletedTopics(
+  { notify }: DecommissionOptions,
+  cluster: ClusterClient,
+  ids: readonly number[]
+): Promise<void> {
+  const sender = viaAnyBroker(cluster)
+  if ((await sender.versionOf(listDeletedTopicsApi)) === null) return
+  const response = await sender.send(listDeletedTopicsApi, { leavingBrokers: ids }).catch(() => null)
+  if (response?.errorCode === Errors.UNSUPPORTED_VERSION.code) return
+  const subject = `broker ${ids.join(', ')}`
+  if (response?.errorCode !== Errors.NONE.code)
+    return notify(`cannot check whether ${subject} has the last replica of a deleted topic`)
+  const { topics, topicsAtRisk } = response
+  const names = topicsAtRisk ?? topics.map(({ name }) => name)
+  if (names.length === 0) return
+  const problem = `${topicsAtRisk === null ? 'may have' : 'has'} the last replica of ${counted(names.length, 'deleted topic')}`
+  notify(`${subject} ${problem}: ${names.join(', ')}. To keep the records, run \`streambus topic undelete\` first`)
 }
 
 /** A broker that was unregistered while it was down joins again if it starts while the other brokers are drained. */

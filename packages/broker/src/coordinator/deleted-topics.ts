@@ -44,7 +44,12 @@ export interface DeletedTopicsOptions {
 }
 
 export interface DeletedTopicList {
-  readonly topics: readonly (RetainedTopic & { readonly sizeBytes: number; readonly incompletePartitions: number[] })[]
+  readonly topics: readonly (RetainedTopic & {
+    readonly sizeBytes: number
+    readonly incompletePartitions: number[]
+    /** Whether a leaving broker may have the last complete replica of a partition. */
+    readonly isAtRisk: boolean
+  })[]
   readonly missingBrokers: number[]
 }
 
@@ -81,7 +86,7 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
     this.#task?.stop()
   }
 
-  async list(): Promise<DeletedTopicList> {
+  async list(leavingIds: readonly number[] = []): Promise<DeletedTopicList> {
     const { image } = this.#options.controller
     const retainedTopics = [...image.retained.all()]
     if (retainedTopics.length === 0) return { topics: [], missingBrokers: [] }
@@ -92,8 +97,13 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
         (sum, each) => sum + (each.topics.get(topic.id)?.sizeBytes ?? 0),
         0
       )
-      const incomplete = incompletePartitions(topic, filesIn(reports, topic))
-      return { ...retained, sizeBytes, incompletePartitions: incomplete.map(({ index }) => index) }
+      const hasFiles = filesIn(reports, topic)
+      const incomplete = incompletePartitions(topic, hasFiles)
+      const isAtRisk = incompletePartitions(topic, (id, index) => !leavingIds.includes(id) && hasFiles(id, index)).some(
+        partition =>
+          completeReplicas(partition).some(id => leavingIds.includes(id) && hasFiles(id, partition.index) !== false)
+      )
+      return { ...retained, sizeBytes, isAtRisk, incompletePartitions: incomplete.map(({ index }) => index) }
     })
     return { topics, missingBrokers: [...image.brokers.keys()].filter(nodeId => !reports.has(nodeId)) }
   }

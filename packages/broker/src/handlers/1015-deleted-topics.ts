@@ -15,17 +15,19 @@ type DeletedTopicServices = Services<'image' | 'settings' | 'isUpToDate' | 'dele
 const DELETION_DISABLED = apiError('TOPIC_DELETION_DISABLED', 'topic deletion is disabled by delete.topic.enable=false')
 
 export function listDeletedTopicsHandler(services: DeletedTopicServices): HandlerOf<typeof listDeletedTopicsApi> {
-  return handler(listDeletedTopicsApi, async (_request, { access }) => {
+  return handler(listDeletedTopicsApi, async ({ leavingBrokers }, { access }) => {
     const error = await clusterError(services)
     const { topics, missingBrokers } =
-      error === null ? await services.deletedTopics.list() : { topics: [], missingBrokers: [] }
+      error === null ? await services.deletedTopics.list(leavingBrokers) : { topics: [], missingBrokers: [] }
+    const visibleTopics = topics.filter(({ topic }) => access.wouldAllow('DESCRIBE', 'TOPIC', topic.name))
+    const topicsAtRisk = visibleTopics.filter(({ isAtRisk }) => isAtRisk).map(({ topic }) => topic.name)
     return {
       ...(error ?? NO_ERROR),
       retentionMs: deletedRetentionMs(services.image, services.settings()),
       missingBrokers,
-      topics: topics
-        .filter(({ topic }) => access.wouldAllow('DESCRIBE', 'TOPIC', topic.name))
-        .map(({ topic: { name, id: topicId, partitions }, deletedMs, expiresMs, sizeBytes, incompletePartitions }) => {
+      topicsAtRisk: leavingBrokers.length === 0 ? null : topicsAtRisk,
+      topics: visibleTopics.map(
+        ({ topic: { name, id: topicId, partitions }, deletedMs, expiresMs, sizeBytes, incompletePartitions }) => {
           return {
             name,
             topicId,
@@ -35,7 +37,8 @@ export function listDeletedTopicsHandler(services: DeletedTopicServices): Handle
             sizeBytes,
             incompletePartitions
           }
-        })
+        }
+      )
     }
   })
 }

@@ -18,11 +18,17 @@ const VERSIONS = { versions: '0', flexible: '0+' } as const
 /** Several deleted topics can have the same name, so the id selects one. The name is what ACLs authorize. */
 const TOPIC = fields(string('name'), uuid('topicId'))
 
-const listDeletedTopicsRequest = message({ name: 'ListDeletedTopicsRequest', ...VERSIONS, fields: [] })
+const listDeletedTopicsRequest = message({
+  name: 'ListDeletedTopicsRequest',
+  ...VERSIONS,
+  fields: [array('leavingBrokers', 'int32', { tag: 0 })]
+})
 
 /**
  * `retentionMs` applies to the next deletion. `sizeBytes` covers all replicas. It and `incompletePartitions`, which
- * have no replica with all committed records, do not count the files on `missingBrokers`.
+ * have no replica with all committed records, do not count the files on `missingBrokers`. `topicsAtRisk` names the
+ * topics with a partition whose last complete replica is on `leavingBrokers`. It is null if the request has none, or if
+ * the broker does not know that field.
  */
 const listDeletedTopicsResponse = responseTo(listDeletedTopicsRequest, [
   ...RESULT,
@@ -35,7 +41,8 @@ const listDeletedTopicsResponse = responseTo(listDeletedTopicsRequest, [
     int64('expiresMs'),
     int64('sizeBytes'),
     array('incompletePartitions', 'int32')
-  ])
+  ]),
+  array('topicsAtRisk', 'string', { tag: 0, nullable: '0+', fallback: null })
 ])
 export type ListDeletedTopicsResponse = Message<typeof listDeletedTopicsResponse>
 
