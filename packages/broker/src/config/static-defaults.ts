@@ -12,6 +12,9 @@ export type StaticDefaults = Readonly<Record<string, string>>
 /** Settings that decide what is deleted, but are not dynamic, so that a restore can only print them. */
 export const STARTUP_ONLY_DEFAULTS = ['log.cleaner.enable', 'offsets.retention.minutes'] as const
 
+/** A cut also saves these, for the next active controller. A restore does not apply them. */
+export const CUT_COUNT_SETTINGS = ['remote.backup.daily.cuts', 'remote.backup.weekly.cuts'] as const
+
 /** Each topic default is named by its dynamic setting: `log.retention.hours=1` becomes `log.retention.ms=3600000`. */
 export function staticDefaultsOf({ values, sources }: Pick<Config, 'values' | 'sources'>): StaticDefaults {
   const defaults: Record<string, string> = {}

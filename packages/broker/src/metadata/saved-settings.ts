@@ -6,7 +6,7 @@ import type { StaticDefaults } from '../config/static-defaults.ts'
 import { inheritedValue, TOPIC_SETTING_NAMES, TOPIC_SETTINGS } from '../config/topic-schema.ts'
 import type { MetadataImage, TopicImage } from './image.ts'
 import { explicitConfigs, MIN_IN_SYNC } from './min-in-sync.ts'
-import type { MetadataRecord } from './records.ts'
+import { type MetadataRecord, RecordCodec } from './records.ts'
 
 /** Exists only in backups. It has the form of a broker's settings, so that earlier releases can restore them too. */
 const STATIC_DEFAULTS_RESOURCE = '__static_defaults'
@@ -34,6 +34,17 @@ export function staticDefaultsRecord(defaults: StaticDefaults | null): MetadataR
 export function savedStaticDefaults(saved: MetadataImage): StaticDefaults | null {
   const text = saved.configsOf('broker', STATIC_DEFAULTS_RESOURCE).get(STATIC_DEFAULTS_KEY)
   return text === undefined ? null : (JSON.parse(text) as StaticDefaults)
+}
+
+/** Like `savedStaticDefaults`, for a backup's encoded metadata. Also null if this release cannot decode that. */
+export function staticDefaultsIn(metadata: Uint8Array): StaticDefaults | null {
+  try {
+    const configs = new RecordCodec().decodeAll(metadata).filter(record => record.type === 'config')
+    const saved = configs.findLast(({ resource, name }) => resource === 'broker' && name === STATIC_DEFAULTS_RESOURCE)
+    return JSON.parse(saved?.value ?? 'null') as StaticDefaults | null
+  } catch {
+    return null
+  }
 }
 
 /** `saved` is the metadata of a backup. Per-broker settings are those of the first partition's preferred leader. */

@@ -1,6 +1,6 @@
 // The settings that a restore adds to the new cluster's metadata: the old brokers' topic defaults, and cleanup pauses.
 import { CLEANUP_PAUSE } from '../config/cleanup-pause.ts'
-import { STARTUP_ONLY_DEFAULTS } from '../config/static-defaults.ts'
+import { CUT_COUNT_SETTINGS, STARTUP_ONLY_DEFAULTS } from '../config/static-defaults.ts'
 import type { MetadataState } from '../metadata/image.ts'
 import { savedStaticDefaults, savedTopicSettings, staticDefaultsRecord } from '../metadata/saved-settings.ts'
 import { isManagedTopic } from '../metadata/topic-names.ts'
@@ -42,6 +42,7 @@ export function restoreSettings(state: MetadataState, cleanupPause?: string): Re
   const clusterDefaults: Record<string, string> = {}
   const startupSettings: Record<string, string> = {}
   for (const [key, value] of Object.entries(staticDefaults ?? {})) {
+    if (CUT_COUNT_SETTINGS.some(name => name === key)) continue
     if (STARTUP_ONLY_DEFAULTS.some(name => name === key)) startupSettings[key] = value
     else if (!state.configsOf('broker', '').has(key)) {
       state.apply({ type: 'config', resource: 'broker', name: '', key, value })

@@ -12,8 +12,7 @@ export function storeOptionsOf(storeId: string | undefined): StoreOptions {
   return { ignoresImplicitProfile: storeId?.startsWith(STORE_ID_PREFIX) === false }
 }
 
-export function notMountedError({ url }: ObjectStore): StoreError {
-  const remedy = 'Mount it again. If it was emptied on purpose, restart the brokers'
+export function notMountedError({ url }: ObjectStore, remedy = 'Mount it again'): StoreError {
   return new StoreError('unavailable', `${url} no longer has the cluster's cluster.json. ${remedy}`)
 }
 

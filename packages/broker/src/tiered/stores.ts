@@ -189,9 +189,25 @@ export class Stores {
     // A starting broker may have opened the store before its metadata had the store id.
     if (store !== (await this.open())) throw new UnclaimedStore('unavailable', `${store.url} is being reopened`)
     if (owner !== null) return owner
+    this.#requireNoHiddenBackup(store)
     return this.#wasMounted || hasOwnSegments(controller.image)
       ? this.#claim(store).catch(failWithRepair)
       : this.#claim(store)
+  }
+
+  /**
+   * Throws if an unowned file store may be the empty mount point of the store that has the cluster's backup. Only the
+   * operator can tell, so the error has an owner file with a new store id, which the active controller would adopt.
+   */
+  #requireNoHiddenBackup(store: ObjectStore): void {
+    const { controller, clusterId } = this.#options
+    const current = controller.image.remote.store
+    if (!store.url.startsWith('file:') || current?.lastCutMs === undefined || current.isCutExpired) return
+    // A cluster with segments can adopt no other store.
+    if (hasOwnSegments(controller.image)) return
+    const owner = encodeOwner({ clusterId, storeId: `${lineageOf(current.storeId)}.${current.lastCutMs}` })
+    const alternative = `To start a new backup in this directory instead, write that file: ${owner.toString().trim()}`
+    throw notMountedError(store, `Mount it again. ${alternative}`)
   }
 
   #expireOwnerCheck(): void {
@@ -204,7 +220,8 @@ export class Stores {
    */
   async #claim(store: ObjectStore): Promise<Owner> {
     const { controller, prng, clusterId } = this.#options
-    if (this.#wasMounted) throw notMountedError(store)
+    if (this.#wasMounted)
+      throw notMountedError(store, 'Mount it again. If it was emptied on purpose, restart the brokers')
     let storeId = controller.image.remote.store?.storeId
     if (storeId === undefined && this.#options.isActiveController()) await requireUnused(store)
     if (storeId === undefined || storeId !== this.#unwrittenId) {

@@ -1,5 +1,6 @@
 // Checks the settings of tiered topics and backups against the state of the cluster, when the controller changes them.
 import type { ConfigValues } from '../config/schema.ts'
+import { CUT_COUNT_SETTINGS } from '../config/static-defaults.ts'
 import { isExcludedFromBackup, topicValues } from '../config/topic.ts'
 import { tieringProblem } from '../config/topic-tiering.ts'
 import type { ConfigAlteration } from '../controller/controller.ts'
@@ -9,7 +10,6 @@ import { JOB_CONTROL_VERSION, metadataLevelOf, REMOTE_STORAGE_VERSION, TOPIC_REC
 
 const ENABLE_SETTING = 'remote.storage.enable'
 const BACKUP_SETTING = 'streambus.backup.enable'
-const LONG_LIVED_SETTINGS = ['remote.backup.daily.cuts', 'remote.backup.weekly.cuts']
 const NO_STORE = 'there is no object store: set remote.storage.url on all brokers'
 
 type Configs = ReadonlyMap<string, string>
@@ -70,7 +70,7 @@ export class TieringPolicy {
   }
 
   #brokerProblem(changes: ReadonlyMap<string, string | null>): string | null {
-    const longLived = LONG_LIVED_SETTINGS.find(name => typeof changes.get(name) === 'string')
+    const longLived = CUT_COUNT_SETTINGS.find(name => typeof changes.get(name) === 'string')
     const versionProblem = longLived === undefined ? null : this.#versionProblem(longLived, TOPIC_RECOVERY_VERSION)
     if (versionProblem !== null) return versionProblem
     const settingName = 'remote.log.storage.system.enable'

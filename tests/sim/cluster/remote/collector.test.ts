@@ -367,3 +367,61 @@ test('a cluster that starts while its file store is unmounted continues its back
     },
     { 'remote.storage.url': 'file:///mnt/store' }
   ))
+
+test('after a restart, an empty mount point becomes the store only if the operator writes its cluster.json', () =>
+  withCollector(
+    async cluster => {
+      const { objects } = cluster.store
+      await cluster.sleep(20_000)
+      await cluster.stop('kill', 1)
+      objects.clear()
+      cluster.start(1)
+      await cluster.sleep(20_000)
+      expect([...objects.keys()]).toEqual([])
+      const [, owner = ''] = /write that file: (\{.*?\})/.exec(cluster.trace.lines().join()) ?? []
+      objects.set('file:///mnt/store/cluster.json', Buffer.from(owner.replaceAll('\\', '')))
+      await cluster.sleep(30_000)
+      expect(storedCuts(cluster.store, 'file:///mnt/store')).not.toEqual([])
+    },
+    { 'remote.storage.url': 'file:///mnt/store' },
+    1
+  ))
+
+test.for(['daily', 'weekly'])('controllers without the setting keep the %s cuts until a count is set', period => {
+  const name = `remote.backup.${period}.cuts`
+  return withCollector(
+    async cluster => {
+      await cluster.sleep(20_000)
+      const [first = ''] = keysOf(cluster, 'cuts/')
+      Reflect.deleteProperty(cluster.settings ?? {}, name)
+      for (const isNewestCorrupt of [false, true]) {
+        await cluster.stop('kill', 1)
+        if (isNewestCorrupt) plant(cluster, keysOf(cluster, 'cuts/').at(-1) ?? '')
+        cluster.start(1)
+        await cluster.sleep(MINUTE_MS)
+        expect(keysOf(cluster, 'cuts/')).toContain(first)
+      }
+      await cluster.admin.setConfig(null, name, '0')
+      await gone(cluster, [first])
+    },
+    { [name]: '2' },
+    1
+  )
+})
+
+test('a corrupt pack is found, and its records are uploaded again', () =>
+  withCollector(
+    async cluster => {
+      const { objects, requests } = cluster.store
+      const orders = await createPartition(cluster, 'orders', [1], { 'segment.bytes': '1000000' })
+      await cluster.produce(orders, ['a'.repeat(900_000)])
+      const [extent] = (await nextCut(cluster)).partition(orders)?.extents ?? []
+      objects.get(`${STORE_URL}/${extent?.key}`)?.write('b', 1_000)
+      await cluster.sleep(7 * MINUTE_MS)
+      verifyCuts(cluster)
+      await logged(cluster, `${extent?.key} in ${STORE_URL} is corrupt`)
+      expect(requests.filter(({ operation, path }) => operation === 'get' && path.includes('/packs/'))).toHaveLength(3)
+    },
+    {},
+    1
+  ))

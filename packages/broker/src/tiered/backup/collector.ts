@@ -20,6 +20,7 @@ import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
 import type { Cutter } from './cutter.ts'
 import { Leases, longLivedCuts } from './kept-cuts.ts'
+import { PackCheck } from './pack-check.ts'
 import { isInRuns } from './segment-runs.ts'
 
 /**
@@ -40,6 +41,7 @@ export class StoreGarbageCollector {
   readonly #cutter: Cutter
   readonly #segments: UnlistedSegments
   readonly #packListings: ListingSchedule
+  readonly #packCheck: PackCheck
   readonly #leases: Leases
   readonly #graceUntilMs: number
 
@@ -49,6 +51,7 @@ export class StoreGarbageCollector {
     this.#cutter = cutter
     this.#segments = new UnlistedSegments(term)
     this.#packListings = new ListingSchedule(term.clock)
+    this.#packCheck = new PackCheck(term, cutter)
     this.#leases = new Leases(term.clock)
     this.#graceUntilMs = term.clock.monotonicMs() + GRACE_MS
   }
@@ -67,7 +70,7 @@ export class StoreGarbageCollector {
     const leases = this.#leases.update(leaseKeys)
     const corruptKeys = await catalog.readAll()
     if (!mayDelete) return
-    const keptKeys = new Set([...leases.cutKeys, ...this.#longLivedKeys(corruptKeys)])
+    const keptKeys = new Set([...leases.cutKeys, ...(await this.#longLivedKeys(corruptKeys))])
     const expiredCutKeys =
       (keptKeys.size === 0 ? await this.#expireAll() : null) ??
       this.#expiredKeys(corruptKeys).filter(key => key < newestKey && !keptKeys.has(key))
@@ -83,6 +86,7 @@ export class StoreGarbageCollector {
     await this.#delete(segments, key => this.#segments.sizes.delete(key))
     const packs = await slicedResult(clock, this.#garbagePacks(), SLICE_MS)
     await this.#delete(packs, key => catalog.packDeleted(key))
+    await this.#packCheck.runIfDue()
   }
 
   /** Resolves with the keys of all restore points if backup is disabled and the newest has expired; else null. */
@@ -101,8 +105,9 @@ export class StoreGarbageCollector {
   }
 
   /** The daily and weekly restore points. A corrupt one is not kept, because it stops garbage collection. */
-  #longLivedKeys(corruptKeys: readonly string[]): string[] {
-    const { 'remote.backup.daily.cuts': daily, 'remote.backup.weekly.cuts': weekly } = this.#term.settings()
+  async #longLivedKeys(corruptKeys: readonly string[]): Promise<string[]> {
+    const daily = await this.#cutter.counts.get('remote.backup.daily.cuts')
+    const weekly = await this.#cutter.counts.get('remote.backup.weekly.cuts')
     const cuts = this.#catalog.cuts.filter(({ key }) => !corruptKeys.includes(key))
     return longLivedCuts(cuts, { daily, weekly }).map(({ key }) => key)
   }

@@ -13,7 +13,7 @@ import type { ControllerTerm } from './controller-term.ts'
 import { isInPackedRuns, type PackedRuns, packedRunsOf } from './segment-runs.ts'
 
 /** Downloads are retried, because a download can be corrupt while the stored object is intact. */
-const DOWNLOAD_ATTEMPTS_MAX = 3
+export const DOWNLOAD_ATTEMPTS_MAX = 3
 const SLICE_MS = 5
 
 interface Entry extends ListedCut {
@@ -106,6 +106,16 @@ export class CutCatalog {
     const newestEntry = this.#entries.get(this.cuts.at(-1)?.key ?? '')
     const cut = newestEntry === undefined ? null : await this.#read(newestEntry)
     return cut?.storeId === this.#term.storeId ? cut : null
+  }
+
+  /** Downloads the newest restore point that is not corrupt. Rejects with StoreError. */
+  async readNewestIntact(): Promise<Cut | null> {
+    for (const { key } of this.cuts.reverse()) {
+      const entry = this.#entries.get(key)
+      const cut = entry === undefined ? null : await this.#read(entry)
+      if (cut !== null) return cut
+    }
+    return null
   }
 
   /** Downloads the unread restore points, and resolves with the keys of the corrupt ones. Rejects with StoreError. */

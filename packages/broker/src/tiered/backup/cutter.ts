@@ -8,6 +8,7 @@ import {
   type CutPartition,
   type CutTopic,
   cutKey,
+  type Extent,
   encodeCutInSteps,
   type ListedCut,
   packKey
@@ -18,6 +19,7 @@ import { randomUuid } from '../../metadata/uuid.ts'
 import { HOLD_MS } from './backup-hold.ts'
 import { allSettled, type ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
+import { CutCounts } from './cut-counts.ts'
 import { PackRecycler, type PackUsage } from './pack-recycler.ts'
 import type { PackedRange, PackRange } from './pack-writer.ts'
 import { type LogState, PartitionBackup } from './partition-backup.ts'
@@ -46,6 +48,7 @@ interface PendingCut extends ListedCut {
 }
 
 export class Cutter {
+  readonly counts: CutCounts
   readonly #term: ControllerTerm
   readonly #catalog: CutCatalog
   readonly #recycler: PackRecycler
@@ -65,6 +68,7 @@ export class Cutter {
   constructor(term: ControllerTerm, catalog: CutCatalog) {
     this.#term = term
     this.#catalog = catalog
+    this.counts = new CutCounts(term, catalog)
     this.#recycler = new PackRecycler(term, catalog)
   }
 
@@ -87,6 +91,16 @@ export class Cutter {
       yield
     }
     return uses
+  }
+
+  /** The byte ranges of one data object that the next restore point would reference. */
+  *extentsIn(key: string): Generator<void, Extent[]> {
+    const found: Extent[] = []
+    for (const { extents } of [...(this.#backups?.values() ?? [])].flat()) {
+      found.push(...extents.filter(extent => extent.key === key))
+      yield
+    }
+    return found
   }
 
   /** Makes the next restore point a full upload. Returns false, and does nothing, while an attempt is running. */
@@ -144,6 +158,7 @@ export class Cutter {
     const ends = await readEnds({
       term,
       attemptId,
+      cutCounts: await this.counts.toSave(),
       backupOf: partition => this.#backupOf(partition),
       onMetadata: () => {
         this.#segments = segmentRunsOf(image.remote)

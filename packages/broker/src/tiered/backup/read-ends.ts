@@ -2,7 +2,7 @@
 
 import { type CutRequests, nameOf, type PartitionLeader, requireLoaded, takeCut } from '@streambus/backup/cut'
 import { waitAtMost } from '@streambus/base/scheduling'
-import { staticDefaultsOf } from '../../config/static-defaults.ts'
+import { type StaticDefaults, staticDefaultsOf } from '../../config/static-defaults.ts'
 import { isExcludedFromBackup } from '../../config/topic.ts'
 import type { PendingCommit } from '../../coordinator/transaction/marker-writer.ts'
 import { withoutHiddenTopics } from '../../metadata/hidden-topics.ts'
@@ -54,6 +54,7 @@ export interface CutEnds {
 export interface ReadEndsOptions {
   readonly term: ControllerTerm
   readonly attemptId: string
+  readonly cutCounts: StaticDefaults
   readonly backupOf: (partition: PartitionSnapshot) => PartitionBackup
   /** Called synchronously when the metadata for the restore point is read. */
   readonly onMetadata: () => void
@@ -125,7 +126,7 @@ function cutRequests(
       const records = withoutHiddenTopics(image)
         .records()
         .filter(each => each.type !== 'remote-log' || !excludedIds.has(each.topicId))
-      records.push(staticDefaultsRecord(staticDefaultsOf(term.config)))
+      records.push(staticDefaultsRecord({ ...staticDefaultsOf(term.config), ...options.cutCounts }))
       const excluded = partitions.filter(partition => !hasLeader(partition))
       options.onMetadata()
       return { metadata: { records, brokerIds, excluded }, partitions: partitions.filter(hasLeader) }
