@@ -1,5 +1,5 @@
 export { type AnyApi, apiByKey, apis } from './api.ts'
-export { CLEANUP_PAUSE, UNTIL_REMOVED } from './cleanup-pause.ts'
+export { CLEANUP_PAUSE, parsePause, UNTIL_REMOVED } from './cleanup-pause.ts'
 export { DELETION_PROTECTION, hasDeletionProtection, protectedTopicMessage } from './deletion-protection.ts'
 export { type ErrorCode, type ErrorName, Errors, errorByCode } from './errors.ts'
 export { checkFrameLength, FRAME_LENGTH_BYTES, FrameError, Framer } from './frame/framer.ts'

@@ -1,7 +1,6 @@
 // Warns of topic configurations that lose data, or reduce durability or availability.
 
-import { CLEANUP_PAUSE, hasDeletionProtection } from '@streambus/protocol'
-import { parsePause } from '@streambus/protocol/cleanup-pause'
+import { CLEANUP_PAUSE, hasDeletionProtection, parsePause } from '@streambus/protocol'
 import { counted } from '../format.ts'
 import { addedPolicies, dataLossWarnings } from './config-diff.ts'
 

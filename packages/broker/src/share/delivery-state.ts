@@ -234,7 +234,7 @@ export class DeliveryState {
     this.table.delete(record)
     this.#options.reporter.finished(outcome, 1)
     this.#releaseKey(record)
-    if (!record.mayBeHeld || (outcome !== 'dead_lettered' && outcome !== 'discarded')) return
+    if ((outcome !== 'dead_lettered' && outcome !== 'discarded') || !record.mayBeHeld) return
     const { deadOffsets } = this
     if (deadOffsets.add(record.offset).size > DEAD_OFFSETS_MAX)
       deadOffsets.delete(deadOffsets.values().next().value as number)
