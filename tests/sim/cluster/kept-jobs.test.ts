@@ -264,6 +264,22 @@ test('a new queue runs delayed and postponed jobs beyond its retention, and has 
     await queue.close()
   }))
 
+test('workers drain a queue whose disk rejects producers, also if a job fails', () =>
+  withSimCluster({ brokers: 1, settings: { ...settings, 'log.dir.free.refuse.bytes': '150000000' } }, async cluster => {
+    const queue = openQueue(cluster, 'jobs')
+    for (const data of ['good', 'bad']) await queue.add(Buffer.from(data))
+    const jobs = { topic: cluster.image.topicByName('jobs')!, index: 0 }
+    await cluster.admin.setConfig(jobs.topic, 'retention.ms', '2000')
+    cluster.machine(1).fillDisk('/nothing/')
+    expect(await logStarts(cluster, jobs)).toEqual([0])
+    expect(replicaOn(cluster, jobs, 1)?.directory.rejection).toContain('writes are rejected')
+    queue.work(({ data }) => {
+      if (String(data) === 'bad') throw new Error('it fails')
+    })
+    await cluster.until(() => (replicaOn(cluster, jobs, 1)?.clientLogStart === 2 ? null : 'jobs remain'), 120_000)
+    await queue.close()
+  }))
+
 test('below metadata.version 32, the setting is rejected and a new queue omits it', () => {
   const cluster = new SimCluster({ brokers: 3 })
   for (const machine of cluster.machines.values()) machine.maxVersion = 6

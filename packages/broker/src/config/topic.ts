@@ -38,6 +38,8 @@ export interface TopicSettings {
   readonly tiering: TieringSettings | null
   /** Whether the remote segments must be deleted because tiering was disabled. */
   readonly deletesRemote: boolean
+  /** Whether share groups may write their dead letters to the topic. Default: false. */
+  readonly acceptsDeadLetters?: boolean
   /** How keys and values are validated against schemas, or null if they are not. */
   readonly schemaRules: SchemaRules | null
 }
@@ -195,6 +197,7 @@ export function topicSettings(configs: ReadonlyMap<string, string>, broker: Conf
     messageTimestampBeforeMaxMs: values['message.timestamp.before.max.ms'],
     messageTimestampAfterMaxMs: values['message.timestamp.after.max.ms'],
     jobIds: { windowMs: values['streambus.job.id.window.ms'], countMax: values['streambus.job.id.count.max'] },
+    acceptsDeadLetters: acceptsDeadLetters(configs),
     idempotencyWindowMs: values['streambus.idempotency.window.ms'],
     minInsyncReplicas: values['min.insync.replicas'],
     retentionDeletes,

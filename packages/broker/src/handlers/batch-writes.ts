@@ -198,7 +198,8 @@ export class BatchWrites {
       const message = `${leader.inSyncCount} in-sync replica(s), min.insync.replicas is ${leader.minInSync}`
       return errorFields('NOT_ENOUGH_REPLICAS', message)
     }
-    const diskProblem = leader.replica.directory.rejection
+    const { directory, settings } = leader.replica
+    const diskProblem = settings.acceptsDeadLetters ? directory.consumerRejection : directory.rejection
     return diskProblem === null ? null : errorFields('KAFKA_STORAGE_ERROR', diskProblem)
   }
 

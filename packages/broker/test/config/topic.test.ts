@@ -55,6 +55,7 @@ describe('effective settings', () => {
       retentionDeletes: true,
       tiering: null,
       deletesRemote: false,
+      acceptsDeadLetters: false,
       schemaRules: null
     })
   })

@@ -21,6 +21,7 @@ export class DirectoryState {
   #fullRejection: string | null = null
   #writeFailure: string | null = null
   #failedWriteCount = 0
+  #hasSpaceForConsumers = false
   readonly #ballast: Ballast
 
   constructor(path: string, ballast: Ballast) {
@@ -39,6 +40,11 @@ export class DirectoryState {
   /** Why producers are rejected, as a message for them and the operator; null while they are accepted. */
   get rejection(): string | null {
     return this.#stallRejection ?? this.#fullRejection ?? this.#spaceRejection
+  }
+
+  /** Like `rejection`, for the writes with which consumers finish records. A queue frees no space without them. */
+  get consumerRejection(): string | null {
+    return this.#hasSpaceForConsumers ? (this.#stallRejection ?? this.#fullRejection) : this.rejection
   }
 
   /** A warning for the operator, or null. */
@@ -95,7 +101,8 @@ export class DirectoryState {
     this.#fullRejection = rejection
   }
 
-  setSpace(warning: string | null, rejection: string | null): void {
+  setSpace(warning: string | null, rejection: string | null, hasSpaceForConsumers = false): void {
+    this.#hasSpaceForConsumers = hasSpaceForConsumers
     this.#spaceWarning = warning
     this.#spaceRejection = rejection
   }

@@ -14,7 +14,7 @@ const CHECK_INTERVAL_MS = 1_000
 /** A small disk can fill within a second, so the check interval shrinks with the free space. */
 const SPACE_CHECK_MS_MIN = 50
 /** The assumed maximum write rate, from which the check interval is computed. */
-const WRITE_BYTES_PER_MS = 100_000
+const WRITE_BYTES_PER_MS = 1_000_000
 
 /** Keeps the event loop responsive while many replicas are evicted. */
 const EVICTIONS_PER_CHECK_MAX = 20

@@ -178,17 +178,17 @@ describe('free space', () => {
 
   test('is checked more often as it shrinks', () => {
     const { clock, disk, events } = setup()
-    disk.total = disk.free = 32_000_000
+    disk.total = disk.free = 320_000_000
     clock.advance(1_000)
     events.length = 0
-    // At 100 MB/s, the disk could fill up within 304 ms.
-    disk.free = 4_000_000
+    // At 1 GB/s, the disk could fill up within 304 ms.
+    disk.free = 40_000_000
     clock.advance(304)
     expect(events).toEqual(['/a low', '/b low'])
-    disk.free = 1_000_000
+    disk.free = 10_000_000
     clock.advance(50)
     expect(events.slice(2)).toEqual(['/a full', '/b full'])
-    disk.free = 32_000_000
+    disk.free = 320_000_000
     clock.advance(50)
     expect(events.length).toBe(8)
   })
