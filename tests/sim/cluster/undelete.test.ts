@@ -165,7 +165,10 @@ test('the replica of a decommissioned broker is replaced', LIMIT, () =>
   withSimCluster({ brokers: 4, settings }, async cluster => {
     const topic = await filled(cluster, 't', [4, 1, 2])
     await cluster.admin.deleteTopic(topic)
+    const sole = await filled(cluster, 'sole', [4])
+    await cluster.admin.deleteTopic(sole)
     expect(await cluster.leave(4)).toBe(true)
+    expect(await undelete(cluster.session(), sole)).toContain('(broker 4 has left the cluster): restore')
     expect(await undelete(cluster.session(), topic)).toBe('NONE')
     expect(await valuesOf(cluster, topic, 3)).toEqual(['old'])
   })

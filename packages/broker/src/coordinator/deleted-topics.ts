@@ -7,7 +7,7 @@ import { type ApiError, apiError, NO_ERROR } from '../controller/command-queue.t
 import type { Commands } from '../controller/controller.ts'
 import { completeReplicas } from '../controller/election.ts'
 import { type HasFiles, incompletePartitions, type UndeletionRequest } from '../controller/topic-deletion.ts'
-import type { TopicImage } from '../metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
 import type { MetadataRecord } from '../metadata/records.ts'
 import type { RetainedTopic } from '../metadata/retained-topics.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
@@ -122,7 +122,8 @@ export class DeletedTopics implements RpcHandlers<'describeRetained'> {
     if ('errorCode' in validation) return validation
     const reports = await (validateOnly ? this.#survey(null) : this.#prepare(topic.id))
     const hasFiles = filesIn(reports, topic)
-    const problem = filesError(topic, hasFiles) ?? (validateOnly ? null : this.#coordinatorError(reports))
+    const problem =
+      filesError(controller.image, topic, hasFiles) ?? (validateOnly ? null : this.#coordinatorError(reports))
     if (validateOnly) return (allowIncomplete ? null : problem) ?? NO_ERROR
     return this.#commit('create_topics', () => {
       const records = plan(hasFiles)
@@ -274,15 +275,18 @@ function filesIn(reports: ReadonlyMap<number, Report>, { id }: TopicImage): HasF
   return (nodeId, index) => reports.get(nodeId)?.topics.get(id)?.partitions.includes(index)
 }
 
-function filesError(topic: TopicImage, hasFiles: HasFiles): ApiError | null {
+function filesError({ brokers }: MetadataImage, topic: TopicImage, hasFiles: HasFiles): ApiError | null {
   const [first, ...others] = incompletePartitions(topic, hasFiles)
   if (first === undefined) return null
-  const causes = completeReplicas(first).map(
-    nodeId =>
-      `broker ${nodeId} ${hasFiles(nodeId, first.index) === false ? 'no longer has its files' : 'is unavailable'}`
-  )
+  const replicas = completeReplicas(first)
+  const isDown = (nodeId: number): boolean => brokers.has(nodeId) && hasFiles(nodeId, first.index) !== false
+  const causes = replicas.map(nodeId => {
+    if (isDown(nodeId)) return `broker ${nodeId} is unavailable`
+    return `broker ${nodeId} ${brokers.has(nodeId) ? 'no longer has its files' : 'has left the cluster'}`
+  })
   const problem = `no complete replica of partition ${first.index} is available (${causes.join(', ')})`
   const more = others.length > 0 ? `, nor of ${others.length} more` : ''
-  const remedy = 'start the brokers, restore the topic from a backup, or accept the loss with --allow-incomplete'
-  return apiError('INVALID_REPLICA_ASSIGNMENT', `${problem}${more}: ${remedy}`)
+  const restart = replicas.some(isDown) ? 'start the brokers, ' : ''
+  const remedy = 'restore the topic from a backup, or accept the loss with --allow-incomplete'
+  return apiError('INVALID_REPLICA_ASSIGNMENT', `${problem}${more}: ${restart}${remedy}`)
 }

@@ -47,7 +47,7 @@ export async function restoreQueue(queue: ResumedQueue, name: string, isGivenUp:
 
 /**
  * Deletes the topic and undeletes it. With `isRestarted`, the application creates it again meanwhile, and runs some
- * occurrences there. Resolves with false if a fault has destroyed the last complete replica.
+ * occurrences there. Resolves with false if a fault or a decommission has destroyed the last complete replica.
  */
 export async function undeleteQueue(queue: ResumedQueue, isRestarted: boolean): Promise<boolean> {
   const { cluster, topic: name } = queue
@@ -59,7 +59,7 @@ export async function undeleteQueue(queue: ResumedQueue, isRestarted: boolean): 
     const replacedId = cluster.image.topicByName(name)?.id
     const result = await undelete(session, { name, id }, replacedId === undefined ? {} : { replacedId })
     cluster.trace.add(`OPERATOR: undelete ${name}: ${result}`)
-    if (result.includes('no longer has its files') && !result.includes('is unavailable')) return false
+    if (/no longer has its files|has left the cluster/.test(result) && !result.includes('is unavailable')) return false
     await cluster.sleep(300)
   }
   return true
