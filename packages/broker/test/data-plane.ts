@@ -258,6 +258,7 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     localProblem: async () => null,
     settled: () => null,
     isUpToDate: async () => true,
+    catchUpAfterPause: () => null,
     mayBeFenced: () => false,
     followers: () => null,
     nearest: nearestReplica(controller.image.brokers, 1),

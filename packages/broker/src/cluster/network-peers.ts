@@ -414,6 +414,10 @@ export class NetworkPeers implements Peers, LogReportSource {
     return this.#components?.membership.mayBeFenced ?? false
   }
 
+  catchUpAfterPause(): Promise<void> | null {
+    return this.replication.catchUpAfterPause()
+  }
+
   isUpToDate(): Promise<boolean> {
     return this.#connected.client.isUpToDate()
   }

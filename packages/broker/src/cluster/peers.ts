@@ -75,6 +75,11 @@ export interface Peers extends OtherBrokers {
   isInContact(brokerId: number): boolean
   /** Whether this broker has lost contact with the controller, so that its partitions may have failed over. */
   mayBeFenced(): boolean
+  /**
+   * Null unless this process has just resumed from a pause, during which its partitions may have failed over. Then it
+   * resolves after one attempt to catch up with the controller, even a failed one.
+   */
+  catchUpAfterPause(): Promise<void> | null
 }
 
 /** A cluster of one broker without an inter-broker listener. It must import none of the network code. */
@@ -104,6 +109,7 @@ export function singleBroker(clock: Clock): Peers {
     leadersSettled: () => null,
     lastContactMs: () => null,
     isInContact: () => false,
-    mayBeFenced: () => false
+    mayBeFenced: () => false,
+    catchUpAfterPause: () => null
   }
 }

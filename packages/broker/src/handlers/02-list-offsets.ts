@@ -57,13 +57,12 @@ interface TimestampAndOffset {
 type PartitionRequest = ListOffsetsRequest['topics'][number]['partitions'][number]
 type PartitionResponse = ResponseOf<typeof listOffsetsApi>['topics'][number]['partitions'][number]
 
-type ListOffsetsServices = Services<'partitions' | 'clock' | 'onStorageError' | 'settings'>
+type ListOffsetsServices = Services<'partitions' | 'clock' | 'onStorageError' | 'settings' | 'catchUpAfterPause'>
 
 /** Waits until the appended records are committed, so that the end offset includes those acknowledged with acks=1. */
 export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typeof listOffsetsApi> {
   const { partitions, clock } = services
-  // Pipelined, so that waiting for a commit does not block Produce requests on the same connection.
-  return pipelinedHandler(listOffsetsApi, (request, { apiVersion, access }) => {
+  const handle = (request: ListOffsetsRequest, apiVersion: number, access: Access) => {
     const isolation = request.isolationLevel === READ_COMMITTED ? 'committed' : 'uncommitted'
     const { timeoutMs, replicaId } = request
     const endOffsetLeaders = request.topics.flatMap(({ name, partitions: partitionRequests }) =>
@@ -93,6 +92,12 @@ export function listOffsetsHandler(services: ListOffsetsServices): HandlerOf<typ
       return isFinal ? response : completeResponse(response, lookup)
     }
     return commitWait === null ? respond(NO_PARTITIONS) : commitWait.then(respond)
+  }
+  // Pipelined, so that waiting for a commit does not block Produce requests on the same connection.
+  return pipelinedHandler(listOffsetsApi, (request, { apiVersion, access }) => {
+    // A leader that was deposed during a pause would report outdated offsets.
+    const catchUp = services.catchUpAfterPause()
+    return catchUp?.then(() => handle(request, apiVersion, access)) ?? handle(request, apiVersion, access)
   })
 }
 

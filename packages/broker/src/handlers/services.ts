@@ -56,6 +56,8 @@ export interface HandlerServices {
   readonly settled: () => Promise<void> | null
   /** Resolves with true once `image` has everything that was committed before the call. */
   readonly isUpToDate: () => Promise<boolean>
+  /** See Peers.catchUpAfterPause. */
+  readonly catchUpAfterPause: () => Promise<void> | null
   /** See Peers.mayBeFenced. */
   readonly mayBeFenced: () => boolean
   readonly deletedTopics: Pick<DeletedTopics, 'list' | 'undelete' | 'purge'>

@@ -23,6 +23,7 @@ import { type FollowerEvents, FollowerFetchState } from './follower-fetch-state.
 import type { ResponseContext } from './follower-session.ts'
 import { FollowerSessions } from './follower-sessions.ts'
 import { LeaderChecks } from './leader-checks.ts'
+import { pauseCatchUp } from './pause-catch-up.ts'
 import { type HandoverHost, prepareHandover } from './prepare-handover.ts'
 import type { PushConnection } from './push-connection.ts'
 import { PushConnections, type PushNetwork } from './push-connections.ts'
@@ -111,6 +112,8 @@ export class Replication implements ReplicationHost {
   readonly #diskQueues = new Map<Replica['directory'], (work: SteppedWork) => void>()
   readonly #throttle: ReassignmentThrottle
   readonly #pauseDetector: PauseDetector
+  /** See Peers.catchUpAfterPause. */
+  readonly catchUpAfterPause: () => Promise<void> | null
   readonly #pushConnections: PushConnections | undefined
   #sessions: FollowerSessions | null = null
   #scrub: Scrub | null = null
@@ -122,6 +125,7 @@ export class Replication implements ReplicationHost {
     this.clock = options.clock
     this.reporter = options.reporter
     this.#pauseDetector = new PauseDetector(options.clock)
+    this.catchUpAfterPause = pauseCatchUp(this.#pauseDetector, this.isUpToDate)
     const reassignmentBytesPerSecond = (): number =>
       options.limits().reassignmentBytesPerSecond ?? Number.POSITIVE_INFINITY
     this.#throttle = new ReassignmentThrottle(options.clock, reassignmentBytesPerSecond)

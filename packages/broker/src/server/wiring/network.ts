@@ -219,6 +219,7 @@ function createHandlers(
     nearest: nearestReplica(image.brokers, nodeId),
     settled: () => peers.leadersSettled(),
     isUpToDate: () => peers.isUpToDate(),
+    catchUpAfterPause: () => peers.catchUpAfterPause(),
     mayBeFenced: () => peers.mayBeFenced(),
     onAutoCreation: (topic, errorCode, call) => recordAutoCreation(context, { topic, errorCode }, call),
     followers: (request, call) => peers.replication?.serveFetch(request, call, call.session.brokerId) ?? null,

@@ -70,6 +70,7 @@ describe.each(Object.entries(CONFIRMATIONS))(
       return {
         ...PLAIN_FETCH,
         isUpToDate: async () => true,
+        catchUpAfterPause: () => null,
         partitions,
         clock,
         reporter: SILENT_PARTITION_REPORTER,
