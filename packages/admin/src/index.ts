@@ -135,6 +135,7 @@ export {
   viaController
 } from './requests/sender.ts'
 export {
+  ADDED_PARTITIONS_WARNING,
   createPartitions,
   createTopics,
   deleteTopics,

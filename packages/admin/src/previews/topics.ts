@@ -6,7 +6,7 @@ import { type ChangeOf, ChangeRejected, type Plan } from '../changes/changes.ts'
 import { counted } from '../format.ts'
 import { type ConfigChange, ConfigResourceType, incrementalAlterConfigs } from '../requests/configs.ts'
 import { TIMEOUT_MS } from '../requests/sender.ts'
-import { createPartitions, createTopics } from '../requests/topics.ts'
+import { ADDED_PARTITIONS_WARNING, createPartitions, createTopics } from '../requests/topics.ts'
 import {
   requireConfigAccess,
   requirePermission,
@@ -109,7 +109,7 @@ export async function planAddPartitions(context: TaskContext, change: ChangeOf<'
     differences: [{ name: 'Partitions', before: String(topic.partitions.length), after: String(change.partitions) }],
     warnings: [
       ...internalWarnings(context, topic),
-      'Partitions cannot be removed again. Keys will map to other partitions, which breaks per-key ordering across this change.'
+      `Partitions cannot be removed again, and ${ADDED_PARTITIONS_WARNING}.`
     ],
     basis: topic.id,
     async apply() {

@@ -109,3 +109,8 @@ export async function deleteTopics(
   const topics = hasTopicIds ? names.map(name => ({ name, topicId: ZERO_UUID })) : []
   return (await sender.send(deleteTopicsApi, { topicNames: hasTopicIds ? [] : names, topics, timeoutMs })).responses
 }
+
+/** What the CLI, `apply` and the console show before they add partitions. */
+export const ADDED_PARTITIONS_WARNING =
+  'existing keys will map to other partitions, which breaks per-key ordering across this change; ' +
+  'in a job queue, a job with a key can be added again with the same id'

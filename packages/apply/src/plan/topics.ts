@@ -1,5 +1,6 @@
 // Plans the creation, growth, configuration and deletion of topics.
 import {
+  ADDED_PARTITIONS_WARNING,
   type Configs,
   configsOf,
   createPartitions,
@@ -83,7 +84,7 @@ async function planPartitions(plan: Plan, topics: readonly TopicSpec[], currentT
     }
     if (count <= currentTopic.partitions) return []
     const update = change('update', 'topic', name, [`partitions: ${currentTopic.partitions} -> ${count}`])
-    const warnings = ['existing keys will map to other partitions']
+    const warnings = [ADDED_PARTITIONS_WARNING]
     return [{ name, at, count, records: count - currentTopic.partitions, change: { ...update, warnings } }]
   })
   await plan.addValidated(items, async (batch, validateOnly) => {

@@ -1,5 +1,6 @@
 // `streambus topic`: lists, creates, alters and deletes topics. `topic describe` is in topic-describe.ts.
 import {
+  ADDED_PARTITIONS_WARNING,
   alterConfigs,
   type ConfigChange,
   ConfigResourceType,
@@ -131,7 +132,8 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
     throw new UsageError('nothing to change: specify --partitions, --config or --delete-config')
   }
   const update = { type: ConfigResourceType.topic, name, changes }
-  if (!(await confirmConfigUpdate(call, update))) return ExitCode.failure
+  const warning = partitions === undefined ? undefined : ADDED_PARTITIONS_WARNING
+  if (!(await confirmConfigUpdate(call, update, warning))) return ExitCode.failure
   const appliedChanges: string[] = []
   const retention = await withController(call, async cluster => {
     if (changes.length > 0) {

@@ -56,6 +56,13 @@ test.each([
   expect(await state()).not.toBe(before)
 })
 
+test('adding partitions warns about keyed jobs, and asks only on a terminal', async () => {
+  const { terminal, script } = await started()
+  const stderr = expect.stringContaining('a job with a key can be added again')
+  expect(await terminal('topic alter orders -p 2')).toMatchObject({ exitCode: 1, stderr })
+  expect(await script('topic alter orders -p 2')).toMatchObject({ exitCode: 0, stderr })
+})
+
 test('harmless changes, invalid changes and dry runs do not ask', async () => {
   const { terminal } = await started()
   for (const line of ['alter clicks -c retention.ms=8d', 'alter empty -c retention.ms=1', 'delete x --if-exists'])
