@@ -280,5 +280,14 @@ export const MIRROR_RESOURCE_MUTANTS: readonly NamedMutant[] = [
     text: 'return [...findings, ...missing.filter(name => !seen.has(name)).map(hiddenTopic)]',
     replacement: "return [...findings, ...(await checkCuts(pass)).filter(({ resource }) => resource === 'topic')]",
     mirror: ['standby', 'authorizer', 'denials']
+  },
+  {
+    id: 'mg32',
+    name: 'a new mirror keeps the revoked ACLs that a deleted one has copied',
+    file: 'mirror/link/definition.ts',
+    within: 'withInheritedCopies',
+    text: 'predecessors.length === 0',
+    replacement: 'true',
+    mirror: ['authorizer', 'redefine']
   }
 ]

@@ -95,10 +95,20 @@ export function isStandbyRecord(record: MirrorTableRecord | MirrorFieldRecord): 
   return record.type === 'mirror-topic' && record.mirror?.promotion?.groups !== undefined
 }
 
+/** How many deleted mirrors the metadata remembers. */
+export const DELETED_LINKS_MAX = 20
+
+/** Deletes a mirror. If the mirror is already deleted, the record removes it from `deletedLinks`. */
+export function linkRemoval(name: string): MirrorTableRecord {
+  return { type: 'mirror-link', name, link: null }
+}
+
 export class MirrorTable {
   /** Whether this cluster has ever been a standby. Stays true after the mirror and its topics are deleted. */
   wasStandby = false
   readonly links = new Map<string, MirrorLink>()
+  /** The mirrors that were deleted before their promotion, oldest first. What they have copied may still exist. */
+  readonly deletedLinks = new Map<string, MirrorLink>()
   /** By mirror name and group id. */
   readonly movedGroups = new Map<string, Map<string, MovedGroup>>()
   /** By topic id and partition index. */
@@ -110,12 +120,23 @@ export class MirrorTable {
     if (record.type === 'mirror-group') setNested(this.movedGroups, record.link, record.groupId, record.group)
     else if (record.type === 'mirror-partition') setNested(this.sourceLogs, record.topicId, record.index, record.source)
     else if (record.type === 'mirror-user') setEntry(this.userCopies, record.user, record.copy)
-    else if (record.link !== null) this.links.set(record.name, record.link)
-    else for (const table of [this.links, this.movedGroups]) table.delete(record.name)
+    else this.#setLink(record.name, record.link)
     return null
   }
 
+  #setLink(name: string, link: MirrorLink | null): void {
+    const previous = this.links.get(name)
+    setEntry(this.links, name, link)
+    this.deletedLinks.delete(name)
+    if (link !== null) return
+    this.movedGroups.delete(name)
+    if (previous?.isPromoted === false) this.deletedLinks.set(name, previous)
+    for (const oldest of [...this.deletedLinks.keys()].slice(0, -DELETED_LINKS_MAX)) this.deletedLinks.delete(oldest)
+  }
+
   *records(): Generator<MirrorTableRecord> {
+    for (const [name, link] of this.deletedLinks)
+      yield* [{ type: 'mirror-link', name, link } as const, linkRemoval(name)]
     for (const [name, link] of this.links) yield { type: 'mirror-link', name, link }
     for (const [link, groups] of this.movedGroups)
       for (const [groupId, group] of groups) yield { type: 'mirror-group', link, groupId, group }
@@ -126,7 +147,8 @@ export class MirrorTable {
 
   clear(): void {
     this.wasStandby = false
-    for (const table of [this.links, this.movedGroups, this.sourceLogs, this.userCopies]) table.clear()
+    for (const table of [this.links, this.deletedLinks, this.movedGroups, this.sourceLogs, this.userCopies])
+      table.clear()
   }
 }
 

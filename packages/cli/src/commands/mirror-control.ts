@@ -4,7 +4,7 @@ import { controlMirror, describeMirror, moveMirrorGroup } from '@streambus/admin
 import { nameList } from '@streambus/admin/requests'
 import { withCluster } from '../cluster.ts'
 import { ExitCode } from '../exit-codes.ts'
-import type { Call } from '../io.ts'
+import { type Call, warn } from '../io.ts'
 import { printResult } from '../output/table.ts'
 import { confirmChange } from '../prompt.ts'
 
@@ -26,6 +26,10 @@ export async function mirrorDelete(call: ConfirmedCall): Promise<number> {
   const { name, topics } = await withCluster(call, cluster => describeMirror(cluster, call.args[0] as string))
   const readOnly = topics.filter(({ state }) => state !== 'promoted').map(topic => topic.name)
   const note = readOnly.length === 0 ? '' : ` (these topics stay read-only: ${nameList(readOnly)})`
+  if (readOnly.length > 0) {
+    const remedy = `re-create the mirror, promote it, or run \`streambus mirror move-group ${name} GROUP --force\``
+    warn(call.io, `a group that has not moved cannot consume the read-only topics until you ${remedy}`)
+  }
   if (!(await confirmChange(call, `delete mirror ${name}${note}?`, 'deleted'))) return ExitCode.failure
   return control(call, 'delete', `is deleted${note}`)
 }

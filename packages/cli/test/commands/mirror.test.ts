@@ -197,7 +197,7 @@ test('a forced failover says what it loses, also with --yes', async () => {
   await mirror(`create dr --standby --from ${source.bootstrap} --topics critical`)
   const missingUser = 'ann: the SCRAM user'
   await expect.poll(() => mirror('status dr'), POLL).toEqual(outcome(1, missingUser))
-  expect(await mirror('switch dr --dry-run')).toEqual(outcome(0, missingUser))
+  expect(await mirror('switch dr --dry-run')).toEqual(outcome(1, missingUser))
   const result = await mirror('promote dr --force --yes')
   for (const text of ['returns to the stored cut', missingUser, 'rate limit']) expect(result).toEqual(outcome(0, text))
 })

@@ -45,7 +45,9 @@ export function revertingRecords(
   const changes = [...desiredEntries].filter(
     ([key, { record }]) => !isDeepStrictEqual(record, currentEntries.get(key)?.record)
   )
-  return [...removals, ...changes.map(([, { record }]) => record)]
+  // A second removal makes the cluster forget a deleted mirror.
+  const mirrorRemovals = removals.filter(({ type }) => type === 'mirror-link')
+  return [...removals, ...mirrorRemovals, ...changes.map(([, { record }]) => record)]
 }
 
 /** Indexes a snapshot's records by the JSON of the record that would remove each, which is a unique key. */

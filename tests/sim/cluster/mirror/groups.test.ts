@@ -344,3 +344,25 @@ test('a schedule at the source blocks the promotion of its queue, also after the
     await alterSchedule(atSource.client, queue, 'yearly', null)
     expect((await promote(sim)).blockers).toEqual([])
   }))
+
+test.each([
+  ['classic', 'a new mirror', 7],
+  ['consumer', 'a forced move', 2],
+  ['share', 'a forced promotion', 2]
+] as const)('a %s group of a deleted mirror waits for %s', (protocol, remedy, offset) =>
+  withGroup({ protocol }, async ({ sim, atSource, atTarget }) => {
+    const { target } = sim
+    await target.send(controlMirrorApi, { name, action: 'delete', topics: null })
+    await atSource.commit(7)
+    await target.stop('graceful', 1)
+    target.start(1)
+    await target.healed()
+    expect(await atTarget.joinWithin(2)).toBe(WAIT)
+    expect(await new Group(target, 'consumer', 'unrelated').join('other')).toBe('NONE')
+    expect(await new Group(target, protocol, 'not-imported').join()).toBe(WAIT)
+    if (remedy === 'a new mirror') await sim.createMirror()
+    else if (remedy === 'a forced move') expect(await atTarget.move(true)).toBe('')
+    else await target.send(promoteMirrorApi, { name, topics: null, isForced: true })
+    expect([await atTarget.joinWithin(5), await atTarget.offset()]).toEqual(['NONE', offset])
+  })
+)

@@ -2,7 +2,7 @@ import { createRequire } from 'node:module'
 import { alterQuotas, createAcls, deleteAcls, inProcessRegistry, viaAnyBroker } from '@streambus/admin'
 import type { AclRule } from '@streambus/admin/acl'
 import { assert } from '@streambus/base'
-import { commitOffsets, fetchCommitted } from '@streambus/client'
+import { commitOffsets, deleteTopic, fetchCommitted } from '@streambus/client'
 import {
   type AlterMirrorRequest,
   alterMirrorApi,
@@ -14,6 +14,7 @@ import {
 } from '@streambus/protocol'
 import { expect, test, vi } from 'vitest'
 import { undelete } from '../../../faults/safety/deleted-topics.ts'
+import { callRegistry } from '../registry-client.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { remoteNameOf } from '../world.ts'
 import { withSimMirror } from './scripted.ts'
@@ -98,10 +99,10 @@ test('a dry run names what is copied, what is not, and the missing ACLs; the sta
         'denied cut',
         'denied quota',
         'denied topic secret',
+        'denied user',
         'failed topic taken',
         'skipped group',
-        'skipped schema',
-        'skipped user'
+        'skipped schema'
       ])
       expect(findings.find(({ name }) => name === 'secret')?.message).toContain('Read and DescribeConfigs')
       expect(target.image.records()).toEqual(before)
@@ -474,3 +475,43 @@ test('a delayed Fetch response does not confirm the current log of the source', 
       expect(copier.localProgress('main')[0]?.confirmedAgeMs).toBeGreaterThanOrEqual(400)
     }
   }))
+
+test.each(['main', 'renamed'])('the new mirror %s deletes the revoked ACLs that a deleted one has copied', name =>
+  withSimMirror({ source: SECURED, target: SECURED }, async sim => {
+    const { source, target } = sim
+    const aclOf = (user: string): AclRule => acl('orders', { principal: `User:${user}` })
+    await create(source, 'orders')
+    await createAcls(senderOf(source), ['early', 'late', 'own'].map(aclOf))
+    await createAcls(senderOf(target), [aclOf('own')])
+    await sim.createMirror()
+    await target.sleep(PASS_MS)
+    await control(sim, 'delete')
+    if (name !== 'main') await deleteTopic(target.session().client, 'orders')
+    await deleteAcls(senderOf(source), [aclOf('early')])
+    const { findings } = await alter(sim, { name })
+    await target.sleep(PASS_MS)
+    await deleteAcls(senderOf(source), ['late', 'own'].map(aclOf))
+    await target.sleep(PASS_MS)
+    expect([...target.image.acls.all()]).toEqual([aclOf('own')])
+    const outcomeOf = (user: string) => findings.find(({ message }) => message.includes(`User:${user}`))?.outcome
+    expect(['late', 'own'].map(outcomeOf)).toEqual(['copied', 'skipped'])
+    expect(target.image.mirrors.deletedLinks.size).toBe(0)
+  })
+)
+
+test.each([null, 'none'])(
+  'the registry allows for the uncopied schemas of a deleted mirror with registry %s',
+  schemaRegistry =>
+    withSimMirror(SINGLE, async sim => {
+      const { source, target } = sim
+      const hasSchemas = schemaRegistry === null
+      const lookUp = async () => (await callRegistry(target, 1, 'GET /schemas/ids/77')).status
+      await create(source, 'orders')
+      await sim.createMirror({ schemaRegistry })
+      await control(sim, 'delete')
+      expect((await register(target, 'int')) !== (await register(source, 'long'))).toBe(hasSchemas)
+      expect(await lookUp()).toBe(hasSchemas ? 503 : 404)
+      await target.send(promoteMirrorApi, { name: 'main', topics: null, isForced: true })
+      expect(await lookUp()).toBe(404)
+    })
+)

@@ -297,3 +297,19 @@ test('a promotion waits while the copies cannot be updated', () => {
     expectCopies(source, target, 'ann')
   })
 })
+
+test('a standby that may not read the credentials is not promoted while it lacks a user', () => {
+  const settings = { ...EXPORT_SETTINGS }
+  return withSimMirror({ ...OPTIONS, source: { brokers: 1, settings } }, async sim => {
+    const { source, target } = sim
+    await setPassword(source, 'ann', 'first')
+    await source.stop('graceful', 1)
+    settings['super.users'] = 'User:other'
+    source.start(1)
+    await source.healed()
+    await sim.createMirror(STANDBY)
+    expect(await runCommand(target, mirrorPromote)).toContain('blocked: cannot copy users')
+    await setPassword(target, 'ann', 'own')
+    expect(await runCommand(target, mirrorPromote)).toContain('promoted')
+  })
+})

@@ -59,7 +59,7 @@ export class GroupCoordinator {
     this.#options = options
     const { topics } = options
     this.gate = new GroupGate(
-      topics.mirrors,
+      topics,
       options.admit,
       groupId => topics.topicByName(OFFSETS_TOPIC)?.partitions[runtime.partitionOf(groupId)]?.leaderEpoch
     )
@@ -72,9 +72,10 @@ export class GroupCoordinator {
     if (!this.gate.isGated(groupId)) return this.#join(groupId, request)
     // The metadata is a view of the read buffer, which is reused while the request waits.
     const protocols = request.protocols.map(each => ({ ...each, metadata: Buffer.from(each.metadata) }))
-    const subscriptions = request.protocolType === CONSUMER_PROTOCOL_TYPE ? protocols : []
+    const isConsumer = request.protocolType === CONSUMER_PROTOCOL_TYPE
+    const subscriptions = isConsumer ? protocols : []
     const topics = subscriptions.flatMap(({ metadata }) => subscribedTopics(metadata) ?? [])
-    return this.gate.admit({ groupId, kind: 'join', topics }).then(
+    return this.gate.admit({ groupId, kind: 'join', topics, isConsumer }).then(
       () => this.#join(groupId, { ...request, protocols }),
       (error: unknown) => joinFailure(errorNameOf(error), request.memberId)
     )

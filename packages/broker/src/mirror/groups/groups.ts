@@ -25,6 +25,7 @@ import type { Copier } from '../copy/copier.ts'
 import { unknownMirror } from '../link/definition.ts'
 import { Workers } from '../workers.ts'
 import { unknownGroups } from './blockers.ts'
+import { admitWithDeletedMirrors, forceMoveWithoutMirror } from './deleted-mirrors.ts'
 import { ensureCoordinators, GroupSync } from './group-sync.ts'
 import { followedTopics, isImported } from './local-groups.ts'
 import { followsGroups, selectorOf } from './selection.ts'
@@ -76,6 +77,7 @@ export class Groups {
       if (selectorOf(link).hasGroup(use.groupId)) await this.workers.of(link).mover.admit(link, use)
       if (hasMoved(link)) movedIn.push(link)
     }
+    if (image.mirrors.deletedLinks.size > 0) await admitWithDeletedMirrors(this.#context, use)
     // One mirror may have forgotten its move while the request waited for another.
     if (!movedIn.every(hasMoved)) await this.admit(use)
   }
@@ -84,7 +86,7 @@ export class Groups {
     const { image, peers } = this.#context
     await peers.isUpToDate()
     const link = image.mirrors.links.get(name)
-    if (link === undefined) return unknownMirror(name)
+    if (link === undefined) return isForced ? forceMoveWithoutMirror(this.#context, name, groupId) : unknownMirror(name)
     if (groupId === '' || !selectorOf(link).hasGroup(groupId))
       return apiError(
         'INVALID_GROUP_ID',

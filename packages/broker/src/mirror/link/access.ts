@@ -13,9 +13,11 @@ import {
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { entityOf } from '../../controller/quota-commands.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
+import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import { QUOTA_KEYS, type QuotaEntity, type QuotaKey } from '../../security/quota/quota-table.ts'
 import { topicsOf } from '../context.ts'
 import { type CopyResult, commit, copyResult, isDenied, isUnsupported, missingAcl, type Pass } from './copy-result.ts'
+import { withInheritedCopies } from './definition.ts'
 import { unguardedResources } from './open-access.ts'
 import { readSourceTopics, topicSelector } from './topics.ts'
 
@@ -52,6 +54,7 @@ export async function copyAcls(pass: Pass): Promise<CopyResult[]> {
   const isRelevant = await relevanceFilter(pass, rules)
   const findExposed = exposureFinder(pass)
   const findFenced = fenceFinder(pass)
+  const copies = new Set(currentLink(pass).aclDigests)
   const wanted: Entry[] = []
   const findings = rules
     .filter(rule => isRelevant(rule) && !isPromoted(rule))
@@ -71,7 +74,13 @@ export async function copyAcls(pass: Pass): Promise<CopyResult[]> {
         const remedy = `remove it at the source, add it here, or run \`streambus mirror alter ${link.name} --no-acls\``
         return notCopied('failed', `it would deny writes to ${fenced} in this cluster too; ${remedy}`)
       }
-      wanted.push(aclEntry(rule))
+      const entry = aclEntry(rule)
+      wanted.push(entry)
+      if (!link.isStandby && image.acls.has(rule) && !copies.has(entry.digest))
+        return notCopied(
+          'skipped',
+          'this cluster has it already, so this mirror will not delete it when the source does'
+        )
       return copyResult('acl', '', 'copied', ruleText(rule))
     })
   const sourceKeys = new Set(rules.map(ruleKey))
@@ -177,7 +186,7 @@ export async function copyQuotas(pass: Pass): Promise<CopyResult[]> {
       Array.from(values, ([key, limit]) => quotaEntry(entity, key, limit))
     )
   const ownDigests = new Set(local().map(({ digest }) => digest))
-  for (const digest of image.mirrors.links.get(link.name)?.quotaDigests ?? []) ownDigests.delete(digest)
+  for (const digest of currentLink(pass).quotaDigests ?? []) ownDigests.delete(digest)
   const wanted: Entry[] = []
   const findings = [...quotas.values()].flatMap(({ entity: parts, limits }) =>
     Array.from(limits, ([name, limit]) => {
@@ -208,7 +217,7 @@ function reconcile(
   readLocal: () => readonly (Entry & { readonly isKept?: boolean })[]
 ): Promise<void> {
   return commit(pass, () => {
-    const link = pass.context.image.mirrors.links.get(pass.link.name) ?? pass.link
+    const link = currentLink(pass)
     if (!(field === 'aclDigests' ? link.copiesAcls : link.copiesQuotas)) return []
     const local = new Map(readLocal().map(entry => [entry.digest, entry]))
     const earlierCopies = new Set(link[field])
@@ -229,6 +238,11 @@ function reconcile(
     if (isDeepStrictEqual(copies, earlierCopies)) return records
     return [...records, { type: 'mirror-link', name: link.name, link: { ...link, [field]: [...copies] } }]
   })
+}
+
+/** The mirror with its latest digests. In a dry run, it may not exist yet. */
+function currentLink({ context: { image }, link }: Pass): MirrorLink {
+  return image.mirrors.links.get(link.name) ?? withInheritedCopies(image, link)
 }
 
 function aclEntry(rule: AclRule): Entry {

@@ -1,7 +1,7 @@
 // Pauses, resumes and deletes a mirror, and acknowledges its missed records.
 import { type ApiError, apiError } from '../../controller/command-queue.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { isReadOnly } from '../../metadata/mirror-table.ts'
+import { isReadOnly, linkRemoval } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { type MirrorContext, topicsOf } from '../context.ts'
 import { logStartRecords } from '../copy/log-starts.ts'
@@ -32,7 +32,7 @@ function removalRecords(context: MirrorContext, name: string): MetadataRecord[] 
   const movedGroups = [...image.mirrors.records()].filter(each => each.type === 'mirror-group' && each.link === name)
   return (
     switchError(image, name) ?? [
-      { type: 'mirror-link', name, link: null },
+      linkRemoval(name),
       ...topics.flatMap(topic => logStartRecords(context, topic)),
       ...(topics.some(isReadOnly) ? movedGroups : [])
     ]

@@ -4,7 +4,7 @@ import { formatAddress, parseBootstrap } from '@streambus/wire-client'
 import { patternOfSetting } from '../../config/name-pattern.ts'
 import { type ApiError, apiError } from '../../controller/command-queue.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { isReadOnly } from '../../metadata/mirror-table.ts'
+import { isReadOnly, linkRemoval } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
 import { command } from '../blockers.ts'
@@ -116,9 +116,28 @@ export function definitionRecords(
   return [{ type: 'mirror-link', name, link: changed }]
 }
 
+/** The deleted mirrors of the same source that a new mirror replaces: they have its name, or no topics any more. */
+function predecessorsOf(image: MetadataImage, link: MirrorLink): MirrorLink[] {
+  return [...image.mirrors.deletedLinks.values()].filter(
+    ({ name, sourceClusterId }) =>
+      sourceClusterId === link.sourceClusterId && (name === link.name || topicsOf(image, name).length === 0)
+  )
+}
+
+/** A new mirror takes over the ACLs and quotas that its predecessors have copied, so that revocations still arrive. */
+export function withInheritedCopies(image: MetadataImage, link: MirrorLink): MirrorLink {
+  const predecessors = predecessorsOf(image, link)
+  if (predecessors.length === 0) return link
+  return {
+    ...link,
+    aclDigests: predecessors.flatMap(({ aclDigests = [] }) => aclDigests),
+    quotaDigests: predecessors.flatMap(({ quotaDigests = [] }) => quotaDigests)
+  }
+}
+
 /** The removal clears the moved groups of an earlier mirror with this name, unless the new one continues its topics. */
 function creationRecords(image: MetadataImage, link: MirrorLink): MetadataRecord[] | ApiError {
-  const creation = { type: 'mirror-link', name: link.name, link } as const
+  const creation = { type: 'mirror-link', name: link.name, link: withInheritedCopies(image, link) } as const
   const topics = topicsOf(image, link.name).filter(isReadOnly)
   // Readers stop at a topic's cut, and only a standby advances it.
   const other = topics.find(({ mirror, cut }) => mirror.state === 'mirroring' && (cut !== undefined) !== link.isStandby)
@@ -126,5 +145,6 @@ function creationRecords(image: MetadataImage, link: MirrorLink): MetadataRecord
     const remedy = `${link.isStandby ? 'omit' : 'add'} --standby, or delete its topics`
     return apiError('INVALID_REQUEST', `topic ${other.name} belongs to a deleted mirror of this name: ${remedy}`)
   }
-  return topics.length > 0 ? [creation] : [{ ...creation, link: null }, creation]
+  const replaced = predecessorsOf(image, link).flatMap(({ name }) => (name === link.name ? [] : linkRemoval(name)))
+  return [...replaced, ...(topics.length > 0 ? [] : [linkRemoval(link.name)]), creation]
 }

@@ -162,7 +162,7 @@ export class Links {
   async refreshSchemas(name: string): Promise<boolean> {
     const { image, clock } = this.#context
     const link = image.mirrors.links.get(name)
-    return link === undefined || (await waitAtMost(clock, REFRESH_TIMEOUT_MS, this.copySchemas(link)))?.length === 0
+    return link !== undefined && (await waitAtMost(clock, REFRESH_TIMEOUT_MS, this.copySchemas(link)))?.length === 0
   }
 
   async #recopy(request: ControlMirrorRequest): Promise<ApiError> {

@@ -103,10 +103,8 @@ export async function copyUsers(pass: Pass): Promise<CopyResult[]> {
   if (whyNotCopied(pass.context, pass.link) !== null) return []
   const comparison = await copy(pass).catch(copyFailure)
   if ('outcome' in comparison) {
-    // A promotion needs no cut, and so needs ClusterAction only if an outdated copy could remain.
-    const copies = [...pass.context.image.mirrors.userCopies.values()]
-    const hasCopies = copies.some(({ sourceClusterId }) => sourceClusterId === pass.link.sourceClusterId)
-    return [comparison.outcome === 'denied' && !hasCopies ? { ...comparison, outcome: 'skipped' } : comparison]
+    const isHarmless = comparison.outcome === 'denied' && !(await needsCredentials(pass))
+    return [isHarmless ? { ...comparison, outcome: 'skipped' } : comparison]
   }
   const { local, source } = comparison
   const changes = copyRecords(comparison)
@@ -119,6 +117,13 @@ export async function copyUsers(pass: Pass): Promise<CopyResult[]> {
     ...Array.from(copied, user => copyResult('user', user, 'copied', 'its SCRAM credentials')),
     ...problems.map(({ subject, message }) => copyResult('user', subject, 'skipped', message))
   ]
+}
+
+/** A promotion needs no cut, and so needs ClusterAction only if a copy may be outdated or a user may be missing. */
+async function needsCredentials(pass: Pass): Promise<boolean> {
+  const copies = [...pass.context.image.mirrors.userCopies.values()]
+  if (copies.some(({ sourceClusterId }) => sourceClusterId === pass.link.sourceClusterId)) return true
+  return (await readMissing(pass).then(report => report(), unknownUsers)).length > 0
 }
 
 /** The findings of a dry run, if the mirror copies no users. */

@@ -2,6 +2,7 @@
 import { readMirrorInventory, viaAnyBroker } from '@streambus/admin'
 import type { Input, ReverseMirrorRequest, ReverseMirrorResponse } from '@streambus/protocol'
 import { type ApiError, apiError, NO_ERROR } from '../../controller/command-queue.ts'
+import { linkRemoval } from '../../metadata/mirror-table.ts'
 import type { MetadataRecord } from '../../metadata/records.ts'
 import { asOutcome } from '../../partition-access/partition-access.ts'
 import type { MirrorLink } from '../../rpc/mirror/link-shapes.ts'
@@ -201,7 +202,8 @@ export class Reverser {
         'INVALID_REQUEST',
         `no switch is in progress, and this cluster is a standby: to make it the primary, run ${command('-b PRIMARY mirror switch', name)}, or ${command('-b PRIMARY mirror promote --force', name)} if the other cluster is lost`
       )
-    return [...demotedTopics(image, name).map(releaseRecord), { type: 'mirror-link', name, link: null }]
+    // The second removal forgets the mirror, which has copied nothing.
+    return [...demotedTopics(image, name).map(releaseRecord), linkRemoval(name), linkRemoval(name)]
   }
 
   /** Rewrites the link, because a promotion begins only if the link has not changed during its checks. */

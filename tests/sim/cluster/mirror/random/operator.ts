@@ -69,8 +69,6 @@ export function promote(
 export async function redefine(model: Model): Promise<void> {
   const { primary, secondary } = model
   const exists = (): boolean => secondary.image.mirrors.links.has(MIRROR)
-  // Without a mirror, nothing makes a moving group wait for its offsets.
-  if (model.groups.some(({ home }) => home === secondary)) return
   model.count('re-created mirrors')
   await model.eventually('CONTROL_FAILS', async () => {
     const problem = await attempt(secondary, controlMirrorApi, { name: MIRROR, action: 'delete', topics: null })

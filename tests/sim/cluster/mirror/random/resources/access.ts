@@ -67,8 +67,7 @@ export class AccessWorkload implements Workload {
     const { primary, random } = model
     if (this.#grants.length === 0 || random.chance(0.3))
       this.#grants.push(await this.#grant(primary, random.chance(0.5)))
-    // A mirror that is created again does not know the copies of its predecessor.
-    else if (!model.has('redefine')) await random.pick(this.#grants).set(primary, random.chance(0.3))
+    else await random.pick(this.#grants).set(primary, random.chance(0.3))
   }
 
   async #grant(cluster: SimCluster, isQuota: boolean): Promise<Grant> {

@@ -62,9 +62,8 @@ export class MirrorUserWorkload implements Workload {
     if (this.#denials.length > 0) await changeAcls(model.primary, deleteAcls, this.#denials)
   }
 
-  /** A mirror that is created again would keep the denials that its predecessor has copied. */
   get #mayDeny(): boolean {
-    return this.#model.has('denials') && this.#model.isMirroring && !this.#model.has('redefine')
+    return this.#model.has('denials') && this.#model.isMirroring
   }
 
   /** A denied group is reported, and delays no other group. */

@@ -105,8 +105,7 @@ export class SchemaWorkload implements Workload {
       .catch(() => null)
     end('kill')
     const schema = this.#usedBy(view?.records ?? []).at(-1)
-    // While the mirror is deleted, the registry cannot know that a schema is missing.
-    if (schema === undefined || (model.has('redefine') && !model.has('standby'))) return
+    if (schema === undefined) return
     model.count('schema lookups', String(schema.id))
     const status = await this.#lookUp(secondary, schema)
     holds(status !== 404, 'SCHEMA_LOST', () => `the mirror serves a record, but not its schema ${schema.id}`)
@@ -125,10 +124,11 @@ export class SchemaWorkload implements Workload {
     if (schema !== null) this.#schemas.push(schema)
   }
 
-  /** Without a mirror, a cluster may assign the ids of the other one. */
+  /** Without a mirror or its topics, a cluster may assign the ids of the other one. */
   async #registerLocal(): Promise<void> {
     const model = this.#model
-    if (model.secondary.image.mirrors.links.has(MIRROR) && !model.has('redefine'))
+    const { image } = model.secondary
+    if (image.mirrors.links.has(MIRROR) || [...image.topics()].some(({ mirror }) => mirror?.state === 'mirroring'))
       await this.#register(model.secondary, `local-${this.#schemaCount}`)
   }
 

@@ -49,11 +49,8 @@ export class UserWorkload implements Workload {
   async cutOver(isForced: boolean, run: () => Promise<void>): Promise<void> {
     const model = this.#model
     await this.#change()
-    const isCopied = (name: string): boolean => keysOf(model.primary, name) !== '' && this.#isEqual(name)
-    // A standby without copies is promoted even while its user may not read the credentials.
-    const mayDiffer = isForced || (model.has('denials') && !this.#names.some(isCopied))
     await run()
-    if (mayDiffer) await this.#dropUncopied()
+    if (isForced) await this.#dropUncopied()
     else await model.eventually('USERS_DIFFER', () => this.#difference())
   }
 

@@ -39,7 +39,7 @@ export async function expectBlocked(model: Model, blocker: string): Promise<void
   holds(!isPromoted, 'NOT_BLOCKED', () => `the promotion ignores ${blocker}`)
 }
 
-/** A standby's groups move at the failover. While a mirror is deleted, nothing makes a group wait for its offsets. */
+/** A standby's groups move at the failover. */
 export function mayMoveGroups(model: Model): boolean {
-  return model.isMirroring && !model.has('standby') && !model.has('redefine')
+  return model.isMirroring && !model.has('standby')
 }
