@@ -175,6 +175,8 @@ test('a full disk keeps its unfinished jobs, and frees their space once they are
       cluster.machine(4).fillDisk('/nothing/')
       expect([await logStarts(cluster, followed), await logStarts(cluster, sole)]).toEqual([[0], [0]])
       expect(replicaOn(cluster, sole, 4)?.directory.rejection).toContain('writes are rejected')
+      await write(cluster, followed, 1)
+      await untilIsr(cluster, followed, [5, 3])
       await startAt(cluster, 'g', sole, 4)
       expect(await logStarts(cluster, sole)).toEqual([4])
       await cluster.admin.setConfig(sole.topic, KEEP_JOBS_SETTING, 'false')

@@ -1,6 +1,6 @@
 // A partition with one replica whose files are corrupt, lost, or not created yet.
 import { expect, test } from 'vitest'
-import { createPartition, replicaOn, valuesOf } from './partition-script.ts'
+import { createPartition, logged, replicaOn, valuesOf } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster, StopKind } from './sim-cluster.ts'
 
@@ -101,6 +101,21 @@ test('a corrupt batch is withheld, and the batches around it are served', () =>
         .nextOffset
     expect([endOfRead(0), endOfRead(2)]).toEqual([1, 3])
     expect(() => endOfRead(1)).toThrow('the checksum is wrong')
+  }))
+
+test('the advice after the loss of the last segment keeps the segment before it', () =>
+  withSimCluster({ brokers: 1 }, async cluster => {
+    const partition = await createPartition(cluster, 't', [1], { 'segment.bytes': '1024' })
+    for (const letter of 'ab') await cluster.produce(partition, [letter.repeat(800)])
+    await cluster.stop('graceful', 1)
+    cluster.damage(1, { kind: 'delete', path: SEGMENT.replace('0.log', '1.log') })
+    await start(cluster, 1)
+    await logged(cluster, 'remove that suffix and restart')
+    await cluster.stop('graceful', 1)
+    cluster.machine(1).disk.rename(`${SEGMENT}.corrupt`, SEGMENT)
+    await start(cluster, 1)
+    expect(await cluster.produce(partition, ['c'])).toBe(2)
+    expect(await valuesOf(cluster, partition)).toEqual(['a'.repeat(800), 'c'])
   }))
 
 test('the offsets of lost segments are not used again', () =>

@@ -20,11 +20,11 @@ async function filled(cluster: SimCluster, replicas = [3, 4, 5]) {
 const hasResynced = (cluster: SimCluster) => cluster.files(3).some(({ path }) => path.includes('-stray'))
 
 /** Fails `open` for broker 3's first segment, but not for a new copy of it. Returns a function that ends the fault. */
-function deny(cluster: SimCluster, code: string, allowsReads = false) {
+function deny(cluster: SimCluster, code: string, allowsReads = false, file = FIRST_SEGMENT) {
   const { disk } = cluster.machine(3)
   const open = disk.open.bind(disk)
   disk.open = (path, options) => {
-    const isDenied = path.endsWith(FIRST_SEGMENT) && !(allowsReads && options?.readOnly) && !hasResynced(cluster)
+    const isDenied = path.endsWith(file) && !(allowsReads && options?.readOnly) && !hasResynced(cluster)
     if (isDenied) throw new DiskError({ code, operation: 'open', path })
     return open(path, options)
   }
@@ -53,6 +53,16 @@ test.for([
     expect(await valuesOf(cluster, orders, 3)).toEqual(VALUES)
   })
 )
+
+test('a log that cannot be opened without a sealed index resyncs', () =>
+  withSimCluster(FIVE, async cluster => {
+    const orders = await filled(cluster)
+    await cluster.stop('graceful', 3)
+    deny(cluster, 'EACCES', false, FIRST_SEGMENT.replace('.log', '.txnindex'))
+    await startServing(cluster, 3)
+    await cluster.healed()
+    expect([await valuesOf(cluster, orders, 3), hasResynced(cluster)]).toEqual([VALUES, true])
+  }))
 
 test('the last ISR member stays online without a segment, and leaves once another replica is in sync', () =>
   withSimCluster(FIVE, async cluster => {

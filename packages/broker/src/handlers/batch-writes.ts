@@ -199,7 +199,7 @@ export class BatchWrites {
       return errorFields('NOT_ENOUGH_REPLICAS', message)
     }
     const { directory, settings } = leader.replica
-    const diskProblem = settings.acceptsDeadLetters ? directory.consumerRejection : directory.rejection
+    const diskProblem = settings.acceptsDeadLetters ? directory.rejectionOf('dead-letters') : directory.rejection
     return diskProblem === null ? null : errorFields('KAFKA_STORAGE_ERROR', diskProblem)
   }
 

@@ -1,10 +1,13 @@
 // Keeps track of this broker's offline and corrupt replicas, so that finding them does not visit the healthy ones.
-import { DiskError } from '@streambus/base'
+import { basename, dirname } from 'node:path'
+import { type Disk, DiskError } from '@streambus/base'
+import { parseLogFileName } from '@streambus/storage-log'
 import type { TopicSettings } from '../config/topic.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import { isTransientOpenError, nextRepairStep, type RepairStep } from './corruption.ts'
 import type { HostedPartition, TopicEntry } from './hosted-partition.ts'
+import { tryDisk } from './log-dirs/disk-failure.ts'
 import type { Replica } from './replica.ts'
 
 /** A partition whose local log is corrupt, with its next repair step. */
@@ -26,6 +29,7 @@ interface CorruptLog {
 
 export interface FaultyReplicasOptions {
   readonly nodeId: number
+  readonly disk: Disk
   /** A topic's effective settings. */
   readonly settingsOf: (topic: TopicImage) => TopicSettings
 }
@@ -85,6 +89,12 @@ export class FaultyReplicas {
     }
   }
 
+  /** Whether a log that fails to open with `error` should resync. An electable one stays offline, and may yet open. */
+  needsNewCopy({ leader, isr, eligible = [] }: PartitionImage, error: DiskError): boolean {
+    const { nodeId, disk } = this.#options
+    return leader >= 0 && ![...isr, ...eligible].includes(nodeId) && deniesSealedSegment(disk, error)
+  }
+
   addUnreadable(topicId: string, { index, leaderEpoch }: PartitionImage): void {
     this.#corruptLogs.set(keyOf(topicId, index), { topicId, index, unreadableEpoch: leaderEpoch })
   }
@@ -141,6 +151,14 @@ export class FaultyReplicas {
       minInSync: settingsOf(topic).minInsyncReplicas
     })
   }
+}
+
+/** Other files do not count, or wrong permissions on a whole log directory would copy all its logs again. */
+function deniesSealedSegment(disk: Disk, { code, path }: DiskError): boolean {
+  const file = parseLogFileName(basename(path))
+  if (code !== 'EACCES' || file === null || !disk.exists(path)) return false
+  const files = tryDisk(() => disk.list(dirname(path)).map(({ name }) => parseLogFileName(name))) ?? []
+  return files.some(each => each?.kind === 'log' && each.baseOffset > file.baseOffset)
 }
 
 function keyOf(topicId: string, index: number): string {

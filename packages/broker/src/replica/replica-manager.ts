@@ -495,7 +495,8 @@ export class ReplicaManager {
       // Corruption, a missing disk or a full one takes only this partition offline.
       if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
       if (error instanceof DiskError) this.#topicsToRetry.add(entry.id)
-      if (error instanceof LogCorrupt || error instanceof ReplicaLost) this.#faulty.addUnreadable(entry.id, image)
+      const isLost = error instanceof DiskError ? this.#faulty.needsNewCopy(image, error) : error instanceof ReplicaLost
+      if (error instanceof LogCorrupt || isLost) this.#faulty.addUnreadable(entry.id, image)
       mark('a replica cannot be opened')
       this.#options.onOffline(entry.name, index, error)
       this.#faulty.addOffline(entry)

@@ -30,6 +30,9 @@ import { planRecovery, type RecoveryPlan } from './recovery-plan.ts'
 import { rewrite, type ScanResult, scanSegment } from './recovery-scan.ts'
 
 const COPY_CHUNK_BYTES = 1024 * 1024
+const INTACT_SEGMENT_REMEDY =
+  `The file is kept with the suffix ${CORRUPT_SUFFIX} and the partition stays offline, because later records are ` +
+  'missing; restore them from a copy or accept their loss, then remove that suffix and restart'
 
 export interface RecoverOptions
   extends Pick<ReportingLogOptions, 'reporter' | 'cleanStart' | 'onChecked' | 'syncsLater' | 'storesLostRanges'> {
@@ -319,7 +322,8 @@ function handleInvalidTail(
   const problem = result.reason ?? `the file ends at offset ${endOffset}`
   const tailEvidence = kind === 'foreign' ? 'the file does not begin with a record batch' : 'valid batches follow'
   const evidence = endOffset < recoveryPoint ? `below the recovery point ${recoveryPoint}` : tailEvidence
-  throw quarantine(active, options, { position, endOffset, reason: `${problem}, and ${evidence}` })
+  const remedy = result.reason === null && { way: INTACT_SEGMENT_REMEDY }
+  throw quarantine(active, options, { position, endOffset, reason: `${problem}, and ${evidence}`, ...remedy })
 }
 
 /** Copies a torn tail to a `.torn` file for inspection. Returns its path, or null if the disk is full. */
@@ -351,7 +355,7 @@ function saveTornTail(active: Segment, position: number, fileBytes: number): str
 function quarantine(
   segment: Segment,
   options: RecoverOptions & LogFiles,
-  { endOffset, ...details }: { endOffset: number; position: number; reason: string }
+  { endOffset, ...details }: { endOffset: number; position: number; reason: string; way?: string }
 ): LogCorrupt {
   const { disk, directory } = options.context
   const quarantined = `${segment.path}${CORRUPT_SUFFIX}`

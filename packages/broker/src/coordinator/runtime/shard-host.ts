@@ -304,7 +304,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   #append(records: readonly R[], transaction: TransactionalWrite | undefined): number {
     assert(this.#state !== 'loading', 'a shard loads its whole log before it writes')
     const { clock, format } = this.#options
-    const rejection = this.leadership.replica.directory.consumerRejection
+    const rejection = this.leadership.replica.directory.rejectionOf('coordinator')
     if (rejection !== null) throw new CoordinatorError('COORDINATOR_NOT_AVAILABLE', rejection)
     const timestamp = clock.wallMs()
     this.#builder.reset()

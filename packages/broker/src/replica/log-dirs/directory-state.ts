@@ -11,6 +11,13 @@ export interface MonitorContext<Reporter> {
   readonly reporter: Reporter
 }
 
+/**
+ * The free space that other writers must leave, as a fraction of what producers must. A queue frees space only while
+ * its jobs can finish, so the coordinators stop last.
+ */
+const FREE_FRACTIONS_MIN = { 'queue-follower': 0.75, 'dead-letters': 0.5, coordinator: 0.25 }
+type ReserveWriter = keyof typeof FREE_FRACTIONS_MIN
+
 /** The disk monitors write this state, and partitions read it. */
 export class DirectoryState {
   readonly path: string
@@ -21,7 +28,7 @@ export class DirectoryState {
   #fullRejection: string | null = null
   #writeFailure: string | null = null
   #failedWriteCount = 0
-  #hasSpaceForConsumers = false
+  #freeFraction = 0
   readonly #ballast: Ballast
 
   constructor(path: string, ballast: Ballast) {
@@ -42,9 +49,13 @@ export class DirectoryState {
     return this.#stallRejection ?? this.#fullRejection ?? this.#spaceRejection
   }
 
-  /** Like `rejection`, for the writes with which consumers finish records. A queue frees no space without them. */
-  get consumerRejection(): string | null {
-    return this.#hasSpaceForConsumers ? (this.#stallRejection ?? this.#fullRejection) : this.rejection
+  /** Like `rejection`, for a writer that may use part of the space that producers must leave free. */
+  rejectionOf(writer: ReserveWriter): string | null {
+    return this.lacksSpaceFor(writer) ? this.rejection : (this.#stallRejection ?? this.#fullRejection)
+  }
+
+  lacksSpaceFor(writer: ReserveWriter): boolean {
+    return this.#spaceRejection !== null && this.#freeFraction < FREE_FRACTIONS_MIN[writer]
   }
 
   /** A warning for the operator, or null. */
@@ -101,8 +112,9 @@ export class DirectoryState {
     this.#fullRejection = rejection
   }
 
-  setSpace(warning: string | null, rejection: string | null, hasSpaceForConsumers = false): void {
-    this.#hasSpaceForConsumers = hasSpaceForConsumers
+  /** `freeFraction` is the free space as a fraction of what producers must leave. */
+  setSpace(warning: string | null, rejection: string | null, freeFraction = 0): void {
+    this.#freeFraction = freeFraction
     this.#spaceWarning = warning
     this.#spaceRejection = rejection
   }

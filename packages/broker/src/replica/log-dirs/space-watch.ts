@@ -9,8 +9,6 @@ import { tryDisk } from './disk-failure.ts'
 /** On small disks, the configured free-space limits are capped at these fractions of the disk size. */
 const WARN_FRACTION_MAX = 0.15
 const REJECT_FRACTION_MAX = 0.05
-/** Coordinators and dead letters are rejected only below this fraction of the producers' limit. */
-const CONSUMER_LIMIT_FRACTION = 0.5
 /** Hysteresis: this multiple of the limit must be free again, so that a disk at its limit does not flap. */
 const RECOVERY_FACTOR = 1.1
 /** Writes count as working again after this long without a failure, if at least RECOVERED_BYTES_MIN are free. */
@@ -102,7 +100,7 @@ export class SpaceWatch {
     this.#isRejecting = isBelow(space, rejectThreshold, wasRejecting)
     const warning = this.#isLow ? `${freeSpaceText}, ${warningText(warnThreshold)}` : null
     const rejection = this.#isRejecting ? `${freeSpaceText}, ${rejectionMessage(rejectThreshold)}` : null
-    state.setSpace(warning, rejection, space.availableBytes >= rejectThreshold * CONSUMER_LIMIT_FRACTION)
+    state.setSpace(warning, rejection, space.availableBytes / rejectThreshold)
     if (this.#isLow !== wasLow) reporter.spaceLow(state.path, warning)
     if (this.#isRejecting !== wasRejecting) reporter.spaceRejection(state.path, rejection)
     return rejectThreshold === 0 ? Number.POSITIVE_INFINITY : space.availableBytes - rejectThreshold

@@ -332,6 +332,8 @@ export class FollowerFetchState {
 
   #append(records: Buffer): FollowStep {
     const { replica, leaderEpoch } = this
+    // Retention does not limit a backlog, so the follower leaves the ISR before that takes the coordinators' space.
+    if (replica.limits.keepsJobs && replica.directory.lacksSpaceFor('queue-follower')) return 'later'
     let isAppended = true
     try {
       replica.appendAsFollower(records, leaderEpoch)
