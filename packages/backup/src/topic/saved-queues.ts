@@ -9,6 +9,7 @@ import {
   sectionIdOf
 } from '@streambus/protocol/group-records'
 import { BrokerError, isRetriable } from '@streambus/wire-client'
+import { withAddedOccurrences } from './saved-schedules.ts'
 import type { SourceLog, TopicCatalog } from './source.ts'
 import type { TargetCluster } from './target-cluster.ts'
 
@@ -48,9 +49,11 @@ export async function planQueues(
         ? `not restored: ${partsNotKept('topicRestore')}`
         : 'completed and cancelled jobs may run again, and its schedules are lost; to keep them, upgrade the brokers first'
     )
-    const bySection = Map.groupBy(isSupported ? own.flatMap(each => withinLog(each, logs)) : [], each => {
-      return sectionIdOf(each).partition
-    })
+    const restored = isSupported ? await withAddedOccurrences(groupId, own, logs) : []
+    const bySection = Map.groupBy(
+      restored.flatMap(each => withinLog(each, logs)),
+      each => sectionIdOf(each).partition
+    )
     plans.push({
       groupId,
       sections: Array.from(bySection, ([partition, section]) => ({ partition, bytes: encodeSection(section) })).filter(

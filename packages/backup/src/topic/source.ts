@@ -90,10 +90,10 @@ export function bytesBelow(batches: Buffer, offset: number): number {
 }
 
 /** Yields a log's batches one by one. */
-export async function* batchesOf(log: SourceLog): AsyncGenerator<Buffer, void> {
-  for await (const bytes of log.read(log.startOffset)) {
+export async function* batchesOf(log: SourceLog, fromOffset = log.startOffset): AsyncGenerator<Buffer, void> {
+  for await (const bytes of log.read(fromOffset)) {
     const batches: Buffer[] = []
     walkBatches(bytes, (position, sizeBytes) => void batches.push(bytes.subarray(position, position + sizeBytes)))
-    yield* batches.filter(batch => readLastOffset(batch, 0) >= log.startOffset)
+    yield* batches.filter(batch => readLastOffset(batch, 0) >= fromOffset)
   }
 }
