@@ -177,8 +177,10 @@ test('a full disk keeps its unfinished jobs, and frees their space once they are
       expect(replicaOn(cluster, sole, 4)?.directory.rejection).toContain('writes are rejected')
       await write(cluster, followed, 1)
       await untilIsr(cluster, followed, [5, 3])
-      await startAt(cluster, 'g', sole, 4)
-      expect(await logStarts(cluster, sole)).toEqual([4])
+      for (const each of [followed, sole]) {
+        await startAt(cluster, 'g', each, 4)
+        expect(await logStarts(cluster, each)).toEqual([4])
+      }
       await cluster.admin.setConfig(sole.topic, KEEP_JOBS_SETTING, 'false')
       expect(await logStarts(cluster, sole)).toEqual([8])
     }

@@ -39,8 +39,6 @@ export interface DiskWatchOptions extends MonitorContext<DiskWatchReporter> {
     /** Starts to erase one replica per step, and yields its size. */
     evict(directory: LogDirectory, isUrgent: boolean): Iterable<number>
   }
-  /** Called at each check while a log directory rejects writes for lack of space. */
-  readonly onLowSpace: () => void
 }
 
 export class DiskWatch {
@@ -143,7 +141,6 @@ export class DiskWatch {
     let headroomBytes = Number.POSITIVE_INFINITY
     for (const [directory, state] of this.#states) {
       if (this.#evictIfLow(directory, state)) headroomBytes = 0
-      if (state.isOutOfSpace) this.#options.onLowSpace()
     }
     this.#ballastWatch.check()
     for (const { space, state } of this.#monitors) {

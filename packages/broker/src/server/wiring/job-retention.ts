@@ -30,6 +30,7 @@ export function createJobRetention(
     shareStarts: (brokerId, queries) => brokers.call(brokerId, 'shareStarts', queries),
     retentionNowMs: () => maintenance.retentionClock.nowMs(),
     retentionCheckMs: () => settings()['log.retention.check.interval.ms'],
+    isAnyDiskFull: () => partitions.isOutOfSpace || [...controller.image.brokers.values()].some(({ isFull }) => isFull),
     retainSoon: replica => maintenance.housekeeping.retainSoon(replica)
   })
 }

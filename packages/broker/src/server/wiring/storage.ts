@@ -56,7 +56,6 @@ export function createDiskWatch(context: BrokerContext, needs: DiskWatchNeeds): 
       isErasing: () => partitions().pendingDeletion.replicas > 0,
       evict: (directory, isUrgent) => partitions().evictRetained(directory, isUrgent)
     },
-    onLowSpace: () => context.running()?.jobRetention.checkUrgently(),
     losses: new LossWatch({
       disk,
       home: claimed.home,

@@ -12,8 +12,6 @@ import { FollowerCheck, type FollowerCheckOptions } from './follower-check.ts'
 const RETRY_MS = 10_000
 /** Lets one check cover a change of many partitions. */
 const SOON_MS = 100
-/** The interval of checks while a disk is almost full. */
-const URGENT_MS = 2_000
 const FOLLOWER_CHECK_MS = 1_000
 const SLICE_MS = 5
 
@@ -24,6 +22,8 @@ export interface JobRetentionOptions extends FollowerCheckOptions {
   readonly partitions: Pick<ReplicaManager, 'all' | 'worklist'>
   readonly retentionNowMs: () => number
   readonly retentionCheckMs: () => number
+  /** Whether any broker rejects producers for lack of space. A follower frees space only after its leader. */
+  readonly isAnyDiskFull: () => boolean
   readonly retainSoon: (replica: Replica) => void
 }
 
@@ -45,7 +45,6 @@ export interface KeptRecords extends Pick<FinishedOffset, 'holder'> {
 
 export class JobRetention {
   readonly #options: JobRetentionOptions
-  readonly #pacedCheck: ReturnType<PeriodicTasks['paced']>
   #task: PeriodicTask | null = null
   #followerTask: PeriodicTask | null = null
   #kept: readonly KeptRecords[] = []
@@ -54,18 +53,20 @@ export class JobRetention {
 
   constructor(options: JobRetentionOptions) {
     this.#options = options
-    this.#pacedCheck = options.tasks.paced({ name: 'job_retention', isCritical: true, intervalMs: URGENT_MS })
   }
 
   start(): void {
-    const { tasks, retentionCheckMs, partitions } = this.#options
+    const { tasks, retentionCheckMs, partitions, isAnyDiskFull } = this.#options
     const intervalMs = (): number => Math.min(retentionCheckMs(), this.#isIncomplete ? RETRY_MS : Infinity)
     this.#task = tasks.repeat({ name: 'job_retention', isCritical: true, intervalMs }, async () => {
       await this.check()
     })
     const followers = new FollowerCheck(this.#options, partitions.worklist())
     const schedule = { name: 'job_followers', isCritical: true, intervalMs: FOLLOWER_CHECK_MS }
-    this.#followerTask = tasks.repeat(schedule, () => followers.run())
+    this.#followerTask = tasks.repeat(schedule, () => {
+      if (isAnyDiskFull()) this.#scheduleCheck()
+      return followers.run()
+    })
   }
 
   stop(): void {
@@ -76,7 +77,11 @@ export class JobRetention {
 
   /** Call when `replica` may have more to delete, for example because its retention was shortened. */
   checkSoon({ isLeader, limits }: Replica): void {
-    if (this.#isCheckDue || !isLeader || !waitsForJobs(limits)) return
+    if (isLeader && waitsForJobs(limits)) this.#scheduleCheck()
+  }
+
+  #scheduleCheck(): void {
+    if (this.#isCheckDue) return
     this.#isCheckDue = true
     this.#task?.runAfter(SOON_MS)
   }
@@ -96,11 +101,6 @@ export class JobRetention {
       return { topic, partition: index, holder, overdueMs, bytes: totalBytes(kept) }
     })
     return expiries.some(each => finishedEnd(each) > 0)
-  }
-
-  /** Call while a disk is almost full, so that the jobs that workers finish free their space at once. */
-  checkUrgently(): void {
-    if (this.#task !== null) this.#pacedCheck(async () => void (await this.check()))
   }
 
   /** What the partitions that this broker leads kept beyond their retention at the latest check. */

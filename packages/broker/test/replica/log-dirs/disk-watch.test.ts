@@ -64,7 +64,6 @@ function setup(limits: Partial<typeof LIMITS> = {}, isSplit = false) {
     limits: () => ({ ...LIMITS, ...limits }),
     reporter,
     retained: { exist: () => false, isErasing: () => false, evict: () => [] },
-    onLowSpace: () => {},
     losses: { findFailure: () => null },
     onStuck: error => stuck.push(error)
   })
