@@ -57,8 +57,14 @@ test('a former leader cannot undo a cancellation through a coordinator with stal
     builder.append({ value: Buffer.from('d'), timestamp: 1 })
     const topicData = [{ name: 'jobs', topicId: topic.id, partitionData: [{ index: 0, records: builder.build() }] }]
 
-    // The former leader is also the coordinator. It misses the election, and the job at offset 3.
-    cluster.network.cut(nameOf(controllerId), nameOf(formerId))
+    // The former leader is also the coordinator. It prepares the handover, but misses the election and offset 3.
+    const replication = cluster.machine(formerId).running!.peers.replication!
+    const prepareHandover = replication.prepareHandover.bind(replication)
+    replication.prepareHandover = (...args) => {
+      replication.prepareHandover = prepareHandover
+      cluster.network.cut(nameOf(controllerId), nameOf(formerId))
+      return prepareHandover(...args)
+    }
     await cluster.admin.reassign({ topic, index: 0 }, [leaderId])
     await cluster.until(() => (cluster.partition({ topic, index: 0 })?.leader === leaderId ? null : 'no election'))
     await cluster.sleep(50)

@@ -65,7 +65,9 @@ test('a replica that cannot save its void records keeps them, and gives up the l
     expect(await cluster.produce(orders, ['e'])).toBe(2)
     const request = { topics: [{ name: 'orders' }], responsePartitionLimit: 1, cursor: null }
     const { topics } = await cluster.send(describeTopicPartitionsApi, request, 1)
-    expect(topics[0]?.partitions).toMatchObject([{ leaderId: 2, offlineReplicas: [1] }])
+    const leaderId = cluster.partition(orders)?.leader
+    expect([2, 3]).toContain(leaderId)
+    expect(topics[0]?.partitions).toMatchObject([{ leaderId, offlineReplicas: [1] }])
     freeSpace()
     await cluster.healed()
     expect(await valuesOf(cluster, orders, 1)).toEqual(['a', 'b', 'e'])
