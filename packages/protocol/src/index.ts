@@ -34,7 +34,14 @@ export {
   varlongSize,
   WireWriter
 } from './primitives/wire-writer.ts'
-export { DEAD_LETTER_SETTING, KEEP_JOBS_SETTING, keepsJobs, SCHEDULE_GROUP_HEADER } from './queue-names.ts'
+export {
+  DEAD_LETTER_SETTING,
+  KEEP_JOBS_SETTING,
+  keepsJobs,
+  occurrenceId,
+  parseOccurrenceId,
+  SCHEDULE_GROUP_HEADER
+} from './queue-names.ts'
 export type { ScheduleDefinition } from './schedule-definition.ts'
 export type { ApiSchema, FieldSpec, Input, Message, MessageCodec, VersionRange } from './schema/index.ts'
 export {

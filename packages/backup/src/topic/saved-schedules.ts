@@ -1,5 +1,5 @@
 // Brings a queue's saved schedules up to its saved logs, whose ends a backup reads later than the group's state.
-import { JOB_ID_HEADER, SCHEDULE_GROUP_HEADER } from '@streambus/protocol'
+import { JOB_ID_HEADER, parseOccurrenceId, SCHEDULE_GROUP_HEADER } from '@streambus/protocol'
 import type { QueueRecord } from '@streambus/protocol/group-records'
 import { readProducerId, readRecords } from '@streambus/protocol/records'
 import { batchesOf, type SourceLog } from './source.ts'
@@ -14,9 +14,7 @@ export async function withAddedOccurrences(
   const latestByName = new Map<string, number>()
   for (const [partition, log] of logs.entries()) {
     for await (const id of occurrenceIds(groupId, log, unreadOffset(records, partition))) {
-      const at = id.lastIndexOf('@')
-      const name = id.slice(0, at)
-      const ms = Date.parse(id.slice(at + 1))
+      const { name, ms } = parseOccurrenceId(id)
       if (ms > (latestByName.get(name) ?? 0)) latestByName.set(name, ms)
     }
   }

@@ -1,6 +1,6 @@
 // The partition leader's side of adding occurrences: appends those that its log does not have yet.
 import { timeSlicer } from '@streambus/base/scheduling'
-import { JOB_ID_HEADER, SCHEDULE_GROUP_HEADER } from '@streambus/protocol'
+import { JOB_ID_HEADER, occurrenceId, SCHEDULE_GROUP_HEADER } from '@streambus/protocol'
 import {
   forEachRecord,
   RecordBatchBuilder,
@@ -140,10 +140,6 @@ export function occurrenceRecord(
   headers.push({ key: JOB_ID_HEADER, value: Buffer.from(occurrenceId(name, occurrenceMs)) })
   headers.push({ key: SCHEDULE_GROUP_HEADER, value: Buffer.from(groupId) })
   return { key: key && asBuffer(key), value: asBuffer(value), headers, timestamp }
-}
-
-function occurrenceId(name: string, ms: number): string {
-  return `${name}@${new Date(ms).toISOString()}`
 }
 
 function textOf(headers: readonly RecordHeader[], name: string): string | undefined {
