@@ -5,6 +5,7 @@ import type { PartitionImage, TopicImage } from '../../broker-parts.ts'
 import { holds } from '../../kit/violation.ts'
 import type { SimCluster } from '../sim-cluster.ts'
 import { completeReplicas, type Model, replicationFactorOf } from './model.ts'
+import type { Oracle } from './oracle.ts'
 
 interface ObservedPartition {
   readonly partition: PartitionImage
@@ -29,7 +30,7 @@ export class MetadataChecks {
   }
 
   /** Checks that at least the minimum ISR of brokers have an acknowledged batch, or may have had it at their exit. */
-  acknowledged({ ledger, lastOffset, sentMs }: Acknowledgement): void {
+  acknowledged({ ledger, lastOffset, sentMs }: Acknowledgement, oracle: Oracle): void {
     const { topic, index } = ledger
     const seen = this.#partitions.get(`${topic.id}/${index}`)
     if (seen === undefined || seen.reassignedMs >= sentMs || this.isRepairing || ledger.isUnchecked) return
@@ -37,7 +38,11 @@ export class MetadataChecks {
     if (this.#model.topics.get(topic.id)?.isDeleted === true) return
     const holders = seen.partition.replicas.filter(id => {
       const { exitedMs = sentMs, running } = this.#cluster.machines.get(id) ?? {}
-      return exitedMs >= sentMs || (running?.partitions.find(topic.name, index)?.log.logEndOffset ?? 0) > lastOffset
+      // A replica that has gone offline since the commit keeps its files.
+      const endOffset = running?.partitions.isOffline(topic.name, index)
+        ? oracle.historyOf(ledger).stateOf(id).endOffset
+        : (running?.partitions.find(topic.name, index)?.log.logEndOffset ?? 0)
+      return exitedMs >= sentMs || endOffset > lastOffset
     })
     const minIsr = this.#model.minIsr(topic.id, seen.partition)
     const what = `offset ${lastOffset} of ${labelOf(ledger)} is acknowledged`

@@ -3,6 +3,7 @@ import { KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { BATCH_LIMIT } from '../../../faults/queues/groups.ts'
 import { Admin, type BalanceChange, type Configs } from '../../../faults/safety/admin.ts'
 import { PartitionLedger } from '../../../faults/safety/ledger.ts'
+import type { TopicRef } from '../../../faults/safety/session.ts'
 import { labelOf } from '../../../faults/safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
@@ -99,14 +100,13 @@ export class Operator {
 
   /** Runs `streambus cluster reassign --brokers`, which must also pin the partitions that are already in place. */
   assignTopic(topic: TopicModel): void {
-    const { cluster, random, model, plan } = this.#context
+    const { cluster, random, plan } = this.#context
     if (this.isChangingMembers || plan.version !== null) return
     const brokers = this.#drawReplicas(topic.fewestReplicas + random.below(2)).join()
     const ledgers = [...topic.partitions]
     this.#startOn(topic, 'assign topic', `to ${brokers}`, async () => {
-      for (const ledger of ledgers) model.balance.assignmentRequested(ledger)
-      if (await cluster.runCommand(clusterReassign, [topic.ref.name], { brokers }))
-        for (const ledger of ledgers) model.balance.assignedExplicitly(ledger)
+      const pin = this.#beginAssignment(topic.ref, ledgers)
+      if (await cluster.runCommand(clusterReassign, [topic.ref.name], { brokers })) pin()
     })
   }
 
@@ -326,11 +326,23 @@ export class Operator {
   }
 
   async #reassign(ledger: PartitionLedger, replicas: readonly number[] | null): Promise<string> {
-    const { balance } = this.#context.model
-    balance.assignmentRequested(ledger)
+    const pin = this.#beginAssignment(ledger.topic, [ledger])
     const error = await this.#admin.reassign(ledger, replicas)
-    if (error === 'NONE' && replicas !== null) balance.assignedExplicitly(ledger)
+    if (error === 'NONE' && replicas !== null) pin()
     return error
+  }
+
+  /** Call the result if the request succeeds. While the topic is deleted, the request reaches another of its name. */
+  #beginAssignment(topic: TopicRef, ledgers: readonly PartitionLedger[]): () => void {
+    const { cluster, model } = this.#context
+    const before = cluster.image.topicById(topic.id)
+    for (const ledger of ledgers) model.balance.assignmentRequested(ledger)
+    return () => {
+      const after = cluster.image.topicById(topic.id)
+      if (before === undefined || after === undefined || after.undeletions?.length !== before.undeletions?.length)
+        return
+      for (const ledger of ledgers) model.balance.assignedExplicitly(ledger)
+    }
   }
 
   async #create(name: string): Promise<void> {

@@ -50,7 +50,7 @@ export class Workload {
   #endTransaction: (() => void) | null = null
 
   constructor(context: Context) {
-    const { cluster, checks, random, count } = context
+    const { cluster, checks, oracle, random, count } = context
     this.#context = context
     this.#invalidRandom = random.fork('invalid requests')
     let lastError = ''
@@ -58,7 +58,7 @@ export class Workload {
       ...cluster.session(),
       onAcknowledged(acknowledgement) {
         count('acknowledged')
-        checks.acknowledged(acknowledgement)
+        checks.acknowledged(acknowledgement, oracle)
       },
       onError(partition, error) {
         const line = `Produce to ${labelOf(partition)} fails with ${error}`

@@ -215,9 +215,12 @@ export class FetchRules {
         if (errorName(errorCode) !== 'OFFSET_OUT_OF_RANGE' || typeof leadership !== 'object') continue
         const { fetchOffset = 0, lastFetchedEpoch = -1 } = requested ?? {}
         const { sharedLogStart, log, uncleanEpoch, highWatermark } = leadership.replica
-        const { unverified = [] } = this.#broker.local.store.image.topicById(topicId)?.partitions[partitionIndex] ?? {}
+        // The image can be ahead of the leader's ISR tracker or behind it, and either can justify the error.
+        const partition = this.#broker.local.store.image.topicById(topicId)?.partitions[partitionIndex]
+        const { isr = [], eligible = [], unverified = [] } = partition ?? {}
+        const isVerified = [...isr, ...eligible].includes(followerId) && !unverified.includes(followerId)
         const isElectable = leadership.inSync?.electableFollowers.includes(followerId) === true
-        const isComplete = fetchOffset >= highWatermark && isElectable && !unverified.includes(followerId)
+        const isComplete = fetchOffset >= highWatermark && isElectable && isVerified
         const mayBeReused = uncleanEpoch >= 0 && lastFetchedEpoch < 0 && fetchOffset > sharedLogStart && !isComplete
         const isOutside = fetchOffset < sharedLogStart || fetchOffset > log.logEndOffset
         this.#rule(isOutside || mayBeReused, 'OUT_OF_RANGE', followerId, `rejects the valid offset ${fetchOffset}`)
