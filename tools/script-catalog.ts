@@ -20,6 +20,8 @@ function script(name: string, command: string, summary: string): Script {
 }
 
 const LONG_TESTS: readonly Script[] = [
+  script('gate', 'tests/campaigns/main.ts --tier gate', 'the release gate: all campaigns except the periodic ones'),
+  script('due', 'tests/campaigns/main.ts --tier due', 'the periodic campaigns whose inputs have changed'),
   script('all', 'tests/campaigns/main.ts', 'all of the following within a time budget, with new seeds'),
   script('compat', 'tests/clients/compat/main.ts', 'real Kafka clients and tools, also with TLS and SASL'),
   script(

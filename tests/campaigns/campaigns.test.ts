@@ -6,23 +6,28 @@ import { tempDir } from '@streambus/testkit'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { CATALOGS } from '../../tools/script-catalog.ts'
+import { hasProgram } from '../delivery/stack/files.ts'
 import { FAULTS } from '../faults/failover/faults.ts'
 import { runProcess } from './campaign-process.ts'
 import { CAMPAIGNS, type Campaign } from './campaigns.ts'
+import { hashOf, isDue, PASSED_FILE, recordRun } from './periodic.ts'
 import { rowOf, summaryOf } from './report.ts'
-import { type Result, runCampaigns, type Schedule, smokeCampaigns } from './schedule.ts'
+import { gateCampaigns, type Result, runCampaigns, type Schedule, smokeCampaigns } from './schedule.ts'
 
 type Behavior = { seconds?: number; end?: number; output?: string }
 
-const SIM: Campaign = { name: 'sim', args: '--seed SEED --seeds SIZE', seconds: 10, size: [1, 60] }
-const FIXED: Campaign = { name: 'fixed', seconds: 90 }
+const ROOT = `${import.meta.dirname}/../..`
+const SIM: Campaign = { name: 'sim', args: '--seed SEED --seeds SIZE', seconds: 10, size: [1, 60], isAlone: true }
+const FIXED: Campaign = { name: 'fixed', seconds: 90, isAlone: true }
 
 async function simulate(schedule: Partial<Schedule>, behaviors: Record<string, Behavior> = {}) {
   const results: Record<string, Result> = { ...schedule.earlier }
   const commands: string[] = []
+  const running = new Set<string>()
+  const overlaps: string[] = []
   let now = 0
   await runCampaigns(
-    { campaigns: [SIM, FIXED], seed: 7, budgetSeconds: 300, earlier: {}, ...schedule },
+    { campaigns: [SIM, FIXED], seed: 7, budgetSeconds: 300, lanes: 1, earlier: {}, ...schedule },
     {
       env: { SUITE: '/a b' },
       nowSeconds: () => now,
@@ -31,18 +36,23 @@ async function simulate(schedule: Partial<Schedule>, behaviors: Record<string, B
       async run(name, words, secondsMax) {
         const { seconds = 1, end = 0, output = '' } = behaviors[name] ?? {}
         commands.push(words.join(' '))
+        overlaps.push([...running.add(name)].join())
+        await new Promise(setImmediate)
+        running.delete(name)
         now += Math.min(seconds, secondsMax)
         return { end: seconds > secondsMax ? 'timeout' : end, output }
       }
     }
   )
   const rows = Object.entries(results).map(entry => rowOf(...entry).replace(/\s+/g, ' '))
-  return { results, commands, rows, now, ...summaryOf(Object.values(results)) }
+  return { results, commands, overlaps, rows, now, ...summaryOf(Object.values(results)) }
 }
 
 test('every long test is a campaign', () => {
   const scripts = CATALOGS['test:long']?.scripts.map(({ name }) => name)
-  expect(new Set(['all', 'safety-sim', ...CAMPAIGNS.map(({ name }) => name.split(' ')[0])])).toEqual(new Set(scripts))
+  expect(new Set(['all', 'gate', 'due', 'safety-sim', ...CAMPAIGNS.map(({ name }) => name.split(' ')[0])])).toEqual(
+    new Set(scripts)
+  )
   const faults = CAMPAIGNS.flatMap(({ name }) => name.split('failover --how ').slice(1))
   expect(faults.sort()).toEqual(Object.keys(FAULTS).sort())
   expect(CAMPAIGNS.filter(({ args = '', size }) => args.includes('SIZE') !== (size !== undefined))).toEqual([])
@@ -61,6 +71,33 @@ test('each campaign is in exactly one part', () => {
 
 test('a campaign with a size gets the time that the others leave', async () => {
   expect(await simulate({})).toMatchObject({ commands: ['sim --seed 7 --seeds 101', 'fixed'], exitCode: 0 })
+})
+
+test('campaigns share the lanes, longest first, unless they need the machine alone', async () => {
+  const campaigns = [SIM, FIXED, ...[1, 2, 3].map(seconds => ({ name: `c${seconds}`, seconds }))]
+  expect((await simulate({ campaigns, lanes: 2 })).overlaps).toEqual(['c3', 'c3,c2', 'c2,c1', 'sim', 'fixed'])
+})
+
+test('the gate has fixed sizes and no periodic campaign, and its estimates fit into 150 minutes', async () => {
+  const campaigns = gateCampaigns([SIM, { ...FIXED, inputs: ['src'] }])
+  expect((await simulate({ campaigns })).commands).toEqual(['sim --seed 7 --seeds 21'])
+  const durations = gateCampaigns(CAMPAIGNS).map(({ seconds, isAlone }) => (isAlone ? seconds : seconds / 2))
+  expect(durations.reduce((sum, seconds) => sum + seconds)).toBeLessThan(150 * 60)
+})
+
+test.skipIf(!hasProgram('git'))('a periodic campaign is due after a change to an input, or a failure', () => {
+  const { path: root, remove } = tempDir('periodic')
+  onTestFinished(remove)
+  spawnSync('git', ['init', root])
+  fs.cpSync(`${ROOT}/${PASSED_FILE}`, `${root}/${PASSED_FILE}`)
+  const campaign = { ...FIXED, inputs: ['input*'] }
+  const write = (file: string, text: string) => () => fs.writeFileSync(`${root}/${file}`, text)
+  const run = (hasPassed: boolean) => () => recordRun(root, campaign, hasPassed)
+  const steps = [write('input', 'a'), run(true), write('other', 'b'), write('input', 'b'), run(true), run(false)]
+  expect(steps.map(step => step() ?? isDue(root, campaign))).toEqual([true, false, false, true, false, true])
+  const inputs = [...new Set(CAMPAIGNS.flatMap(each => each.inputs ?? []))]
+  const empty = hashOf(root, ['absent'])
+  expect(inputs.filter(input => hashOf(ROOT, [input]) === empty)).toEqual([])
 })
 
 test('a failure has the command that replays it, and the other campaigns still run', async () => {

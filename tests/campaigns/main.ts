@@ -1,25 +1,27 @@
-// `npm run test:long all`: runs every campaign within a time budget, and says whether this commit can be released.
+// `npm run test:long all`, `gate` and `due`: run campaigns within a time budget, and print a table of the results.
 import { spawnSync } from 'node:child_process'
-import { hash, randomInt } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 import fs from 'node:fs'
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { hasProgram } from '../delivery/stack/files.ts'
 import { runProcess } from './campaign-process.ts'
-import { CAMPAIGNS } from './campaigns.ts'
+import { CAMPAIGNS, type Campaign } from './campaigns.ts'
+import { hashOf, isDue, PASSED_FILE, recordRun } from './periodic.ts'
 import { commandOf, rowOf, summaryOf } from './report.ts'
-import { type Exit, type Result, runCampaigns, smokeCampaigns } from './schedule.ts'
+import { type Exit, gateCampaigns, type Result, runCampaigns, smokeCampaigns } from './schedule.ts'
 
-/** Twice the shortest runs of all campaigns, because a slow machine needs more, and seeds use the rest. */
-const DEFAULT_MINUTES = Math.ceil((2 * CAMPAIGNS.reduce((sum, { seconds }) => sum + seconds, 0)) / 60)
+const GATE_MINUTES = 150
 
-const USAGE = `usage: npm run test:long all -- [options]
+const USAGE = `usage: npm run test:long all|gate|due -- [options]
 
-Runs every campaign, and prints a table of the results. Campaigns with seeds share the time that the others leave.
+Runs campaigns, and prints a table of the results. Except in the gate, those with seeds share the time that is left.
 The exit code is 0 if all passed, 1 if one failed, and 3 if anything did not run for lack of time or of a tool.
 
-  --minutes N  the time budget (default ${DEFAULT_MINUTES})
+  --tier NAME  all, gate or due, as the command's name implies
+  --list       prints the campaigns, and runs nothing
+  --minutes N  the time budget (default: ${GATE_MINUTES} for the gate, otherwise twice the shortest runs)
   --seed N     the seed of every campaign (default: a new one; 1 with --smoke)
   --only A,B   only these campaigns
   --part K/N   only every Nth campaign, from the Kth on, so that N machines can share the work
@@ -29,21 +31,32 @@ The exit code is 0 if all passed, 1 if one failed, and 3 if anything did not run
 
 const ROOT = path.join(import.meta.dirname, '../..')
 const FAILURE_LINES = 25
+/** Each campaign runs several brokers and clients, so more of them would exhaust the memory. */
+const LANES_MAX = 4
 
 interface State {
   /** The commit and its uncommitted changes; null outside a Git checkout. */
   readonly sources: string | null
   readonly isSmoke: boolean
+  readonly tier: string
   readonly seed: number
   readonly results: Record<string, Result>
 }
 
 const [text, flag] = [{ type: 'string' }, { type: 'boolean', default: false }] as const
 const { values } = parseOptions(USAGE, {
-  options: { minutes: text, seed: text, only: text, part: text, dir: text, resume: flag, smoke: flag }
+  options: {
+    tier: text,
+    list: flag,
+    minutes: text,
+    seed: text,
+    only: text,
+    part: text,
+    dir: text,
+    resume: flag,
+    smoke: flag
+  }
 })
-const minutes = Number(values.minutes ?? DEFAULT_MINUTES)
-if (!(minutes > 0 && minutes <= 10_000)) exitWithUsage(USAGE, '--minutes must be above 0 and at most 10000')
 if (!/^\d{1,9}$/.test(values.seed ?? '1')) exitWithUsage(USAGE, '--seed must be an integer of at most 9 digits')
 if (values.resume && values.seed !== undefined) exitWithUsage(USAGE, '--resume keeps the seed of the last run')
 const [part = 0, partCount = 0] =
@@ -53,18 +66,30 @@ const [part = 0, partCount = 0] =
     .map(Number) ?? []
 if (!(part >= 1 && part <= partCount)) exitWithUsage(USAGE, '--part must be K/N with K from 1 to N, such as 2/3')
 
-const available = values.smoke ? smokeCampaigns(CAMPAIGNS) : CAMPAIGNS
+const { tier = 'all' } = values
+const dueCampaigns = (): Campaign[] => CAMPAIGNS.filter(campaign => isDue(ROOT, campaign))
+if (!['all', 'gate', 'due'].includes(tier)) exitWithUsage(USAGE, '--tier must be all, gate or due')
+if (values.smoke && tier !== 'all') exitWithUsage(USAGE, `--smoke is an option of all, not of ${tier}`)
+const ofTier = tier === 'gate' ? gateCampaigns(CAMPAIGNS) : tier === 'due' ? dueCampaigns() : CAMPAIGNS
+const available = values.smoke ? smokeCampaigns(ofTier) : ofTier
+const kind = values.smoke ? 'smoke' : tier
 const chosen = values.only?.split(',').flatMap(wanted => {
   const found = available.filter(({ name }) => `${name} `.startsWith(`${wanted} `))
-  return found.length > 0
-    ? found
-    : exitWithUsage(USAGE, `no campaign '${wanted}'${values.smoke ? ' with --smoke' : ''}`)
+  return found.length > 0 ? found : exitWithUsage(USAGE, `no campaign '${wanted}' in ${kind}`)
 })
 const campaigns = [...new Set(chosen ?? available)].filter((_, index) => index % partCount === part - 1)
+if (values.list || available.length === 0) {
+  const describe = ({ name, isAlone, inputs }: Campaign): string =>
+    `${name}: ${isAlone ? 'alone' : 'shares the machine'}${inputs ? `; inputs: ${inputs.join(' ')}` : ''}`
+  console.log(available.length === 0 ? 'no campaign is due' : campaigns.map(describe).join('\n'))
+  process.exit(0)
+}
 if (campaigns.length === 0) exitWithUsage(USAGE, `part ${values.part} has no campaign`)
-const directory = path.resolve(
-  values.dir ?? path.join(ROOT, 'node_modules/.cache', values.smoke ? 'streambus-smoke' : 'streambus-long')
-)
+// A slow machine needs more than the shortest runs, and seeds use the rest.
+const shortestMinutes = ofTier.reduce((sum, { seconds }) => sum + seconds, 0) / 60
+const minutes = Number(values.minutes ?? (tier === 'gate' ? GATE_MINUTES : Math.max(30, 2 * shortestMinutes)))
+if (!(minutes > 0 && minutes <= 10_000)) exitWithUsage(USAGE, '--minutes must be above 0 and at most 10000')
+const directory = path.resolve(values.dir ?? `${ROOT}/node_modules/.cache/streambus-${kind === 'all' ? 'long' : kind}`)
 const statePath = path.join(directory, 'results.json')
 const state = values.resume ? resumedState() : newState()
 const interrupted = new AbortController()
@@ -76,30 +101,29 @@ saveState()
 console.log(`${campaigns.length} campaigns with seed ${state.seed}; logs in ${directory}`)
 const schedule = { seed: state.seed, budgetSeconds: 60 * minutes, earlier: { ...state.results } }
 const host = { env: process.env, nowSeconds: () => performance.now() / 1_000, has, run, onResult }
-// Whole campaigns measure time and resources, so only the smoke runs share the machine.
-const lanes = Map.groupBy(campaigns, (_, index) => (values.smoke ? index % availableParallelism() : 0))
-await Promise.all([...lanes.values()].map(lane => runCampaigns({ ...schedule, campaigns: lane }, host)))
+await runCampaigns({ ...schedule, campaigns, lanes: Math.min(availableParallelism(), LANES_MAX) }, host)
 finish()
 
 function currentSources(): string | null {
   const git = (...args: string[]) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8', maxBuffer: 2 ** 30 })
   const commit = git('rev-parse', '--short=12', 'HEAD')
   if (commit.status !== 0) return null
-  const untracked = git('ls-files', '-z', '--others', '--exclude-standard').stdout.split('\0')
-  const added = untracked.filter(file => file !== '' && !path.join(ROOT, file).startsWith(directory + path.sep))
-  const changes = added.join() + git('hash-object', '--', ...added).stdout + git('diff', 'HEAD').stdout
-  return commit.stdout.trim() + (changes === '' ? '' : ` with changes ${hash('sha256', changes).slice(0, 8)}`)
+  const logs = directory.startsWith(ROOT + path.sep) ? [`:!${directory}`] : []
+  const paths = ['.', `:!${PASSED_FILE}`, ...logs]
+  const isChanged = git('status', '--porcelain', '--untracked-files=all', '--', ...paths).stdout !== ''
+  return commit.stdout.trim() + (isChanged ? ` with changes ${hashOf(ROOT, paths)?.slice(0, 8)}` : '')
 }
 
 function newState(): State {
   const seed = Number(values.seed ?? (values.smoke ? 1 : randomInt(1e6, 1e9)))
-  return { sources: currentSources(), isSmoke: values.smoke, seed, results: {} }
+  return { sources: currentSources(), isSmoke: values.smoke, tier, seed, results: {} }
 }
 
 function resumedState(): State {
   if (!fs.existsSync(statePath)) exitWithUsage(USAGE, `there is no run to resume in ${directory}`)
   const last = JSON.parse(fs.readFileSync(statePath, 'utf8')) as State
-  if (last.isSmoke !== values.smoke) exitWithUsage(USAGE, '--smoke must be as in the last run')
+  if (last.isSmoke !== values.smoke || last.tier !== tier)
+    exitWithUsage(USAGE, 'the tier and --smoke must be as in the last run')
   if (last.sources === null)
     exitWithUsage(USAGE, '--resume needs a Git checkout, to see that the sources are unchanged')
   if (last.sources !== currentSources()) exitWithUsage(USAGE, `the last run tested other sources: ${last.sources}`)
@@ -139,7 +163,9 @@ async function run(name: string, words: readonly string[], secondsMax: number): 
 function onResult(name: string, result: Result): void {
   state.results[name] = result
   saveState()
-  if (result.status !== 'not run') console.log(rowOf(name, result))
+  if (result.status === 'not run') return
+  console.log(rowOf(name, result))
+  recordRun(ROOT, campaigns.find(each => each.name === name) as Campaign, result.status === 'passed')
 }
 
 function finish(): never {
@@ -148,7 +174,12 @@ function finish(): never {
   const names = campaigns.map(({ name }) => name)
   const { line, exitCode } = summaryOf(names.map(resultOf))
   const scope = `${names.length} of ${CAMPAIGNS.length} campaigns${values.smoke ? ', a few seconds each' : ''}`
-  console.log(`\n── ${scope}; commit ${state.sources ?? 'unknown'}, seed ${state.seed}`)
-  console.log(`${names.map(name => rowOf(name, resultOf(name))).join('\n')}\n\nCampaigns: ${line}`)
+  console.log(`\n── ${tier}: ${scope}; commit ${state.sources ?? 'unknown'}, seed ${state.seed}`)
+  console.log(`${names.map(name => rowOf(name, resultOf(name))).join('\n')}\n`)
+  const due = values.smoke ? [] : dueCampaigns().map(({ name }) => name)
+  if (due.length > 0) console.log(`Due before a release (npm run test:long due): ${due.join(', ')}`)
+  console.log(
+    `Campaigns: ${line}, in ${(process.uptime() / 60).toFixed(1)} min${values.resume ? ' since the resume' : ''}`
+  )
   process.exit(exitCode)
 }

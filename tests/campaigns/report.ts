@@ -19,8 +19,7 @@ export function rowOf(name: string, { status, seconds, reason = '', words, skips
 export function summaryOf(results: readonly Result[]): { readonly line: string; readonly exitCode: number } {
   const count = (wanted: Result['status']): number => results.filter(({ status }) => status === wanted).length
   const counts = (['passed', 'failed', 'partial', 'not run'] as const).map(status => `${count(status)} ${status}`)
-  const minutes = results.reduce((sum, { seconds }) => sum + seconds, 0) / 60
-  const line = `${counts.join(', ')}, in ${minutes.toFixed(1)} min`
+  const line = counts.join(', ')
   if (count('failed') > 0) return { line, exitCode: 1 }
   return { line, exitCode: count('passed') < results.length ? 3 : 0 }
 }

@@ -1,4 +1,4 @@
-// Runs campaigns one after another, and shares a time budget among them.
+// Runs campaigns, and shares a time budget and the cores among them.
 import type { Campaign } from './campaigns.ts'
 
 /** A campaign has hung if it takes this many times its estimate, plus the time to download its clients. */
@@ -36,6 +36,8 @@ export interface Schedule {
   readonly campaigns: readonly Campaign[]
   readonly seed: number
   readonly budgetSeconds: number
+  /** How many campaigns run at once, unless they need the machine alone. */
+  readonly lanes: number
   /** The results of the run that is resumed, by name. */
   readonly earlier: Readonly<Record<string, Result>>
 }
@@ -46,14 +48,26 @@ export function smokeCampaigns(campaigns: readonly Campaign[]): Campaign[] {
     .filter(({ smoke, needs }) => smoke !== undefined || needs === undefined)
     .map(({ name, smoke, args = '', size }) => ({
       name,
-      args: smoke ?? args.replace('SIZE', `${size?.[0]}`),
+      args: smoke ?? args.replace('SIZE', `${sizeOf(size)}`),
       seconds: 0,
       optional: /./
     }))
 }
 
+/** The campaigns that are not periodic. Their sizes are fixed, so the gate checks the same on every machine. */
+export function gateCampaigns(campaigns: readonly Campaign[]): Campaign[] {
+  return campaigns
+    .filter(({ inputs }) => inputs === undefined)
+    .map(({ size, gateSeconds = 20, args = '', seconds, ...rest }) => ({
+      ...rest,
+      args: args.replace('SIZE', `${sizeOf(size, gateSeconds)}`),
+      seconds: size === undefined ? seconds : seconds + gateSeconds
+    }))
+}
+
 /** Reports a result for each campaign that has not passed earlier. */
-export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: Schedule, host: Host): Promise<void> {
+export async function runCampaigns(schedule: Schedule, host: Host): Promise<void> {
+  const { campaigns, seed, budgetSeconds, lanes, earlier } = schedule
   const endSeconds = host.nowSeconds() + budgetSeconds
   const pending: Campaign[] = []
   const skip = ({ name }: Campaign, reason: string, words = earlier[name]?.words): void => {
@@ -66,9 +80,14 @@ export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: 
     if (missing.length === 0) pending.push(campaign)
     else skip(campaign, `needs ${missing.join(', ').replaceAll('|', ' or ')}`)
   }
-  for (const [at, campaign] of pending.entries()) {
+  const alone = pending.filter(({ isAlone }) => isAlone)
+  // The longest go first, so that the lanes end together.
+  const sharing = pending.filter(({ isAlone }) => !isAlone).sort((a, b) => b.seconds - a.seconds)
+  const runLane = async (queue: Campaign[]): Promise<void> => {
+    const campaign = queue.shift()
+    if (campaign === undefined) return
     const leftSeconds = endSeconds - host.nowSeconds()
-    const extraSeconds = campaign.size === undefined ? 0 : spareSeconds(pending.slice(at), leftSeconds)
+    const extraSeconds = campaign.size === undefined ? 0 : spareSeconds([campaign, ...sharing, ...alone], leftSeconds)
     // A resumed campaign keeps its size, because a shorter run might not reach the seed that failed or hung.
     const last = earlier[campaign.name]
     const hangSeconds = DOWNLOAD_SECONDS + HANG_FACTOR * Math.max(campaign.seconds + extraSeconds, last?.seconds ?? 0)
@@ -83,7 +102,10 @@ export async function runCampaigns({ campaigns, seed, budgetSeconds, earlier }: 
     }
     if (campaign.seconds >= leftSeconds) skip(campaign, 'out of time')
     else await attempt(campaign, { prepare, hangSeconds, endSeconds }, host)
+    return runLane(queue)
   }
+  await Promise.all(Array.from({ length: lanes }, () => runLane(sharing)))
+  await runLane(alone)
 }
 
 /** The extra time per campaign that has a `size`. A third of the time is reserved, because estimates are rough. */
@@ -92,13 +114,16 @@ function spareSeconds(campaigns: readonly Campaign[], leftSeconds: number): numb
   return Math.max(0, leftSeconds / 1.5 - shortest) / campaigns.filter(({ size }) => size !== undefined).length
 }
 
+function sizeOf([min, perMinute]: Campaign['size'] = [0, 0], extraSeconds = 0): number {
+  return min + Math.floor((perMinute * extraSeconds) / 60)
+}
+
 function argsOf(
-  { name, args = '', size: [min, perMinute] = [0, 0] }: Campaign,
+  { name, args = '', size }: Campaign,
   { seed, extraSeconds }: { readonly seed: number; readonly extraSeconds: number },
   env: NodeJS.ProcessEnv
 ): string[] {
-  const size = min + Math.floor((perMinute * extraSeconds) / 60)
-  const line = `${name} ${args}`.replace(/\bSEED\b/, `${seed}`).replace(/\bSIZE\b/, `${size}`)
+  const line = `${name} ${args}`.replace(/\bSEED\b/, `${seed}`).replace(/\bSIZE\b/, `${sizeOf(size, extraSeconds)}`)
   return line
     .trim()
     .split(' ')
