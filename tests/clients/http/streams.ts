@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Page } from 'playwright-core'
+import { runningMs } from '../../../tools/wait.ts'
 import { type Gateway, type StoredRecord, signUrl } from './gateway-client.ts'
 import { UPSTREAM_HEADER } from './nginx.ts'
 import { callInPage } from './site.ts'
@@ -38,8 +39,8 @@ export class Stream {
 
   /** Waits until the stream has `count` records. Throws if it has ended for good; a timeout only ends the wait. */
   async hasReceived(count: number): Promise<boolean> {
-    const deadlineMs = performance.now() + CATCH_UP_MS_MAX
-    for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
+    const deadlineMs = runningMs() + CATCH_UP_MS_MAX
+    for (; runningMs() < deadlineMs; await sleep(POLL_MS)) {
       const failure = await this.#page.evaluate<string | null>(`${this.#state}.failure`)
       assert.equal(failure, null, `${this.name} has ended: ${failure}`)
       if ((await this.#page.evaluate<number>(`${this.#state}.records.length`)) >= count) return true

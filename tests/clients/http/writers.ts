@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededPrng } from '@streambus/testkit'
+import { runningMs } from '../../../tools/wait.ts'
 import { type Gateway, headersOf, type StoredRecord } from './gateway-client.ts'
 
 /** The key that a filtered stream follows. */
@@ -111,12 +112,12 @@ export class Writers {
   }
 
   async #send(post: Post, firstTimeoutMs: number): Promise<{ results: readonly Result[]; isRetry: boolean }> {
-    const deadlineMs = performance.now() + RETRY_MS_MAX
+    const deadlineMs = runningMs() + RETRY_MS_MAX
     for (let isRetry = false; ; isRetry = true) {
       const { status, text } = await this.#attempt(post, isRetry ? RESPONSE_MS_MAX : firstTimeoutMs)
       if (status === 200) return { results: (JSON.parse(text) as { records: Result[] }).records, isRetry }
       const failure = `${post.idempotencyKey} to ${post.topic} got ${status ?? 'no response'}: ${text}`
-      assert.ok(performance.now() < deadlineMs, `after ${RETRY_MS_MAX} ms of retries, ${failure}`)
+      assert.ok(runningMs() < deadlineMs, `after ${RETRY_MS_MAX} ms of retries, ${failure}`)
       if (status !== null && !RETRIABLE_STATUSES.has(status)) this.permanentErrors.push(failure)
       const cause = status === null ? 'no response' : `${status} ${/"error":"(\w+)"/.exec(text)?.[1] ?? 'of nginx'}`
       this.retriesByCause.set(cause, (this.retriesByCause.get(cause) ?? 0) + 1)

@@ -4,6 +4,7 @@ import { coordinatorOf, withClient } from '@streambus/client'
 import { offsetFetchApi, produceApi } from '@streambus/protocol'
 import { createTopics, SeededPrng } from '@streambus/testkit'
 import { type ClusterClient, parseBootstrap } from '@streambus/wire-client'
+import { runningMs } from '../../../tools/wait.ts'
 import type { LineProcess } from '../compat/groups/line-process.ts'
 import { CommittedReader, type CommittedRecord } from '../exactly-once/committed-reader.ts'
 import { Application, type Flow, PARTITION_COUNT } from './application.ts'
@@ -125,8 +126,8 @@ async function runScenario(
 async function verify(results: readonly ScenarioResult[], cluster: ClusterClient, topic: string): Promise<void> {
   const reader = new CommittedReader(cluster, topic, PARTITION_COUNT)
   const records: CommittedRecord[] = []
-  for (const untilMs = performance.now() + READ_MS_MAX; !reader.isAtEnd; records.push(...(await reader.read())))
-    if (performance.now() > untilMs) throw new Error(`a transaction hangs in ${topic}`)
+  for (const untilMs = runningMs() + READ_MS_MAX; !reader.isAtEnd; records.push(...(await reader.read())))
+    if (runningMs() > untilMs) throw new Error(`a transaction hangs in ${topic}`)
   const byScenario = Map.groupBy(records, ({ key }) => key)
   for (const { name, units, problems } of results)
     problems.push(...problemsOf(units, byScenario.get(name) ?? [], await groupOffset(cluster, name, topic)))
@@ -134,7 +135,7 @@ async function verify(results: readonly ScenarioResult[], cluster: ClusterClient
 
 async function groupOffset(cluster: ClusterClient, groupId: string, name: string): Promise<number> {
   const request = { groups: [{ groupId, topics: [{ name, partitionIndexes: [0] }] }], requireStable: true }
-  for (const untilMs = performance.now() + READ_MS_MAX; performance.now() < untilMs; await sleep(100)) {
+  for (const untilMs = runningMs() + READ_MS_MAX; runningMs() < untilMs; await sleep(100)) {
     const connection = await cluster.retry(() => coordinatorOf(cluster, groupId))
     const { groups } = await connection.send(offsetFetchApi, request, { version: 8 })
     const partition = groups[0]?.topics[0]?.partitions[0]

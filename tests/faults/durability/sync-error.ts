@@ -4,6 +4,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readBaseOffset, readLastOffset, walkBatches } from '@streambus/protocol/records'
 import { SeededPrng, type SpawnedBroker, tempDir } from '@streambus/testkit'
+import { runningMs } from '../../../tools/wait.ts'
 import { startBroker } from './broker.ts'
 import type { Cleanup } from './cleanup.ts'
 import { type Acknowledgement, earlyAcknowledgements, syncsAfterFailure } from './coverage.ts'
@@ -154,8 +155,8 @@ async function traceUntilEnd(run: {
   const strace = await Strace.attach(broker.pid, run.directory, injection)
   const endStrace = run.cleanup.add('strace', () => strace.end())
   load.gate.open()
-  const deadlineMs = performance.now() + (injection.isFatal ? END_MS_MAX : DELAYED_RUN_MS)
-  while (broker.isRunning && performance.now() < deadlineMs) await sleep(10)
+  const deadlineMs = runningMs() + (injection.isFatal ? END_MS_MAX : DELAYED_RUN_MS)
+  while (broker.isRunning && runningMs() < deadlineMs) await sleep(10)
   if (broker.isRunning && injection.isFatal) load.faults.add('broker', `was alive ${END_MS_MAX} ms later`)
   if (!broker.isRunning && !injection.isFatal) load.faults.add('broker', 'ended although its syncs were only slow')
   load.gate.close()

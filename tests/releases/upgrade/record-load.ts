@@ -1,6 +1,6 @@
 // Idempotent and transactional producers on topics with 1 to 5 replicas. Every replica is compared with the ledgers.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { until } from '../../../tools/wait.ts'
+import { runningMs, until } from '../../../tools/wait.ts'
 import { Admin, type NewTopic } from '../../faults/safety/admin.ts'
 import { PartitionLedger } from '../../faults/safety/ledger.ts'
 import { IdempotentProducer, TransactionalProducer } from '../../faults/safety/producers.ts'
@@ -102,13 +102,13 @@ export class RecordLoad {
 
   /** Checks every replica, and throws Violation on a mismatch. Resolves with the number of committed records. */
   async verify(): Promise<number> {
-    const deadlineMs = performance.now() + WAIT_MS_MAX
+    const deadlineMs = runningMs() + WAIT_MS_MAX
     for (const [ledger, ids] of this.#replicas) {
       for (const id of ids) {
         for (; ; await sleep(200)) {
           const violation = await verifyReplica(this.#session, ledger, id)
           if (violation === null) break
-          if (performance.now() > deadlineMs) throw violation
+          if (runningMs() > deadlineMs) throw violation
         }
       }
     }

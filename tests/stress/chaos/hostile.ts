@@ -1,6 +1,7 @@
 // Opens crowds of misbehaving connections, and measures how long other requests take meanwhile.
 import { once } from 'node:events'
 import net from 'node:net'
+import { runningMs } from '../../../tools/wait.ts'
 
 export interface Address {
   readonly host: string
@@ -49,9 +50,9 @@ export async function latencies(work: () => Promise<unknown>, until: Promise<unk
   const done = new AbortController()
   const ending = until.finally(() => done.abort())
   do {
-    const beganMs = performance.now()
+    const beganMs = runningMs()
     await work()
-    samples.push(performance.now() - beganMs)
+    samples.push(runningMs() - beganMs)
   } while (!done.signal.aborted)
   await ending
   return samples.sort((a, b) => a - b)

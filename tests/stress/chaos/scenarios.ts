@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SpawnedBroker } from '@streambus/testkit'
+import { runningMs } from '../../../tools/wait.ts'
 import { ControlClient } from '../fuzz/control.ts'
 import { type Address, Crowd, latencies } from './hostile.ts'
 
@@ -92,8 +93,8 @@ async function produceAndRead(control: ControlClient): Promise<void> {
 
 /** Retries, because the broker accepts new connections only after it has noticed the closed ones. */
 async function servesNewClient(address: Address): Promise<boolean> {
-  const deadlineMs = performance.now() + 5000
-  while (performance.now() < deadlineMs) {
+  const deadlineMs = runningMs() + 5000
+  while (runningMs() < deadlineMs) {
     const client = new ControlClient(address)
     try {
       await client.ping()

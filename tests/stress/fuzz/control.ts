@@ -10,6 +10,7 @@ import {
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Connection } from '@streambus/wire-client'
+import { runningMs } from '../../../tools/wait.ts'
 
 const PARTITIONS = 2
 const RECORDS = 50
@@ -35,7 +36,11 @@ export class ControlClient {
 
   async #connect(): Promise<Connection> {
     if (this.#connection?.isOpen !== true) {
-      this.#connection = await Connection.open({ address: this.#address, clientId: 'control', requestTimeoutMs: 5000 })
+      this.#connection = await Connection.open({
+        address: this.#address,
+        clientId: 'control',
+        requestTimeoutMs: 60_000
+      })
     }
     return this.#connection
   }
@@ -88,9 +93,9 @@ export class ControlClient {
 
   /** Milliseconds that a fetch took. */
   async ping(): Promise<number> {
-    const beganMs = performance.now()
+    const beganMs = runningMs()
     await this.#records()
-    return performance.now() - beganMs
+    return runningMs() - beganMs
   }
 
   async #records(): Promise<Buffer> {

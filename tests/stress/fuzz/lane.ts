@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { apiVersionsApi, encodeRequestFrame, Framer } from '@streambus/protocol'
+import { withTimeout } from '../../../tools/wait.ts'
 
 export type Outcome = 'answered' | 'closed' | 'hung' | 'refused'
 
@@ -47,14 +48,12 @@ export class Lane {
     const socket = this.#socket ?? (await this.#connect())
     if (socket === null) return 'refused'
     const { promise, resolve } = Promise.withResolvers<Outcome>()
-    const timer = setTimeout(() => resolve('hung'), this.#waitMs)
     this.#settle = resolve
     this.#responseIds = []
     socket.write(bytes)
     if (isOpenEnded) socket.end()
     else socket.write(PING)
-    const outcome = await promise
-    clearTimeout(timer)
+    const outcome = await withTimeout(promise, 'a response', this.#waitMs).catch((): Outcome => 'hung')
     this.#settle = null
     if (outcome !== 'answered' || isOpenEnded) this.close()
     return outcome
@@ -68,7 +67,7 @@ export class Lane {
   async #connect(): Promise<net.Socket | null> {
     const socket = net.connect(this.#address)
     try {
-      await once(socket, 'connect', { signal: AbortSignal.timeout(this.#waitMs) })
+      await withTimeout(once(socket, 'connect'), 'a connection', this.#waitMs)
     } catch {
       socket.destroy()
       return null

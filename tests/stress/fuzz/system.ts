@@ -1,5 +1,6 @@
 // Starts the broker for a fuzz test, measures its live heap and collects the bugs that it logs.
 import { SpawnedBroker, type SpawnOptions } from '@streambus/testkit'
+import { runningMs } from '../../../tools/wait.ts'
 
 const PROBE = new URL('./heap-probe.mjs', import.meta.url).href
 const HEAP_REPORT_MS_MAX = 60_000
@@ -71,8 +72,8 @@ export class ProbedBroker {
   async liveBytes(): Promise<number> {
     const before = this.#output.reports
     process.kill(this.broker.pid, 'SIGUSR2')
-    const deadlineMs = performance.now() + HEAP_REPORT_MS_MAX
-    while (performance.now() < deadlineMs) {
+    const deadlineMs = runningMs() + HEAP_REPORT_MS_MAX
+    while (runningMs() < deadlineMs) {
       if (this.#output.reports > before) return this.#output.liveBytes
       await new Promise(resolve => setTimeout(resolve, 10))
     }
