@@ -1,4 +1,4 @@
-# Runs `npm test` and `npm run test:full` from a fresh clone on every supported platform, in its default shell.
+# Runs `.ci/run` from a fresh clone on every supported platform.
 name: test
 
 on:
@@ -20,7 +20,7 @@ jobs:
       matrix:
         os: [ubuntu-latest, ubuntu-24.04-arm, macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
       # This Node only runs npm. The tests run on the one that tools/setup.mjs installs.
@@ -28,5 +28,5 @@ jobs:
         with:
           node-version: 22
           cache: npm
-      - run: npm test
-      - run: npm run test:full
+      - run: .ci/run
+        shell: bash

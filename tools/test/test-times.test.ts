@@ -1,12 +1,25 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { SLOW_TESTS, updatedTimes } from '../test-times.ts'
+import { BUDGET_SECONDS, SLOW_TESTS, totalSeconds, unrecordedFiles, updatedTimes } from '../test-times.ts'
 
 const ROOT = path.join(import.meta.dirname, '../..')
 
 test('each recorded file exists', () => {
   expect(Object.keys(SLOW_TESTS).filter(file => !fs.existsSync(path.join(ROOT, file)))).toEqual([])
+})
+
+test('the slow tests stay within the budget of CI: a new one must replace or shorten another', () => {
+  expect(totalSeconds(SLOW_TESTS)).toBeLessThanOrEqual(BUDGET_SECONDS)
+})
+
+test.each([200, 9_000])('a machine that needs %i ms for a recorded second finds the same slow file', ms => {
+  const recorded = Object.fromEntries(Array.from({ length: 30 }, (_, index) => [`file${index}`, 10]))
+  const actual = Object.entries({ ...recorded, file0: 13, quick: 1, added: 40 })
+  const files = Object.fromEntries(actual.map(([file, seconds]) => [file, { duration: seconds * ms, lastRun: 1 }]))
+  const results = { projects: { slow: { files } } }
+  expect(updatedTimes(recorded, results)).toEqual({ ...recorded, added: 40 })
+  expect(unrecordedFiles(recorded, results)).toEqual(['added takes 40 s, and 0 s are recorded'])
 })
 
 test('npm test runs test files of every package', () => {
