@@ -109,7 +109,10 @@ export function manifestDigest(): string {
   return `${createHash('sha256').update(content).digest('hex')}\n`
 }
 
-if (import.meta.main) {
+const isCurrent = (): boolean => fs.readFileSync(path.join(REPOSITORY, DIGEST_FILE), 'utf8') === manifestDigest()
+
+// With --if-stale, `npm run generate` needs Helm only after a change to the chart.
+if (import.meta.main && !(process.argv.includes('--if-stale') && isCurrent())) {
   for (const [file, text] of renderManifests()) fs.writeFileSync(path.join(REPOSITORY, file), text)
   fs.writeFileSync(path.join(REPOSITORY, DIGEST_FILE), manifestDigest())
 }

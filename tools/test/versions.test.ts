@@ -1,4 +1,5 @@
 // All files agree on the version, and the documentation never identifies a release by a commit hash.
+import fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { readTexts } from '../tidy.ts'
@@ -24,6 +25,12 @@ test.for<readonly [string, RegExp, RegExp]>([
   const found = matches(files, pattern)
   expect(found).not.toEqual([])
   expect(found.filter(match => !match.endsWith(version))).toEqual([])
+})
+
+test('every locked package has an integrity hash', () => {
+  const { packages } = JSON.parse(fs.readFileSync(new URL('../../package-lock.json', import.meta.url), 'utf8'))
+  const downloaded = Object.keys(packages).filter(name => name.includes('node_modules/') && !packages[name].link)
+  expect(downloaded.filter(name => !packages[name].integrity?.startsWith('sha512-'))).toEqual([])
 })
 
 test('the newest release in the changelog is the version of package.json', () => {
