@@ -76,6 +76,7 @@ const UNWANTED: readonly { readonly pattern: RegExp; readonly message: string }[
     pattern: /expect\(.*(cpuUsage|(performance|Date)\.now\(\) -).*toBeLessThan/,
     message: 'speed depends on the load of the machine: count the work, or measure it in bench/'
   },
+  { pattern: /\bvi\.wait(For|Until)\b/, message: 'its default timeout is 1 s: use expect.poll' },
   { pattern: /biome-ignore/, message: 'biome-ignore is not allowed' },
   {
     pattern: /\/[/*].*\b(TODO|FIXME|XXX|HACK)\b/,

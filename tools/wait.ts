@@ -24,14 +24,14 @@ export function runningMs(): number {
 }
 
 /** Repeats `check` until it does not throw. After `timeoutMs`, rejects with its last error. */
-export async function eventually(check: () => void | Promise<void>, timeoutMs = 10_000): Promise<void> {
+export async function eventually<T>(check: () => T | Promise<T>, timeoutMs = 10_000, intervalMs = 20): Promise<T> {
   const deadlineMs = runningMs() + timeoutMs
   for (;;) {
     try {
       return await check()
     } catch (error) {
       if (runningMs() > deadlineMs) throw error
-      await sleep(20)
+      await sleep(intervalMs)
     }
   }
 }

@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { NO_PYTHON_CLIENTS, pythonWithClients } from '../clients/compat/groups/python-clients.ts'
-import { installed, isOnPath, step } from './installed.ts'
+import { installed, isOnPath, step, withLock } from './installed.ts'
 
 /** Resolves with the command without the program's arguments, or with the reason why it cannot run here. */
 export type ClientCommand = () => Promise<readonly string[] | string>
@@ -51,7 +51,9 @@ export async function goCommand(file: string, packages: readonly string[]): Prom
     fs.writeFileSync(path.join(directory, 'go.mod'), `module streambus.test/${name}\n\ngo 1.26\n`)
     await step('go', '-C', directory, 'get', ...packages)
   })
-  fs.copyFileSync(file, path.join(home, 'main.go'))
-  await step('go', '-C', home, 'build', '-mod=mod', '-o', name, '.')
+  await withLock(home, async () => {
+    fs.copyFileSync(file, path.join(home, 'main.go'))
+    await step('go', '-C', home, 'build', '-mod=mod', '-o', name, '.')
+  })
   return [path.join(home, name)]
 }

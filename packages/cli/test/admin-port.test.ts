@@ -1,6 +1,5 @@
-import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
-import { startBroker, startCluster, type TestBroker } from '@streambus/testkit'
+import { freePort, startBroker, startCluster, type TestBroker } from '@streambus/testkit'
 import { formatAddress } from '@streambus/wire-client'
 import { afterEach, describe, expect, it } from 'vitest'
 import { adminAddress, findAdminPort } from '../src/admin-port.ts'
@@ -24,19 +23,9 @@ function send(bootstrap: string, ...args: string[]): Promise<Outcome> {
   return run([...args, '-b', bootstrap], { env: { STREAMBUS_ADMIN: '' } })
 }
 
-/** Starts a broker on a preselected admin port. Retries with another port if it was taken in the meantime. */
 async function brokerOnKnownAdminPort(): Promise<{ readonly broker: TestBroker; readonly port: number }> {
-  for (;;) {
-    const server = net.createServer()
-    await new Promise<void>(resolve => void server.listen(0, '127.0.0.1', resolve))
-    const { port } = server.address() as net.AddressInfo
-    await new Promise(resolve => void server.close(resolve))
-    try {
-      return { broker: await brokerWith(`127.0.0.1:${port}`), port }
-    } catch (error) {
-      if (!String(error).includes('EADDRINUSE')) throw error
-    }
-  }
+  const port = await freePort()
+  return { broker: await brokerWith(`127.0.0.1:${port}`), port }
 }
 
 describe('--admin', () => {

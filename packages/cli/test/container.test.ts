@@ -3,6 +3,7 @@ import http from 'node:http'
 import net from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
+import { freePort } from '@streambus/testkit'
 import { afterEach, expect, test } from 'vitest'
 import { configOf, isHealthy } from '../src/container.ts'
 
@@ -37,8 +38,8 @@ test('reads the settings of a broker that joins a cluster, also with --secure', 
 
 test('without an admin port, a broker is healthy while it accepts connections', async () => {
   const server = net.createServer(socket => socket.destroy())
-  await new Promise<void>(resolve => server.listen({ host: '127.0.0.1', port: 0 }, resolve))
-  const { port } = server.address() as net.AddressInfo
+  const port = await freePort()
+  await new Promise<void>(resolve => server.listen({ host: '127.0.0.1', port }, resolve))
   const config = await configOf(['start', '--listeners', `:${port}`, '--admin-listener', 'none'], {})
   expect(await isHealthy(config, 'live')).toBe(true)
   await new Promise(resolve => server.close(resolve))

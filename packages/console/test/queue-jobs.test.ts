@@ -1,6 +1,6 @@
 // Jobs and schedules in the CLI and the console, through a broker that has none of their data.
 import { Queue, RejectError } from '@streambus/client/queue'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { AdminClient, AUTHORIZER, cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
 
@@ -19,7 +19,7 @@ beforeAll(async () => {
   queue = new Queue('triple', { bootstrap: fixture.emptyBroker.bootstrap, group: 'mail' })
   for (const id of ['dead-1', 'dead-2', 'reused']) await queue.add('bad', { id })
   const worker = queue.work(() => Promise.reject(new RejectError(MARKUP)), { onFailed() {} })
-  await vi.waitUntil(async () => Object.values(await queue.counts()).every(count => count === 0), 30_000)
+  await expect.poll(async () => Object.values(await queue.counts()).every(count => count === 0)).toBe(true)
   await worker.close()
 })
 

@@ -1,7 +1,7 @@
 // The admin API, the CLI and the console report tiered storage through a broker that has none of the data.
 import { pathToFileURL } from 'node:url'
 import { startBroker, tempDir } from '@streambus/testkit'
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { AUTHORIZER, cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
 
@@ -21,13 +21,15 @@ beforeAll(async () => {
     'log.retention.check.interval.ms': 200
   })
   await streambus('config set topic double remote.storage.enable=true local.retention.ms=1 segment.ms=100')
-  await vi.waitUntil(async () => {
-    await streambus('produce double --partition 1', 'a record\n')
-    const { partitions } = await json('/api/v1/topics/double')
-    const { remote_storage: status } = await json('/api/v1/remote-storage')
-    const isUsable = status.brokers.every(({ state }: { state: string }) => state === 'usable')
-    return isUsable && status.backup.last_cut_at !== null && partitions[1].log?.remote?.local_start_offset > 0
-  }, POLL)
+  await expect
+    .poll(async () => {
+      await streambus('produce double --partition 1', 'a record\n')
+      const { partitions } = await json('/api/v1/topics/double')
+      const { remote_storage: status } = await json('/api/v1/remote-storage')
+      const isUsable = status.brokers.every(({ state }: { state: string }) => state === 'usable')
+      return isUsable && status.backup.last_cut_at !== null && partitions[1].log?.remote?.local_start_offset > 0
+    }, POLL)
+    .toBe(true)
 }, 60_000)
 
 afterAll(async () => {

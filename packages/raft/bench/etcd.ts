@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import http2 from 'node:http2'
 import path from 'node:path'
-import { freePorts } from '../example/ports.ts'
+import { freePort } from '@streambus/base/free-port'
 import type { Contender } from './contender.ts'
 
 const NAMES = ['a', 'b', 'c'] as const
@@ -75,7 +75,7 @@ export class EtcdCluster implements Contender {
   }
 
   static async start(binary: string, directory: string): Promise<EtcdCluster> {
-    const cluster = new EtcdCluster(binary, directory, await freePorts(6))
+    const cluster = new EtcdCluster(binary, directory, await Promise.all(Array.from({ length: 6 }, () => freePort())))
     for (const i of NAMES.keys()) cluster.startProcess(i)
     return cluster
   }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from './ports.ts'
+import { freePort } from '@streambus/base/free-port'
 
 const SERVER = fileURLToPath(new URL('./server.ts', import.meta.url))
 const NAMES = ['a', 'b', 'c'] as const
@@ -73,7 +73,8 @@ export class ExampleCluster {
   }
 
   static async start(directory: string): Promise<ExampleCluster> {
-    const cluster = new ExampleCluster(directory, await freePorts(2 * NAMES.length))
+    const ports = await Promise.all(Array.from({ length: 2 * NAMES.length }, () => freePort()))
+    const cluster = new ExampleCluster(directory, ports)
     for (const i of NAMES.keys()) cluster.startProcess(i)
     return cluster
   }

@@ -10,7 +10,7 @@ import {
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBroker, type TestBroker } from '../src/start-broker.ts'
 
 const USERS = 'user_admin="a" user_ann="b" user_bob="c"'
@@ -94,7 +94,7 @@ test('a regex subscription matches only the topics that the member may describe'
     memberState = { ...memberState, memberEpoch }
     return assignment?.topicPartitions.map(({ topicId }) => nameOf(topicId)) ?? []
   }
-  await vi.waitFor(async () => expect(await seen()).toEqual(['orders-open']), 20_000)
+  await expect.poll(() => seen()).toEqual(['orders-open'])
 })
 
 test('a quota for one user slows that user only', async () => {

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { tempDir } from '@streambus/testkit'
-import { expect, vi } from 'vitest'
+import { expect } from 'vitest'
 import { run } from './cli.ts'
 
 const LISTEN_STATE = '0A'
@@ -46,7 +46,7 @@ export async function checkedPorts(command: string, defaults: string, isSecure: 
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => (output += String(chunk)))
   try {
-    await vi.waitUntil(() => child.exitCode !== null || output.includes('"event":"broker_started"'), 120_000)
+    await expect.poll(() => child.exitCode !== null || output.includes('"event":"broker_started"')).toBe(true)
     expect(child.exitCode, output).toBeNull()
     const lines = output.split('\n').filter(line => line.includes('"event":"port_open"'))
     const listed = lines.map(line => JSON.parse(line) as Listed)

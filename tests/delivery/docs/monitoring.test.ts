@@ -1,12 +1,14 @@
 // Checks docs/MONITORING.md and the Prometheus examples of other pages against a broker, promtool and amtool.
+
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { catalogue, type Definition } from '@streambus/metrics'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { runCommand } from '../../../tools/drill/run-cli.ts'
+import { eventually } from '../../../tools/wait.ts'
 import { hasAmtool, hasPromtool, run } from '../../monitoring/alerts/debian-tools.ts'
 import { starterRules } from '../../monitoring/alerts/shipped.ts'
 import { blocksOf, rowsBelow } from './markdown.ts'
@@ -123,6 +125,6 @@ describe('the admin port responds as documented', () => {
       expect(series.length).toBeGreaterThan(1)
       expect(await linesOf('/metrics')).toEqual(expect.arrayContaining(series))
     }
-    for (const [, route = ''] of commands) await vi.waitFor(() => compare(route), { timeout: 60_000, interval: 500 })
+    for (const [, route = ''] of commands) await eventually(() => compare(route), 60_000, 500)
   })
 })

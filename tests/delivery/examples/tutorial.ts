@@ -1,9 +1,9 @@
 // Follows docs/TUTORIAL.md in a fresh copy of the repository, and compares each output and finding with the page.
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
-import net from 'node:net'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { isPortFree } from '@streambus/base/free-port'
 import { committedFiles } from '../../../tools/tidy.ts'
 import { eventually } from '../../../tools/wait.ts'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
@@ -52,15 +52,8 @@ export async function tutorial({ directory, cleanup, ports = PORTS }: TutorialOp
 
 async function findObstacle(ports: readonly number[]): Promise<string | null> {
   if (!(await hasTerminals())) return 'it needs Linux and the program "script"'
-  for (const port of ports) if (!(await isFree(port))) return `port ${port} is in use`
+  for (const port of ports) if (!(await isPortFree(port))) return `port ${port} is in use`
   return null
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise(resolve => {
-    const server = net.createServer().once('error', () => resolve(false))
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
-  })
 }
 
 /** The environment of a new terminal: without StreamBus settings, and without what `npm run` has added. */

@@ -1,10 +1,12 @@
 // Creates an empty project in which StreamBus is installed, and runs commands in it.
+
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
 import { environmentOf } from '@streambus/testkit'
 import { npmCommand } from '../../../tools/npm-run.ts'
+import { tryLock } from '../../support/installed.ts'
 
 const STEP_MS_MAX = 900_000
 
@@ -23,8 +25,15 @@ export function createProject(folder: string, node: string = process.execPath): 
 /** Runs `npm pack` on a folder. Returns the path of the tarball in `target`. */
 export function pack(folder: string, target: string): string {
   const args = ['pack', '--silent', '--pack-destination', target]
-  const output = execFileSync(...npmCommand(args), { cwd: folder, encoding: 'utf8', stdio: 'pipe' })
-  return path.join(target, output.trim().split('\n').at(-1) ?? '')
+  // Packing deletes and rebuilds the clone's dist folder.
+  let lock = tryLock('streambus-pack')
+  while (lock === null) lock = tryLock('streambus-pack')
+  try {
+    const output = execFileSync(...npmCommand(args), { cwd: folder, encoding: 'utf8', stdio: 'pipe' })
+    return path.join(target, output.trim().split('\n').at(-1) ?? '')
+  } finally {
+    lock.release()
+  }
 }
 
 /** Drops this clone's variables, and keeps all caches except npm's inside the project's folder. */

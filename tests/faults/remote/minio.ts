@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { type AddressInfo, createServer } from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
+import { freePort } from '@streambus/base/free-port'
 import aws4 from 'aws4'
 import { eventually } from '../../../tools/wait.ts'
 
@@ -101,12 +101,4 @@ async function createBucket(host: string, region: string, credentials: aws4.Cred
     headers: headers as Record<string, string>
   })
   if (!response.ok) throw new Error(`MinIO did not create the bucket: ${await response.text()}`)
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
 }

@@ -4,13 +4,14 @@ import type { AddressInfo } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { makeCertificate } from '@streambus/base/certificates'
 import { startBroker, type TestBroker } from '@streambus/testkit'
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { missingOption } from '../../../tools/drill/needs.ts'
 import { playDrill } from '../../../tools/drill/play.ts'
 import { DrillError, type Scenario, untilAborted } from '../../../tools/drill/scenario.ts'
 import { scenarios } from '../../../tools/drill/scenarios.ts'
 import { suppressWarnings } from '../../../tools/drill/warnings.ts'
 import { watchAlerts } from '../../../tools/drill/watch.ts'
+import { eventually } from '../../../tools/wait.ts'
 
 const SCRIPT = fileURLToPath(new URL('../../../tools/alert-drill.ts', import.meta.url))
 const WAIT = { timeout: 120_000, interval: 100 }
@@ -40,7 +41,7 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
     const stage = { bootstrap, adminUrl, pid: null, fill: null, signal: end.signal, say() {} }
     const playing = scenario.run(stage)
     try {
-      await Promise.race([playing, vi.waitFor(check, WAIT)])
+      await Promise.race([playing, eventually(check, WAIT.timeout, WAIT.interval)])
     } finally {
       end.abort()
       await playing
@@ -91,7 +92,7 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
       expect(await total('streambus_connections_active{')).toBe(40)
       expect(await total('streambus_connections_rejected_total{')).toBeGreaterThan(3)
     })
-    await vi.waitFor(async () => expect(await total('streambus_connections_active{')).toBe(0), WAIT)
+    await expect.poll(() => total('streambus_connections_active{'), WAIT).toBe(0)
   })
 
   test('wrong-passwords, at a listener that asks for one', async () => {
@@ -111,9 +112,13 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
     })
     const running = run({ ...stage, bootstrap: secured.bootstrap })
     const failures = /^streambus_authentication_failures_total (\S+)$/m
-    await vi.waitFor(async () => {
-      expect(Number(failures.exec(await secured.registry.metrics())?.[1])).toBeGreaterThan(10)
-    }, WAIT)
+    await eventually(
+      async () => {
+        expect(Number(failures.exec(await secured.registry.metrics())?.[1])).toBeGreaterThan(10)
+      },
+      WAIT.timeout,
+      WAIT.interval
+    )
     end.abort()
     await running
     await secured.stop()

@@ -15,12 +15,20 @@ export { isIgnoredSetting } from './ignored-dynamic.ts'
 export { holdsKafkaData } from './kafka-image/data-directory.ts'
 export { isSecret } from './kafka-settings.ts'
 export { NO_DYNAMIC_SETTINGS, resolveListener } from './listener-settings.ts'
-export { type Address, type ListenerAddress, localUrlOf } from './listeners.ts'
+export {
+  type Address,
+  controllerListeners,
+  type ListenerAddress,
+  localUrlOf,
+  parseListener,
+  withListenerPort
+} from './listeners.ts'
 export { type Config, type ConfigInput, loadConfig } from './load.ts'
 export { RECORD_SETTINGS } from './mirrored-settings.ts'
 export { patternOfSetting } from './name-pattern.ts'
 export { readProperties } from './read-properties.ts'
 export { type ReferenceRow, type SettingsReference, settingsReference } from './reference.ts'
+export { splitList } from './setting.ts'
 export { superUsersOf } from './settings/access.ts'
 export { type StartInput, startConfig } from './start-config.ts'
 export { didYouMean } from './suggest.ts'

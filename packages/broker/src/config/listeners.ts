@@ -31,6 +31,18 @@ export function parseAddress(text: string): Address | null {
   return { host: host === '*' ? '' : host, port: Number(port) }
 }
 
+/** Parses `NAME://address`, or an address alone. The scheme of an HTTP listener is returned as its name. */
+export function parseListener(text: string): ListenerAddress | null {
+  const [, name = 'PLAINTEXT', hostAndPort = text] = NAMED_ADDRESS.exec(text) ?? []
+  const address = parseAddress(hostAndPort)
+  return address && { name: name.toUpperCase(), ...address }
+}
+
+/** Replaces the port in a text that `parseListener` accepts. */
+export function withListenerPort(text: string, port: number): string {
+  return text.replace(/\d+\/?$/, String(port))
+}
+
 export interface ListenerSettings {
   readonly listeners: readonly string[]
   readonly 'advertised.listeners': readonly string[]
@@ -124,16 +136,14 @@ function advertisedFor(listener: ListenerAddress, advertised: readonly ListenerA
 function parseAll(setting: string, texts: readonly string[], problems: string[]): ListenerAddress[] {
   const listeners: ListenerAddress[] = []
   for (const text of texts) {
-    const [, name = 'PLAINTEXT', hostAndPort = text] = NAMED_ADDRESS.exec(text) ?? []
-    const address = parseAddress(hostAndPort)
-    const listenerName = name.toUpperCase()
+    const address = parseListener(text)
     if (address === null) {
       problems.push(
         `${setting} has "${text}": must be NAME://host:port, such as PLAINTEXT://127.0.0.1:9092; port 0 … 65535`
       )
-    } else if (listeners.some(listener => listener.name === listenerName)) {
-      problems.push(`${setting} has ${listenerName} twice: give each listener a unique name`)
-    } else listeners.push({ name: listenerName, ...address })
+    } else if (listeners.some(listener => listener.name === address.name)) {
+      problems.push(`${setting} has ${address.name} twice: give each listener a unique name`)
+    } else listeners.push(address)
   }
   return listeners
 }

@@ -1,9 +1,11 @@
 // How brokers form a cluster: with a seed address or with Kafka's voter list, and which settings are rejected.
+
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { describeQuorumApi } from '@streambus/protocol'
 import { freePort, MemoryDisk, startBroker, type TestBroker } from '@streambus/testkit'
 import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
 import { afterEach, expect, test, vi } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 import { identified, loadConfig, SILENT_LOG } from '../../src/index.ts'
 
 const LIMIT_MS = 120_000
@@ -49,7 +51,7 @@ test('two brokers that join concurrently get distinct ids, and an id in use is r
   const first = await start({ 'cluster.listener': seed })
   const join = { 'cluster.join': seed }
   await Promise.all([start({ 'cluster.listener': second, ...join }), start({ 'cluster.listener': third, ...join })])
-  await vi.waitFor(async () => expect((await clusterOf(first)).brokers).toEqual([0, 1, 2]), { timeout: 20_000 })
+  await expect.poll(async () => (await clusterOf(first)).brokers).toEqual([0, 1, 2])
   const taken = start({ 'node.id': '1', 'cluster.listener': await place(), ...join })
   await expect(taken).rejects.toThrow(
     'broker 1 is already registered with another log directory: choose another node.id, or leave it unset'
@@ -60,7 +62,7 @@ test('a cluster member without an inter-broker listener reports the error', { ti
   const [seed, disk] = [await place(), new MemoryDisk()]
   await start({ 'cluster.listener': seed })
   const second = await start({ 'cluster.listener': await place(), 'cluster.join': seed }, disk)
-  await vi.waitFor(async () => expect((await clusterOf(second)).brokers).toEqual([0, 1]), { timeout: 20_000 })
+  await expect.poll(async () => (await clusterOf(second)).brokers).toEqual([0, 1])
   await second.stop()
   running.delete(second)
   await expect(start({ 'node.id': '1', 'cluster.listener': 'none' }, disk)).rejects.toThrow(
@@ -83,11 +85,9 @@ test("Kafka's settings bootstrap one cluster, and let a broker that has lost its
   })
   const [first, second] = await Promise.all([1, 2, 3].map(id => start(config(id))))
   const { id } = await clusterOf(second as TestBroker)
-  await vi.waitFor(async () => expect((await clusterOf(second as TestBroker)).brokers).toEqual([1, 2, 3]), {
-    timeout: 20_000
-  })
+  await expect.poll(async () => (await clusterOf(second as TestBroker)).brokers).toEqual([1, 2, 3])
   // A quorum of two voters tolerates no failure.
-  await vi.waitFor(async () => expect((await votersOf(second as TestBroker)).length).toBe(3), { timeout: 20_000 })
+  await expect.poll(async () => (await votersOf(second as TestBroker)).length).toBe(3)
   // This broker would bootstrap a cluster if there were none.
   await (first as TestBroker).kill()
   expect((await clusterOf(await start(config(1)))).id).toBe(id)
@@ -128,7 +128,7 @@ test('brokers that all have other addresses after a stop find each other again',
   }
   const before = await startAll()
   const { id } = await clusterOf(before[0] as TestBroker)
-  await vi.waitFor(async () => expect((await votersOf(before[0] as TestBroker)).length).toBe(3), { timeout: 20_000 })
+  await expect.poll(async () => (await votersOf(before[0] as TestBroker)).length).toBe(3)
   await Promise.all(before.map(broker => broker.kill()))
   const [first] = await startAll()
   expect((await clusterOf(first as TestBroker)).id).toBe(id)
@@ -164,7 +164,7 @@ test('bootstrap servers that name only the first node give one cluster', { timeo
   const quorum = { 'controller.quorum.bootstrap.servers': places[0] as string }
   const brokers = await Promise.all(places.map((own, i) => start(kafkaNode(i + 1, own, quorum))))
   for (const broker of brokers) {
-    await vi.waitFor(async () => expect((await clusterOf(broker)).brokers).toEqual([1, 2, 3]), { timeout: 20_000 })
+    await expect.poll(async () => (await clusterOf(broker)).brokers).toEqual([1, 2, 3])
   }
 })
 
@@ -182,7 +182,7 @@ test('voters move to a rack that had none', { timeout: LIMIT_MS }, async () => {
     start({ 'cluster.listener': await place(), 'cluster.join': seed, 'broker.rack': rack })
   const voterIds = async () => new Set((await votersOf(first)).map(({ replicaId }) => replicaId))
   const votersBecome = (ids: readonly number[]) =>
-    vi.waitFor(async () => expect(await voterIds()).toEqual(new Set(ids)), { timeout: 20_000 })
+    eventually(async () => expect(await voterIds()).toEqual(new Set(ids)), 20_000)
   await join('a')
   await join('b')
   await votersBecome([0, 1, 2])
@@ -222,7 +222,7 @@ test('a broker in this process stops and reports it when it forms a second clust
   const first = await start(config)
   const second = await start({ 'cluster.listener': await place(), 'cluster.join': config['cluster.listener'] })
   // The first broker's address is stored shortly after the join.
-  await vi.waitFor(() => expect(second.broker.parts!.quorum.members[0]?.address).not.toBe(''), { timeout: 20_000 })
+  await expect.poll(() => second.broker.parts!.quorum.members[0]?.address).not.toBe('')
   await second.kill()
   await first.kill()
   const onFatal = vi.fn()
@@ -230,7 +230,7 @@ test('a broker in this process stops and reports it when it forms a second clust
   running.add(replaced)
   // The second broker connects to the replaced first broker, and never finds its own controller.
   second.start().catch(() => {})
-  await vi.waitFor(() => expect(String(onFatal.mock.lastCall)).toContain('a cluster of its own'), { timeout: 10_000 })
+  await expect.poll(() => String(onFatal.mock.lastCall)).toContain('a cluster of its own')
   expect(replaced.isRunning).toBe(false)
 })
 

@@ -1,6 +1,6 @@
 import { startCluster } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 
 const NAME = 'min.insync.replicas'
 const TOPIC_RESOURCE = 2
@@ -36,7 +36,7 @@ test('leaders enforce the computed minimum after AlterConfigs, and cap an explic
     await cluster.brokers[4]?.stop()
     await cluster.brokers[3]?.stop()
     const isr = async () => (await admin.fetchTopicMetadata({ topics: ['altered'] })).topics[0]?.partitions[0]?.isr
-    await vi.waitFor(async () => expect(await isr()).toEqual([1]), { timeout: 60_000 })
+    await expect.poll(() => isr()).toEqual([1])
     const write = (topic: string, acks: number) => producer.send({ topic, acks, messages: [{ value: 'x' }] })
     await expect(write('altered', -1)).rejects.toThrow(/fewer in-sync replicas than required/)
     // The rejected record was not appended.

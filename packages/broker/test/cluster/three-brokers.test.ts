@@ -1,6 +1,7 @@
 import { freePort, SpawnedBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 
 const TOPIC = 'replicated'
 const brokers: SpawnedBroker[] = []
@@ -46,7 +47,7 @@ test('acknowledged records survive the failure of the leader, which then returns
   await write(100)
   expect((await readMetadata())?.leader).not.toBe(before?.leader)
   await leader.start()
-  await vi.waitFor(async () => expect((await readMetadata())?.isr).toHaveLength(3), { timeout: 120_000, interval: 100 })
+  await expect.poll(async () => (await readMetadata())?.isr).toHaveLength(3)
   await producer.disconnect()
   await admin.disconnect()
   const values: string[] = []
@@ -54,7 +55,7 @@ test('acknowledged records survive the failure of the leader, which then returns
   await consumer.connect()
   await consumer.subscribe({ topics: [TOPIC], fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
-  await vi.waitFor(() => expect(new Set(values).size).toBe(200), { timeout: 120_000, interval: 100 })
+  await expect.poll(() => new Set(values).size).toBe(200)
   await consumer.disconnect()
 })
 
@@ -72,6 +73,6 @@ test('a topic that is created while one of three brokers is down gets its third 
   )
   await third.start()
   const isWhole = async () => expect((await readMetadata()).map(({ isr }) => isr.length)).toEqual([3, 3, 3, 3])
-  await vi.waitFor(isWhole, { timeout: 120_000, interval: 100 })
+  await eventually(isWhole, 120_000, 100)
   await admin.disconnect()
 })

@@ -5,7 +5,7 @@ import net from 'node:net'
 import tls from 'node:tls'
 import { makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import type { AdminLimits } from '../../src/http/server.ts'
 import { isOpenPath } from '../../src/http/users.ts'
 import { TlsAcceptor } from '../../src/net/tls-acceptor.ts'
@@ -98,7 +98,7 @@ test('logs why the handshake of a client with another CA fails', async () => {
   const socket = tls.connect({ host: '127.0.0.1', port, ca: others.certificate })
   await once(socket, 'error')
   const reported = (): unknown => lines.find(({ fields }) => fields['event'] === 'admin_tls_failed')?.fields['reason']
-  await vi.waitFor(() => expect(reported()).toMatch(/lacks the CA/))
+  await expect.poll(() => reported()).toMatch(/lacks the CA/)
 })
 
 test('an idle connection times out, can be evicted, and does not delay a shutdown', async () => {

@@ -1,6 +1,6 @@
 import { DiskError, fsyncOf } from '@streambus/base'
 import { ManualClock } from '@streambus/testkit'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { DeltaRunner } from '../../src/replica/delta-runner.ts'
 
 /** Runs one fsync whose attempts end with `errors`, and then succeed. */
@@ -15,10 +15,12 @@ async function runFsync(errors: DiskError[]) {
     () => (outcome = 'applied'),
     (error: DiskError) => (outcome = error.code)
   )
-  await vi.waitFor(() => {
-    clock.advance(1_000)
-    expect(outcome).not.toBe('')
-  })
+  await expect
+    .poll(() => {
+      clock.advance(1_000)
+      return outcome
+    })
+    .not.toBe('')
   return outcome
 }
 

@@ -1,5 +1,6 @@
 import { startCluster, type TestCluster } from '@streambus/testkit'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 import { run } from '../fake-io.ts'
 
 let cluster: TestCluster
@@ -26,7 +27,7 @@ async function kill(...ids: number[]): Promise<void> {
     const { brokers } = await json<{ brokers: { id: number; isThere: boolean }[] }>('cluster', 'status')
     expect(brokers.filter(({ isThere }) => !isThere).map(({ id }) => id)).toEqual(ids)
   }
-  await vi.waitFor(isFenced, { timeout: 60_000, interval: 100 })
+  await eventually(isFenced, 60_000, 100)
 }
 
 test('a live broker does not leave while another one restarts', { timeout: 120_000 }, async () => {

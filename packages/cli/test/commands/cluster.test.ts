@@ -1,5 +1,6 @@
 import { freePort, SpawnedBroker, startCluster } from '@streambus/testkit'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 import { run } from '../fake-io.ts'
 
 const brokers: SpawnedBroker[] = []
@@ -61,7 +62,7 @@ test('the replication factor grows from 1 to 3, and a failed broker is decommiss
     expect(seen).toMatchObject([{}, {}, { id: 3, isThere: false }])
     expect(findings[0]?.wayOut).toContain('cluster leave 3')
   }
-  await vi.waitFor(isDown, { timeout: 60_000, interval: 200 })
+  await eventually(isDown, 60_000, 200)
   const early = await cli('cluster', 'reassign', '--all', '--yes')
   expect(early).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('start it first') })
   expect(await json('cluster', 'leave', '3', '--yes')).toEqual({ broker: 3, moved: 3, wasMember: true })
@@ -74,7 +75,7 @@ test('the replication factor grows from 1 to 3, and a failed broker is decommiss
     const { voters, observers } = (await json('quorum', 'describe')) as { voters: unknown[]; observers: unknown[] }
     expect(voters.length + observers.length).toBe(2)
   }
-  await vi.waitFor(hasLeft, { timeout: 60_000, interval: 200 })
+  await eventually(hasLeft, 60_000, 200)
   // Two brokers have one voter; the other broker becomes the voter when it leaves.
   expect(await json('cluster', 'leave', '1', '--yes')).toMatchObject({ broker: 1, wasMember: true })
   expect((await cli('topic', 'create', 'later')).exitCode).toBe(0)
@@ -91,7 +92,7 @@ test('without a metadata quorum, every command that needs the controller names t
     // The survivor may not have noticed the loss yet.
     expect((await command('topic create early')).stderr).toMatch(explanation)
     const isLost = async () => expect((await command('cluster status')).stdout.toString()).toMatch(explanation)
-    await vi.waitFor(isLost, { timeout: 60_000, interval: 200 })
+    await eventually(isLost, 60_000, 200)
     const changes = [
       'cluster elect --unclean --yes',
       'cluster reassign --all --yes',

@@ -1,8 +1,10 @@
 // The `txn` and `group` commands after the failure of a broker.
+
 import { createClient, findCoordinator, withClient } from '@streambus/client'
 import { createTopicsApi } from '@streambus/protocol'
 import { beginTransaction, startCluster, type TestCluster } from '@streambus/testkit'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 import { run } from '../fake-io.ts'
 
 let cluster: TestCluster
@@ -24,10 +26,7 @@ beforeAll(async () => {
   await cluster.brokers.find(({ nodeId }) => nodeId === down)?.kill()
   await client.destroy()
   await withClient({ bootstrap, clientId: 'test' }, other =>
-    vi.waitFor(async () => expect((await other.metadata([])).brokers).toHaveLength(2), {
-      timeout: 90_000,
-      interval: 200
-    })
+    eventually(async () => expect((await other.metadata([])).brokers).toHaveLength(2), 90_000, 200)
   )
 }, 120_000)
 

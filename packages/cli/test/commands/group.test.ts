@@ -1,6 +1,7 @@
 import net from 'node:net'
 import { beginTransaction, ManualClock } from '@streambus/testkit'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 import { run } from '../fake-io.ts'
 import { assignmentOf, GroupFixture } from '../group/group-rig.ts'
 
@@ -149,11 +150,11 @@ describe('group lag', () => {
       return JSON.parse(stdout.toString()) as object
     }
     // The marker is written after the EndTxn response.
-    await vi.waitFor(async () => expect(await lagOf()).toMatchObject([{ totalLag: 3, unread: 1 }]), 10_000)
+    await expect.poll(() => lagOf()).toMatchObject([{ totalLag: 3, unread: 1 }])
     const { stdout } = await rig.cli(['group', 'lag', 'books'], { env })
     expect(stdout.toString()).toMatch(/LAG +OFFSET LAG +LARGEST.*\nbooks +Empty +0 +1 +1 +3 +3 /)
     await rig.commit('books', 'payments', { 0: 2 })
-    await vi.waitFor(async () => {
+    await eventually(async () => {
       expect(await lagOf()).toMatchObject([{ totalLag: 2, unread: 0, status: 'up-to-date' }])
     }, 10_000)
   })
@@ -206,12 +207,14 @@ describe('group lag --watch', () => {
       onInterrupt: (interrupt, printedBytes) => started.resolve({ interrupt, printedBytes })
     })
     const { interrupt, printedBytes } = await started.promise
-    await vi.waitUntil(() => printedBytes() > 0)
+    await expect.poll(printedBytes).toBeGreaterThan(0)
     const firstBytes = printedBytes()
-    await vi.waitUntil(() => {
-      clock.advance(printedBytes() === firstBytes && clock.timerCount === 1 ? 500 : 0)
-      return printedBytes() > firstBytes
-    })
+    await expect
+      .poll(() => {
+        clock.advance(printedBytes() === firstBytes && clock.timerCount === 1 ? 500 : 0)
+        return printedBytes()
+      })
+      .toBeGreaterThan(firstBytes)
     interrupt()
     const { exitCode, stdout, stderr } = await outcome
     const frames = stdout.toString().split('\u001b[J').slice(0, -1)

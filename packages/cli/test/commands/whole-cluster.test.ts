@@ -2,7 +2,7 @@
 import { commitOffsets, createClient, createTopic, findCoordinator, Producer } from '@streambus/client'
 import { beginTransaction, type ClusterBroker, startCluster, type TestCluster } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { run } from '../fake-io.ts'
 
 const PARTITIONS = 5
@@ -72,7 +72,7 @@ async function reportsOf({ bootstrap, adminUrl }: ClusterBroker) {
 
 async function expectEverywhere(expected: object): Promise<void> {
   for (const broker of cluster.brokers.filter(({ isRunning }) => isRunning)) {
-    await vi.waitFor(async () => expect(await reportsOf(broker)).toMatchObject(expected), WAIT_OPTIONS)
+    await expect.poll(() => reportsOf(broker), WAIT_OPTIONS).toMatchObject(expected)
   }
 }
 

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { readRecords } from '@streambus/protocol/records'
 import { ManualClock } from '@streambus/testkit'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { run } from '../fake-io.ts'
 import { FakeKafka, type ProduceOutcome } from '../fake-kafka.ts'
 
@@ -75,7 +75,7 @@ describe('a broker that rejects writes', () => {
     kafka = await FakeKafka.start(fates)
     const { exitCode, stderr } = await run(['produce', 't', '-b', kafka.bootstrap], {
       stdin: TEXT,
-      onInterrupt: (interrupt, _printed, hasWarned) => void vi.waitUntil(hasWarned, 20_000).then(interrupt)
+      onInterrupt: (interrupt, _printed, hasWarned) => void expect.poll(hasWarned).toBe(true).then(interrupt)
     })
     expect(exitCode).toBe(130)
     expect(linesOf(stderr)).toEqual([

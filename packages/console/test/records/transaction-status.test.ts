@@ -1,7 +1,7 @@
 // Tests that transactional records are labeled, or omitted for read_committed, on a real broker.
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Line, RedriveLine } from '../../src/records/record-json.ts'
 
 let broker: TestBroker
@@ -16,9 +16,9 @@ beforeAll(async () => {
     beginTransaction(broker.bootstrap, { transactionalId, topic: 'orders', partitions: [0] })
   await plain('first')
   await (await begin('aborts')).end(false)
-  await vi.waitFor(async () => expect(await endOffset()).toBe(3), 60_000)
+  await expect.poll(() => endOffset()).toBe(3)
   await (await begin('commits')).end(true)
-  await vi.waitFor(async () => expect(await endOffset()).toBe(5), 60_000)
+  await expect.poll(() => endOffset()).toBe(5)
   await plain('second')
   await begin('stays open')
   await plain('behind it')

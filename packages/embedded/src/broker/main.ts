@@ -1,6 +1,8 @@
 // Runs the broker of an embedded broker's process, for as long as an application has a lease on it.
+
 import { once } from 'node:events'
 import { assert, replaceWhole } from '@streambus/base'
+import { releasePorts } from '@streambus/base/free-port'
 import { nodeDisk } from '@streambus/base/node'
 import { type Addresses, ExitCode, runBroker } from '@streambus/broker'
 import { localUrlOf } from '@streambus/broker/config'
@@ -48,6 +50,7 @@ async function serve(request: StartRequest, leases: Leases): Promise<number> {
     omittedEvents: new Set(['log_dir_new']),
     onStartFailure: message => void (failure = message),
     async onStarted(admin, _, addresses) {
+      releasePorts()
       const { username, mechanism, password, passwordFile } = credentials
       if (!(await admin.hasPassword(username, mechanism, password)))
         throw new Error(`the user ${username} has another password: write it into ${passwordFile}. ${IF_LOST}`)

@@ -1,5 +1,5 @@
 import { ClassicLevel } from 'classic-level'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import { tempDir } from '../../../testkit/src/temp-dir.ts'
 import type { RaftNode } from '../../src/raft-node.ts'
 import { type RaftNodeOptions, startRaftNode } from '../../src/start.ts'
@@ -61,12 +61,12 @@ async function propose(nodes: readonly Started[], word: string): Promise<number>
 test('a single-node cluster commits, and keeps its state across a restart', async () => {
   const directory = newDirectory()
   const first = await start(directory, { founders: ['alone'] })
-  await vi.waitFor(() => expect(first.node.status.role).toBe('leader'))
+  await expect.poll(() => first.node.status.role).toBe('leader')
   expect(await first.node.propose(Buffer.from('a'))).toBe(1)
   expect(await Promise.all(['b', 'c'].map(word => first.node.propose(Buffer.from(word))))).toEqual([2, 3])
   await stop(first.node)
   const second = await start(directory, { founders: ['alone'] })
-  await vi.waitFor(() => expect(second.node.status.role).toBe('leader'))
+  await expect.poll(() => second.node.status.role).toBe('leader')
   await second.node.read()
   expect(second.machine.words).toEqual(['a', 'b', 'c'])
   expect(second.node.status.id).toBe(first.node.status.id)
@@ -82,7 +82,7 @@ test('members are added, the leader stops, the cluster fails over, and the old l
   await first.node.addMember(third.node.status.address)
   expect(first.node.status.voters).toHaveLength(3)
   expect(await propose([first], 'b')).toBe(2)
-  await vi.waitFor(() => expect(third.machine.words).toEqual(['a', 'b']))
+  await expect.poll(() => third.machine.words).toEqual(['a', 'b'])
   await expect(second.node.propose(Buffer.from('x'))).rejects.toMatchObject({
     code: 'not-leader',
     leader: first.node.status.address
@@ -92,7 +92,7 @@ test('members are added, the leader stops, the cluster fails over, and the old l
   await stop(first.node)
   expect(await propose([second, third], 'c')).toBe(3)
   const back = await start(directory, { listen: address })
-  await vi.waitFor(() => expect(back.machine.words).toEqual(['a', 'b', 'c']))
+  await expect.poll(() => back.machine.words).toEqual(['a', 'b', 'c'])
 })
 
 test('a member that was down for too long gets a snapshot', async () => {
@@ -103,7 +103,7 @@ test('a member that was down for too long gets a snapshot', async () => {
   }
   const late = await start(newDirectory())
   await first.node.addMember(late.node.status.address)
-  await vi.waitFor(() => expect(late.machine.words).toEqual(first.machine.words))
+  await expect.poll(() => late.machine.words).toEqual(first.machine.words)
   expect(late.machine.words).toHaveLength(3_001)
 })
 

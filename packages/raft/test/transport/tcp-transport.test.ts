@@ -1,6 +1,6 @@
 import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { identifyPeer, plainSockets, TcpTransport } from '../../src/network.ts'
 import type { NodeMessage } from '../../src/node/interfaces.ts'
@@ -67,12 +67,12 @@ test('a message reaches a member, and the response reaches a sender that is not 
   const a = await start('a')
   const b = await start('b')
   a.transport.setMembers([{ id: 'b', address: b.address }])
-  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
+  await expect.poll(() => a.events).toEqual(['b connected'])
   a.transport.send(heartbeat('a', 'b'))
   // The reverse connection may be established after the message arrives.
-  await vi.waitFor(() => expect(new Set(b.events)).toEqual(new Set(['a connected', 'a heartbeat'])))
+  await expect.poll(() => new Set(b.events)).toEqual(new Set(['a connected', 'a heartbeat']))
   b.transport.send(heartbeat('b', 'a'))
-  await vi.waitFor(() => expect(a.events).toEqual(['b connected', 'b heartbeat']))
+  await expect.poll(() => a.events).toEqual(['b connected', 'b heartbeat'])
 })
 
 test('application messages use the same connections, also after an address change', async () => {
@@ -82,9 +82,9 @@ test('application messages use the same connections, also after an address chang
   expect(b.transport.sendToApplication('a', Buffer.from('too early'))).toBe(false)
   a.transport.setMembers([{ id: 'b', address: '127.0.0.1:1' }])
   b.transport.setMembers([{ id: 'a', address: a.address }])
-  await vi.waitFor(() => expect(b.transport.sendToApplication('a', Buffer.from('hello'))).toBe(true))
-  await vi.waitFor(() => expect(received).toContain('b: hello'))
-  await vi.waitFor(() => expect(a.events).toContain('b connected'))
+  await expect.poll(() => b.transport.sendToApplication('a', Buffer.from('hello'))).toBe(true)
+  await expect.poll(() => received).toContain('b: hello')
+  await expect.poll(() => a.events).toContain('b connected')
 })
 
 test('an application opens a dedicated connection to a peer', async () => {
@@ -128,7 +128,7 @@ test('the first frame to a peer is the handshake response, however late its requ
   }
   const hello = { protocol: 'streambus-raft', version: 1, cluster: 'test', from: 'b', address: 'b:1', to: null }
   socket.write(frame(Buffer.from(JSON.stringify(hello))))
-  await vi.waitFor(() => expect(Buffer.concat(events).toString()).toContain('"refusal":null'))
+  await expect.poll(() => Buffer.concat(events).toString()).toContain('"refusal":null')
   expect(Buffer.concat(events).readUInt32BE()).toBeGreaterThan(0)
   socket.destroy()
 })
@@ -137,14 +137,14 @@ test('an exited or replaced process is detected immediately', async () => {
   const a = await start('a')
   const b = await start('b')
   a.transport.setMembers([{ id: 'b', address: b.address }])
-  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
+  await expect.poll(() => a.events).toEqual(['b connected'])
   b.transport.close()
-  await vi.waitFor(() => expect(a.events).toEqual(['b connected', 'b gone']))
+  await expect.poll(() => a.events).toEqual(['b connected', 'b gone'])
   const again = await start('b', {}, b.address)
-  await vi.waitFor(() => expect(a.events.slice(2)).toEqual(['b connected']))
+  await expect.poll(() => a.events.slice(2)).toEqual(['b connected'])
   again.transport.close()
   await start('b', {}, b.address)
-  await vi.waitFor(() => expect(a.events.slice(3)).toEqual(['b gone', 'b connected']))
+  await expect.poll(() => a.events.slice(3)).toEqual(['b gone', 'b connected'])
 })
 
 test('a duplicate of a connected node is rejected until the original has exited', async () => {
@@ -152,18 +152,18 @@ test('a duplicate of a connected node is rejected until the original has exited'
   const b = await start('b')
   a.transport.setMembers([{ id: 'b', address: b.address }])
   b.transport.setMembers([{ id: 'a', address: a.address }])
-  await vi.waitFor(() => expect([a.events, b.events]).toEqual([['b connected'], ['a connected']]))
+  await expect.poll(() => [a.events, b.events]).toEqual([['b connected'], ['a connected']])
   let rejectedCount = 0
   const copy = await start('b', { refusedAsCopy: id => void (rejectedCount += id === 'a' ? 1 : 0) })
   copy.transport.setMembers([{ id: 'a', address: a.address }])
-  await vi.waitFor(() => expect(rejectedCount).toBeGreaterThan(1))
+  await expect.poll(() => rejectedCount).toBeGreaterThan(1)
   copy.transport.send(heartbeat('b', 'a'))
   await expect(copy.transport.connectToApplication('a')).rejects.toThrow(/another process/)
   b.transport.send(heartbeat('b', 'a'))
-  await vi.waitFor(() => expect(a.events).toEqual(['b connected', 'b heartbeat']))
+  await expect.poll(() => a.events).toEqual(['b connected', 'b heartbeat'])
   expect(a.transport.addressOf('b')).toBe(b.address)
   b.transport.close()
-  await vi.waitFor(() => expect(copy.events).toEqual(['a connected']))
+  await expect.poll(() => copy.events).toEqual(['a connected'])
   expect(a.transport.addressOf('b')).toBe(copy.address)
 })
 
@@ -180,12 +180,12 @@ test('a connection that receives nothing times out, however much is sent', async
   const clock = new ManualClock()
   const a = await start('a', { clock })
   a.transport.setMembers([{ id: 'b', address: `127.0.0.1:${(silent.address() as net.AddressInfo).port}` }])
-  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
+  await expect.poll(() => a.events).toEqual(['b connected'])
   for (let i = 0; i < 40; i++) {
     a.transport.send(heartbeat('a', 'b'))
     clock.advance(100)
   }
-  await vi.waitFor(() => expect(isClosed).toBe(true))
+  await expect.poll(() => isClosed).toBe(true)
 })
 
 test('nodes of other clusters, and other nodes at the same address, are rejected', async () => {
@@ -216,9 +216,9 @@ test('a node without an address is tolerated, and gets responses once it has one
   const b = await start('b')
   const a = newTransport('a')
   a.transport.setMembers([{ id: 'b', address: b.address }])
-  await vi.waitFor(() => expect(a.events).toEqual(['b connected']))
+  await expect.poll(() => a.events).toEqual(['b connected'])
   a.transport.send(heartbeat('a', 'b'))
-  await vi.waitFor(() => expect(b.events).toEqual(['a heartbeat']))
+  await expect.poll(() => b.events).toEqual(['a heartbeat'])
   await a.transport.listen('127.0.0.1:0')
-  await vi.waitFor(() => expect(b.events).toContain('a connected'))
+  await expect.poll(() => b.events).toContain('a connected')
 })

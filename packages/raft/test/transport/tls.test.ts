@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { nodeClock } from '@streambus/base/node'
-import { afterAll, expect, test, vi } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { tempDir } from '../../../testkit/src/temp-dir.ts'
 import { plainSockets, type Sockets, tlsSockets } from '../../src/transport/sockets.ts'
 import { TcpTransport } from '../../src/transport/tcp-transport.ts'
@@ -43,9 +43,9 @@ test.skipIf(!hasOpenssl)('only members with a certificate from the same CA can c
     const address = await a.listen('127.0.0.1:0')
     await b.listen('127.0.0.1:0')
     b.setMembers([{ id: 'a', address }])
-    await vi.waitFor(() => expect(events).toEqual(['b connected']))
+    await expect.poll(() => events).toEqual(['b connected'])
     b.send({ from: 'b', to: 'a', term: 1, body: { kind: 'timeout-now' } })
-    await vi.waitFor(() => expect(events).toEqual(['b connected', 'timeout-now']))
+    await expect.poll(() => events).toEqual(['b connected', 'timeout-now'])
     for (const stranger of strangers) await expect(stranger.handshake(address)).rejects.toThrow(address)
   } finally {
     for (const each of [a, b, ...strangers]) each.close()

@@ -2,15 +2,13 @@
 
 import { freePortExcept } from '@streambus/base/free-port'
 import type { Addresses } from '@streambus/broker'
+import { controllerListeners, parseListener, splitList, withListenerPort } from '@streambus/broker/config'
 
 export type Settings = Readonly<Record<string, string>>
 
 const LISTENER_SETTINGS = ['listeners', 'admin.listener', 'schema.registry.listener', 'http.listener'] as const
-/** The port of an address, which follows a host or a scheme, or stands alone. */
-const PORT = /(?<=^|[:/])\s*\d+\s*$/
 
-const portIn = (address: string): number => Number(PORT.exec(address)?.[0])
-const hasAnyPort = (address: string): boolean => portIn(address) === 0
+const hasAnyPort = (listener: string): boolean => parseListener(listener)?.port === 0
 
 export function testDefaults(host: string): Settings {
   const address = host.includes(':') ? `[${host}]:0` : `${host}:0`
@@ -33,8 +31,8 @@ export function testDefaults(host: string): Settings {
 
 /** The port of each listener in `settings`. */
 export function configuredPorts(settings: Readonly<Record<string, unknown>> = {}): number[] {
-  const addresses = [...LISTENER_SETTINGS, 'cluster.listener'].map(name => settings[name]).join()
-  return addresses.split(',').map(portIn).filter(Number.isInteger)
+  const values = [...LISTENER_SETTINGS, 'cluster.listener'].map(name => [settings[name]].join())
+  return values.flatMap(splitList).flatMap(listener => parseListener(listener)?.port ?? [])
 }
 
 /** Replaces each port 0 with a free port, for brokers that register their addresses before they listen. */
@@ -42,7 +40,7 @@ export function withFreePorts(allSettings: readonly Settings[]): Promise<Setting
   const taken = allSettings.flatMap(configuredPorts)
   return Promise.all(
     allSettings.map(async settings => {
-      const items = LISTENER_SETTINGS.flatMap(name => settings[name]?.split(',') ?? [])
+      const items = LISTENER_SETTINGS.flatMap(name => splitList(settings[name] ?? ''))
       const ports = await Promise.all(items.filter(hasAnyPort).map(() => freePortExcept(taken)))
       return withPorts(settings, () => ports.pop())
     })
@@ -51,22 +49,28 @@ export function withFreePorts(allSettings: readonly Settings[]): Promise<Setting
 
 /** Replaces each port 0 with the port that the broker has bound. */
 export function withBoundPorts(settings: Settings, { kafka, admin, schemaRegistry, http }: Addresses): Settings {
+  const name = 'controller.listener.names'
+  const controllers = controllerListeners(new Map([[name, { text: settings[name] ?? '' }]]))
+  const clientAddresses = [...kafka]
   const boundAddresses = {
-    listeners: kafka,
+    // A controller listener is not among the bound client listeners.
+    listeners: splitList(settings['listeners'] ?? '').map(listener =>
+      controllers.has(parseListener(listener)?.name ?? '') ? null : clientAddresses.shift()
+    ),
     'admin.listener': [admin],
     'schema.registry.listener': [schemaRegistry],
     'http.listener': [http]
   }
-  return withPorts(settings, (name, index) => boundAddresses[name][index]?.port)
+  return withPorts(settings, (setting, index) => boundAddresses[setting][index]?.port)
 }
 
 type PortOf = (name: (typeof LISTENER_SETTINGS)[number], index: number) => number | undefined
 
 function withPorts(settings: Settings, portOf: PortOf): Settings {
   const listenerEntries = LISTENER_SETTINGS.filter(name => name in settings).map(name => {
-    const items = settings[name]?.split(',') ?? []
+    const items = splitList(settings[name] ?? '')
     const withPort = (item: string, index: number): string =>
-      hasAnyPort(item) ? item.replace(PORT, String(portOf(name, index) ?? 0)) : item
+      hasAnyPort(item) ? withListenerPort(item, portOf(name, index) ?? 0) : item
     return [name, items.map(withPort).join(',')]
   })
   return { ...settings, ...Object.fromEntries(listenerEntries) }

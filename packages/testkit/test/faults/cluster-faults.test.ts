@@ -1,7 +1,8 @@
 import { apis, Errors } from '@streambus/protocol'
 import type { Connection } from '@streambus/wire-client'
 import { Kafka, type KafkaConfig, logLevel } from 'kafkajs'
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 import {
   beginTransaction,
   type ClusterBroker,
@@ -105,11 +106,15 @@ describe.each([
     const produces = async (): Promise<number> => (await cluster.requests({ api: 'Produce' })).length
     const earlier = await produces()
     // The isolated broker repeatedly closes its client connections, so an attempt may fail before it arrives.
-    const { stale } = await vi.waitFor(async () => {
-      const attempt = { stale: produce(await connected(before), 'orders', 'stale').catch(String) }
-      await expect.poll(produces).toBeGreaterThan(earlier)
-      return attempt
-    }, POLL)
+    const { stale } = await eventually(
+      async () => {
+        const attempt = { stale: produce(await connected(before), 'orders', 'stale').catch(String) }
+        await expect.poll(produces).toBeGreaterThan(earlier)
+        return attempt
+      },
+      POLL.timeout,
+      POLL.interval
+    )
     await cut.clear()
     expect(await stale).not.toBe('NONE')
     expect((await metadata()).brokers).toHaveLength(count)

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { configuredPorts, withFreePorts } from '../../src/setup/settings.ts'
+import { configuredPorts, withBoundPorts, withFreePorts } from '../../src/setup/settings.ts'
 
 test('the ports of all listeners are found', () => {
   const settings = {
     listeners: 'A://127.0.0.1:19092 , B://[::1]:29092',
-    'admin.listener': 'https://:18080',
+    'admin.listener': 'https://:18080/',
     'schema.registry.listener': 18_081,
     'http.listener': 'none',
     'cluster.listener': 'localhost:19093',
@@ -25,6 +25,12 @@ test.each(['', ':', 'http://', 'http://:', 'localhost:', '[::1]:', 'http://10.0.
     expect(chosen).toEqual({ 'admin.listener': `${prefix}${port}` })
   }
 )
+
+test('a controller listener does not take the bound port of a client listener', () => {
+  const settings = { listeners: 'controller://:0,A://:0/', 'controller.listener.names': 'CONTROLLER' }
+  const bound = { kafka: [{ host: '', port: 7 }], admin: null, schemaRegistry: null, http: null, logDirs: [] }
+  expect(withBoundPorts(settings, bound)['listeners']).toBe('controller://:0,A://:7')
+})
 
 test('no broker is given a port that the settings of a broker name', async () => {
   // Half of the range of free ports, so that 40 unchecked choices would almost certainly hit one.

@@ -91,7 +91,7 @@ describe.skipIf(reason !== null)(`groups, Kafka's own tools${reason === null ? '
       expect(await current()).toEqual(['15', '15'])
       expect(await reset('--topic', `${stage.feeder.topic}:1`, '--to-offset', '3', '--execute')).toEqual(['3'])
       expect(await current()).toEqual(['15', '3'])
-      const file = path.join(os.tmpdir(), `${stage.group}.csv`)
+      const file = path.join(os.tmpdir(), `${stage.group}-${process.pid}.csv`)
       fs.writeFileSync(file, `${stage.feeder.topic},0,7\n`)
       expect(await reset('--from-file', file, '--execute')).toEqual(['7'])
       fs.rmSync(file)

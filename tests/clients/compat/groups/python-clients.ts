@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
+import { withLock } from '../../../support/installed.ts'
 import { run } from '../run.ts'
 
 const PACKAGES = ['kafka-python==3.0.12', 'confluent-kafka==2.16.1'] as const
@@ -21,11 +22,13 @@ export async function pythonWithClients(): Promise<string | null> {
   const cache = process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache')
   const directory = path.join(cache, 'streambus-compat', PACKAGES.join('+'))
   const python = path.join(directory, 'bin', 'python3')
-  if (existsSync(python) && (await works(python))) return python
-  if ((await run('python3', ['-m', 'venv', '--clear', directory])).code !== 0) return null
-  const install = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...PACKAGES]
-  await run(python, install, { timeoutMs: INSTALL_MS_MAX })
-  return (await works(python)) ? python : null
+  return withLock(directory, async () => {
+    if (existsSync(python) && (await works(python))) return python
+    if ((await run('python3', ['-m', 'venv', '--clear', directory])).code !== 0) return null
+    const install = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...PACKAGES]
+    await run(python, install, { timeoutMs: INSTALL_MS_MAX })
+    return (await works(python)) ? python : null
+  })
 }
 
 async function works(python: string): Promise<boolean> {

@@ -8,7 +8,7 @@ import { nodeClock } from '@streambus/base/node'
 import { metadataApi } from '@streambus/protocol'
 import { startBroker, type TestBroker, tempDir } from '@streambus/testkit'
 import { Connection, parseBootstrap } from '@streambus/wire-client'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { capturedLog } from '../../observability/captured-log.ts'
 
 const fromMs = Date.now()
@@ -132,5 +132,5 @@ test.each([
   installCertificate(shown)
   await expect(open(client)).rejects.toThrow(error)
   const reasons = (): string => [...reasonsOf('authentication_failed'), ...reasonsOf('connection_closed')].join('\n')
-  await vi.waitFor(() => expect(reasons()).toMatch(reason))
+  await expect.poll(() => reasons()).toMatch(reason)
 })
