@@ -71,11 +71,15 @@ export class LogsCopy {
 
   /**
    * Brings all partitions up to date, or those of one topic. Everything that was acknowledged before the call is then
-   * in the copy, and no partition has a gap. Returns the partitions that have changed.
+   * in the copy, and no partition has a gap. Returns the partitions that have changed. With `keepsCheckpoints`, the
+   * records that this call adds can be truncated again.
    */
-  async refresh(onlyTopic?: string): Promise<ReadonlyMap<CopiedPartition, Change>> {
+  async refresh(
+    onlyTopic?: string,
+    keepsCheckpoints = onlyTopic !== undefined
+  ): Promise<ReadonlyMap<CopiedPartition, Change>> {
     // Read the checkpoints before the records, because a checkpoint that lags behind the log is harmless.
-    if (onlyTopic === undefined) this.#checkpointFiles = this.directories.flatMap(checkpointFilesOf)
+    if (!keepsCheckpoints) this.#checkpointFiles = this.directories.flatMap(checkpointFilesOf)
     const changes = new Map<CopiedPartition, Change>()
     // A partition that moves between log directories looks deleted, and the next round finds it in its new place.
     while (await this.#refreshOnce(onlyTopic, changes));

@@ -1,11 +1,12 @@
 // Keeps transactions atomic in the copy of a running broker's files. All markers of a commit have the same timestamp.
 // The backup picks a cutoff time, waits until the markers of all earlier commits are written, and turns later commit
-// markers into abort markers in the copy.
+// markers into abort markers in the copy. It also truncates the groups' state at that time, because a later offset
+// commit or job acknowledgement may rely on such a commit.
 import fs from 'node:fs'
 import type { Clock } from '@streambus/base'
 import { lockHolder } from '@streambus/base/node'
 import { sleep } from '@streambus/base/scheduling'
-import { TRANSACTIONS_TOPIC } from '@streambus/protocol'
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import {
   buildEndMarker,
   forEachRecord,
@@ -39,6 +40,16 @@ export const PREPARE_COMMIT = 2
 /** The abort marker that replaces a commit marker in the copy. */
 type AbortMarker = MirroredBatch
 
+/** The changes that take one partition of the copy back to the cutoff time. */
+interface PartitionCut {
+  readonly replacements: AbortMarker[]
+  /** The offset at which the log is truncated, or Infinity. */
+  endOffset: number
+  /** The producers that committed before the cutoff, but whose marker is truncated. */
+  readonly committedProducerIds: number[]
+}
+type Cuts = ReadonlyMap<CopiedPartition, PartitionCut>
+
 export interface TransactionCut {
   /** Aborts the open transactions in the finished copy, deletes all transactional ids, and fsyncs the logs. */
   abortOpenTransactions(onStep: () => void): void
@@ -53,10 +64,10 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
   const states = new TransactionStates(copy)
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     if ((await copy.refresh(TRANSACTIONS_TOPIC)).size === 0) return null
-    const replacements = await attemptCut(copy, states, clock)
-    if (replacements === null) continue
-    for (const replacement of replacements) replaceMarker(replacement)
-    return { abortOpenTransactions: onStep => abortOpenTransactions(copy, states, clock, onStep) }
+    const cuts = await attemptCut(copy, states, clock)
+    if (cuts === null) continue
+    for (const { replacements } of cuts.values()) replacements.forEach(replaceMarker)
+    return { abortOpenTransactions: onStep => abortOpenTransactions({ copy, states, cuts }, clock, onStep) }
   }
   const reasons = 'commits do not complete, or compaction replaces their segments faster than they are copied'
   throw new Error(
@@ -64,8 +75,8 @@ export async function cutTransactions(copy: LogsCopy, clock: Clock): Promise<Tra
   )
 }
 
-/** Returns the markers to replace, or null if the attempt has failed. Always ends with a refresh of the whole copy. */
-async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<AbortMarker[] | null> {
+/** Returns null if the attempt has failed. Always ends with a refresh of the whole copy. */
+async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Clock): Promise<Cuts | null> {
   const dataPartitions = (): CopiedPartition[] => copy.partitions.filter(({ topic }) => topic !== TRANSACTIONS_TOPIC)
   const lockHolders = (): string => copy.directories.map(({ from }) => lockHolder(`${from}/.lock`)).join()
   const awaitMarkers = async (): Promise<boolean> => {
@@ -89,23 +100,23 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
   const [cutMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
   await sleep(clock, POLL_MS)
   const hasAllMarkers = hasEarlierMarkers && (await awaitMarkers())
-  const changes = await copy.refresh()
+  const changes = await copy.refresh(undefined, true)
   states.read()
   const isClockSetBack = clock.wallMs() - cutMs < clock.monotonicMs() - monotonicMs - CLOCK_SLACK_MS
   // If a `.lock` file has a new owner, the broker has restarted and may have rewritten markers with new timestamps.
   if (!hasAllMarkers || isClockSetBack || lockHolders() !== holdersBefore) return null
-  const replacementsByPartition = dataPartitions().map(partition =>
-    lateCommitsIn(partition, changes.get(partition), cutMs)
-  )
-  return replacementsByPartition.every(each => each !== null) ? replacementsByPartition.flat() : null
+  const cuts = new Map<CopiedPartition, PartitionCut>()
+  for (const partition of dataPartitions()) {
+    const cut = cutOf(partition, changes.get(partition), cutMs)
+    if (cut === null) return null
+    cuts.set(partition, cut)
+  }
+  return cuts
 }
 
-/**
- * Returns abort markers for the commits after `cutMs`. Null if compaction may have replaced earlier records with
- * records of such a commit.
- */
-function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, cutMs: number): AbortMarker[] | null {
-  const replacements: AbortMarker[] = []
+/** Returns null if compaction may have replaced earlier records with records that the cut discards. */
+function cutOf({ topic, mirror }: CopiedPartition, change: Change | undefined, cutMs: number): PartitionCut | null {
+  const cut: PartitionCut = { replacements: [], endOffset: Number.POSITIVE_INFINITY, committedProducerIds: [] }
   let isCompacted = change === 'replaced'
   let nextOffset: number | undefined
   for (const { bytes, ...location } of mirror.newBatches()) {
@@ -113,13 +124,20 @@ function lateCommitsIn({ mirror }: CopiedPartition, change: Change | undefined, 
     isCompacted ||= baseOffset !== (nextOffset ?? baseOffset)
     nextOffset = readLastOffset(bytes, 0) + 1
     isCompacted ||= readRecordCount(bytes, 0) !== nextOffset - baseOffset
-    const abortMarker = isControl(bytes, 0) && readMaxTimestamp(bytes, 0) > cutMs ? abortFor(bytes) : null
-    if (abortMarker === null) continue
+    const isLate = readMaxTimestamp(bytes, 0) > cutMs
+    const abortMarker = isControl(bytes, 0) ? abortFor(bytes) : null
+    if (isLate && topic === OFFSETS_TOPIC) cut.endOffset = Math.min(cut.endOffset, baseOffset)
+    if (!isLate && baseOffset > cut.endOffset) {
+      // Only a marker can be older than the batch before it, unless the coordinator's clock was set back.
+      if (!isControl(bytes, 0)) return null
+      if (abortMarker !== null) cut.committedProducerIds.push(readProducerId(bytes, 0))
+    }
+    if (!isLate || abortMarker === null) continue
     // A different size means that compaction has rewritten the marker to add a delete horizon.
     isCompacted ||= abortMarker.length !== bytes.length
-    replacements.push({ ...location, bytes: abortMarker })
+    cut.replacements.push({ ...location, bytes: abortMarker })
   }
-  return isCompacted && replacements.length > 0 ? null : replacements
+  return isCompacted && (cut.replacements.length > 0 || Number.isFinite(cut.endOffset)) ? null : cut
 }
 
 /**
@@ -148,12 +166,18 @@ function replaceMarker({ path, position, bytes }: AbortMarker): void {
   fs.rmSync(path.replace(/\.log[.a-z]*$/, '.txnindex'), { force: true })
 }
 
-function abortOpenTransactions(copy: LogsCopy, states: TransactionStates, clock: Clock, onStep: () => void): void {
+function abortOpenTransactions(
+  { copy, states, cuts }: { copy: LogsCopy; states: TransactionStates; cuts: Cuts },
+  clock: Clock,
+  onStep: () => void
+): void {
   const timestamp = clock.wallMs()
   const editLog = copiedLogEditor(copy, clock)
   for (const partition of copy.partitions) {
     editLog(partition, log => {
-      endOpenTransactions(log, timestamp)
+      const cut = cuts.get(partition)
+      if (cut !== undefined) log.truncateTo(cut.endOffset)
+      endOpenTransactions(log, timestamp, cut?.committedProducerIds)
       for (const transactionalId of states.idsIn(partition)) {
         const tombstone = { ...encodeTransactionRecord({ transactionalId, value: null }), headers: [], timestamp }
         appendAsCoordinator(log, new RecordBatchBuilder().append(tombstone).build())

@@ -1,8 +1,10 @@
 // The file backup of a running broker whose producers use transactions.
 import fs from 'node:fs'
+import { backupBroker } from '@streambus/backup'
+import { nodeClock } from '@streambus/base/node'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { cli, expectAtomic, Transfers } from './transfers.ts'
+import { cli, expectAtomic, numbersIn, Transfers } from './transfers.ts'
 
 const CONFIG = { 'offsets.topic.num.partitions': 2, 'transaction.state.log.num.partitions': 2 }
 
@@ -12,8 +14,8 @@ function place(): string {
   return directory.path
 }
 
-async function brokerIn(dataDir: string) {
-  const broker = await startBroker({ dataDir, config: { ...CONFIG, 'log.cleaner.backoff.ms': 200 } })
+async function brokerIn(dataDir: string, config = {}) {
+  const broker = await startBroker({ dataDir, config: { ...CONFIG, 'log.cleaner.backoff.ms': 200, ...config } })
   onTestFinished(() => broker.stop())
   return broker
 }
@@ -42,6 +44,37 @@ test('a backup under load has whole transactions, and their producers continue a
     const restored = await brokerIn(`${root}/${name}-restored`)
     for (const each of before) await expectAtomic(restored.bootstrap, { ...each, ...topics })
   }
+})
+
+test('a backup has no offset commit that follows a transaction which it aborts', async () => {
+  const root = place()
+  const config = { 'log.flush.offset.checkpoint.interval.ms': 10, 'offsets.topic.num.partitions': 1 }
+  const { bootstrap } = await brokerIn(`${root}/data`, config)
+  await cli(['topic', 'create', 'credit', 'balance', '-b', bootstrap])
+  const load = new Transfers(bootstrap, { id: 'a', topics: ['credit', 'balance'] })
+  onTestFinished(() => load.stop())
+  // As a worker acknowledges a job: after its transaction, and not as a part of it.
+  const work = async (): Promise<void> => {
+    await load.more(2)
+    const target = ['--topic', 'credit', '--to-offset', `${load.acknowledged.at(-1)}`]
+    await cli(['group', 'reset-offsets', 'worker', ...target, '--execute', '-b', bootstrap])
+  }
+  await work()
+  const acknowledged = [...load.acknowledged]
+  const after = (ms: number, run: () => void) => nodeClock.after(ms, () => void work().then(run))
+  await backupBroker([`${root}/data`], {
+    target: `${root}/backup`,
+    shouldVerify: true,
+    clock: { ...nodeClock, after },
+    withProgress: run => run(() => {}),
+    metadata: { readRemote: async () => null, withOrigin: logs => logs, urlsOf: () => [] }
+  })
+  await load.stop()
+  await cli(['restore', `${root}/backup`, '--log-dirs', `${root}/restored`])
+  const restored = await brokerIn(`${root}/restored`)
+  const [worker] = JSON.parse(await cli(['group', 'describe', 'worker', '--json', '-b', restored.bootstrap]))
+  expect(await numbersIn(restored.bootstrap, 'credit', 'a')).toContain(worker.partitions[0].committed)
+  await expectAtomic(restored.bootstrap, { id: 'a', acknowledged, plain: ['credit'], compacted: 'balance' })
 })
 
 test.skipIf(process.platform === 'win32')('backup and restore keep the modes of files and directories', async () => {
