@@ -11,6 +11,8 @@ type Response = Input<FetchResponse>
 
 /** The probability that a request is preceded by forged copies with a wrong session, broker epoch or connection. */
 const FORGERY_CHANCE = 0.01
+/** With the lowered limits, a follower copies about 20 records a second, so a longer lag would not heal in time. */
+const SMALL_FETCH_LAG_MAX = 400
 
 interface PushedBatch {
   readonly endOffset: number
@@ -95,7 +97,8 @@ export class FetchRules {
     })
     intercept(replication, 'handleFetch', (respond, sent, context) => {
       // Lowers the size limits, because a simulation never writes enough to reach the broker's own.
-      const request = plan.fetchBytesMax === null ? sent : withBytesMax(sent, plan.fetchBytesMax)
+      const request =
+        plan.fetchBytesMax === null || this.#isFarBehind(sent) ? sent : withBytesMax(sent, plan.fetchBytesMax)
       const { replicaId } = request.replicaState
       const number = ++this.#requestCount
       if (request.sessionId !== 0 && random.chance(FORGERY_CHANCE)) {
@@ -135,6 +138,13 @@ export class FetchRules {
 
   partitionOf(followerId: number, partition: PartitionName): SessionPartition | undefined {
     return this.#sessions.get(followerId)?.partitions.get(keyOf(partition))
+  }
+
+  #isFarBehind({ topics }: FetchRequest): boolean {
+    const endOf = (topicId: string, index: number): number => this.#broker.oracle.find(topicId, index)?.endOffset ?? 0
+    return topics.some(({ topicId, partitions }) =>
+      partitions.some(({ partition, fetchOffset }) => endOf(topicId, partition) - fetchOffset > SMALL_FETCH_LAG_MAX)
+    )
   }
 
   #checkRejected(followerId: number, response: Response | Promise<Response> | null): void {

@@ -1,7 +1,7 @@
 // The worker processes of a share group: `streambus/queue`, its share consumer alone, and a naive worker.
 import { createClient, ShareConsumer } from '@streambus/client'
 import { Queue, QueueError } from '@streambus/client/queue'
-import { type ClusterClient, WireError } from '@streambus/wire-client'
+import { BrokerError, type ClusterClient, WireError } from '@streambus/wire-client'
 import type { Recorder } from '../../../../faults/queues/events.ts'
 import type { Group } from '../../../../faults/queues/groups.ts'
 import { attempt, type WorkerContext, work } from '../../../../faults/queues/handler.ts'
@@ -11,6 +11,9 @@ import { RUNTIME } from '../../parts.ts'
 import type { ClientProcess, SimCluster } from '../../sim-cluster.ts'
 import { addressOf } from '../../world.ts'
 import { NaiveWorker } from './naive-worker.ts'
+
+/** The setup retries for 30 s, less its last backoff. */
+const RETRY_MS = 28_000
 
 export class Worker {
   readonly process: ClientProcess
@@ -41,6 +44,7 @@ export class Worker {
   #startQueue(concurrency: number): Queue<JobData> {
     const queue = queueOf(this.#cluster, this.process, this.#context.group)
     const run = async (): Promise<void> => {
+      const startMs = this.#cluster.nowMs
       try {
         await queue.ready()
         const worker = work(queue, this.#context, concurrency)
@@ -48,8 +52,9 @@ export class Worker {
         return worker.closed
       } catch (error) {
         if (!(error instanceof QueueError)) throw error
-        // A queue or a worker fails if it reaches no broker at its start. A supervisor would restart the process.
-        if (error.code === 'CONNECTION_FAILED') return run()
+        // A queue or a worker fails if the cluster is unavailable at its start. A supervisor would restart the process.
+        const isOutage = error.cause instanceof BrokerError && error.cause.retriable
+        if (error.code === 'CONNECTION_FAILED' || (isOutage && this.#cluster.nowMs - startMs >= RETRY_MS)) return run()
         if (error.code !== 'CLOSED') throw error
       }
     }
