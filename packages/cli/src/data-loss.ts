@@ -12,7 +12,7 @@ import { counted } from '@streambus/admin/format'
 import { Errors, protectedTopicMessage } from '@streambus/protocol'
 import { BrokerError, type ClusterClient } from '@streambus/wire-client'
 import { withController } from './cluster.ts'
-import { type Call, warn } from './io.ts'
+import type { Call } from './io.ts'
 import { confirmChange, isInteractive } from './prompt.ts'
 
 export interface DataLossOptions {
@@ -31,25 +31,14 @@ export async function printDataLoss(
   return lines.length > 0
 }
 
-/**
- * Returns false if the user declines. Throws BrokerError instead of asking about an invalid cleanup setting. A
- * `warning` about another part of the change is printed for scripts too, and needs the same confirmation.
- */
-export async function confirmConfigUpdate(
-  call: Call<DataLossOptions>,
-  update: ConfigUpdate,
-  warning?: string
-): Promise<boolean> {
-  if (warning !== undefined) warn(call.io, warning)
-  if (!isInteractive(call)) return true
-  const losesData =
-    changesCleanup(update) &&
-    (await withController(call, async cluster => {
-      await alterConfigs(cluster, update, true)
-      return printDataLoss(call, cluster, { updates: [update] })
-    }))
-  const isHarmless = !losesData && warning === undefined
-  return isHarmless || call.options.dryRun === true || confirmChange(call, 'apply this change?')
+/** Returns false if the user declines. Throws BrokerError instead of asking about an invalid change. */
+export async function confirmConfigUpdate(call: Call<DataLossOptions>, update: ConfigUpdate): Promise<boolean> {
+  if (!isInteractive(call) || !changesCleanup(update)) return true
+  const losesData = await withController(call, async cluster => {
+    await alterConfigs(cluster, update, true)
+    return printDataLoss(call, cluster, { updates: [update] })
+  })
+  return !losesData || call.options.dryRun === true || confirmChange(call, 'apply this change?')
 }
 
 /** Returns false if the user declines. Throws BrokerError instead of asking about a protected topic. */

@@ -56,7 +56,11 @@ export function offlineSoleIsrReplicas({ offlineReplicas = [], partitions }: Clu
 function unreadableFindings(state: ClusterState): ClusterFinding[] {
   return [...Map.groupBy(offlineSoleIsrReplicas(state), ({ broker }) => broker)].map(([id, replicas]) => {
     const problem = `${counted(replicas.length, 'partition')} cannot be read: ${abbreviatedList(replicas.map(partitionName))}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
-    return { problem, wayOut: diskRecoveryRemedy(id) }
+    const names = new Set(replicas.map(partitionName))
+    const peerIds = state.partitions.filter(each => names.has(partitionName(each))).flatMap(each => each.replicas)
+    const down = state.brokers.filter(each => !each.isThere && peerIds.includes(each.id))
+    const first = down.length === 0 ? '' : `start broker ${ids(down)}, which may have the records; otherwise `
+    return { problem, wayOut: first + diskRecoveryRemedy(id) }
   })
 }
 
@@ -74,11 +78,11 @@ function corruptionFindings(state: ClusterState): ClusterFinding[] {
   const replicas = (state.offlineReplicas ?? []).filter(replica => !soleIsrReplicas.includes(replica))
   return [...new Set(replicas.map(({ broker }) => broker))].map(id => {
     const partitionNames = replicas.filter(({ broker }) => broker === id).map(partitionName)
-    const problem = `broker ${id} has corrupt records in ${counted(partitionNames.length, 'partition')}: ${abbreviatedList(partitionNames)}`
+    const problem = `broker ${id} has a corrupt or unreadable log in ${counted(partitionNames.length, 'partition')}: ${abbreviatedList(partitionNames)}`
     const fallbackRemedy = 'if that does not finish, no other replica is in sync: start those brokers'
     return {
       problem,
-      wayOut: `check its disk; it resyncs these replicas from other brokers automatically; ${fallbackRemedy}`
+      wayOut: `its log has the cause; correct a disk or permission error; it resyncs corrupt replicas automatically; ${fallbackRemedy}`
     }
   })
 }
@@ -146,7 +150,10 @@ function outOfSyncFindings({ brokers, partitions, moves }: ClusterState): Cluste
       if (laggingPartitions.length === 0) return []
       const problem = `broker ${id} is out of sync in ${counted(laggingPartitions.length, 'partition')}: ${abbreviatedList(laggingPartitions.map(partitionName))}`
       return [
-        { problem, wayOut: 'it catches up automatically; if this number does not decrease, check its log and disk' }
+        {
+          problem,
+          wayOut: 'it catches up automatically; if this number does not decrease, check its log and its free disk space'
+        }
       ]
     })
 }

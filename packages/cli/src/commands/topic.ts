@@ -14,7 +14,7 @@ import { type CreateTopicsResponse, Errors } from '@streambus/protocol'
 import { withCluster, withController } from '../cluster.ts'
 import { confirmConfigUpdate, confirmTopicDeletion, type DataLossOptions } from '../data-loss.ts'
 import { ExitCode } from '../exit-codes.ts'
-import type { Call, InternalOption } from '../io.ts'
+import { type Call, type InternalOption, warn } from '../io.ts'
 import { parseSettings, settingText } from '../options/settings.ts'
 import { type EffectiveRetention, readEffectiveRetention } from '../output/effective-retention.ts'
 import { printIndented, printJson, printList } from '../output/table.ts'
@@ -132,8 +132,8 @@ export async function topicAlter(call: Call<TopicAlterOptions>): Promise<number>
     throw new UsageError('nothing to change: specify --partitions, --config or --delete-config')
   }
   const update = { type: ConfigResourceType.topic, name, changes }
-  const warning = partitions === undefined ? undefined : ADDED_PARTITIONS_WARNING
-  if (!(await confirmConfigUpdate(call, update, warning))) return ExitCode.failure
+  if (partitions !== undefined) warn(call.io, ADDED_PARTITIONS_WARNING)
+  if (!(await confirmConfigUpdate(call, update))) return ExitCode.failure
   const appliedChanges: string[] = []
   const retention = await withController(call, async cluster => {
     if (changes.length > 0) {

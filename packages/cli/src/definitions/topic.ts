@@ -92,7 +92,7 @@ function defineAlter(definition: Definition, topic: Command): void {
     .option('-c, --config <name=value>', 'a setting to change (repeatable)', collect)
     .option('--delete-config <name>', 'a setting to reset to its default (repeatable)', collect)
     .option('--dry-run', 'validate without changing anything')
-    .option('-y, --yes', 'on a terminal, do not ask before records are removed or partitions are added')
+    .option(...DATA_LOSS_OPTION)
     .action(lazy(definition, async () => (await import('../commands/topic.ts')).topicAlter))
     .addHelpText(
       'after',

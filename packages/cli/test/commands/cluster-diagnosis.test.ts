@@ -32,11 +32,13 @@ test('each problem has a remedy, and the most severe is first', () => {
   expect(findingsOf(state([], [{ inSync: [1, 3] }]))).toEqual([expect.stringMatching(/^broker 2 is out of sync .*t-0/)])
   const offlineReplicas = [{ topic: 't', index: 0, broker: 2 }]
   expect(findingsOf({ ...state([], [{}]), offlineReplicas })).toEqual([
-    expect.stringMatching(/^broker 2 has corrupt records in .*t-0/)
+    expect.stringMatching(/^broker 2 has a corrupt or unreadable log in .*t-0/)
   ])
   const [unreadable] = findingsOf({ ...state([], [{ leader: 2, inSync: [2] }]), offlineReplicas })
   expect(unreadable).toMatch(/^1 partition cannot be read: t-0; broker 2 is the only in-sync replica/)
   expect(unreadable).toMatch(/: restore the disk .*stop broker 2, .*elect --unclean/)
+  const [repairable] = findingsOf({ ...state([3], [{ leader: 2, inSync: [2] }]), offlineReplicas })
+  expect(repairable).toMatch(/missing: start broker 3, .*otherwise restore the disk/)
   expect(findingsOf(state([], [{}], -1))).toEqual([expect.stringMatching(/^no metadata quorum: voters 1, 2, 3 have/)])
   expect(findingsOf(state([], [{ replicas: [1, 2, 9] }]))).toEqual([expect.stringMatching(/^broker 9 .*leave 9/)])
 })

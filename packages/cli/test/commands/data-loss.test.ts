@@ -56,11 +56,11 @@ test.each([
   expect(await state()).not.toBe(before)
 })
 
-test('adding partitions warns about keyed jobs, and asks only on a terminal', async () => {
+test('adding partitions warns about keyed jobs, and does not ask', async () => {
   const { terminal, script } = await started()
   const stderr = expect.stringContaining('a job with a key can be added again')
-  expect(await terminal('topic alter orders -p 2')).toMatchObject({ exitCode: 1, stderr })
-  expect(await script('topic alter orders -p 2')).toMatchObject({ exitCode: 0, stderr })
+  expect(await terminal('topic alter orders -p 2')).toMatchObject({ exitCode: 0, stderr })
+  expect(await script('topic alter orders -p 3')).toMatchObject({ exitCode: 0, stderr })
 })
 
 test('harmless changes, invalid changes and dry runs do not ask', async () => {

@@ -80,7 +80,10 @@ export class RedrivenJobs {
     const id = this.#originalOf(record)
     if (id === null) return true
     if (this.#scannedSentJobs.has(id))
-      throw new Error('Another redrive is sending the same jobs, and some were sent twice. Let it finish, then retry.')
+      throw new Error(
+        'Another redrive is sending the same jobs, and some were sent twice. ' +
+          'It may stop too. Once it has ended, run one more redrive to send the rest.'
+      )
     const jobs = this.#unscannedSentJobs.delete(id) ? this.#scannedSentJobs : this.#otherRunJobs
     jobs.add(id)
     return true
