@@ -242,7 +242,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/stress/leaks': 'Memory and handles after many starts and stops',
   'tests/clients/http': 'The HTTP gateway with a browser, a load balancer and outside clients',
   'tests/clients/migration': 'The migration guides, with Apache Kafka and MirrorMaker 2',
-  'tests/mutation/mutants': 'Mutation testing: changed safety and liveness conditions that random seeds must find',
+  'tests/mutation/mutants': 'Mutation testing: changed safety and liveness conditions that seeds or tests must find',
   'tests/faults/disaster':
     'Real brokers lose all disks under transactional load, and are restored from the object store',
   'tests/delivery/docs': 'Checks the manual against the product',
@@ -270,8 +270,6 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/monitoring/observability/panels/query': 'Runs dashboard queries against Prometheus',
   'tests/monitoring/observability/panels/scenes': 'Workloads that give the panels data',
   'tests/delivery/package': 'StreamBus installed elsewhere, as its users do it',
-  'tests/mutation/planted': 'Mutation testing: planted bugs that tests must catch',
-  'tests/mutation/planted/bugs': 'The bugs, by subject',
   'tests/faults/queues': 'Job queues while real brokers and workers are killed; its oracle also serves the simulation',
   'tests/clients/registry': 'The schema registry with its real clients',
   'tests/releases/released': 'Checks the public API against the released list and type declarations',

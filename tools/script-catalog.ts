@@ -60,7 +60,7 @@ const LONG_TESTS: readonly Script[] = [
   ),
   script('crash', 'packages/storage-log/test/crash/main.ts', 'simulated power loss at every write and fsync of a log'),
   script('model', 'packages/storage-log/test/model/main.ts', 'a log against an in-memory model'),
-  script('planted', 'tests/mutation/planted/main.ts', 'mutation testing: each planted bug must fail its test'),
+  script('planted', 'tests/mutation/mutants/main.ts --planted', 'the mutants that name a test, which must kill them'),
   script(
     'mutants',
     'tests/mutation/mutants/main.ts',

@@ -1,23 +1,27 @@
 // Collects the named mutants and the generated ones that are in scope.
 import { readFileSync } from 'node:fs'
 import { generateMutants } from './generate.ts'
-import type { Mutant } from './mutant.ts'
+import type { Mutant, NamedMutant } from './mutant.ts'
 import { locateMutant, NAMED_MUTANTS } from './named.ts'
 import { type Exclusions, SCOPE } from './scope.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
-export const SOURCES = new URL('../../../packages/broker/src/', import.meta.url)
+const PACKAGES = new URL('../../../packages/', import.meta.url)
 export const MUTATED_FILES: ReadonlySet<string> = new Set([
   ...Object.keys(SCOPE),
   ...NAMED_MUTANTS.map(({ file }) => file)
 ])
 
-export function readSource(file: string): string {
-  return readFileSync(new URL(file, SOURCES), 'utf8')
+export function urlOf(file: string): URL {
+  return new URL(file.includes('/src/') ? file : `broker/src/${file}`, PACKAGES)
 }
 
-export function mutantsOf(file: string, source: string): Mutant[] {
-  const named = NAMED_MUTANTS.filter(each => each.file === file).map(each => locateMutant(each, source))
+export function readSource(file: string): string {
+  return readFileSync(urlOf(file), 'utf8')
+}
+
+export function mutantsOf(file: string, source: string, entries: readonly NamedMutant[] = NAMED_MUTANTS): Mutant[] {
+  const named = entries.filter(each => each.file === file).map(each => locateMutant(each, source))
   const exclusions = SCOPE[file]
   return exclusions === undefined ? named : [...named, ...mutantsInScope(file, source, exclusions)]
 }

@@ -1,4 +1,5 @@
 // `npm run test:long mutants`: measures how many mutants of the safety and liveness conditions the tests kill.
+// `npm run test:long planted` is the same with `--planted`.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
@@ -8,17 +9,19 @@ import { describeMutant, type Mutant } from './mutant.ts'
 import { Scoreboard } from './scoreboard.ts'
 import { runSeeds } from './seed-stage.ts'
 import { type Simulator, SimulatorProcess } from './simulator.ts'
-import { runTests, TEST_GROUPS } from './test-stage.ts'
+import { runPlanted, runTests, TEST_GROUPS } from './test-stage.ts'
 
-const USAGE = `usage: npm run test:long mutants -- [options]
+const USAGE = `usage: npm run test:long mutants|planted -- [options]
 
 A mutant is one changed condition in the broker. A seed of cluster-sim or mirror-sim, or a test, kills it by failing.
 The run fails unless seeds kill every named mutant and 80 % of the generated ones, and seeds and other tests
-together kill 95 % of the generated ones.
+together kill 95 % of the generated ones. A planted bug is a named mutant that runs on no seeds: the one test
+that it names must kill it.
 
   --sample N   the named mutants and N generated ones, always the same (default 200)
   --all        the named mutants and all generated ones
-  --named      only the named mutants
+  --named      only the named mutants that seeds must kill
+  --planted    only the planted bugs; implied by the name planted
   --mirror     only the named mutants of mirror-sim
   --only X     the mutants with the ids X,X,…, or those whose description contains X
   --list       prints the selected mutants, and runs nothing
@@ -28,7 +31,7 @@ together kill 95 % of the generated ones.
   --tries N    the most runs of one mutant; it runs only on seeds in which it changes a value (default 40),
                and four times as many for a named one
   --tests GLOB the test files for the mutants that no seed kills (default: unit tests, then scripted simulations)
-  --no-tests   skips the other tests, and the 95 % criterion
+  --no-tests   skips the other tests, the planted bugs and the 95 % criterion
   --jobs N     parallel processes (default: the number of cores)
   --trace      with --only ID and --seed S: prints every event of that run`
 
@@ -40,6 +43,7 @@ const { values } = parseOptions(USAGE, {
     sample: text,
     all: flag,
     named: flag,
+    planted: flag,
     mirror: flag,
     only: text,
     list: flag,
@@ -55,6 +59,9 @@ const { values } = parseOptions(USAGE, {
 })
 
 if (values.record && (values.list || values.trace)) exitWithUsage(USAGE, '--record does not go with --list or --trace')
+const isSeedsOnly = values.named || values.mirror || values['no-tests'] || values.trace
+if (values.planted && isSeedsOnly)
+  exitWithUsage(USAGE, '--planted does not go with --named, --mirror, --no-tests or --trace')
 
 function integer(name: 'sample' | 'seed' | 'seeds' | 'tries' | 'jobs', fallback: number): number {
   const value = Number(values[name] ?? fallback)
@@ -66,6 +73,7 @@ function select(): readonly Mutant[] {
   const { only, named: isNamedOnly, all: isAll } = values
   const mutants = allMutants()
     .filter(({ name }) => !isNamedOnly || name !== undefined)
+    .filter(({ killedBy }) => (killedBy === undefined ? !values.planted : !isSeedsOnly))
     .filter(({ mirror }) => !values.mirror || mirror !== undefined)
   if (only === undefined) {
     const generated = mutants.filter(({ name }) => name === undefined)
@@ -111,6 +119,7 @@ async function measure(mutants: readonly Mutant[], simulators: readonly Simulato
   }
   const groups = values.tests === undefined ? TEST_GROUPS : [values.tests]
   if (!values['no-tests']) await runTests(board, { groups, jobs: simulators.length, onProgress: console.log })
+  await runPlanted(board, simulators.length)
   return board.finish(!values['no-tests'])
 }
 

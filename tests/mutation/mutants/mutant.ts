@@ -20,9 +20,15 @@ export interface Features {
   readonly mirror?: readonly MirrorFeature[] | undefined
 }
 
+export interface TestName {
+  /** Relative to the repository. */
+  readonly file: string
+  readonly title: string
+}
+
 export interface Mutant extends Features {
   readonly id: string
-  /** Relative to packages/broker/src. */
+  /** Relative to packages/broker/src. A file of another package is written as `<package>/src/…`. */
   readonly file: string
   /** The enclosing method or top-level function. */
   readonly within: string
@@ -35,17 +41,34 @@ export interface Mutant extends Features {
   readonly name?: string
   /** Why the mutant changes no behavior. */
   readonly equivalent?: string
+  /** Makes the mutant a planted bug: this one test must kill it, and it runs on no seeds. */
+  readonly killedBy?: TestName
 }
 
-export interface NamedMutant extends Features, Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent'> {
+export interface NamedMutant extends Features, Pick<Mutant, 'id' | 'file' | 'within' | 'equivalent' | 'killedBy'> {
   readonly name: string
   /** One whole expression or statement, on one line, that occurs once in the function. */
   readonly text: string
   /**
    * A baseline run evaluates a replacement expression to compare it with the original, so it must have no side effects.
-   * Replace a statement otherwise: that mutant is tried on every seed that reaches the statement.
+   * Replace a statement otherwise: that mutant is tried on every seed that reaches the statement. A planted bug
+   * may have side effects, because no baseline run contains it.
    */
   readonly replacement: string
+}
+
+type Edit = Pick<NamedMutant, 'within' | 'text' | 'replacement'>
+
+export function bug(id: string, name: string, file: string, edit: Edit): NamedMutant {
+  return { id, name, file, ...edit }
+}
+
+/** If `test` is only a file, each bug has its own test in that file, with the title `planted: <name of the bug>`. */
+export function killedBy(test: TestName | string, bugs: readonly NamedMutant[]): NamedMutant[] {
+  return bugs.map(each => ({
+    ...each,
+    killedBy: typeof test === 'string' ? { file: test, title: `planted: ${each.name}` } : test
+  }))
 }
 
 export function describeMutant({ file, within, text, change, name }: Omit<Mutant, 'id'>): string {

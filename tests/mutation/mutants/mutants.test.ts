@@ -1,4 +1,4 @@
-import { globSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
@@ -135,9 +135,10 @@ describe('instrumented code', () => {
   })
 })
 
-describe("the broker's sources", () => {
+describe('the sources', () => {
   test.each(NAMED_MUTANTS)('have the code of mutant $id', entry => {
     expect(locateMutant(entry, readSource(entry.file))).toMatchObject({ id: entry.id })
+    expect(entry.replacement).not.toBe(entry.text)
   })
 
   test.each([...MUTATED_FILES])('%s matches its exclusions, and is valid once instrumented', file => {
@@ -151,6 +152,19 @@ describe("the broker's sources", () => {
     const ids = allMutants().map(({ id }) => id)
     expect(new Set(ids).size).toBe(ids.length)
   })
+})
+
+test('the test of every planted bug exists, and every `planted:` test belongs to exactly one bug', () => {
+  const wanted = NAMED_MUTANTS.flatMap(({ killedBy }) => (killedBy ? [`${killedBy.file}: ${killedBy.title}`] : []))
+  const existing = globSync(['packages/*/test/**/*.test.ts', 'tests/sim/**/*.test.ts']).flatMap(file =>
+    Array.from(
+      readFileSync(file, 'utf8').matchAll(/\btest\('([^']+)'/g),
+      ([, title]) => `${file.replaceAll('\\', '/')}: ${title}`
+    )
+  )
+  const plantedIn = (tests: string[]): string[] => tests.filter(each => each.includes('.ts: planted: ')).toSorted()
+  expect(wanted.filter(each => !existing.includes(each))).toEqual([])
+  expect(plantedIn(existing)).toEqual(plantedIn(wanted))
 })
 
 test.each(TEST_GROUPS)('%s matches test files', pattern => {

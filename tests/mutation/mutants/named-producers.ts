@@ -5,7 +5,7 @@ export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'pr1',
     name: 'a batch is a duplicate of one whose transaction was aborted',
-    file: '../../storage-log/src/producer/producer-state.ts',
+    file: 'storage-log/src/producer/producer-state.ts',
     within: 'originalOffsetOf',
     text: 'entry.isInOpenTransaction(original)',
     replacement: 'true'
@@ -13,7 +13,7 @@ export const PRODUCER_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'pr2',
     name: 'a batch that reuses the sequence numbers of an aborted one is out of order',
-    file: '../../storage-log/src/producer/producer-state.ts',
+    file: 'storage-log/src/producer/producer-state.ts',
     within: 'originalOffsetOf',
     text: 'entry.hasUsed(baseSequence)',
     replacement: 'false'

@@ -1,4 +1,5 @@
-// The named mutants: known faults that random seeds must find. Those named r and f each revert a fix.
+// The named mutants: known faults that random seeds, or the test in `killedBy`, must find. The ids r1, r2, … and
+// f1, f2, … each revert a fix.
 import type { Mutant, NamedMutant } from './mutant.ts'
 import { BLOCKING_MUTANTS } from './named-blocking.ts'
 import { COORDINATOR_MUTANTS } from './named-coordinators.ts'
@@ -8,9 +9,15 @@ import { MIRROR_RESOURCE_MUTANTS } from './named-mirror-resources.ts'
 import { PRODUCER_MUTANTS } from './named-producers.ts'
 import { RECOVERY_MUTANTS } from './named-recovery.ts'
 import { REPLICA_MUTANTS } from './named-replicas.ts'
+import { PLANTED_CLUSTER_BUGS } from './planted-cluster.ts'
+import { PLANTED_LOG_BUGS } from './planted-log.ts'
+import { PLANTED_RAFT_BUGS } from './planted-raft.ts'
 import { nodesOf, textOf } from './syntax.ts'
 
 export const NAMED_MUTANTS: readonly NamedMutant[] = [
+  ...PLANTED_LOG_BUGS,
+  ...PLANTED_RAFT_BUGS,
+  ...PLANTED_CLUSTER_BUGS,
   ...INDEPENDENT_MUTANTS,
   ...COORDINATOR_MUTANTS,
   ...RECOVERY_MUTANTS,
@@ -443,7 +450,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'j1',
     name: 'a rotation skips the fsync of a segment whose records are durable only in the journal',
-    file: '../../storage-log/src/flush/flusher.ts',
+    file: 'storage-log/src/flush/flusher.ts',
     within: 'flushSegment',
     text: 'segment.isSynced',
     replacement: 'segment.isSynced || this.#durable > 0'
@@ -451,7 +458,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'j2',
     name: 'a journal file is reused before its paced segment fsyncs have ended',
-    file: '../../storage-log/src/journal/journal.ts',
+    file: 'storage-log/src/journal/journal.ts',
     within: '#rotate',
     text: '!this.#pacer.isDone',
     replacement: 'false'
@@ -459,7 +466,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'j3',
     name: 'the tail cache serves an overwritten entry',
-    file: '../../storage-log/src/segment/tail-cache.ts',
+    file: 'storage-log/src/segment/tail-cache.ts',
     within: '#has',
     text: 'address >= this.#endAddress - this.#ring.length',
     replacement: 'address >= 0'
@@ -475,7 +482,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f18',
     name: 'a follower keeps a stored empty leader epoch that a later one has replaced',
-    file: '../../storage-log/src/epoch-cache.ts',
+    file: 'storage-log/src/epoch-cache.ts',
     within: 'removeEmpty',
     text: 'this.#savedEpoch > (this.#epochs[retainedCount - 1] ?? -1)',
     replacement: 'this.#epochs[retainedCount] <= this.#savedEpoch'
@@ -491,7 +498,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f20',
     name: 'a reassignment to named brokers pins only the partitions that it moves',
-    file: '../../admin/src/cluster/reassignments.ts',
+    file: 'admin/src/cluster/reassignments.ts',
     within: 'unchangedTargets',
     text: '!movedNames.has(partitionName(each))',
     replacement: 'false'
@@ -499,7 +506,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f21',
     name: '--unclean discards the records of a broker that restarts during its drain',
-    file: '../../admin/src/cluster/decommission.ts',
+    file: 'admin/src/cluster/decommission.ts',
     within: 'decommissionBrokers',
     text: 'options.isUnclean && offlinePartitionsOn(state, id).length > 0',
     replacement: 'options.isUnclean'
@@ -508,7 +515,7 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     id: 'f22',
     name: 'a decommission of several brokers succeeds although one has joined again',
     cluster: ['balance'],
-    file: '../../admin/src/cluster/decommission.ts',
+    file: 'admin/src/cluster/decommission.ts',
     within: 'requireNotRejoined',
     text: 'rejoined === undefined',
     replacement: 'true'
@@ -542,7 +549,7 @@ export function locateMutant({ replacement, ...named }: NamedMutant, source: str
   if (match === undefined || others.length > 0) {
     const problem = match === undefined ? 'does not occur' : 'occurs more than once'
     throw new Error(
-      `mutant ${id}: \`${text}\` ${problem} in ${within} of ${file}; update tests/mutation/mutants/named*.ts`
+      `mutant ${id}: \`${text}\` ${problem} in ${within} of ${file}; update its entry in tests/mutation/mutants`
     )
   }
   const { type, start, end } = match.node

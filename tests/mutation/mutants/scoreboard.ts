@@ -1,11 +1,15 @@
 // Records what became of each mutant, prints it at once, and decides whether the run passes.
-import { describeMutant, type Features, type Mutant } from './mutant.ts'
+import { describeMutant, type Features, type Mutant, type TestName } from './mutant.ts'
 
 /** The shares of generated mutants that must be killed. */
 const BY_SEEDS_PERCENT_MIN = 80
 const BY_ALL_PERCENT_MIN = 95
 
+type PlantedBug = Mutant & { readonly killedBy: TestName }
+
 export class Scoreboard {
+  readonly planted: readonly PlantedBug[]
+  /** The mutants that run on seeds: all except the planted bugs. */
   readonly #mutants: readonly Mutant[]
   readonly #print: (line: string) => void
   readonly #killers = new Map<Mutant, 'seed' | 'test'>()
@@ -14,7 +18,8 @@ export class Scoreboard {
   #hasFailedSeed = false
 
   constructor(mutants: readonly Mutant[], print: (line: string) => void) {
-    this.#mutants = mutants
+    this.planted = mutants.filter((mutant): mutant is PlantedBug => mutant.killedBy !== undefined)
+    this.#mutants = mutants.filter(({ killedBy }) => killedBy === undefined)
     this.#print = print
   }
 
@@ -54,6 +59,15 @@ export class Scoreboard {
     this.#line('killed', mutant, `by ${file}, after ${this.passed(mutant).seeds} seeds passed`)
   }
 
+  /** Only a failed test kills a planted bug. A bug that hangs, or prevents the sources from loading, proves nothing. */
+  testedPlanted(bug: PlantedBug, status: string | undefined): void {
+    const { file, title } = bug.killedBy
+    if (status === 'failed') {
+      this.#killers.set(bug, 'test')
+      this.#line('killed', bug, `by ${file}`)
+    } else this.#line('survived', bug, `"${title}" in ${file} ${status === 'passed' ? status : 'did not run, or hung'}`)
+  }
+
   /** Prints the survivors and the summary. Returns whether the run has passed. */
   finish(hasRunTests: boolean): boolean {
     for (const mutant of this.alive) {
@@ -62,7 +76,16 @@ export class Scoreboard {
       if (seeds + files === 0) this.#line('never reached', mutant, `it changed no value in any run${note}`)
       else this.#line('survived', mutant, `${seeds} seeds and ${files} test files passed${note}`)
     }
-    return [this.#finishNamed(), this.#finishGenerated(hasRunTests), !this.#hasFailedSeed].every(Boolean)
+    const verdicts = [this.#finishPlanted(), this.#finishNamed(), this.#finishGenerated(hasRunTests)]
+    return verdicts.every(Boolean) && !this.#hasFailedSeed
+  }
+
+  #finishPlanted(): boolean {
+    if (this.planted.length === 0) return true
+    const missed = this.planted.filter(bug => !this.#killers.has(bug))
+    this.#print(`${this.planted.length} planted bugs: their tests kill ${this.planted.length - missed.length}`)
+    if (missed.length > 0) this.#print(`FAIL: these planted bugs survive: ${missed.map(({ id }) => id).join()}`)
+    return missed.length === 0
   }
 
   #finishNamed(): boolean {

@@ -8,7 +8,10 @@ import { Scoreboard } from './scoreboard.ts'
 import { runSeeds } from './seed-stage.ts'
 import { type SeedRequest, type SeedResult, SimulatorProcess } from './simulator.ts'
 
-function mutant(id: string, named: Pick<Mutant, 'name' | 'equivalent' | 'cluster' | 'mirror'> = {}): Mutant {
+function mutant(
+  id: string,
+  named: Pick<Mutant, 'name' | 'equivalent' | 'cluster' | 'mirror' | 'killedBy'> = {}
+): Mutant {
   return {
     id,
     file: 'f.ts',
@@ -151,6 +154,20 @@ test('a named mutant must be killed by a seed, or be equivalent and survive', ()
     })
   expect(outcomes(mutant('a', { name: 'a fault' }))).toEqual([true, false, false])
   expect(outcomes(mutant('a', { name: 'a fault', equivalent: 'a second guard' }))).toEqual([false, false, true])
+})
+
+test.each([
+  ['failed', /^killed /, true],
+  ['passed', /^survived .* passed$/, false],
+  ['skipped', /^survived .* did not run/, false],
+  [undefined, /^survived .* did not run/, false]
+])('a planted bug runs on no seeds, and only a failed test kills it: %s', (status, line, hasPassed) => {
+  const lines: string[] = []
+  const killedBy = { file: 'a.test.ts', title: 'a test' }
+  const board = new Scoreboard([mutant('a', { name: 'a fault', killedBy })], each => lines.push(each))
+  expect(board.alive).toEqual([])
+  for (const bug of board.planted) board.testedPlanted(bug, status)
+  expect([lines[0], board.finish(true)]).toEqual([expect.stringMatching(line), hasPassed])
 })
 
 function processOf(source: string, watchdogMs?: number): SimulatorProcess {

@@ -8,8 +8,12 @@ export interface LocatedNode {
   readonly within: string
 }
 
+/** The mutants of one file are located one after another, and each needs the file's nodes. */
+let lastParsed: { readonly source: string; readonly nodes: readonly LocatedNode[] } | null = null
+
 /** Parents come before their children. Throws on a syntax error. */
 export function nodesOf(file: string, source: string): readonly LocatedNode[] {
+  if (lastParsed?.source === source) return lastParsed.nodes
   const { program, errors } = parseSync(file, source, { preserveParens: false })
   if (errors.length > 0) throw new Error(`${file} cannot be parsed: ${errors[0]?.message}`)
   const found: LocatedNode[] = []
@@ -19,6 +23,7 @@ export function nodesOf(file: string, source: string): readonly LocatedNode[] {
     for (const child of Object.values(node).flat()) if (isNode(child)) visit(child, located)
   }
   visit(program, null)
+  lastParsed = { source, nodes: found }
   return found
 }
 

@@ -1,10 +1,12 @@
 // The second stage: runs each surviving mutant on the test files in which it changes a value, until one fails.
+// A planted bug runs only on the test that it names.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { distribute } from '../../sim/kit/seed-process.ts'
+import type { TestName } from './mutant.ts'
 import type { Scoreboard } from './scoreboard.ts'
 import type { LogEntry } from './test-preload.ts'
 
@@ -22,12 +24,15 @@ export const TEST_GROUPS: readonly string[] = [
 const SLOWDOWN_MAX = 5
 const STARTUP_MS = 30_000
 const BASELINE_MS_MAX = 3_600_000
+/** A planted bug may cause an endless loop. */
+const PLANTED_MS_MAX = 900_000
 
 interface FileResult {
   readonly name: string
   readonly status: string
   readonly startTime: number
   readonly endTime: number
+  readonly assertionResults: readonly { readonly title: string; readonly status: string }[]
 }
 
 interface TestRun {
@@ -76,6 +81,32 @@ export async function runTests(board: Scoreboard, { groups, jobs, onProgress }: 
   }
 }
 
+/** Throws unless the test of every planted bug passes without the bug. */
+export async function runPlanted(board: Scoreboard, jobs: number): Promise<void> {
+  const tests = board.planted.map(({ killedBy }) => killedBy)
+  if (tests.length === 0) return
+  const baseline = await runNamedTests(tests, '')
+  // The run stops at the first failure, so the tests after it have no result.
+  const broken = tests.find(test => baseline(test) === 'failed') ?? tests.find(test => baseline(test) !== 'passed')
+  if (broken !== undefined) throw new Error(`"${broken.title}" in ${broken.file} does not pass without a mutant`)
+  await distribute(Array.from({ length: jobs }), board.planted, async bug => {
+    const statusOf = await runNamedTests([bug.killedBy], bug.id)
+    board.testedPlanted(bug, statusOf(bug.killedBy))
+  })
+}
+
+/** Returns a function that gives a test's status. It is undefined if the test's file did not load, or hung. */
+async function runNamedTests(
+  tests: readonly TestName[],
+  mutantId: string
+): Promise<(test: TestName) => string | undefined> {
+  const files = [...new Set(tests.map(({ file }) => file))]
+  const pattern = `(${tests.map(({ title }) => title.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('|')})$`
+  const { results } = await runVitest(files, mutantId, PLANTED_MS_MAX * files.length, pattern)
+  return ({ file, title }) =>
+    results.find(({ name }) => relative(name) === file)?.assertionResults.find(each => each.title === title)?.status
+}
+
 async function runBaselines(files: readonly string[]): Promise<Baseline[]> {
   const { failed, results, log } = await runVitest(files, '', BASELINE_MS_MAX)
   if (failed !== null) throw new Error(`${failed} fails without a mutant; fix that first: npx vitest run ${failed}`)
@@ -86,7 +117,13 @@ async function runBaselines(files: readonly string[]): Promise<Baseline[]> {
   }))
 }
 
-async function runVitest(files: readonly string[], mutantId: string, timeoutMs: number): Promise<TestRun> {
+/** `plantedTitles` is a regular expression that selects the tests of planted bugs. */
+async function runVitest(
+  files: readonly string[],
+  mutantId: string,
+  timeoutMs: number,
+  plantedTitles?: string
+): Promise<TestRun> {
   const directory = mkdtempSync(path.join(tmpdir(), 'streambus-mutant-'))
   const [logPath, reportPath] = [path.join(directory, 'log'), path.join(directory, 'report.json')]
   writeFileSync(logPath, '')
@@ -97,6 +134,10 @@ async function runVitest(files: readonly string[], mutantId: string, timeoutMs: 
     '--reporter=json',
     `--outputFile=${reportPath}`
   ]
+  if (plantedTitles !== undefined) {
+    flags.push(`--testNamePattern=${plantedTitles}`)
+    Object.assign(env, { MUTANT_IS_PLANTED: '1', ALL_SEEDS: '1' })
+  }
   // In its own process group, so that processes started by a hanging test are killed with it.
   const options = { cwd: ROOT, env, stdio: 'ignore', detached: true } as const
   const child = spawn(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...flags], options)

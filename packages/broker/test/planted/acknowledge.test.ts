@@ -8,7 +8,7 @@ import { SILENT_PARTITION_REPORTER } from '../../src/replica/partition-reporter.
 import { Replica } from '../../src/replica/replica.ts'
 import { TOPIC_DEFAULTS } from '../bare-broker.ts'
 
-// Each test is named after the deliberately injected bug in tests/mutation/planted that it detects.
+// Each test is named after the deliberately injected bug in tests/mutation/mutants that it detects.
 
 /** A partition with the `synced` flush policy, on a disk whose fsyncs the test completes explicitly. */
 function setup() {

@@ -5,7 +5,7 @@ import type { Log } from '../../src/index.ts'
 import { makeBatch, makeMarker } from '../batches.ts'
 import { append, CLIENT, DIRECTORY, newDisk, openLog, SMALL, settle } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 const FIRST = `${DIRECTORY}/00000000000000000000`
 const ONE_SEGMENT = { ...SMALL, segmentBytes: 100_000 }

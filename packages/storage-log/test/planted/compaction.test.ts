@@ -5,7 +5,7 @@ import { CONFIG, DIRECTORY, LogFiles, type RecordSpec } from '../compaction/log-
 import { swapIn } from '../compaction/swap-files.ts'
 import { newDisk } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 /** Segments 0, 10, 20 and the active 30. */
 const SEGMENTS: readonly SegmentMetadata[] = [0, 10, 20, 30].map(baseOffset => ({

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { append, DIRECTORY, newDisk, openLog, SMALL, settle } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 const NOW_MS = 10_000
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { LogDirectory } from '../../src/index.ts'
 import { append, newDisk, openLog, readAll, settle } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 function startedAfterCleanStop() {
   const disk = newDisk()

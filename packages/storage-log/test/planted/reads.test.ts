@@ -2,7 +2,7 @@ import { BufferPool } from '@streambus/base'
 import { expect, test } from 'vitest'
 import { append, newDisk, openLog } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 test('planted: a read buffer is given back before it is released', () => {
   const { log } = openLog(newDisk(), { buffers: new BufferPool(1 << 20) })

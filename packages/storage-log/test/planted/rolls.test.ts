@@ -3,7 +3,7 @@ import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { FsyncQueue, type Log, type LogOptions } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, type Opened, openLog, readAll } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 /** A log with one record per segment, whose last two segments have pending rolls. */
 function withPendingRolls(options: Partial<LogOptions> = {}): Opened & { readonly disk: MemoryDisk } {

@@ -3,7 +3,7 @@ import type { Log } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
 import { append, newDisk, openLog } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 function begin(log: Log, producerId: number): void {
   append(log, { producerId, isTransactional: true })

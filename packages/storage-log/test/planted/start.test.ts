@@ -5,7 +5,7 @@ import { LogCorrupt } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
 import { append, DIRECTORY, newDisk, openLog, settle } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
 

@@ -8,7 +8,7 @@ import { DIRECTORY, LogFiles } from '../compaction/log-files.ts'
 import { swapIn } from '../compaction/swap-files.ts'
 import { append, newDisk, openLog, settle } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 const CLOCK = { monotonicMs: () => 0 }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { makeMarker } from '../batches.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, settle } from '../helpers.ts'
 
-// Each test detects the planted bug of the same name in tests/mutation/planted.
+// Each test detects the planted bug of the same name in tests/mutation/mutants.
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
 
