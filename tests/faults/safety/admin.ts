@@ -11,12 +11,14 @@ import {
   deleteTopicsApi,
   describeConfigsApi,
   type ErrorName,
+  Errors,
   electLeadersApi,
   type Input,
   incrementalAlterConfigsApi,
   unregisterBrokerApi,
   updateFeaturesApi
 } from '@streambus/protocol'
+import { BrokerError } from '@streambus/wire-client'
 import { errorName, finalError, type PartitionRef, retrying, type Session, type TopicRef } from './session.ts'
 
 const TIMEOUT_MS = 1_500
@@ -65,13 +67,14 @@ export class Admin {
       const [created] = (await this.#send(createTopicsApi, { topics, timeoutMs: TIMEOUT_MS })).topics
       const error = finalError(created?.errorCode)
       if (error === 'NONE') return { name, id: created?.topicId ?? '' }
-      if (error !== 'TOPIC_ALREADY_EXISTS') return `${error}: ${created?.errorMessage}`
+      if (error !== 'TOPIC_ALREADY_EXISTS')
+        return new BrokerError(Errors[error], `topic ${name}`, created?.errorMessage)
       // An earlier attempt has succeeded.
       const { topicId: id } = await this.#session.client.topic(name)
       if (staleIds.includes(id)) throw new Error('the metadata is stale')
       return { name, id }
     })
-    if (typeof result === 'string') throw new Error(`topic ${name} was rejected with ${result}`)
+    if (result instanceof BrokerError) throw result
     return result
   }
 

@@ -3,6 +3,7 @@ import { coordinatorOf } from '@streambus/client'
 import {
   type ErrorName,
   endTxnApi,
+  listDeletedTopicsApi,
   offsetCommitApi,
   offsetFetchApi,
   purgeTopicApi,
@@ -10,6 +11,7 @@ import {
   undeleteTopicApi,
   ZERO_UUID
 } from '@streambus/protocol'
+import type { TopicImage } from '../../sim/broker-parts.ts'
 import { initProducerId } from './producers.ts'
 import { finalError, retrying, type Session, type TopicRef } from './session.ts'
 
@@ -31,6 +33,19 @@ export function undelete(session: Session, { name, id }: TopicRef, choice: Undel
     })
     const error = finalError(response.errorCode)
     return error === 'NONE' ? error : `${error}: ${response.errorMessage}`
+  })
+}
+
+/** Whether a partition of the deleted topic has no complete replica, although all of its brokers have responded. */
+export function hasLostPartition(session: Session, { id, partitions }: TopicImage): Promise<boolean> {
+  return retrying(session, async () => {
+    const { errorCode, topics, missingBrokers } = await (await session.client.any()).send(listDeletedTopicsApi, {})
+    finalError(errorCode)
+    const { incompletePartitions = [] } = topics.find(({ topicId }) => topicId === id) ?? {}
+    const incomplete = partitions.filter(({ index }) => incompletePartitions.includes(index))
+    return incomplete.some(
+      ({ isr, eligible = [] }) => !missingBrokers.some(each => [...isr, ...eligible].includes(each))
+    )
   })
 }
 

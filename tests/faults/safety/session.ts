@@ -1,7 +1,7 @@
 // What the clients of the safety campaigns share: a connection pool, a clock, and retries with backoff.
 import type { Clock } from '@streambus/base'
 import { type ErrorName, errorByCode } from '@streambus/protocol'
-import { type ClusterClient, sleep } from '@streambus/wire-client'
+import { BrokerError, type ClusterClient, sleep } from '@streambus/wire-client'
 import type { Random } from '../../sim/kit/random.ts'
 import { Violation } from '../../sim/kit/violation.ts'
 
@@ -32,6 +32,10 @@ export function labelOf({ topic, index }: PartitionRef): string {
 
 export function errorName(errorCode = -1): ErrorName {
   return errorByCode(errorCode).name
+}
+
+export function isRejection(error: unknown, ...names: readonly ErrorName[]): error is BrokerError {
+  return error instanceof BrokerError && names.includes(error.errorName as ErrorName)
 }
 
 /** Runs `attempt` until it resolves, with fresh metadata after each failure. Only a Violation ends it otherwise. */

@@ -7,7 +7,7 @@ import '@streambus/schema-registry'
 
 export { withLeasedCut } from '../../../packages/backup/src/bucket/leased-cut.ts'
 export { savedCut } from '../../../packages/backup/src/bucket/saved-cut.ts'
-export { BackupUsageError } from '../../../packages/backup/src/errors.ts'
+export { BackupUsageError, NoRestoreError } from '../../../packages/backup/src/errors.ts'
 export { METADATA_FILE, partitionPath, saveCluster } from '../../../packages/backup/src/network/save.ts'
 export { WireSource } from '../../../packages/backup/src/network/wire-source.ts'
 export { planClusterRestore, restoreBrokers } from '../../../packages/backup/src/restore/restore-brokers.ts'
@@ -61,7 +61,7 @@ export { localOffset } from '../../../packages/broker/src/replica/across-tiers.t
 export type { CommitWaiter } from '../../../packages/broker/src/replica/commit-queue.ts'
 export { markerPath } from '../../../packages/broker/src/replica/partition-files.ts'
 export { NO_REMOTE_TIER } from '../../../packages/broker/src/replica/remote-tier.ts'
-export type { Replica } from '../../../packages/broker/src/replica/replica.ts'
+export { LostRangeError, type Replica } from '../../../packages/broker/src/replica/replica.ts'
 export { ReplicaOpener } from '../../../packages/broker/src/replica/replica-opener.ts'
 export type {
   FollowedPartition,

@@ -10,7 +10,7 @@ import {
   sleep,
   WireError
 } from '@streambus/wire-client'
-import { BackupUsageError } from '../errors.ts'
+import { BackupUsageError, NoRestoreError } from '../errors.ts'
 import { isAddressError } from '../network/wire-source.ts'
 
 const RETRY = { totalMs: 120_000, pauseMs: 50, pauseMsMax: 1_000 }
@@ -59,7 +59,7 @@ export class TargetCluster {
   /** Deletes the hidden topic of an unfinished restore. */
   async cancel(name: string): Promise<void> {
     const topic = (await this.list()).topics.find(each => each.name === name)
-    if (topic === undefined) throw new BackupUsageError(`topic ${name} is not being restored`)
+    if (topic === undefined) throw new NoRestoreError(`topic ${name} is not being restored`)
     const topics = [{ topicId: topic.topicId, leaderEpochs: [], cleanupPause: '' }]
     await this.retry(() => this.send(`topic ${name}`, endTopicRestoreApi, { cancel: true, topics }))
   }
@@ -82,7 +82,7 @@ export class TargetCluster {
     this.#list ??= this.send('the cluster', listTopicRestoresApi, {})
     const topic = (await this.#list).topics.find(each => each.topicId === topicId)
     if (topic !== undefined) return topic.leaderIds
-    throw new BackupUsageError(`another command has cancelled or completed the restore of ${name}`)
+    throw new NoRestoreError(`another command has cancelled or completed the restore of ${name}`)
   }
 
   async leader(topic: HiddenTopic, index: number): Promise<Connection> {

@@ -74,6 +74,9 @@ export function deletionRemedy(offset: number): string {
 /** `committed` is Kafka's read_committed: no aborted records, and none beyond the last stable offset. */
 export type Isolation = 'uncommitted' | 'committed'
 
+/** A read has reached offsets that are missing from this replica's files, and that another replica may have. */
+export class LostRangeError extends LogCorrupt {}
+
 /** A replica exists while this broker has the partition open. A Leadership on top of it serves the clients. */
 export class Replica extends ReplicaState {
   readonly topic: string
@@ -393,7 +396,7 @@ export class Replica extends ReplicaState {
       return log.read({ ...options, untilOffset: lostRange.fromOffset })
     }
     mark('a read stops at a lost range')
-    throw new LogCorrupt({
+    throw new LostRangeError({
       path: log.directory,
       position: 0,
       reason: `offsets ${lostRange.fromOffset} to ${lostRange.untilOffset - 1} are missing from its files`,

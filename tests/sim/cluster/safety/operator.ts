@@ -3,8 +3,7 @@ import { KEEP_JOBS_SETTING } from '@streambus/protocol'
 import { BATCH_LIMIT } from '../../../faults/queues/groups.ts'
 import { Admin, type BalanceChange, type Configs } from '../../../faults/safety/admin.ts'
 import { PartitionLedger } from '../../../faults/safety/ledger.ts'
-import type { TopicRef } from '../../../faults/safety/session.ts'
-import { labelOf } from '../../../faults/safety/session.ts'
+import { isRejection, labelOf, type TopicRef } from '../../../faults/safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
 import { clusterReassign, LATEST_VERSION, metadataLevelOf } from '../parts.ts'
@@ -447,6 +446,6 @@ export class Operator {
 
 /** Topic creation is rejected if all replicas of a partition are fenced, or if one is on a leaving broker. */
 function ignoreInvalidAssignment(error: Error): null {
-  if (!/INVALID_REPLICA_ASSIGNMENT|INVALID_REPLICATION_FACTOR/.test(error.message)) throw error
+  if (!isRejection(error, 'INVALID_REPLICA_ASSIGNMENT', 'INVALID_REPLICATION_FACTOR')) throw error
   return null
 }

@@ -12,7 +12,7 @@ import {
   readRecordCount
 } from '@streambus/protocol/records'
 import { holds } from '../../kit/violation.ts'
-import type { Replica } from '../parts.ts'
+import { LostRangeError, type Replica } from '../parts.ts'
 import { type LogWrite, takeWrites } from './log-writes.ts'
 
 /** One offset of one batch. All replicas that have it share the object. */
@@ -172,7 +172,7 @@ function checkReadsBeforeLoss(replica: Replica, name: string): void {
     } catch (error) {
       // After a failed truncation, the log refuses all reads.
       const what = `${name} refuses a read that ends before the lost offset ${fromOffset}`
-      holds(!String(error).includes('are missing from its files'), 'LOST_RANGE', () => what)
+      holds(!(error instanceof LostRangeError), 'LOST_RANGE', () => what)
     }
   }
 }

@@ -3,21 +3,21 @@
 import { commitOffsets, fetchCommitted } from '@streambus/client'
 import { createTopicsApi, OFFSETS_TOPIC } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { BrokerError, WireError } from '@streambus/wire-client'
+import { WireError } from '@streambus/wire-client'
 import { produce } from '../../../faults/safety/producers.ts'
 import { type ReplicaView, readReplica } from '../../../faults/safety/read-replica.ts'
-import { labelOf, type PartitionRef, retrying, type Session } from '../../../faults/safety/session.ts'
+import { isRejection, labelOf, type PartitionRef, retrying, type Session } from '../../../faults/safety/session.ts'
 import type { TopicImage } from '../../broker-parts.ts'
 import type { Random } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
-import { BackupUsageError, planTopicRestore, restoreTopics, TOPIC_RECOVERY_VERSION } from '../parts.ts'
+import { NoRestoreError, planTopicRestore, restoreTopics, TOPIC_RECOVERY_VERSION } from '../parts.ts'
 import { type RandomLog, randomLog, SAVED_PRODUCER_IDS, sourceOf, targetOf } from '../random-backup.ts'
 import type { Scene, Step } from './scene.ts'
 
 const PAUSES_MS = [0, 3, 10, 30, 100, 300]
 const GROUP = 'restored'
 /** The errors with which another command, or the lack of a live broker, may end a restore. */
-const EXPECTED_ERRORS = /TOPIC_ALREADY_EXISTS|cancelled|not being restored|INVALID_REPLICATION_FACTOR/
+const EXPECTED_ERRORS = ['TOPIC_ALREADY_EXISTS', 'INVALID_REQUEST', 'INVALID_REPLICATION_FACTOR'] as const
 
 export function topicRestoreSteps(scene: Scene): Step[] {
   const { cluster, operator } = scene
@@ -144,8 +144,8 @@ class SimulatedRestore {
   }
 
   async #onError(error: unknown): Promise<void> {
-    const isRejection = error instanceof BrokerError || error instanceof BackupUsageError
-    if (!(error instanceof WireError || (isRejection && EXPECTED_ERRORS.test(error.message)))) throw error
+    if (!(error instanceof WireError || error instanceof NoRestoreError || isRejection(error, ...EXPECTED_ERRORS)))
+      throw error
     this.#scene.cluster.trace.add(`the restore of ${this.#name} fails: ${error.message}`)
     await this.#scene.cluster.sleep(200)
   }

@@ -3,7 +3,14 @@
 import { coordinatorOf } from '@streambus/client'
 import { OFFSETS_TOPIC, offsetFetchApi, TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import { Admin } from '../../../faults/safety/admin.ts'
-import { beginOffsetCommit, commitOffset, offsetsOf, purge, undelete } from '../../../faults/safety/deleted-topics.ts'
+import {
+  beginOffsetCommit,
+  commitOffset,
+  hasLostPartition,
+  offsetsOf,
+  purge,
+  undelete
+} from '../../../faults/safety/deleted-topics.ts'
 import { PartitionLedger } from '../../../faults/safety/ledger.ts'
 import { TransactionalProducer } from '../../../faults/safety/producers.ts'
 import type { Session, TopicRef } from '../../../faults/safety/session.ts'
@@ -236,9 +243,8 @@ class RoundTrip {
       const result = await undelete(this.#session, retained.topic, { newName, ...(replacedId && { replacedId }) })
       cluster.trace.add(`OPERATOR: undelete as ${newName.slice(0, 20)}: ${result}`)
       if (result === 'NONE') continue
-      const isLost = result.includes('no longer has its files') && !result.includes('is unavailable')
       const mayBeLost = topic.partitions.some(ledger => ledger.isAbandoned || oracle.historyOf(ledger).endOffset === 0)
-      if (isLost && (mayBeLost || has('disk-pressure'))) return false
+      if ((mayBeLost || has('disk-pressure')) && (await hasLostPartition(this.#session, retained.topic))) return false
       await cluster.sleep(300)
     }
     return true

@@ -2,7 +2,7 @@
 import { isUnreadable } from '@streambus/storage-log'
 import { holds } from '../../../kit/violation.ts'
 import { nameOf } from '../../machine.ts'
-import type { Replica } from '../../parts.ts'
+import { LostRangeError, type Replica } from '../../parts.ts'
 import { intercept, type WatchedBroker } from './watched-broker.ts'
 
 /** Reads each offset once, the first time that a replica with a known lost range has no leader to follow. */
@@ -37,6 +37,6 @@ function readProblem(replica: Replica, fromOffset: number): string | null {
     if (!isUnreadable(error)) throw error
     // In a compacted log, the offsets before the range may be a gap.
     const mayStop = settings.isCompacted ? lostFrom < untilOffset : lostFrom <= fromOffset
-    return mayStop || !error.message.includes('are missing from its files') ? null : 'is refused'
+    return mayStop || !(error instanceof LostRangeError) ? null : 'is refused'
   }
 }

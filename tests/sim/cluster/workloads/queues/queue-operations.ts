@@ -1,7 +1,7 @@
 // The operations on a whole queue, as an operator runs them while its application is stopped.
 import { applyPlan, clientTarget, planChanges } from '@streambus/apply'
 import { alterSchedule } from '@streambus/client'
-import { undelete } from '../../../../faults/safety/deleted-topics.ts'
+import { hasLostPartition, undelete } from '../../../../faults/safety/deleted-topics.ts'
 import { retrying } from '../../../../faults/safety/session.ts'
 import { backUpCluster } from '../../mirror/cluster-backup.ts'
 import { planTopicRestore, restoreTopics } from '../../parts.ts'
@@ -59,7 +59,8 @@ export async function undeleteQueue(queue: ResumedQueue, isRestarted: boolean): 
     const replacedId = cluster.image.topicByName(name)?.id
     const result = await undelete(session, { name, id }, replacedId === undefined ? {} : { replacedId })
     cluster.trace.add(`OPERATOR: undelete ${name}: ${result}`)
-    if (/no longer has its files|has left the cluster/.test(result) && !result.includes('is unavailable')) return false
+    const deleted = cluster.image.retained.byId(id)?.topic
+    if (result !== 'NONE' && deleted !== undefined && (await hasLostPartition(session, deleted))) return false
     await cluster.sleep(300)
   }
   return true
