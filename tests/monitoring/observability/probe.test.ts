@@ -7,6 +7,7 @@ import { probeFindings } from '@streambus/admin/diagnosis'
 import { type ClusterBroker, startBroker, startCluster, type TestBroker, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { mustRun } from '../../../tools/drill/run-cli.ts'
+import { encodeStore, type StoreContent } from '../../clients/security/keystores.ts'
 import { issue } from '../../clients/security/pki.ts'
 
 const CONFIG = { 'probe.enabled': true, 'probe.interval.ms': 500, 'metrics.cache.ms': 0 }
@@ -125,7 +126,12 @@ test.each(['TLSv1.2', 'TLSv1.3'])('with mTLS and %s, a rejected probe certificat
     fs.writeFileSync(`${root}/${name}.pem`, key + certificate)
     return `${root}/${name}.pem`
   }
-  const truststore = write('ca', { certificate: ca.certificate })
+  const writeStore = (name: string, content: Omit<StoreContent, 'type'>): string => {
+    fs.writeFileSync(`${root}/${name}.p12`, encodeStore({ type: 'PKCS12', ...content }))
+    return `${root}/${name}.p12`
+  }
+  const writeProbe = ({ key, certificate }: typeof ca) =>
+    writeStore('probe', { password: 'one', key, chain: [certificate] })
   const config = {
     ...CONFIG,
     'node.id': 1,
@@ -133,10 +139,12 @@ test.each(['TLSv1.2', 'TLSv1.3'])('with mTLS and %s, a rejected probe certificat
     'ssl.enabled.protocols': protocol,
     'ssl.client.auth': 'required',
     'ssl.keystore.location': write('broker', issue('broker', ca)),
-    'ssl.truststore.location': truststore,
+    'ssl.truststore.location': write('ca', { certificate: ca.certificate }),
     'probe.listener': 'SSL',
-    'probe.ssl.truststore.location': truststore,
-    'probe.ssl.keystore.location': write('probe', issue('probe', ca))
+    'probe.ssl.keystore.location': writeProbe(issue('probe', ca)),
+    'probe.ssl.keystore.password': 'one',
+    'probe.ssl.truststore.location': writeStore('ca', { password: 'two', trusted: [ca.certificate] }),
+    'probe.ssl.truststore.password': 'two'
   }
   const broker = await startBroker({ config })
   onTestFinished(() => broker.stop())
@@ -147,11 +155,11 @@ test.each(['TLSv1.2', 'TLSv1.3'])('with mTLS and %s, a rejected probe certificat
   }
   const facts = async () => (await broker.broker.parts?.clusterView.brokers({ withChecks: false }))?.value[0]?.probe
   for (const [reason, certificate] of Object.entries(invalidCertificates)) {
-    write('probe', certificate)
+    writeProbe(certificate)
     await expect
       .poll(facts, POLL)
       .toMatchObject({ results: [{ outcome: 'denied', reason: expect.stringContaining(reason) }] })
   }
-  write('probe', issue('probe', ca))
+  writeProbe(issue('probe', ca))
   await expectUp([broker], [1])
 })

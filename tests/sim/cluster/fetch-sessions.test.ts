@@ -106,3 +106,16 @@ test.each([1, 2])('each consumer gets every record once and in order, seed %i', 
     expect(consumers.every(({ incrementalCount }) => incrementalCount > 10)).toBe(true)
   })
 )
+
+test.for(['true', 'false'])('followers replicate with replica.push.enable=%s', isEnabled =>
+  withSimCluster(
+    { brokers: 2, settings: { 'replica.push.enable': isEnabled, 'metrics.enabled': 'true' } },
+    async cluster => {
+      const topic = await cluster.admin.createTopic({ name: 't', assignment: [[1, 2]] })
+      for (const value of 'abc') await cluster.produce({ topic, index: 0 }, [value])
+      const { metrics } = cluster.machine(1).broker!
+      metrics.collect()
+      expect(metrics.cells.replicaPushStreams.child('2').value).toBe(isEnabled === 'true' ? 1 : 0)
+    }
+  )
+)

@@ -57,6 +57,7 @@ test('ids survive failovers during writes, added partitions, a reassignment and 
     expect(added.filter(({ isDuplicate }) => isDuplicate)).toEqual([])
     expect(await cluster.admin.replaceConfigs(topic, {})).toBe('NONE')
     expect(await cluster.admin.addPartition(topic, 3, [5, 3, 4])).toBe('NONE')
+    expect(cluster.image.topicByName(name)?.configs.get('streambus.job.id.partitions')).toBe('2')
     await cluster.stop('power', 2, 3, 4, 5)
     cluster.start(...cluster.ids)
     await cluster.healed()

@@ -57,10 +57,10 @@ async function fetch(cluster: SimCluster, id: number, from: Position[], own: Par
   return { results, parts, sessionId, tookMs: cluster.nowMs - startMs }
 }
 
-async function listOffset(cluster: SimCluster, { topic, leader }: TieredPartition, timestamp: number) {
+async function listOffset(cluster: SimCluster, { topic, leader }: TieredPartition, timestamp: number, timeoutMs = 800) {
   const request = {
     replicaId: -1,
-    timeoutMs: 800,
+    timeoutMs,
     topics: [{ name: topic.name, partitions: [{ partitionIndex: 0, timestamp }] }]
   }
   const response = await (await cluster.session().client.node(leader)).send(listOffsetsApi, request, { version: 11 })
@@ -117,6 +117,41 @@ test('one fetch serves several remote partitions (KAFKA-14915), and a slow store
     }
     expect(await orders.readLetters()).toBe('bcde')
   }))
+
+test('remote.log.manager.fetch.max.bytes.per.second slows the downloads', () =>
+  withTiering(
+    async cluster => {
+      const orders = await createTiered(cluster, [2], 'abcdefg')
+      expect((await fetch(cluster, 2, [[orders, 0]])).results).toEqual(['ab'])
+      const { results, tookMs } = await fetch(cluster, 2, [[orders, 4]], { maxWaitMs: 1_500 })
+      expect([results, tookMs >= 1_500]).toEqual([[''], true])
+    },
+    { 'remote.log.manager.fetch.max.bytes.per.second': '470' }
+  ))
+
+test('remote.fetch.cache.bytes limits the cache', () =>
+  withTiering(
+    async cluster => {
+      const orders = await TieredPartition.create(cluster, [2], { 'segment.bytes': '1000000' })
+      for (const letter of 'abcdefg') await cluster.produce(orders, [letter.repeat(900_000)])
+      await evicted(orders, [2], 6)
+      await orders.readLetters()
+      const firstCount = downloads(cluster)
+      expect(await orders.readLetters()).toBe('abcdefg')
+      expect(downloads(cluster)).toBeGreaterThan(firstCount)
+    },
+    { 'remote.fetch.cache.bytes': `${4 * 2 ** 20}` }
+  ))
+
+test('remote.list.offsets.request.timeout.ms ends a search that has no timeout of its own', () =>
+  withTiering(
+    async cluster => {
+      const orders = await createTiered(cluster, [2], 'abc')
+      cluster.store.latencyMs = () => 500
+      expect(await listOffset(cluster, orders, 1, 0)).toBe('REQUEST_TIMED_OUT')
+    },
+    { 'remote.list.offsets.request.timeout.ms': '100' }
+  ))
 
 test('a fetch timeout does not cancel the download (Aiven#404)', () =>
   withTiering(async cluster => {

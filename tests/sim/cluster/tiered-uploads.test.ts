@@ -28,6 +28,19 @@ test('closed segments are uploaded, and a new replica copies only the local tail
     expect([orders.storedLetters(), orders.replica()?.clientLogStart]).toEqual(['abcdefgh', 0])
   }))
 
+test.for(['log.local.retention.ms', 'log.local.retention.bytes'])('%s deletes uploaded segments from the disks', name =>
+  withTiering(
+    async cluster => {
+      const configs = { 'segment.bytes': '1024', 'remote.storage.enable': 'true' }
+      const topic = await cluster.admin.createTopic({ name: 'orders', assignment: [[1]], configs })
+      const orders = new TieredPartition(cluster, topic)
+      await orders.write('abc')
+      await orders.until(() => orders.localStarts(1), '2')
+    },
+    { [name]: '1' }
+  )
+)
+
 test('an open transaction holds the uploads back, and a replica that has only its end still aborts it', () =>
   withTiering(async cluster => {
     const orders = await TieredPartition.create(cluster, [1, 2], { 'local.retention.bytes': String(4 * BATCH_BYTES) })

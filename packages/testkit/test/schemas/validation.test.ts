@@ -79,6 +79,14 @@ test.each([
   ])
 })
 
+test('streambus.key.schema.validation checks the keys', async () => {
+  await createTopic('keys', { 'streambus.key.schema.validation': 'id' })
+  expect(await produce('keys', [{ key: withId(99), value: Buffer.from('text') }])).toEqual([
+    'INVALID_RECORD',
+    { 0: 'key: schema 99 not found' }
+  ])
+})
+
 test('payloads fit their schema, and the error names record, field and reason', async () => {
   const url = broker.schemaRegistryUrl
   await createTopic('payload', {

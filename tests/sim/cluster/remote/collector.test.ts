@@ -387,8 +387,7 @@ test('after a restart, an empty mount point becomes the store only if the operat
     1
   ))
 
-test.for(['daily', 'weekly'])('controllers without the setting keep the %s cuts until a count is set', period => {
-  const name = `remote.backup.${period}.cuts`
+test.for(['remote.backup.daily.cuts', 'remote.backup.weekly.cuts'])('controllers without %s keep its cuts', name => {
   return withCollector(
     async cluster => {
       await cluster.sleep(20_000)

@@ -12,7 +12,7 @@ export const TLS_SETTINGS = {
     values: STORE_TYPES,
     default: 'PEM',
     dynamic: 'cluster',
-    doc: "Format of ssl.keystore.location. Accepted for compatibility: the format is detected from the file's content."
+    doc: "No effect: the format of ssl.keystore.location is detected from the file's content."
   }),
   'ssl.keystore.location': string({
     default: '',
