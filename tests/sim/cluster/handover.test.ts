@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import { expect, test } from 'vitest'
 import type { PartitionRef } from '../../faults/safety/session.ts'
 import type * as producers from './acks-one-producer.ts'
-import { createPartition, logged, replicaOn } from './partition-script.ts'
+import { createPartition, logged, replicaOn, untilIsr } from './partition-script.ts'
 import { CoordinatorError } from './parts.ts'
 import { withSimCluster } from './scripted.ts'
 import type { SimCluster } from './sim-cluster.ts'
@@ -198,6 +198,30 @@ test('a successor that does not catch up delays its election for a bounded time,
     },
     { ...AUTOMATIC, ...LONG_SESSION }
   ))
+
+test('acks=1 is not acknowledged early while the followers are short of disk space', () =>
+  withScene(async scene => {
+    const { cluster, orders, leader, successor, follower } = scene
+    const repairs = [successor, follower].map(id => cluster.machine(id).fillDisk('/nothing/'))
+    await cluster.sleep(4_000)
+    // From now on, the followers do not copy the topic.
+    await cluster.admin.setConfig(orders.topic, 'streambus.retention.keep.unfinished.jobs', 'true')
+    await cluster.sleep(6_000)
+    await cluster.stop('graceful', leader)
+    await cluster.sleep(3_000)
+    for (const repair of repairs) repair()
+    cluster.start(leader)
+    expect((await outcomeOf(scene)).lost).toEqual([])
+  }))
+
+test('a leader warns if its only successor lacks records and does not fetch', () =>
+  withScene(async ({ cluster, orders, leader, successor, follower }) => {
+    await cluster.stop('graceful', follower)
+    cluster.tcp.network.cuts.add(`n${successor}>n${leader}`)
+    await untilIsr(cluster, orders, [leader])
+    await cluster.stop('graceful', leader)
+    await logged(cluster, 'the next leader has not caught up in time')
+  }))
 
 test('a leader of a release without handovers is replaced at once', () =>
   withScene(async scene => {

@@ -194,7 +194,7 @@ export class BatchWrites {
         'a transactional batch requires a transactional id in the request, and the Write permission on that id'
       return errorFields('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', message)
     }
-    if (this.#acks === ACKS_ALL && leader.inSyncCount < leader.minInSync) {
+    if (leader.inSyncCount < leader.minInSync && this.#requiresIsr(leader)) {
       const message = `${leader.inSyncCount} in-sync replica(s), min.insync.replicas is ${leader.minInSync}`
       return errorFields('NOT_ENOUGH_REPLICAS', message)
     }
@@ -253,10 +253,16 @@ export class BatchWrites {
     leader.replica.reporter.produceResponded(response.errorCode)
   }
 
+  /** A follower without disk space cannot catch up in a handover, so acks=1 then works like acks=all. */
+  #requiresIsr(leader: Leadership): boolean {
+    if (this.#acks !== 1) return this.#acks === ACKS_ALL
+    return leader.inSync?.lacksSpace(leader.minInSync) === true
+  }
+
   /** During a handover, acks=1 waits like acks=all, unless the ISR is too small to commit anything. */
   #needsCommit(leader: Leadership): boolean {
-    if (this.#acks !== 1) return this.#acks === ACKS_ALL
-    return leader.handover !== null && leader.inSyncCount >= leader.minInSync
+    if (this.#requiresIsr(leader)) return true
+    return this.#acks === 1 && leader.handover !== null && leader.inSyncCount >= leader.minInSync
   }
 
   #waitForCommit(leader: Leadership, appendResult: AppendedBatch, write: PartitionWrite): void {

@@ -61,6 +61,8 @@ export interface IsrHost {
   readonly lastPauseEndMs: () => number
   /** Whether the controller would accept the broker into an ISR: registered with this epoch, unfenced, not stopping. */
   readonly isEligible: (brokerId: number, brokerEpoch: number) => boolean
+  /** Whether the broker has reported a lack of disk space. Default: false. */
+  readonly isDiskFull?: (brokerId: number) => boolean
   /** Sends an AlterPartition request. Rejects if the outcome is unknown: the proposal may have been applied. */
   readonly alterIsr: (proposal: IsrProposal) => Promise<IsrResponse>
   /** Waits until this broker has all metadata committed so far. Resolves with false if no controller confirms it. */
@@ -423,6 +425,18 @@ export class IsrTracker {
   followerEndOffset(brokerId: number): number {
     if (!this.#roles.isr.includes(brokerId)) return -1
     return this.#followers.find(follower => follower.brokerId === brokerId)?.endOffset ?? -1
+  }
+
+  /** Whether a follower lacks disk space, and fewer than `minInSync` ISR members can be relied on to copy records. */
+  lacksSpace(minInSync: number): boolean {
+    const { isDiskFull, nodeId } = this.#host
+    if (isDiskFull === undefined || !this.#followers.some(({ brokerId }) => isDiskFull(brokerId))) return false
+    return this.members.filter(id => id === nodeId || !isDiskFull(id)).length < minInSync
+  }
+
+  /** Whether the follower is known to have all records below `endOffset`. */
+  hasCopied(brokerId: number, endOffset: number): boolean {
+    return this.#followers.some(each => each.brokerId === brokerId && each.endOffset >= endOffset)
   }
 
   /**

@@ -1,5 +1,6 @@
-// Planned leader changes under an acks=1 producer, which must lose no acknowledged record. No fault runs meanwhile,
-// because a failover may lose such records.
+// Planned leader changes under an acks=1 producer, which must lose no acknowledged record. The only fault is a lack
+// of disk space on the followers, because a failover may lose such records.
+import { KEEP_JOBS_SETTING } from '@streambus/protocol'
 import type { PartitionRef } from '../../../faults/safety/session.ts'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
@@ -7,6 +8,9 @@ import { AcksOneProducer } from '../acks-one-producer.ts'
 import type { Context } from './context.ts'
 
 const SEED_CHANCE = 0.25
+const FULL_FOLLOWERS_CHANCE = 0.5
+/** Longer than a follower with a full disk stays in the ISR. */
+const FULL_MS = 4_000
 const OPERATIONS = ['controlled shutdown', 'preferred election', 'reassignment'] as const
 type Operation = (typeof OPERATIONS)[number]
 
@@ -22,16 +26,33 @@ export async function checkHandovers({ cluster, oracle, plan, count }: Context):
   const operation = random.pick(OPERATIONS)
   count(`handovers (${operation})`)
   cluster.trace.add(`HANDOVER: ${operation}`)
+  const hasFullFollowers =
+    operation === 'controlled shutdown' && plan.version === null && random.chance(FULL_FOLLOWERS_CHANCE)
+  const freeSpace = hasFullFollowers ? await fillFollowers({ cluster, count }, partition) : []
   const producer = new AcksOneProducer(cluster, partition, plan.delayMsMax)
-  await producer.progress()
+  await (hasFullFollowers ? cluster.sleep(FULL_MS) : producer.progress())
   await changeLeader({ cluster, random }, partition, operation)
   await producer.stop()
+  for (const free of freeSpace) free()
   cluster.start(...cluster.ids)
   await healed()
   const { lost, reordered } = await producer.outcome()
   holds(lost.length === 0, 'HANDOVER', () => `a ${operation} loses the acks=1 records ${lost.join()}`)
   holds(reordered.length === 0, 'HANDOVER', () => `a ${operation} reorders the acks=1 records ${reordered.join()}`)
   await cluster.admin.deleteTopic(partition.topic)
+}
+
+/** The followers of a queue stop copying before their disks are completely full. Returns the repairs. */
+async function fillFollowers(
+  { cluster, count }: Pick<Context, 'cluster' | 'count'>,
+  partition: PartitionRef
+): Promise<(() => void)[]> {
+  count('handovers with full followers')
+  await cluster.admin.setConfig(partition.topic, KEEP_JOBS_SETTING, 'true')
+  const { leader = -1, replicas = [] } = cluster.partition(partition) ?? {}
+  const repairs = replicas.filter(id => id !== leader).map(id => cluster.machine(id).fillDisk('/nothing/'))
+  await cluster.sleep(FULL_MS)
+  return repairs
 }
 
 async function changeLeader(

@@ -276,11 +276,12 @@ export class Replication implements ReplicationHost {
 
   lastPauseEndMs = (): number => this.#pauseDetector.sinceMs
 
+  isDiskFull = (brokerId: number): boolean => this.#options.cluster.disks?.isFull(brokerId) === true
+
   /** Producers wait for the ISR, so a follower with a full disk is removed quickly, unless the leader's is full too. */
   lagMsMax = (brokerId: number): number => {
-    const { cluster, nodeId, limits } = this.#options
-    const { lagMsMax } = limits()
-    const isStuck = cluster.disks?.isFull(brokerId) === true && !cluster.disks.isFull(nodeId)
+    const { lagMsMax } = this.#options.limits()
+    const isStuck = this.isDiskFull(brokerId) && !this.isDiskFull(this.nodeId)
     return isStuck ? Math.min(DISK_FULL_LAG_MS_MAX, lagMsMax) : lagMsMax
   }
 
