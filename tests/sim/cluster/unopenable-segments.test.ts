@@ -54,15 +54,17 @@ test.for([
   })
 )
 
-test('a log that cannot be opened without a sealed index resyncs', () =>
+test.for([[[3, 4, 5]], [[3, 4]]])('a log that cannot be opened without a sealed index resyncs: %j', ([replicas]) =>
   withSimCluster(FIVE, async cluster => {
-    const orders = await filled(cluster)
+    const orders = await filled(cluster, replicas)
+    await cluster.admin.setConfig(orders.topic, 'min.insync.replicas', '2')
     await cluster.stop('graceful', 3)
     deny(cluster, 'EACCES', false, FIRST_SEGMENT.replace('.log', '.txnindex'))
     await startServing(cluster, 3)
     await cluster.healed()
     expect([await valuesOf(cluster, orders, 3), hasResynced(cluster)]).toEqual([VALUES, true])
-  }))
+  })
+)
 
 test('the last ISR member stays online without a segment, and leaves once another replica is in sync', () =>
   withSimCluster(FIVE, async cluster => {

@@ -89,10 +89,10 @@ export class FaultyReplicas {
     }
   }
 
-  /** Whether a log that fails to open with `error` should resync. An electable one stays offline, and may yet open. */
-  needsNewCopy({ leader, isr, eligible = [] }: PartitionImage, error: DiskError): boolean {
+  /** Whether a log that fails to open with `error` should resync. Without another leader, it stays offline. */
+  needsNewCopy({ leader }: PartitionImage, error: DiskError): boolean {
     const { nodeId, disk } = this.#options
-    return leader >= 0 && ![...isr, ...eligible].includes(nodeId) && deniesSealedSegment(disk, error)
+    return leader >= 0 && leader !== nodeId && deniesSealedSegment(disk, error)
   }
 
   addUnreadable(topicId: string, { index, leaderEpoch }: PartitionImage): void {

@@ -30,7 +30,9 @@ export function createJobRetention(
     shareStarts: (brokerId, queries) => brokers.call(brokerId, 'shareStarts', queries),
     retentionNowMs: () => maintenance.retentionClock.nowMs(),
     retentionCheckMs: () => settings()['log.retention.check.interval.ms'],
-    isAnyDiskFull: () => partitions.isOutOfSpace || [...controller.image.brokers.values()].some(({ isFull }) => isFull),
+    isAnyDiskFull: () =>
+      partitions.isOutOfSpace ||
+      [...controller.image.brokers.values()].some(({ isFull, isFenced }) => isFull && !isFenced),
     retainSoon: replica => maintenance.housekeeping.retainSoon(replica)
   })
 }
