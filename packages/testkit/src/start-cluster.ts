@@ -7,7 +7,7 @@ import type { BrokerNode } from './setup/broker-node.ts'
 import { LocalNode } from './setup/local-node.ts'
 import type { ProcessOptions } from './setup/options.ts'
 import { checkSetupOptions, rejectMemoryWithDataDir, type SetupOptions } from './setup/options.ts'
-import { ProcessNode } from './setup/process-node.ts'
+import { ProcessNode, type SelectExecutable } from './setup/process-node.ts'
 import { configuredPorts } from './setup/settings.ts'
 import { type NodePlan, pollUntil, Setup } from './setup/setup.ts'
 import { TestSetup } from './setup/test-setup.ts'
@@ -20,6 +20,10 @@ export interface ClusterOptions extends SetupOptions {
   readonly memory?: boolean
   /** The options of a single broker, such as an address or a disk. @internal */
   readonly own?: (nodeId: number) => ProcessOptions & Pick<SetupOptions, 'config' | 'dataDir'>
+  /** Lists all brokers in each `cluster.join`, so that the first can also rejoin with an empty disk. @internal */
+  readonly hasFullJoinList?: boolean
+  /** Called at each start of a broker. The caller must then wait until the brokers have formed a cluster. @internal */
+  readonly selectExecutable?: SelectExecutable
 }
 
 const BROKERS_MAX = 9
@@ -64,13 +68,15 @@ export async function startCluster(count = 3, options: ClusterOptions = {}): Pro
     const actual = typeof count === 'object' ? 'an object: pass the count first, startCluster(3, options)' : count
     throw new RangeError(`a test cluster has 1 to ${BROKERS_MAX} brokers, not ${actual}`)
   }
-  checkSetupOptions(starter, options, { own: 'function' })
+  checkSetupOptions(starter, options, { own: 'function', hasFullJoinList: 'boolean', selectExecutable: 'function' })
   rejectMemoryWithDataDir(options)
   checkSharedSettings(count, options)
+  const isAgentless = options.selectExecutable !== undefined
+  const plan = { starter, isCluster: true, isAgentless, onStarted: waitForCluster }
   for (let attempt = 1; ; attempt++) {
     const nodes = await planNodes(count, options)
     try {
-      return new TestCluster(await Setup.start(options, { starter, nodes, isCluster: true, onStarted: waitForCluster }))
+      return new TestCluster(await Setup.start(options, { ...plan, nodes }))
     } catch (error) {
       // The ports are chosen before the brokers listen, so another process can bind one first.
       if (attempt === START_ATTEMPTS_MAX || !PORT_IN_USE.test(String(error))) throw error
@@ -98,6 +104,7 @@ function checkSharedSettings(count: number, { config = {}, memory }: ClusterOpti
 }
 
 async function planNodes(count: number, options: ClusterOptions): Promise<NodePlan<BrokerNode>[]> {
+  const { memory, hasFullJoinList, selectExecutable } = options
   const perBroker = Array.from({ length: count }, (_, index) => options.own?.(index + 1) ?? {})
   const taken = [options, ...perBroker].flatMap(({ config }) => configuredPorts(config))
   const listeners = await Promise.all(
@@ -111,10 +118,11 @@ async function planNodes(count: number, options: ClusterOptions): Promise<NodePl
       ...overrides.config,
       'node.id': index + 1,
       'cluster.listener': listeners[index] as string,
-      ...(index > 0 && { 'cluster.join': listeners[0] as string })
+      ...(index > 0 && { 'cluster.join': listeners[0] as string }),
+      ...(hasFullJoinList === true && { 'cluster.join': listeners.join() })
     },
     create: nodeOptions =>
-      options.memory === true ? new LocalNode(nodeOptions) : new ProcessNode({ ...overrides, ...nodeOptions })
+      memory === true ? new LocalNode(nodeOptions) : new ProcessNode({ ...overrides, ...nodeOptions, selectExecutable })
   }))
 }
 

@@ -3,11 +3,12 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient, createTopic } from '@streambus/client'
+import type { TestCluster } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
-import { IDS, RealCluster, untilHealthy } from '../../faults/safety/real-cluster.ts'
 import type { Random } from '../../sim/kit/random.ts'
 import { jars, KAFKA } from '../../support/client-commands.ts'
+import { brokerOf, checkRunning, IDS, startCampaignCluster, untilHealthy } from '../../support/cluster.ts'
 import { isOnPath } from '../../support/installed.ts'
 import { Program } from '../../support/program.ts'
 
@@ -31,7 +32,7 @@ interface SuiteOptions {
 }
 
 export interface SuiteContext extends SuiteOptions {
-  readonly cluster: RealCluster
+  readonly cluster: TestCluster
   readonly client: ClusterClient
 }
 
@@ -49,15 +50,15 @@ export async function suiteClasspath(): Promise<string> {
 
 export async function runSuite(suite: Suite, options: SuiteOptions): Promise<string> {
   const { directory, cleanup } = options
-  fs.mkdirSync(directory)
-  const output = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
-  const cluster = await RealCluster.start(directory, output, { ids: IDS, settings: { ...SETTINGS, ...suite.settings } })
+  const config = { ...SETTINGS, ...suite.settings }
+  const cluster = await startCampaignCluster(IDS.length, { directory, cleanup, config })
   const client = createClient({ bootstrap: cluster.bootstrap, clientId: 'kafka-suites' })
-  const stop = cleanup.add('brokers', () => client.destroy().then(() => cluster.kill()))
+  const closeClient = cleanup.add('client', () => client.destroy())
   await untilHealthy(client)
   const summary = await suite.run({ ...options, cluster, client })
-  cluster.checkRunning()
-  await stop()
+  checkRunning(cluster)
+  await closeClient()
+  await cluster.kill()
   return summary
 }
 
@@ -88,10 +89,10 @@ export async function createTopics(
 /** Kills a random broker with SIGKILL, restarts it, and waits for full ISRs. */
 export async function killBroker({ cluster, client, random, log }: SuiteContext): Promise<void> {
   const [id, downMs] = [random.pick(IDS), random.below(DOWN_MS_MAX)]
-  cluster.checkRunning()
+  checkRunning(cluster)
   log(`broker ${id} is killed for ${downMs} ms`)
-  await cluster.broker(id).kill()
+  await brokerOf(cluster, id).kill()
   await sleep(downMs)
-  await cluster.broker(id).start()
+  await brokerOf(cluster, id).start()
   await untilHealthy(client)
 }

@@ -3,12 +3,14 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient } from '@streambus/client'
+import type { TestCluster } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import { eventually, until } from '../../../tools/wait.ts'
 import { Random } from '../../sim/kit/random.ts'
 import { holds } from '../../sim/kit/violation.ts'
+import { checkRunning, IDS, startCampaignCluster, untilHealthy } from '../../support/cluster.ts'
 import { printed } from '../../support/printed.ts'
-import { healthProblem, IDS, RealCluster } from '../safety/real-cluster.ts'
+import type { Cleanup } from '../durability/cleanup.ts'
 import { type Contents, checkKept, checkLoss, checkOffsets, checkWhole, type Loss, readContents } from './oracle.ts'
 import { createTopics, INPUT, PARTITIONS, Pipeline, PLAIN } from './pipeline.ts'
 
@@ -30,6 +32,7 @@ export interface CampaignOptions {
   /** The store of the cluster that has been restored this many times. */
   readonly urlOf: (generation: number) => string
   readonly seed: number
+  readonly cleanup: Cleanup
 }
 
 export interface Figures extends Loss {
@@ -54,7 +57,7 @@ export class Campaign {
   readonly #options: CampaignOptions
   readonly #random: Random
   readonly #data: string
-  #cluster: RealCluster | null = null
+  #cluster: TestCluster | null = null
   #generation = 0
   #restored: Contents = { logs: new Map(), offsets: [] }
 
@@ -78,9 +81,10 @@ export class Campaign {
     // Wait for a new backup, because the backup at startup has no records of this run.
     await this.#untilCut(Date.now() + 1_000)
     await sleep(this.#random.between(0, KILL_MS_MAX))
-    this.#cluster?.checkRunning()
+    const cluster = this.#cluster as TestCluster
+    checkRunning(cluster)
     const killMs = Date.now()
-    await Promise.all([this.kill(), pipeline.stop()])
+    await Promise.all([cluster.kill(), pipeline.stop()])
     const { acknowledged, abortCount: aborts } = pipeline
     fs.rmSync(this.#data, { recursive: true })
 
@@ -120,10 +124,6 @@ export class Campaign {
     return inputs
   }
 
-  async kill(): Promise<void> {
-    await this.#cluster?.kill()
-  }
-
   #untilCut(afterMs: number): Promise<void> {
     return eventually(async () => {
       const listed = await printed(['restore', this.#options.urlOf(this.#generation), '--list', '--json'])
@@ -141,18 +141,10 @@ export class Campaign {
   }
 
   async #start(): Promise<void> {
-    const { directory, urlOf } = this.#options
-    const settings = { ...SETTINGS, 'remote.storage.url': urlOf(this.#generation) }
-    const output = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
-    this.#cluster = await RealCluster.start(this.#data, output, { ids: IDS, settings })
-    await this.#withClient(client =>
-      eventually(async () => {
-        await sleep(100)
-        await client.metadata([])
-        const problem = await healthProblem(client)
-        holds(problem === null, 'NOT_HEALED', () => problem ?? '')
-      }, WAIT_MS_MAX)
-    )
+    const { directory, cleanup, urlOf } = this.#options
+    const config = { ...SETTINGS, 'remote.storage.url': urlOf(this.#generation) }
+    this.#cluster = await startCampaignCluster(IDS.length, { directory, cleanup, dataDir: this.#data, config })
+    await this.#withClient(untilHealthy)
   }
 
   #load(): Pipeline {

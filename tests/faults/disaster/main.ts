@@ -30,8 +30,7 @@ if (![runs, seed].every(Number.isSafeInteger) || runs < 1) exitWithUsage(USAGE)
 await runCampaign('disaster', seed, run)
 
 async function run(directory: string, cleanup: Cleanup): Promise<void> {
-  const campaign = new Campaign({ directory, urlOf: await openStores(directory, cleanup), seed })
-  cleanup.add('brokers', () => campaign.kill())
+  const campaign = new Campaign({ directory, urlOf: await openStores(directory, cleanup), seed, cleanup })
   await campaign.begin()
   const all: Figures[] = []
   while (all.length < runs) {

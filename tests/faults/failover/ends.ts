@@ -1,19 +1,12 @@
 // The ways to take brokers down and bring them back.
 import fs from 'node:fs'
-import type { ClusterBroker } from '@streambus/testkit'
-
-export type Broker = Pick<ClusterBroker, 'nodeId' | 'kill' | 'stop' | 'pause' | 'start'>
-
-export interface Cluster {
-  readonly bootstrap: string
-  readonly brokers: readonly Broker[]
-}
+import type { ClusterBroker, TestCluster } from '@streambus/testkit'
 
 const PAUSE_MS = 3_000
 
 export interface OutageTarget {
-  readonly cluster: Cluster
-  readonly broker: Broker
+  readonly cluster: TestCluster
+  readonly broker: ClusterBroker
   /** The broker's data directory. */
   readonly directory: string
 }
@@ -39,7 +32,7 @@ export const OUTAGES: Readonly<Record<string, (ending: OutageTarget) => Promise<
     await broker.start()
   },
   async 'kill-all'({ cluster }) {
-    await Promise.all(cluster.brokers.map(each => each.kill()))
+    await cluster.kill()
     await Promise.all(cluster.brokers.map(each => each.start()))
   }
 }

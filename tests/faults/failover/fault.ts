@@ -1,6 +1,6 @@
 // Defines a fault that is injected into a broker of a test cluster, and then healed.
-import type { SeededPrng, SpawnOptions } from '@streambus/testkit'
-import type { Cluster, OutageTarget } from './ends.ts'
+import type { SeededPrng, SpawnOptions, TestCluster } from '@streambus/testkit'
+import type { OutageTarget } from './ends.ts'
 
 export interface FaultTarget extends OutageTarget {
   readonly prng: SeededPrng
@@ -14,7 +14,7 @@ export interface ClusterFiles {
 
 export interface Fault {
   /** A running cluster that replaces the default of three testkit brokers. */
-  readonly cluster?: Cluster
+  readonly cluster?: TestCluster
   /** The spawn options that the fault requires for a broker. */
   readonly own?: (nodeId: number) => SpawnOptions
   /** The command prefix that runs a client in a broker's network namespace. */

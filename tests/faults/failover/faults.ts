@@ -26,11 +26,11 @@ export const FAULTS: Readonly<Record<string, Kind>> = {
   'full-disk': { prepare: fullDisks },
   clocks: { prepare: wrongClocks },
   power: { prepare: powerCuts },
-  upgrade: { prepare: releases('58bd6e9', [1, 2, 3]) },
+  upgrade: { prepare: releases('58bd6e9', 3) },
   /** Release 0.2.0. */
-  'upgrade-recent': { prepare: releases('c99f6859b', [1, 2, 3]) },
+  'upgrade-recent': { prepare: releases('c99f6859b', 3) },
   /** The first release with clusters. */
-  'upgrade-early': { prepare: releases('367d33d2', [1, 2, 3]) },
+  'upgrade-early': { prepare: releases('367d33d2', 3) },
   /** The last release without clusters. */
-  'upgrade-alone': { prepare: releases('6ed5e88f', [1]) }
+  'upgrade-alone': { prepare: releases('6ed5e88f', 1) }
 }

@@ -2,11 +2,17 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createTopics, SeededPrng, startCluster, tempDir } from '@streambus/testkit'
+import {
+  type ClusterBroker,
+  createTopics,
+  SeededPrng,
+  startCluster,
+  type TestCluster,
+  tempDir
+} from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { Cleanup } from '../durability/cleanup.ts'
-import type { Broker, Cluster } from './ends.ts'
 import type { Fault } from './fault.ts'
 import { FAULTS, type Kind } from './faults.ts'
 import { longestGap, WaitTimes, waitedAfter } from './figures.ts'
@@ -73,7 +79,7 @@ process.exit(isRight ? 0 : 1)
 interface Run {
   readonly directory: string
   readonly fault: Fault
-  readonly cluster: Cluster
+  readonly cluster: TestCluster
   readonly client: ClusterClient
   readonly writers: ReadonlyMap<string, Writer>
   readonly prng: SeededPrng
@@ -97,7 +103,7 @@ async function main({ needsNetwork, prepare }: Kind): Promise<boolean> {
       config: { 'log.level': values.logs === undefined ? 'error' : 'info' },
       own: nodeId => ({ ...fault.own?.(nodeId), onOutput: text => appendBrokerLog(nodeId, text) })
     }))
-  cleanup.add('brokers', () => Promise.all(cluster.brokers.map(broker => broker.kill())).then(() => {}))
+  cleanup.add('brokers', () => cluster.kill())
   const client = clientOf(cluster.bootstrap)
   cleanup.add('client', () => client.close())
   const writers = new Map<string, Writer>()
@@ -184,7 +190,7 @@ async function verifyTopics({ client, writers }: Run): Promise<boolean> {
   return hasPassed
 }
 
-async function nextVictim({ cluster, prng }: Run, endedMs: ReadonlyMap<number, number>): Promise<Broker> {
+async function nextVictim({ cluster, prng }: Run, endedMs: ReadonlyMap<number, number>): Promise<ClusterBroker> {
   for (;;) {
     // Broker 1 has no broker to join, so it would create a new cluster on an empty disk.
     const candidates = cluster.brokers.slice(values.how === 'wipe' ? 1 : 0)

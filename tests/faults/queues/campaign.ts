@@ -1,23 +1,19 @@
 // Runs job queues on five real brokers, with `streambus/queue` in worker processes, and kills brokers and workers.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Random } from '../../sim/kit/random.ts'
-import type { RealCluster } from '../safety/real-cluster.ts'
+import { brokerOf } from '../../support/cluster.ts'
 import { BROKER_IDS, LOCK_MS, QueueLoad, type QueueLoadOptions } from './load.ts'
 
 const WORKER_SLOTS = [0, 1, 2]
 const DOWN_MS_MAX = 4_000
 
-export interface CampaignOptions extends QueueLoadOptions {
-  readonly cluster: RealCluster
-}
-
 export class Campaign {
-  readonly #options: CampaignOptions
+  readonly #options: QueueLoadOptions
   readonly #random: Random
   readonly #load: QueueLoad
   #killCount = 0
 
-  constructor(options: CampaignOptions) {
+  constructor(options: QueueLoadOptions) {
     this.#options = options
     this.#random = new Random(options.seed)
     this.#load = new QueueLoad(options)
@@ -44,7 +40,7 @@ export class Campaign {
     ]
     const slots = some(WORKER_SLOTS)
     const victims = [
-      ...some(BROKER_IDS).map(id => ({ name: `broker ${id}`, process: cluster.broker(id) })),
+      ...some(BROKER_IDS).map(id => ({ name: `broker ${id}`, process: brokerOf(cluster, id) })),
       ...slots.map(slot => ({
         name: `worker ${slot}`,
         process: { kill: () => workers.kill(slot), start: async () => workers.start(slot) }

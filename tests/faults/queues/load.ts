@@ -3,11 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { nodeClock } from '@streambus/base/node'
 import { createClient, findCoordinator } from '@streambus/client'
 import { Queue } from '@streambus/client/queue'
+import type { TestCluster } from '@streambus/testkit'
 import { Random } from '../../sim/kit/random.ts'
+import { checkRunning, untilHealthy } from '../../support/cluster.ts'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { Admin } from '../safety/admin.ts'
 import { initProducerId } from '../safety/producers.ts'
-import { untilHealthy } from '../safety/real-cluster.ts'
 import { retrying, type Session } from '../safety/session.ts'
 import { Application } from './application.ts'
 import type { QueueEvent } from './events.ts'
@@ -65,7 +66,7 @@ const TOPICS: readonly TopicPlan[] = [
 ]
 
 export interface QueueLoadOptions {
-  readonly cluster: { readonly bootstrap: string; checkRunning(): void }
+  readonly cluster: TestCluster
   readonly directory: string
   readonly seed: number
   /** Jobs per second and topic, besides those in transactions. */
@@ -126,7 +127,7 @@ export class QueueLoad {
   }
 
   async healed(): Promise<void> {
-    this.#options.cluster.checkRunning()
+    checkRunning(this.#options.cluster)
     this.workers.checkRunning()
     await untilHealthy(this.#session.client, BROKER_IDS)
   }

@@ -1,10 +1,8 @@
 // `npm run test:long queues`: job queues on five real brokers, while brokers and workers are killed. See campaign.ts.
-import fs from 'node:fs'
-import path from 'node:path'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
+import { startCampaignCluster } from '../../support/cluster.ts'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { runCampaign } from '../durability/run-campaign.ts'
-import { RealCluster } from '../safety/real-cluster.ts'
 import { Campaign } from './campaign.ts'
 import { FEATURES } from './features.ts'
 import { BROKER_SETTINGS } from './groups.ts'
@@ -29,9 +27,7 @@ if (![kills, rate, seed].every(Number.isSafeInteger) || kills < 1 || rate < 1) e
 await runCampaign('queues', seed, run)
 
 async function run(directory: string, cleanup: Cleanup): Promise<void> {
-  const output = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
-  const cluster = await RealCluster.start(directory, output, { ids: BROKER_IDS, settings: BROKER_SETTINGS })
-  cleanup.add('brokers', () => cluster.kill())
+  const cluster = await startCampaignCluster(BROKER_IDS.length, { directory, cleanup, config: BROKER_SETTINGS })
   const log = (line: string): void => console.log(`${new Date().toISOString()} ${line}`)
   const counts = await new Campaign({ cluster, directory, seed, rate, features: FEATURES, cleanup, log }).run(kills)
   console.log(`${kills} kills passed with --seed ${seed}: ${[...counts].map(([name, n]) => `${n} ${name}`).join(', ')}`)

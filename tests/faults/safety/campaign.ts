@@ -1,8 +1,11 @@
 // Rounds on real processes: stop or kill all brokers under load, damage the files of one, restart, check every replica.
+import path from 'node:path'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
+import type { TestCluster } from '@streambus/testkit'
 import { ClusterClient, Connection, parseBootstrap, sleep } from '@streambus/wire-client'
 import { Random } from '../../sim/kit/random.ts'
 import { Violation } from '../../sim/kit/violation.ts'
+import { checkRunning, healthProblem, IDS } from '../../support/cluster.ts'
 import { Admin, type NewTopic } from './admin.ts'
 import {
   applyDamage,
@@ -15,7 +18,6 @@ import {
 } from './damage.ts'
 import { PartitionLedger } from './ledger.ts'
 import { IdempotentProducer, TransactionalProducer } from './producers.ts'
-import { healthProblem, IDS, type RealCluster } from './real-cluster.ts'
 import type { Session } from './session.ts'
 import { probeLeader, verifyReplica } from './verify-replica.ts'
 
@@ -48,7 +50,7 @@ export interface CampaignOptions {
 }
 
 export class Campaign {
-  readonly #cluster: RealCluster
+  readonly #cluster: TestCluster
   readonly #options: CampaignOptions
   readonly #random: Random
   readonly #session: Session & { readonly onAcknowledged: () => void }
@@ -59,7 +61,7 @@ export class Campaign {
   #isClosed = false
   batchCount = 0
 
-  constructor(cluster: RealCluster, options: CampaignOptions) {
+  constructor(cluster: TestCluster, options: CampaignOptions) {
     this.#cluster = cluster
     this.#options = options
     this.#random = new Random(options.seed)
@@ -85,13 +87,13 @@ export class Campaign {
     this.#isWriting = true
     const written = this.#write()
     await Promise.race([written, sleep(nodeClock, random.between(100, 400))])
-    this.#cluster.checkRunning()
+    checkRunning(this.#cluster)
     const isKill = random.chance(0.6)
     report(isKill ? 'kill -9' : 'SIGTERM')
-    await (isKill ? this.#cluster.kill() : this.#cluster.stop())
+    await this.#onAllBrokers(isKill ? 'kill' : 'stop')
     this.#isWriting = false
     this.#corruptFiles(random, report)
-    await this.#cluster.restart()
+    await this.#onAllBrokers('start')
     // Read at once, because real consumers do not wait for the repair either.
     await Promise.all([...this.#producers.keys()].map(ledger => probeLeader(this.#session, ledger)))
     await this.#withTimeout('the last writes', written)
@@ -102,6 +104,13 @@ export class Campaign {
     this.#isClosed = true
     this.#isWriting = false
     await this.#session.client.destroy()
+  }
+
+  /** The cluster's own `stop` would stop one broker at a time, and its `start` would wait until all have joined. */
+  async #onAllBrokers(action: 'kill' | 'stop' | 'start'): Promise<void> {
+    await Promise.all(this.#cluster.brokers.map(broker => broker[action]())).catch((error: Error) => {
+      throw new Violation('EXIT', error.message.split(';', 1)[0] ?? '')
+    })
   }
 
   async #replaceTopics(number: number): Promise<void> {
@@ -138,7 +147,7 @@ export class Campaign {
 
   #corruptFiles(random: Random, report: (what: string) => void): void {
     const id = random.pick(IDS)
-    const root = this.#cluster.dataDirOf(id)
+    const root = path.join(this.#cluster.dataDir, String(id))
     const wholeDisk = { path: root, class: 'identity', isDirectory: true, directory: null } as const
     const earlierTargets: Target[] = []
     for (let left = random.pick([1, 1, 2, 4]); left > 0 && nodeDisk.exists(root); left--) {
@@ -157,7 +166,7 @@ export class Campaign {
   async #verify(): Promise<void> {
     const untilMs = nodeClock.monotonicMs() + HEAL_MS_MAX
     for (;;) {
-      this.#cluster.checkRunning()
+      checkRunning(this.#cluster)
       const violation =
         (await this.#healthViolation()) ?? (await this.#replicaViolation()) ?? (await this.#healthViolation())
       if (violation === null) return
@@ -184,7 +193,7 @@ export class Campaign {
     const timer = nodeClock.after(HEAL_MS_MAX, () => late.resolve(true))
     const isLate = await Promise.race([late.promise, work.then(() => false)]).finally(() => timer.cancel())
     if (!isLate) return
-    this.#cluster.checkRunning()
+    checkRunning(this.#cluster)
     throw (await this.#healthViolation()) ?? new Violation('NOT_HEALED', `${what} took more than ${HEAL_MS_MAX} ms`)
   }
 }

@@ -1,12 +1,19 @@
 // `npm run test:long safety`: full stops of a real cluster with damage to the files of one broker. See campaign.ts.
-import fs from 'node:fs'
-import path from 'node:path'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
+import { IDS, startCampaignCluster } from '../../support/cluster.ts'
 import type { Cleanup } from '../durability/cleanup.ts'
 import { runCampaign } from '../durability/run-campaign.ts'
 import { Campaign } from './campaign.ts'
 import { FILE_CLASSES, type FileClass } from './damage.ts'
-import { RealCluster } from './real-cluster.ts'
+
+const SETTINGS = {
+  'auto.create.topics.enable': false,
+  'log.cleaner.backoff.ms': 200,
+  'log.retention.check.interval.ms': 300,
+  'log.flush.offset.checkpoint.interval.ms': 500,
+  'offsets.topic.num.partitions': 1,
+  'transaction.state.log.num.partitions': 2
+}
 
 const USAGE = `usage: npm run test:long safety -- [options]
 
@@ -29,9 +36,7 @@ if (![rounds, seed].every(Number.isSafeInteger) || rounds < 1 || !spared.every(e
 await runCampaign('safety', seed, run)
 
 async function run(directory: string, cleanup: Cleanup): Promise<void> {
-  const log = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
-  const cluster = await RealCluster.start(directory, log)
-  cleanup.add('brokers', () => cluster.kill())
+  const cluster = await startCampaignCluster(IDS.length, { directory, cleanup, config: SETTINGS })
   const campaign = new Campaign(cluster, { seed, spared })
   cleanup.add('clients', () => campaign.close())
   const startedMs = performance.now()

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { nodeClock } from '@streambus/base/node'
 import { createClient } from '@streambus/client'
+import type { TestCluster } from '@streambus/testkit'
 import { eventually, withTimeout } from '../../../tools/wait.ts'
 import { Pipeline, PLAIN } from '../../faults/disaster/pipeline.ts'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
@@ -14,13 +15,14 @@ import type { PartitionLedger } from '../../faults/safety/ledger.ts'
 import type { Session } from '../../faults/safety/session.ts'
 import { Random, shuffled } from '../../sim/kit/random.ts'
 import { holds } from '../../sim/kit/violation.ts'
+import { checkRunning } from '../../support/cluster.ts'
 import { leaveDeletedTopic, verifyUndelete } from './deleted-topic.ts'
 import { GroupLoad } from './group-load.ts'
 import { OldQueue } from './old-queue.ts'
 import { createPipelineTopics, enableTiering, untilTiered, verifyBackup, verifyPipeline } from './pipeline-load.ts'
 import { RecordLoad, WAIT_MS_MAX } from './record-load.ts'
 import { type Release, WORKING_TREE } from './release.ts'
-import { ReleaseCluster, type Settings } from './release-cluster.ts'
+import { Rollout, type Settings } from './rollout.ts'
 import { Standby } from './standby.ts'
 
 /** The first `metadata.version` with both queues and the object store. */
@@ -52,15 +54,15 @@ export interface CampaignOptions {
 
 /** Throws the first Violation. A violation in a background client becomes an unhandled rejection. */
 export async function runUpgrade(options: CampaignOptions): Promise<void> {
-  const { release, directory, level } = options
+  const { release, directory, level, cleanup } = options
   fs.mkdirSync(path.join(directory, 'store'), { recursive: true })
-  const onOutput = (id: number, text: string): void => fs.appendFileSync(path.join(directory, `${id}.log`), text)
-  const settings = level < STORE_LEVEL ? SETTINGS : allSettings(directory)
-  const cluster = await ReleaseCluster.start({ ...options, ids: BROKER_IDS, settings, onOutput })
+  const settings = level < STORE_LEVEL ? { ...SETTINGS } : allSettings(directory)
+  const rollout = await Rollout.start(BROKER_IDS.length, { release, settings, directory, cleanup })
+  const { cluster } = rollout
   const random = new Random(options.seed)
   const connect = (clientId: string, bootstrap = cluster.bootstrap): Session => {
     const client = createClient({ bootstrap, clientId, requestTimeoutMs: 10_000 })
-    options.cleanup.add(clientId, () => client.destroy())
+    cleanup.add(clientId, () => client.destroy())
     return { client, clock: nodeClock, random: random.fork(clientId) }
   }
   const session = connect('campaign')
@@ -78,10 +80,12 @@ export async function runUpgrade(options: CampaignOptions): Promise<void> {
   const standby = level < STANDBY_LEVEL ? null : await Standby.start(standbyOptions)
   const group = new GroupLoad([connect('reader-1'), connect('reader-2')], records.ledgersOf('three'))
   const pipeline = new Pipeline(connect('pipeline').client, random.fork('pipeline'), 0, PIPELINE_PAUSE_MS)
-  await new Campaign({ ...options, cluster, session, records, group, pipeline, deleted, oldQueue, standby }).run()
-  const brokers = [...cluster.brokers, ...(standby?.cluster.brokers ?? [])]
-  for (const broker of brokers) broker.checkRunning()
-  await Promise.all(brokers.map(broker => broker.kill()))
+  const loads = { records, group, pipeline, deleted, oldQueue, standby }
+  await new Campaign({ ...options, ...loads, rollout, cluster, settings, session }).run()
+  for (const each of standby === null ? [cluster] : [cluster, standby.cluster]) {
+    checkRunning(each)
+    await each.kill()
+  }
 }
 
 function storeUrl(directory: string): string {
@@ -95,7 +99,10 @@ function allSettings(directory: string): Settings {
 }
 
 interface Context extends CampaignOptions {
-  readonly cluster: ReleaseCluster
+  readonly rollout: Rollout
+  readonly cluster: TestCluster
+  /** Changes apply to each broker at its next start. */
+  readonly settings: Settings
   readonly session: Session
   readonly records: RecordLoad
   readonly group: GroupLoad
@@ -117,16 +124,16 @@ class Campaign {
   }
 
   async run(): Promise<void> {
-    const { cluster, release, level, rollbacks, directory, log } = this.#context
+    const { rollout, settings, release, level, rollbacks, directory, log } = this.#context
     await this.#phase('first writes', async () => (level < STORE_LEVEL ? undefined : this.#startQueuesAndTiering()))
     for (let round = 0; round < rollbacks; round++) {
       await this.#phase('upgrade', () => this.#rollingRestart(WORKING_TREE))
       await this.#phase('rollback', () => this.#rollingRestart(release))
     }
-    for (const { settings } of cluster.brokers) Object.assign(settings, allSettings(directory))
+    Object.assign(settings, allSettings(directory))
     await this.#phase('final upgrade', async () => {
       await this.#rollingRestart(WORKING_TREE)
-      log(`metadata.version is ${(await cluster.finalize()) ?? level}`)
+      log(`metadata.version is ${(await rollout.finalize()) ?? level}`)
       if (level < STORE_LEVEL) await this.#startQueuesAndTiering()
     })
     await this.#phase('kill -9 of each broker', () => this.#rollingRestart(WORKING_TREE, 'kill'))
@@ -157,7 +164,7 @@ class Campaign {
 
   /** Runs `action` under load, and then verifies all records since the start of the cluster. */
   async #phase(name: string, action: () => Promise<void>): Promise<void> {
-    const { cluster, session, records, group, pipeline, oldQueue, directory, log } = this.#context
+    const { rollout, cluster, session, records, group, pipeline, oldQueue, directory, log } = this.#context
     await withTimeout(
       records.during(async () => {
         await action()
@@ -171,7 +178,7 @@ class Campaign {
     await group.untilCaughtUp()
     if (this.#queues !== null) {
       await untilTiered(directory)
-      this.#remoteSegments = await verifyBackup(storeUrl(directory), cluster.broker(1).release, this.#remoteSegments)
+      this.#remoteSegments = await verifyBackup(storeUrl(directory), rollout.releaseOf(1), this.#remoteSegments)
     }
     await verifyPipeline(session, pipeline)
     await oldQueue?.verify(cluster.bootstrap)
@@ -180,31 +187,27 @@ class Campaign {
   }
 
   async #rollingRestart(to: Release, how: 'stop' | 'kill' = 'stop'): Promise<void> {
-    const { cluster, session, release, level, log } = this.#context
-    for (const broker of shuffled(session.random, cluster.brokers)) {
+    const { rollout, session, release, level, log } = this.#context
+    for (const nodeId of shuffled(session.random, BROKER_IDS)) {
       await this.#untilProgress()
-      if (broker.release === release) {
-        const isRaised = await cluster.setLevel(level + 1)
-        holds(
-          !isRaised,
-          'LEVEL',
-          () => `metadata.version was raised while broker ${broker.nodeId} runs ${release.name}`
-        )
+      if (rollout.releaseOf(nodeId) === release) {
+        const isRaised = await rollout.setLevel(level + 1)
+        holds(!isRaised, 'LEVEL', () => `metadata.version was raised while broker ${nodeId} runs ${release.name}`)
       }
-      log(`broker ${broker.nodeId} restarts with ${to.name}`)
-      await broker.restartWith(to, how)
-      await cluster.untilHealthy()
+      log(`broker ${nodeId} restarts with ${to.name}`)
+      await rollout.restartWith(nodeId, to, how)
+      await rollout.untilHealthy()
     }
   }
 
   /** The order is random, because the standby keeps the last release during the primary's next rolling restart. */
   async #runStandbyWithEachRelease(): Promise<void> {
-    const { cluster, session, release, standby, log } = this.#context
+    const { rollout, session, release, standby, log } = this.#context
     if (standby === null) return
     for (const next of shuffled(session.random, [release, WORKING_TREE])) {
       await standby.use(next)
       await this.#untilProgress()
-      log(`a standby with ${next.name} copies a primary with ${cluster.broker(1).release.name}`)
+      log(`a standby with ${next.name} copies a primary with ${rollout.releaseOf(1).name}`)
     }
   }
 

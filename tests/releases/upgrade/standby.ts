@@ -1,16 +1,17 @@
 // A standby cluster of one broker, which the earlier release creates. It copies all topics of the five brokers.
-import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { TestCluster } from '@streambus/testkit'
 import { eventually } from '../../../tools/wait.ts'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
 import type { PartitionLedger } from '../../faults/safety/ledger.ts'
 import { readReplica } from '../../faults/safety/read-replica.ts'
 import { labelOf, type Session } from '../../faults/safety/session.ts'
 import { holds } from '../../sim/kit/violation.ts'
+import { checkRunning } from '../../support/cluster.ts'
 import { WAIT_MS_MAX } from './record-load.ts'
 import { type Release, runCommand, WORKING_TREE } from './release.ts'
-import { ReleaseCluster, type Settings } from './release-cluster.ts'
+import { Rollout, type Settings } from './rollout.ts'
 
 const MIRROR = 'dr'
 const POLL_MS = 200
@@ -27,39 +28,26 @@ interface StandbyOptions {
 }
 
 export class Standby {
-  readonly cluster: ReleaseCluster
+  readonly cluster: TestCluster
   readonly session: Session
+  readonly #rollout: Rollout
 
-  private constructor(cluster: ReleaseCluster, session: Session) {
-    this.cluster = cluster
+  private constructor(rollout: Rollout, session: Session) {
+    this.cluster = rollout.cluster
     this.session = session
+    this.#rollout = rollout
   }
 
-  static async start(options: StandbyOptions): Promise<Standby> {
-    const { release, primary, connect } = options
-    const directory = path.join(options.directory, 'standby')
-    const onOutput = (_: number, text: string): void => fs.appendFileSync(`${directory}.log`, text)
-    const cluster = await ReleaseCluster.start({ ...options, ids: [1], directory, onOutput })
-    const { bootstrap } = cluster
-    await runCommand(
-      release,
-      'mirror',
-      'create',
-      MIRROR,
-      '--standby',
-      '--from',
-      primary,
-      '--topics',
-      '.*',
-      '-b',
-      bootstrap
-    )
-    return new Standby(cluster, connect('standby', bootstrap))
+  static async start({ release, primary, settings, directory, cleanup, connect }: StandbyOptions): Promise<Standby> {
+    const rollout = await Rollout.start(1, { release, settings, directory: path.join(directory, 'standby'), cleanup })
+    const { bootstrap } = rollout.cluster
+    const flags = ['--standby', '--from', primary, '--topics', '.*', '-b', bootstrap]
+    await runCommand(release, 'mirror', 'create', MIRROR, ...flags)
+    return new Standby(rollout, connect('standby', bootstrap))
   }
 
   async use(release: Release): Promise<void> {
-    const broker = this.cluster.broker(1)
-    if (broker.release !== release) await broker.restartWith(release)
+    if (this.#rollout.releaseOf(1) !== release) await this.#rollout.restartWith(1, release)
   }
 
   /** Waits until the standby serves every record that is committed now, at the offset that it has on the primary. */
@@ -75,14 +63,14 @@ export class Standby {
         const problem = (): string =>
           `the standby has ${labelOf(ledger)} below ${view.endOffset}, not up to ${lastOffset}`
         holds(view.endOffset > lastOffset, 'NOT_COPIED', problem)
-      }, WAIT_MS_MAX).finally(() => this.cluster.checkRunning())
+      }, WAIT_MS_MAX).finally(() => checkRunning(this.cluster))
     }
   }
 
   /** Upgrades the standby for good, and makes it the primary. The primary's consumers must have stopped. */
   async promote(): Promise<void> {
     await this.use(WORKING_TREE)
-    await this.cluster.finalize()
+    await this.#rollout.finalize()
     const command = ['mirror', 'switch', MIRROR, '-b', this.cluster.bootstrap]
     // Workers that were killed block the switch until their sessions expire.
     await eventually(async () => {

@@ -10,12 +10,12 @@ import type { Addresses } from '@streambus/broker'
 import type { AgentCommands } from '../agent/agent.ts'
 import type { ChildCommands, ChildHost } from '../agent/child.ts'
 import { openChannel } from '../rig/channel.ts'
-import { environmentOf } from '../setting-values.ts'
+import { environmentOf, type SettingValues } from '../setting-values.ts'
 import type { BrokerNode, NodeOptions } from './broker-node.ts'
 import { forwardLine } from './logger.ts'
 import type { ProcessOptions } from './options.ts'
 import { reapOnExit } from './reaper.ts'
-import { type Settings, withBoundPorts } from './settings.ts'
+import { configuredAddresses, type Settings, withBoundPorts } from './settings.ts'
 
 const CHILD_SCRIPT = fileURLToPath(new URL('../agent/child-main.js', import.meta.url))
 const READY_MS_MAX = 120_000
@@ -24,6 +24,14 @@ const STOP_MS_MAX = 20_000
 const OUTPUT_MS_MAX = 1_000
 const OUTPUT_CHARACTERS_MAX = 64 * 1024
 const READY_LINE = 'streambus ready'
+
+/**
+ * Selects the `streambus` executable for one start, such as that of an earlier release, and the settings to give it.
+ * Such a broker has no agent, so the test can only start, stop, pause and kill it.
+ */
+export type SelectExecutable = (defaults: Settings) => { readonly executable: string; readonly settings: SettingValues }
+
+type ProcessNodeOptions = NodeOptions & ProcessOptions & { readonly selectExecutable?: SelectExecutable | undefined }
 
 interface BrokerProcess {
   readonly child: ChildProcess
@@ -39,11 +47,11 @@ export class ProcessNode implements BrokerNode {
   fatal: Error | null = null
   /** The tail of stdout and stderr. */
   output = ''
-  readonly #options: NodeOptions & ProcessOptions
+  readonly #options: ProcessNodeOptions
   #settings: Settings
   #run: BrokerProcess | null = null
 
-  constructor(options: NodeOptions & ProcessOptions) {
+  constructor(options: ProcessNodeOptions) {
     this.#options = options
     this.#settings = options.settings
   }
@@ -58,6 +66,7 @@ export class ProcessNode implements BrokerNode {
   }
 
   get agent(): AgentCommands | null {
+    if (this.#options.selectExecutable !== undefined) return null
     return this.isRunning && !this.isPaused && this.#currentRun.state === 'ready' ? this.#currentRun.commands : null
   }
 
@@ -96,6 +105,8 @@ export class ProcessNode implements BrokerNode {
       throw new Error(`the broker ${problem}; its output:\n${this.output}`)
     }
     run.state = 'ready'
+    // Only an agent reports the bound addresses.
+    this.addresses ??= configuredAddresses(this.#settings)
     void run.exited.then(code => this.#onExit(run, code))
   }
 
@@ -150,11 +161,13 @@ export class ProcessNode implements BrokerNode {
 
   #spawn(): ChildProcess {
     const { launcher = [], nodeArguments = [], descriptorsMax: limit, memory, logger, onOutput } = this.#options
-    const node = [...launcher, process.execPath, ...nodeArguments, CHILD_SCRIPT, ...(memory ? ['--memory'] : [])]
+    const { executable, settings = this.#settings } = this.#options.selectExecutable?.(this.#settings) ?? {}
+    const script = executable === undefined ? [CHILD_SCRIPT, ...(memory ? ['--memory'] : [])] : [executable, 'start']
+    const node = [...launcher, process.execPath, ...nodeArguments, ...script]
     const [command, ...args] = limit === undefined ? node : ['sh', '-c', `ulimit -n ${limit}; exec "$@"`, 'sh', ...node]
     const child = spawn(command as string, args, {
-      env: { ...inheritedEnvironment(), ...this.#options.environment, ...environmentOf(this.#settings) },
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      env: { ...inheritedEnvironment(), ...this.#options.environment, ...environmentOf(settings) },
+      stdio: ['ignore', 'pipe', 'pipe', executable === undefined ? 'ipc' : 'ignore'],
       serialization: 'advanced',
       windowsHide: true
     })

@@ -35,6 +35,12 @@ export function configuredPorts(settings: Readonly<Record<string, unknown>> = {}
   return values.flatMap(splitList).flatMap(listener => parseListener(listener)?.port ?? [])
 }
 
+/** The addresses of the client listeners, whose ports must not be 0. Omits the HTTP listeners. */
+export function configuredAddresses(settings: Settings): Addresses {
+  const kafka = splitList(settings['listeners'] ?? '').flatMap(listener => parseListener(listener) ?? [])
+  return { kafka, admin: null, schemaRegistry: null, http: null, logDirs: [] }
+}
+
 /** Replaces each port 0 with a free port, for brokers that register their addresses before they listen. */
 export function withFreePorts(allSettings: readonly Settings[]): Promise<Settings[]> {
   const taken = allSettings.flatMap(configuredPorts)

@@ -34,6 +34,8 @@ export interface SetupPlan<Node> {
   readonly nodes: readonly NodePlan<Node>[]
   /** If true, each broker gets its own subdirectory, and an `instance` label on its metrics. */
   readonly isCluster?: boolean
+  /** If true, the brokers run without an agent, so the setup ends when each has reported that it is ready. */
+  readonly isAgentless?: boolean
   /** A metric collector that also works for a stopped broker. Default: query the running brokers' agents. */
   readonly collect?: (node: Node, name: string) => Promise<readonly Sample[]>
   /** Runs when the brokers have started, before the topics are created. */
@@ -74,6 +76,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       await setup.#createNodes(plan)
       // Fail as soon as one broker fails to start, because the others may be waiting for it.
       await Promise.all(setup.nodes.map(node => node.start()))
+      if (plan.isAgentless === true) return setup
       await plan.onStarted?.(setup.nodes)
       await setup.#createResources(spec)
       await recordBaseline(setup.rig, () => setup.#restartDownBrokers())

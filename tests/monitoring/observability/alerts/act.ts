@@ -1,5 +1,5 @@
 // Defines an act: a test scenario that causes a fault on a broker to make certain alerts fire, and then repairs it.
-import type { SpawnedBroker, SpawnOptions } from '@streambus/testkit'
+import type { ClusterBroker, SpawnedBroker, SpawnOptions } from '@streambus/testkit'
 import type { DrillContext as DrillStage } from '../../../../tools/drill/scenario.ts'
 import type { Cleanup } from '../../../faults/durability/cleanup.ts'
 
@@ -34,6 +34,8 @@ export interface Stage {
   say(text: string): void
   /** Starts a broker that Prometheus scrapes, in a cluster named after the act. */
   startBroker(options?: SpawnOptions): Promise<SpawnedBroker>
+  /** Starts a cluster that Prometheus scrapes. All three are voters, so that any one of them may fail. */
+  startThreeBrokers(): Promise<readonly [ClusterBroker, ClusterBroker, ClusterBroker]>
   /** Adds another scrape target, as 'host:port'. */
   scrape(address: string, options?: TargetOptions): void
   /** Removes all scrape targets until the returned function is called. */

@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type ClusterBroker, startCluster } from '@streambus/testkit'
 import { parse, stringify } from 'yaml'
 import { startBroker } from '../../../faults/durability/broker.ts'
 import { Cleanup } from '../../../faults/durability/cleanup.ts'
@@ -127,16 +128,25 @@ export class AlertHarness {
       })
       cleanup.add(`target ${address}`, remove)
     }
+    const untilScraped = async ({ adminUrl }: { readonly adminUrl: string }): Promise<void> => {
+      const address = new URL(adminUrl).host
+      place(address)
+      await this.prometheus.until(`up{instance="${address}"} == 1`, samples => samples.length === 1)
+    }
     return {
       signal,
       cleanup,
       say: text => say(`${act.name}: ${text}`),
       startBroker: async brokerOptions => {
         const [broker] = await startBroker(cleanup, brokerOptions ?? {})
-        const address = new URL(broker.adminUrl).host
-        place(address)
-        await this.prometheus.until(`up{instance="${address}"} == 1`, samples => samples.length === 1)
+        await untilScraped(broker)
         return broker
+      },
+      async startThreeBrokers() {
+        const { brokers, stop } = await startCluster(3)
+        cleanup.add('brokers', stop)
+        await Promise.all(brokers.map(untilScraped))
+        return brokers as [ClusterBroker, ClusterBroker, ClusterBroker]
       },
       scrape: place,
       scrapeNothing: () => this.#targets.hide()
