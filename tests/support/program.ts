@@ -38,6 +38,10 @@ export class Program {
     cleanup.add(name, () => this.kill())
   }
 
+  get pid(): number {
+    return this.#child.pid as number
+  }
+
   /** Rejects if the program exits without having printed `pattern`. */
   async untilPrinted(pattern: RegExp): Promise<void> {
     await until(() => pattern.test(this.output) || !this.isRunning, `${this.#name} prints ${pattern}`, WAIT_MS_MAX)
@@ -59,8 +63,9 @@ export class Program {
     this.#child.kill(signal)
   }
 
-  async kill(): Promise<void> {
-    this.signal('SIGKILL')
+  /** Resolves when the program has exited, with any status. */
+  async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    this.signal(signal)
     await this.#closed
   }
 

@@ -4,13 +4,27 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { ALL_MECHANISMS, alterUser, viaController } from '@streambus/admin'
 import { createClient, listGroups, withClient } from '@streambus/client'
-import { SpawnedBroker, startBroker } from '@streambus/testkit'
+import { type ClusterBroker, startBroker } from '@streambus/testkit'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
-import { Program } from '../../support/program.ts'
+import { startCampaignCluster } from '../../support/cluster.ts'
+import { bootstrapOf, startKafka } from '../../support/kafka-cluster.ts'
 import { issue } from '../security/pki.ts'
 import { report, retry } from './guide.ts'
-import { KAFKA_IDS, Kafka, type Release, zooKeeperCommand } from './kafka.ts'
+
+export interface Release {
+  readonly version: string
+  readonly hasZooKeeper: boolean
+  /** With `allow.everyone.if.no.acl.found=true`, as on Amazon MSK. The applications then have almost no ACLs. */
+  readonly isOpen: boolean
+  readonly groupProtocol: 'classic' | 'consumer'
+}
+
+export const RELEASES: readonly Release[] = [
+  { version: '2.8.2', hasZooKeeper: true, isOpen: true, groupProtocol: 'classic' },
+  { version: '3.9.1', hasZooKeeper: false, isOpen: false, groupProtocol: 'classic' },
+  { version: '4.3.1', hasZooKeeper: false, isOpen: false, groupProtocol: 'consumer' }
+]
 
 export const PASSWORDS = { admin: 'admin-test-password', app: 'app-test-password', mirror: 'mirror-test-password' }
 const ADMINISTRATOR = `SCRAM-SHA-256=[name=admin,password=${PASSWORDS.admin}]`
@@ -18,6 +32,24 @@ const SECURITY = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   'sasl.enabled.mechanisms': 'SCRAM-SHA-256',
   'super.users': 'User:admin'
+}
+const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule'
+const KAFKA_SETTINGS = {
+  'listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config': `${SCRAM_MODULE} required;`,
+  'super.users': 'User:admin;User:ANONYMOUS',
+  // The topics inherit this retention, and StreamBus's default would delete their old records.
+  'log.retention.ms': -1,
+  'default.replication.factor': 3,
+  'min.insync.replicas': 2,
+  'offsets.topic.num.partitions': 3,
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms': 1000,
+  'transaction.state.log.num.partitions': 3,
+  'group.initial.rebalance.delay.ms': 0,
+  // A consumer that stops while its coordinator is down stays a member for this long.
+  'group.consumer.session.timeout.ms': 20_000,
+  'group.consumer.min.session.timeout.ms': 20_000,
+  'log.cleaner.dedupe.buffer.size': 4 << 20,
+  'log.cleaner.backoff.ms': 2000
 }
 
 function securityOf({ isOpen }: Release): Record<string, string> {
@@ -36,14 +68,15 @@ export interface Environment {
   readonly seed: number
 }
 
+type Broker = Pick<ClusterBroker, 'nodeId' | 'kill' | 'start'>
+
 interface ClusterOptions {
   readonly name: string
   readonly bootstrap: string
   readonly registry: string
   /** The CA's PEM file; null without TLS. */
   readonly caFile: string | null
-  /** By node id. */
-  readonly brokers: readonly (Kafka | SpawnedBroker)[]
+  readonly brokers: readonly Broker[]
 }
 
 export class Cluster {
@@ -78,28 +111,28 @@ export class Cluster {
 
   settingsOf(user: keyof typeof PASSWORDS): string {
     const { caFile } = this.#options
-    const module = 'org.apache.kafka.common.security.scram.ScramLoginModule'
     const tls = ['security.protocol=SASL_SSL', 'ssl.truststore.type=PEM', `ssl.truststore.location=${caFile}`]
     return [
       `bootstrap.servers=${this.bootstrap}`,
       ...(caFile === null ? ['security.protocol=SASL_PLAINTEXT'] : tls),
       'sasl.mechanism=SCRAM-SHA-256',
-      `sasl.jaas.config=${module} required username="${user}" password="${PASSWORDS[user]}";`
+      `sasl.jaas.config=${SCRAM_MODULE} required username="${user}" password="${PASSWORDS[user]}";`
     ].join('\n')
   }
 
   /** Kills the next broker, restarts it when its partitions have failed over, and waits until it has caught up. */
   async crashBroker(): Promise<void> {
     const { brokers } = this.#options
-    const id = this.#nextVictim++ % brokers.length
+    const broker = brokers[this.#nextVictim++ % brokers.length] as Broker
+    const id = broker.nodeId
     report(`killing broker ${id} of ${this.name}`)
-    await brokers[id]?.kill()
+    await broker.kill()
     await retry(async () => {
       const { topics } = await this.client.metadata(null)
       const isLeader = topics.some(({ partitions }) => partitions.some(({ leaderId }) => leaderId === id))
       assert.ok(!isLeader, `broker ${id} of ${this.name} is still a leader`)
     })
-    await brokers[id]?.start()
+    await broker.start()
     await this.untilHealthy()
     report(`broker ${id} of ${this.name} has recovered`)
   }
@@ -124,73 +157,59 @@ export class Cluster {
   }
 }
 
-/** Uses nine ports. A StreamBus broker stands in for the schema registry. */
-export async function startKafka(environment: Environment, port: number): Promise<Cluster> {
-  const { release, serverJava: java, directory, cleanup } = environment
+/** A StreamBus broker stands in for the schema registry. */
+export async function startSource(environment: Environment): Promise<Cluster> {
+  const { release, serverJava, directory, cleanup } = environment
+  const { hasZooKeeper } = release
   const ca = issue('Kafka CA', null)
   const { key, certificate } = issue('kafka', ca)
   const caFile = path.join(directory, 'ca.pem')
   fs.writeFileSync(caFile, ca.certificate)
-  // The topics inherit this retention, and StreamBus's default would delete their old records.
-  const settings = {
-    ...securityOf(release),
-    'log.retention.ms': '-1',
-    'ssl.keystore.type': 'PEM',
-    // Kafka 2.8 reads a key from a file only if it is encrypted.
-    'ssl.keystore.key': key.replaceAll('\n', ' '),
-    'ssl.keystore.certificate.chain': certificate.replaceAll('\n', ' ')
-  }
-  const brokers = KAFKA_IDS.map(
-    id => new Kafka({ release, java, directory, id, port, administrator: ADMINISTRATOR, settings })
-  )
-  if (release.hasZooKeeper) {
-    const options = { name: 'ZooKeeper', cleanup, env: process.env, onOutput: () => {} }
-    new Program(zooKeeperCommand({ java, directory, port }), options).checkRunning()
-  }
-  await Promise.all(brokers.map(broker => broker.format()))
-  for (const broker of brokers) {
-    broker.start()
-    cleanup.add('Kafka', () => broker.kill())
-  }
-  if (release.hasZooKeeper) {
+  const brokers = await startKafka({
+    java: serverJava,
+    directory: path.join(directory, 'kafka'),
+    cleanup,
+    nodeIds: [0, 1, 2],
+    listeners: { SASL_SSL: 'SASL_SSL' },
+    scramUsers: [ADMINISTRATOR],
+    hasZooKeeper,
+    settings: () => ({
+      ...securityOf(release),
+      ...KAFKA_SETTINGS,
+      ...(hasZooKeeper && { 'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer' }),
+      'ssl.keystore.type': 'PEM',
+      // Kafka 2.8 reads a key from a file only if it is encrypted.
+      'ssl.keystore.key': key,
+      'ssl.keystore.certificate.chain': certificate
+    })
+  })
+  if (hasZooKeeper) {
     const user = { name: 'admin', mechanisms: ALL_MECHANISMS, password: PASSWORDS.admin }
-    const plaintext = { bootstrap: `127.0.0.1:${port + 3}`, clientId: 'setup' }
+    const plaintext = { bootstrap: bootstrapOf(brokers), clientId: 'setup' }
     await retry(() => withClient(plaintext, client => alterUser(viaController(client), user)))
   }
   const registry = await startBroker({ memory: true })
   cleanup.add('registry', () => registry.stop())
-  const bootstrap = KAFKA_IDS.map(id => `127.0.0.1:${port + id}`).join()
+  const bootstrap = bootstrapOf(brokers, 'SASL_SSL')
   return new Cluster(environment, { name: 'kafka', bootstrap, registry: registry.adminUrl, caFile, brokers })
 }
 
-/** Uses two ports for each broker. `startCluster` cannot authenticate. */
-export async function startStreamBus(environment: Environment, port: number, size: number): Promise<Cluster> {
-  const { directory, cleanup } = environment
-  const users = path.join(directory, 'users')
-  fs.writeFileSync(users, ADMINISTRATOR)
-  fs.mkdirSync(path.join(directory, 'credentials'))
-  const local = (offset: number): string => `127.0.0.1:${port + offset}`
-  const brokers: SpawnedBroker[] = []
-  for (let id = 0; id < size; id++) {
-    const config = {
-      ...securityOf(environment.release),
-      ...(id === 0 ? {} : { 'cluster.join': local(size) }),
-      'node.id': id,
-      listeners: `SASL_PLAINTEXT://${local(id)}`,
-      'cluster.listener': local(size + id),
-      'scram.users.file': users,
-      'mirror.credentials.dir': path.join(directory, 'credentials'),
-      'group.initial.rebalance.delay.ms': 0,
-      'log.retention.check.interval.ms': 1000
-    }
-    const broker = await SpawnedBroker.start({ config, dataDir: path.join(directory, `broker-${id}`) })
-    cleanup.add('StreamBus', async () => {
-      await broker.kill()
-      fs.writeFileSync(path.join(directory, `broker-${id}.log`), broker.output)
-    })
-    brokers.push(broker)
+export async function startTarget(environment: Environment, size: number): Promise<Cluster> {
+  const { release, directory, cleanup } = environment
+  const at = (name: string): string => path.join(directory, name)
+  fs.writeFileSync(at('users'), ADMINISTRATOR)
+  fs.mkdirSync(at('credentials'))
+  const config = {
+    ...securityOf(release),
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    'scram.users.file': at('users'),
+    'mirror.credentials.dir': at('credentials'),
+    'log.retention.check.interval.ms': 1000
   }
-  const bootstrap = brokers.map((_, id) => local(id)).join()
-  const registry = brokers[0]?.adminUrl ?? ''
-  return new Cluster(environment, { name: 'streambus', bootstrap, registry, caFile: null, brokers })
+  const { bootstrap, adminUrl, brokers } = await startCampaignCluster(size, {
+    directory: at('brokers'),
+    cleanup,
+    config
+  })
+  return new Cluster(environment, { name: 'streambus', bootstrap, registry: adminUrl, caFile: null, brokers })
 }

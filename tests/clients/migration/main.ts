@@ -3,9 +3,8 @@ import { tempDir } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { withCleanup } from '../../faults/durability/cleanup.ts'
 import { jars, KAFKA } from '../../support/client-commands.ts'
-import { startKafka, startStreamBus } from './clusters.ts'
+import { RELEASES, type Release, startSource, startTarget } from './clusters.ts'
 import { report } from './guide.ts'
-import { RELEASES, type Release } from './kafka.ts'
 import { migrate } from './migration.ts'
 import { mirrorMakerRoundTrip } from './mirror-maker.ts'
 import { Workload } from './workload.ts'
@@ -19,10 +18,9 @@ with every command failing once. Needs java and jq.
   --failures yes|no only the runs with, or without, failing commands
   --kills N         brokers to kill in each cluster before the cut-over, which kills two more (default 1)
   --seed N          selects the brokers to kill (default 0)
-  --brokers N       StreamBus brokers, at least 3 (default 5)
+  --brokers N       StreamBus brokers, 3 to 9 (default 5)
   --mirror-maker    follow docs/MIRRORMAKER.md instead, with the newest release and one kill in each cluster
-  --classpath PATH  Kafka's libraries, such as 'KAFKA_HOME/libs/*' (default: Maven downloads them)
-  --port N          the first port; Kafka uses nine, and each StreamBus broker two (default 31300)`
+  --classpath PATH  Kafka's libraries, such as 'KAFKA_HOME/libs/*' (default: Maven downloads them)`
 const JVM_OPTIONS = [
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',
@@ -39,19 +37,12 @@ const { values } = parseOptions(USAGE, {
     seed: { type: 'string', default: '0' },
     brokers: { type: 'string', default: '5' },
     'mirror-maker': { type: 'boolean', default: false },
-    classpath: { type: 'string' },
-    // Between the range of `freePort` and the ephemeral ports, so that nothing else is given one of them.
-    port: { type: 'string', default: '31300' }
+    classpath: { type: 'string' }
   }
 })
 const integer = (text: string, min = 0): number =>
   /^\d+$/.test(text) && Number(text) >= min ? Number(text) : exitWithUsage(USAGE)
-const [kills, seed, size, port] = [
-  integer(values.kills),
-  integer(values.seed),
-  integer(values.brokers, 3),
-  integer(values.port)
-]
+const [kills, seed, size] = [integer(values.kills), integer(values.seed), integer(values.brokers, 3)]
 const newest = RELEASES.at(-1) as Release
 const only = values.kafka ?? (values['mirror-maker'] ? newest.version : undefined)
 const releases = RELEASES.filter(({ version }) => version === (only ?? version))
@@ -78,8 +69,8 @@ async function run(release: Release, hasFailures: boolean): Promise<void> {
     await withCleanup(async cleanup => {
       const environment = { release, java, serverJava, directory: directory.path, cleanup, seed }
       const workload = new Workload(environment)
-      const kafka = await startKafka(environment, port)
-      const streambus = await startStreamBus(environment, port + 9, size)
+      const kafka = await startSource(environment)
+      const streambus = await startTarget(environment, size)
       for (const cluster of [kafka, streambus]) await cluster.untilHealthy()
       report('both clusters are ready')
       await workload.load(kafka)

@@ -207,7 +207,7 @@ async function finish(migration: Migration): Promise<void> {
   await shell.repeat('streambus mirror status kafka')
   await workload.cli(kafka, 'echo late | streambus produce audit')
   await retry(() => assert.rejects(shell.run('streambus mirror status kafka'), /offsets 100 to 100 of partition 0/))
-  const files = await shell.run('grep -rlsF "$MIRROR_PASSWORD" broker-* commands.log credentials || true')
+  const files = await shell.run('grep -rlsF "$MIRROR_PASSWORD" brokers commands.log credentials || true')
   assert.equal(files, 'credentials/mirror.properties\n', "the mirror's password is stored or printed")
 }
 

@@ -35,17 +35,20 @@ export async function probe(port: number, security: ClientSecurity): Promise<Out
   }
 }
 
-/** The settings of a broker with one listener for each configuration. `portOf`: by the index of the listener. */
-export function listenerSettings(
-  configurations: readonly Configuration[],
-  portOf: (index: number) => number
-): Record<string, string> & { readonly listeners: string; readonly 'listener.security.protocol.map': string } {
+/** The security protocol of each configuration's listener, by listener name. */
+export function listenersOf(configurations: readonly Configuration[]): Record<string, string> {
+  return Object.fromEntries(configurations.map(({ protocol }, at) => [`L${at}`, protocol]))
+}
+
+/** The settings of a broker with one listener for each configuration, on any free ports. */
+export function listenerSettings(configurations: readonly Configuration[]): Record<string, string> {
+  const listeners = Object.entries(listenersOf(configurations))
   const own = configurations.flatMap(({ settings }, at) =>
     Object.entries(settings).map(([name, value]) => [`listener.name.l${at}.${name}`, value])
   )
   return {
     ...(Object.fromEntries(own) as Record<string, string>),
-    listeners: configurations.map((_, at) => `L${at}://127.0.0.1:${portOf(at)}`).join(','),
-    'listener.security.protocol.map': configurations.map(({ protocol }, at) => `L${at}:${protocol}`).join(',')
+    listeners: listeners.map(([name]) => `${name}://127.0.0.1:0`).join(),
+    'listener.security.protocol.map': listeners.map(entry => entry.join(':')).join()
   }
 }

@@ -14,7 +14,7 @@ let broker: TestBroker
 beforeAll(async () => {
   const users = `${directory.path}/users`
   writeFileSync(users, SCRAM_USERS.join('\n'))
-  const listeners = listenerSettings(matrix.configurations, () => 0)
+  const listeners = listenerSettings(matrix.configurations)
   broker = await startBroker({ config: { ...matrix.global, ...listeners, 'scram.users.file': users } })
 }, 60_000)
 afterAll(async () => {

@@ -1,22 +1,16 @@
-// Runs Apache Kafka's brokers and command-line tools in one JVM, because a JVM per tool takes seconds to start.
-// A request is one line of tab-separated words: `start FILE...`, `stop INDEX`, or a main class and its arguments.
+// Runs Apache Kafka's command-line tools in one JVM, because a JVM per tool takes seconds to start.
+// A request is one line of tab-separated words: a main class and its arguments.
 // A response is one line: the exit code, a space, and the output in Base64.
 import java.io.*;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
 import java.util.*;
-import java.util.concurrent.*;
-import kafka.server.KafkaConfig;
-import kafka.server.KafkaRaftServer;
-import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.Exit;
 
 public class KafkaHost {
   static class Exited extends Error {}
 
   static final ByteArrayOutputStream output = new ByteArrayOutputStream();
-  static final List<KafkaRaftServer> brokers = new ArrayList<>();
   /** The first exit code of the running tool, which may catch Exited and exit again. */
   static volatile Integer exitCode;
   static volatile int outputBytesAtExit;
@@ -37,13 +31,14 @@ public class KafkaHost {
       exitCode = null;
       String[] words = line.split("\t");
       try {
-        run(words[0], Arrays.copyOfRange(words, 1, words.length));
+        Object arguments = Arrays.copyOfRange(words, 1, words.length);
+        Class.forName(words[0]).getMethod("main", String[].class).invoke(null, arguments);
         recordExit(0);
-      } catch (InvocationTargetException | ExecutionException error) {
+      } catch (InvocationTargetException error) {
         error.getCause().printStackTrace();
         recordExit(1);
       } catch (ReflectiveOperationException error) {
-        // The tool does not exist. The brokers' threads would keep the JVM alive, and the caller would wait forever.
+        // The tool does not exist. Threads of earlier tools could keep the JVM alive, and the caller would wait forever.
         error.printStackTrace(new PrintStream(new FileOutputStream(FileDescriptor.err)));
         Runtime.getRuntime().halt(1);
       }
@@ -57,20 +52,5 @@ public class KafkaHost {
     if (exitCode != null) return;
     exitCode = code;
     outputBytesAtExit = output.size();
-  }
-
-  static void run(String command, String[] args) throws Exception {
-    switch (command) {
-      case "start" -> start(args);
-      case "stop" -> brokers.get(Integer.parseInt(args[0])).shutdown();
-      default -> Class.forName(command).getMethod("main", String[].class).invoke(null, (Object) args);
-    }
-  }
-
-  /** Concurrently, because each broker's startup waits for the quorum. */
-  static void start(String[] files) throws Exception {
-    for (String file : files) brokers.add(new KafkaRaftServer(KafkaConfig.fromProps(Utils.loadProps(file)), Time.SYSTEM));
-    ExecutorService threads = Executors.newCachedThreadPool();
-    for (Future<?> started : brokers.stream().map(broker -> threads.submit(broker::startup)).toList()) started.get();
   }
 }

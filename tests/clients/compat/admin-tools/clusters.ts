@@ -1,8 +1,8 @@
 // Starts a StreamBus cluster and an Apache Kafka cluster with the same brokers, log directories and settings.
-import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { freePort, startCluster } from '@streambus/testkit'
-import type { KafkaHost } from './kafka-host.ts'
+import { startCluster } from '@streambus/testkit'
+import type { Cleanup } from '../../../faults/durability/cleanup.ts'
+import { bootstrapOf, startKafka } from '../../../support/kafka-cluster.ts'
 
 export interface Cluster {
   /** The address of broker 1, which is never stopped. */
@@ -11,6 +11,8 @@ export interface Cluster {
   readonly directory: string
   /** A clean shutdown. */
   stopBroker(nodeId: number): Promise<void>
+  /** Kills the brokers that still run. */
+  kill(): Promise<unknown>
 }
 
 export const NODE_IDS = [1, 2, 3] as const
@@ -32,52 +34,33 @@ export function logDirs(directory: string, nodeId: number): string[] {
   return ['a', 'b'].map(disk => path.join(directory, `${nodeId}${disk}`))
 }
 
-export async function startStreamBus(directory: string): Promise<Cluster & { stop(): Promise<void> }> {
+export async function startStreamBus(directory: string, cleanup: Cleanup): Promise<Cluster> {
   const cluster = await startCluster(NODE_IDS.length, {
     dataDir: directory,
     config: SETTINGS,
     own: nodeId => ({ config: { 'log.dirs': logDirs(directory, nodeId).join(',') } })
   })
+  cleanup.add('brokers', () => cluster.kill())
   return {
     bootstrap: cluster.brokers[0]?.bootstrap ?? '',
     directory,
     stopBroker: async nodeId => cluster.brokers[nodeId - 1]?.stop(),
-    stop: async () => void (await Promise.all(cluster.brokers.map(broker => broker.kill())))
+    kill: () => cluster.kill()
   }
 }
 
-export async function startKafka(host: KafkaHost, directory: string): Promise<Cluster> {
-  const must = async (...words: string[]): Promise<void> => {
-    const { code, output } = await host.request(words)
-    if (code !== 0) throw new Error(`${words.join(' ')} failed:\n${output}`)
+export async function startReference(java: readonly string[], directory: string, cleanup: Cleanup): Promise<Cluster> {
+  const brokers = await startKafka({
+    java,
+    directory,
+    cleanup,
+    nodeIds: NODE_IDS,
+    settings: nodeId => ({ ...SETTINGS, 'log.dirs': logDirs(directory, nodeId).join(), 'log.initial.task.delay.ms': 0 })
+  })
+  return {
+    bootstrap: bootstrapOf(brokers.slice(0, 1)),
+    directory,
+    stopBroker: async nodeId => brokers[nodeId - 1]?.stop(),
+    kill: () => Promise.all(brokers.map(broker => broker.kill()))
   }
-  const address = async (): Promise<string> => `127.0.0.1:${await freePort()}`
-  const nodes = await Promise.all(
-    NODE_IDS.map(async id => {
-      return {
-        id,
-        broker: await address(),
-        controller: await address(),
-        file: path.join(directory, `${id}.properties`)
-      }
-    })
-  )
-  mkdirSync(directory, { recursive: true })
-  for (const { id, broker, controller, file } of nodes) {
-    const settings = {
-      ...SETTINGS,
-      'node.id': id,
-      'process.roles': 'broker,controller',
-      listeners: `PLAINTEXT://${broker},CONTROLLER://${controller}`,
-      'controller.listener.names': 'CONTROLLER',
-      'controller.quorum.voters': nodes.map(node => `${node.id}@${node.controller}`).join(','),
-      'log.dirs': logDirs(directory, id).join(','),
-      'log.initial.task.delay.ms': 0
-    }
-    const lines = Object.entries(settings).map(([name, value]) => `${name}=${value}\n`)
-    writeFileSync(file, lines.join(''))
-    await must('kafka.tools.StorageTool', 'format', '-t', 'c3RyZWFtYnVzLXRlc3RzMA', '-c', file)
-  }
-  await must('start', ...nodes.map(({ file }) => file))
-  return { bootstrap: nodes[0]?.broker ?? '', directory, stopBroker: nodeId => must('stop', String(nodeId - 1)) }
 }

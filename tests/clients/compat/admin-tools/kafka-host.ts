@@ -1,4 +1,4 @@
-// Controls KafkaHost.java, the JVM that runs Apache Kafka's brokers and tools.
+// Controls KafkaHost.java, the JVM that runs Apache Kafka's command-line tools.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
@@ -13,7 +13,6 @@ export interface ToolResult {
 export interface KafkaHost {
   /** One request at a time. */
   request(words: readonly string[]): Promise<ToolResult>
-  /** With SIGKILL, so the brokers that still run stop uncleanly. */
   kill(): Promise<void>
 }
 

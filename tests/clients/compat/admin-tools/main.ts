@@ -4,9 +4,10 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { tempDir } from '@streambus/testkit'
 import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
+import { withCleanup } from '../../../faults/durability/cleanup.ts'
 import { run } from '../run.ts'
 import { kafkaClasspath, NO_KAFKA } from '../runtimes.ts'
-import { type Cluster, logDirs, NODE_IDS, startKafka, startStreamBus } from './clusters.ts'
+import { type Cluster, logDirs, NODE_IDS, startReference, startStreamBus } from './clusters.ts'
 import { comparable, difference } from './compare.ts'
 import { JVM_OPTIONS, startKafkaHost } from './kafka-host.ts'
 import { ALL_BROKERS_UP, BROKER_3_DOWN, SETUP, type Step } from './steps.ts'
@@ -123,11 +124,13 @@ async function verifyKafkaLogs({ directory }: Cluster): Promise<void> {
   }
 }
 
-const cleanups: (() => Promise<void>)[] = [() => host.kill()]
-try {
-  const streambus = await startStreamBus(path.join(scratch.path, 'streambus'))
-  cleanups.push(() => streambus.stop())
-  const kafka = await startKafka(host, path.join(scratch.path, 'kafka'))
+await withCleanup(async cleanup => {
+  cleanup.add('files', () =>
+    values.keep === true ? console.log(`The log directories are in ${scratch.path}`) : scratch.remove()
+  )
+  cleanup.add('tools', () => host.kill())
+  const streambus = await startStreamBus(path.join(scratch.path, 'streambus'), cleanup)
+  const kafka = await startReference([...JVM_OPTIONS, '-cp', classpath], path.join(scratch.path, 'kafka'), cleanup)
   await compareSteps(SETUP, kafka, streambus)
   const stopMembers = await Promise.all([kafka, streambus].map(runWorkload))
   await verifyReplicas(streambus)
@@ -135,12 +138,8 @@ try {
   await Promise.all(stopMembers.map(stop => stop()))
   await Promise.all([kafka.stopBroker(3), streambus.stopBroker(3)])
   await compareSteps(BROKER_3_DOWN, kafka, streambus)
-  await host.kill()
+  await kafka.kill()
   await verifyKafkaLogs(kafka)
-} finally {
-  for (const cleanup of cleanups) await cleanup()
-  if (values.keep === true) console.log(`The log directories are in ${scratch.path}`)
-  else scratch.remove()
-}
+})
 console.log(`${counts.same} the same, ${counts.known} known differences, ${counts.FAILED} failed`)
 process.exit(counts.FAILED === 0 ? 0 : 1)
