@@ -1,5 +1,5 @@
 // A whole broker in memory, for tests that follow a setting from the configuration to its effect.
-import { setImmediate } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import { type ClientOptions, createClient } from '@streambus/client'
 import { type ApiSchema, errorByCode, type Input } from '@streambus/protocol'
 import { ManualClock, MemoryDisk, SeededPrng, type StartOptions, startBroker } from '@streambus/testkit'
@@ -7,7 +7,7 @@ import { pino } from 'pino'
 import { onTestFinished } from 'vitest'
 
 /** Options for a broker that uses the real file system. */
-export const ON_FILES = { disk: undefined }
+export const ON_FILES = { memory: false }
 
 export type Send = <Req, Res>(api: ApiSchema<Req, Res>, body: Input<Req>) => Promise<Res>
 
@@ -26,7 +26,7 @@ export async function brokerWith(config: StartOptions['config'], options: StartO
   const broker = await startBroker({
     logger,
     clock,
-    disk,
+    ...(options.memory !== false && { disk }),
     prng: new SeededPrng(1),
     topics: ['t'],
     config: { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1, ...config },
@@ -50,7 +50,7 @@ export async function brokerWith(config: StartOptions['config'], options: StartO
   }
   const whileTimePasses = async <T>(work: Promise<T>): Promise<T> => {
     const pending = Symbol()
-    while ((await Promise.race([work, pending])) === pending) await pass(10)
+    while ((await Promise.race([work, pending])) === pending) await setTimeout(2).then(() => pass(10))
     return work
   }
   return { whileTimePasses, pass, logs, broker, clock, disk, client, connect, send, logOf }

@@ -104,8 +104,8 @@ test('a token names its user in the configured claim, and a withdrawn key is rej
       await whileTimePasses(fetch(`${broker.httpUrl}/topics/t`, { headers: { authorization: `Bearer ${token}` } }))
     ).status
   }
-  await publishKey()
   expect([await statusOf({ sub: 'ann' }), await statusOf({ email: 'ann' })]).toEqual([401, 200])
+  await publishKey()
   await pass(120_000)
   expect(await statusOf({ email: 'bob' })).toBe(401)
 })

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { brokerWith, errorOf } from './configured-broker.ts'
 
 const GROUP_RESOURCE = 32
+const DESCRIBE = { groupIds: ['g'], includeAuthorizedOperations: false }
 
 async function withGroups(config: StartOptions['config'], options?: StartOptions) {
   const configured = await brokerWith(config, options)
@@ -15,7 +16,9 @@ async function withGroups(config: StartOptions['config'], options?: StartOptions
     .not.toMatch(/COORDINATOR/)
   const setGroupConfig = async (name: string, value: string) => {
     const resource = { resourceType: GROUP_RESOURCE, resourceName: 'g', configs: [{ name, value, configOperation: 0 }] }
-    return errorOf((await send(protocol.incrementalAlterConfigsApi, { resources: [resource] })).responses[0])
+    return errorOf(
+      (await send(protocol.incrementalAlterConfigsApi, { resources: [resource], validateOnly: false })).responses[0]
+    )
   }
   return { ...configured, setGroupConfig }
 }
@@ -63,7 +66,7 @@ describe('consumer groups', () => {
   test('group.consumer.session.timeout.ms removes a silent member', async () => {
     const { send, pass } = await withGroups({ 'group.consumer.session.timeout.ms': 50_000 })
     await send(protocol.consumerGroupHeartbeatApi, { ...JOIN, memberId: 'a' })
-    const members = async () => (await send(protocol.consumerGroupDescribeApi, { groupIds: ['g'] })).groups[0]?.members
+    const members = async () => (await send(protocol.consumerGroupDescribeApi, DESCRIBE)).groups[0]?.members
     await pass(49_000)
     expect(await members()).toHaveLength(1)
     await pass(2_000)
@@ -108,7 +111,7 @@ describe('share groups', () => {
   test('group.share.session.timeout.ms removes a silent member', async () => {
     const { send, pass } = await withGroups({ 'group.share.session.timeout.ms': 50_000 })
     await send(protocol.shareGroupHeartbeatApi, HEARTBEAT)
-    const members = async () => (await send(protocol.shareGroupDescribeApi, { groupIds: ['g'] })).groups[0]?.members
+    const members = async () => (await send(protocol.shareGroupDescribeApi, DESCRIBE)).groups[0]?.members
     await pass(49_000)
     expect(await members()).toHaveLength(1)
     await pass(2_000)

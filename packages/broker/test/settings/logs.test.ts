@@ -53,7 +53,7 @@ test.for([
   expect(new Set(partitions.map(index => logOf('t', index).segmentCount))).toEqual(new Set([1, 2]))
 })
 
-test.for([
+test.for<[Record<string, number>, Record<string, number>]>([
   [{ 'log.index.interval.bytes': 0, 'log.index.size.max.bytes': 24 }, {}],
   [{}, { 'index.interval.bytes': 0, 'segment.index.bytes': 24 }]
 ])('a dense index of limited size rolls the segment: %o', async ([config, own]) => {
