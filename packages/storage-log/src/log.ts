@@ -107,7 +107,8 @@ export class Log {
       indexIntervalBytes: config.indexIntervalBytes,
       openFiles: options.openFiles ?? new OpenFiles(OPEN_FILES_DEFAULT),
       onIndexRebuilt: (path: string, fault: IndexFault) => reporter.indexRebuilt(path, fault),
-      onSyncNeeded: () => this.#tail.syncForEviction()
+      // There is no tail during recovery, so an unsynced file stays open until a later eviction.
+      onSyncNeeded: () => this.#tail?.syncForEviction()
     }
     const recoveredLog = recoverLog({
       ...options,

@@ -81,14 +81,22 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   // List the directory again only if `recoverSwaps` changed it: thousands of extra listings add seconds to startup.
   const names = recoverSwaps(disk, directory, initialNames) === 0 ? initialNames : namesIn(disk, directory)
   const pendingOffsets = names.flatMap(name => parsePendingSegmentName(name) ?? [])
-  if (pendingOffsets.length === 0) return recoverSegments(options, names)
-  return completeInterruptedRolls(context, pendingOffsets, () => {
-    const finalNames = namesIn(disk, directory).filter(name => parsePendingSegmentName(name) === null)
-    return recoverSegments({ ...options, cleanStart: false, syncsLater: false }, finalNames)
-  })
+  const segments: Segment[] = []
+  try {
+    if (pendingOffsets.length === 0) return recoverSegments(options, names, segments)
+    return completeInterruptedRolls(context, pendingOffsets, () => {
+      const finalNames = namesIn(disk, directory).filter(name => parsePendingSegmentName(name) === null)
+      return recoverSegments({ ...options, cleanStart: false, syncsLater: false }, finalNames, segments)
+    })
+  } catch (error) {
+    // The broker retries an offline log, so each attempt would leak descriptors.
+    for (const segment of segments) segment.closeFile()
+    throw error
+  }
 }
 
-function recoverSegments(options: RecoverOptions, names: readonly string[]): RecoveredLog {
+/** Adds each segment that it opens to `segments`. */
+function recoverSegments(options: RecoverOptions, names: readonly string[], segments: Segment[]): RecoveredLog {
   const { context, nowMs } = options
   const { disk, directory } = context
   const start = findLogStart(options)
@@ -101,9 +109,8 @@ function recoverSegments(options: RecoverOptions, names: readonly string[]): Rec
   if (mayHaveUnsyncedRename(options, plan, start, epochs)) disk.syncDirectory(directory)
   for (const name of plan.deletions) disk.unlink(`${directory}/${name}`)
 
-  const segments = plan.segments.map((baseOffset, i) =>
-    openSegment(context, { baseOffset, nextBaseOffset: plan.segments[i + 1] ?? -1, nowMs })
-  )
+  for (const [i, baseOffset] of plan.segments.entries())
+    segments.push(openSegment(context, { baseOffset, nextBaseOffset: plan.segments[i + 1] ?? -1, nowMs }))
   const snapshots = new SnapshotFiles(disk, directory, plan.snapshots)
   const lost = new LostRanges(disk, directory, { names, isStored: options.storesLostRanges ?? true })
   const files = { epochs, snapshots, lost, gaps: new CompactionGaps(disk, directory, names) }

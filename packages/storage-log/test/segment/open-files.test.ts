@@ -116,3 +116,24 @@ test('without a descriptor another file is closed; when none can be, the batch i
   heal()
   expect(append(second).baseOffset).toBe(0)
 })
+
+test.for(['open', 'read', 'write'] as const)('a recovery that fails to %s any one file leaves none open', operation => {
+  const failures = []
+  for (const path of ['00.log', '00.index', '00.txnindex', '.snapshot', '.log', 'leader-epoch']) {
+    const disk = newDisk()
+    const { log } = openLog(disk)
+    while (log.segmentCount < 3) append(log)
+    disk.kill()
+    for (const { name } of disk.list(log.directory))
+      if (/snapshot|epoch/.test(name)) disk.unlink(`${log.directory}/${name}`)
+    // With room for one file, the recovery also tries to evict its own unsynced segment.
+    const openFiles = new OpenFiles(1)
+    disk.failAlways(operation, { code: operation === 'open' ? 'EMFILE' : 'EIO', path })
+    try {
+      openLog(disk, { openFiles, syncsLater: true })
+    } catch (error) {
+      failures.push([(error as Error).name, openFiles.count])
+    }
+  }
+  expect(new Set(failures.map(String))).toEqual(new Set(['DiskError,0']))
+})
