@@ -62,15 +62,17 @@ test('queued.max.requests limits the requests of a connection that are in flight
 test('cluster.advertised.listener is the address of the broker in the metadata quorum', async () => {
   const port = await freePort()
   const [bound, advertised] = [`127.0.0.1:${port}`, `localhost:${port}`]
-  await using _first = await startBroker({
+  const first = await startBroker({
     memory: true,
     config: { 'cluster.listener': bound, 'cluster.advertised.listener': advertised }
   })
-  await using second = await startBroker({
+  onTestFinished(first.kill)
+  const second = await startBroker({
     memory: true,
     config: { 'node.id': 2, 'cluster.listener': `127.0.0.1:${await freePort()}`, 'cluster.join': bound }
   })
-  expect(second.broker.parts!.quorum.members.map(({ address }) => address)).toContain(advertised)
+  onTestFinished(second.kill)
+  await expect.poll(() => second.broker.parts!.quorum.members.map(({ address }) => address)).toContain(advertised)
 })
 
 test('a token names its user in the configured claim, and a withdrawn key is rejected after the refresh', async () => {
