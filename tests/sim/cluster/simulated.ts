@@ -1,7 +1,6 @@
 // Runs the simulation of a cluster for tests, in a process of its own.
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { beforeAll, expect } from 'vitest'
 
 /** The seeds that catch planted bugs take minutes. `test:long planted` runs them all, and a plain test run a few. */
 export const RUNS_ALL_SEEDS = process.env['ALL_SEEDS'] === '1'
@@ -15,20 +14,4 @@ export function runSimulation(...flags: readonly string[]): string {
   })
   if (status !== 0) throw new Error(stdout + stderr)
   return stdout
-}
-
-/**
- * Runs one simulation for all tests of a file, and returns their body. It has no time limit, because a timeout would
- * look like a caught bug.
- */
-export function sharedSimulationTest(...flags: readonly string[]): () => void {
-  let output = ''
-  beforeAll(() => {
-    try {
-      output = runSimulation(...flags, '--bail')
-    } catch (error) {
-      output = (error as Error).message
-    }
-  }, 0)
-  return () => expect(output).toContain(' 0 with a violation')
 }
