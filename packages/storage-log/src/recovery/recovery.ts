@@ -81,11 +81,12 @@ export function recoverLog(options: RecoverOptions): RecoveredLog {
   // List the directory again only if `recoverSwaps` changed it: thousands of extra listings add seconds to startup.
   const names = recoverSwaps(disk, directory, initialNames) === 0 ? initialNames : namesIn(disk, directory)
   const pendingOffsets = names.flatMap(name => parsePendingSegmentName(name) ?? [])
-  const segments: Segment[] = []
+  let segments: Segment[] = []
   try {
     if (pendingOffsets.length === 0) return recoverSegments(options, names, segments)
     return completeInterruptedRolls(context, pendingOffsets, () => {
       const finalNames = namesIn(disk, directory).filter(name => parsePendingSegmentName(name) === null)
+      segments = []
       return recoverSegments({ ...options, cleanStart: false, syncsLater: false }, finalNames, segments)
     })
   } catch (error) {
