@@ -9,6 +9,8 @@ const ROOT = path.join(import.meta.dirname, '..')
 const RECORDED = path.join(ROOT, 'tools/test-times.json')
 /** The limit for the sum of the recorded durations. Do not raise it: a new slow test replaces or shortens another. */
 export const BUDGET_SECONDS = 8_995
+/** The measured sum may exceed the budget by this factor, because it varies between runs. */
+const MEASURED_MARGIN = 1.2
 /** A duration that differs from the recorded one by less than this factor is noise, and is not recorded. */
 const NOISE_FACTOR = 1.5
 /** With fewer slow files, a slow machine cannot be told from a slower test. */
@@ -72,7 +74,7 @@ const USAGE = `usage: npm run test:times -- [--check]
 
 Records the duration of each test file that has run in this clone.
 
-  --check  records nothing, and fails if a file is far slower than recorded`
+  --check  records nothing, and fails if a file or the sum is far slower than recorded`
 
 if (import.meta.main) {
   const { values } = parseOptions(USAGE, { options: { check: { type: 'boolean' } } })
@@ -85,6 +87,9 @@ if (import.meta.main) {
   if (!values.check) fs.writeFileSync(RECORDED, `${JSON.stringify(times, null, 2)}\n`)
   const unrecorded = values.check ? unrecordedFiles(SLOW_TESTS, results) : []
   for (const line of unrecorded) console.log(`${line}: shorten it, or run \`npm run test:times\``)
-  console.log(`${Object.keys(times).length} slow test files take ${totalSeconds(times)} of ${BUDGET_SECONDS} s`)
-  if (unrecorded.length > 0 || totalSeconds(times) > BUDGET_SECONDS) process.exitCode = 1
+  console.log(
+    `${Object.keys(times).length} slow test files take ${totalSeconds(times)} of ${BUDGET_SECONDS} s; this run measured ${totalSeconds(existing)} s`
+  )
+  const isOverBudget = totalSeconds(times) > BUDGET_SECONDS || totalSeconds(existing) > BUDGET_SECONDS * MEASURED_MARGIN
+  if (unrecorded.length > 0 || isOverBudget) process.exitCode = 1
 }

@@ -36,6 +36,7 @@ export class SpawnedBroker extends TestSetup {
     const config = { ...(delayMs !== undefined && { 'group.initial.rebalance.delay.ms': delayMs }), ...options.config }
     const setup = await Setup.start<ProcessNode>(options, {
       starter,
+      reservesPorts: true,
       nodes: [{ host: options.host, config, create: nodeOptions => new ProcessNode({ ...options, ...nodeOptions }) }]
     })
     return new SpawnedBroker(setup)

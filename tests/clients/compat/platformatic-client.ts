@@ -1,4 +1,5 @@
 // Adapts @platformatic/kafka to the compatibility scenarios.
+
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import {
@@ -8,6 +9,7 @@ import {
   IncrementalAlterConfigOperationTypes,
   Producer
 } from '@platformatic/kafka'
+import { runningMs } from '../../../tools/wait.ts'
 import {
   CODECS,
   type Codec,
@@ -108,8 +110,8 @@ class PlatformaticClient implements CompatClient {
   async consume(place: Place, { from, count }: ReadOptions): Promise<ReadRecord[]> {
     let next = typeof from === 'number' ? from : ((await this.offset(place, from)) ?? 0)
     const records: ReadRecord[] = []
-    const deadlineMs = performance.now() + 30_000
-    while (records.length < count && performance.now() < deadlineMs) {
+    const deadlineMs = runningMs() + 30_000
+    while (records.length < count && runningMs() < deadlineMs) {
       const more = await this.#fetch(place, next)
       next = (more.at(-1)?.offset ?? next - 1) + 1
       records.push(...more)

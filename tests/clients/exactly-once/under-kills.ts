@@ -3,6 +3,7 @@
 import { nodeClock } from '@streambus/base/node'
 import { createClient } from '@streambus/client'
 import { type ClusterClient, sleep } from '@streambus/wire-client'
+import { runningMs } from '../../../tools/wait.ts'
 import { CommittedReader } from './committed-reader.ts'
 import { countValues, differences, type Job, type Lanes } from './job.ts'
 import type { KillMoment } from './kill-moments.ts'
@@ -80,7 +81,7 @@ async function readAndKill({ broker, job, workers, reader, moments, say }: Watch
   const total = countValues(job.expected)
   const due = [...moments]
   const seen = new Map<string, string[]>()
-  let [count, kills, latestMs] = [0, 0, performance.now()]
+  let [count, kills, latestMs] = [0, 0, runningMs()]
   const done = (trouble: readonly string[] = []) => ({ seen, kills, trouble })
   while (count < total || !reader.isAtEnd || due.length > 0) {
     const moment = due[0]
@@ -100,9 +101,9 @@ async function readAndKill({ broker, job, workers, reader, moments, say }: Watch
       else values.push(value)
     }
     count += records.length
-    if (records.length > 0) latestMs = performance.now()
+    if (records.length > 0) latestMs = runningMs()
     if (workers.hasOneEnded) return done([`a client has ended after ${count} of ${total} records`])
-    if (performance.now() - latestMs > STALL_MS_MAX) return done([`nothing comes after ${count} of ${total} records`])
+    if (runningMs() - latestMs > STALL_MS_MAX) return done([`nothing comes after ${count} of ${total} records`])
   }
   return done()
 }

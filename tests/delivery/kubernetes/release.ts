@@ -1,7 +1,9 @@
 // A Helm release in a namespace of its own, with a kubelet for its pods.
+
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CHART } from '../../../tools/kubernetes-manifests.ts'
+import { runningMs } from '../../../tools/wait.ts'
 import { type ControlPlane, WAIT_MS } from './control-plane.ts'
 import { Kubelet, type Runtime } from './kubelet.ts'
 import { isReady } from './objects.ts'
@@ -17,11 +19,11 @@ interface StatefulSet {
 
 /** Like `eventually`, but polls slowly, because each check loads the API server. */
 export async function poll(check: () => Promise<void>): Promise<void> {
-  for (const deadlineMs = performance.now() + WAIT_MS; ; await sleep(400)) {
+  for (const deadlineMs = runningMs() + WAIT_MS; ; await sleep(400)) {
     try {
       return await check()
     } catch (error) {
-      if (performance.now() > deadlineMs) throw error
+      if (runningMs() > deadlineMs) throw error
     }
   }
 }

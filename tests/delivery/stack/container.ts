@@ -1,8 +1,10 @@
 // Imitates `docker run`, `docker exec` and `docker stop` for an image that the checks have built.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { runningMs } from '../../../tools/wait.ts'
 import type { EnterOptions } from './container-root.ts'
 import { allInstructionsOf, environmentOf, execForm } from './dockerfile.ts'
 import type { Image } from './dockerfile-steps.ts'
@@ -74,8 +76,8 @@ export class Container {
   }
 
   async #until(what: string, passes: () => boolean): Promise<void> {
-    const untilMs = Date.now() + START_MS_MAX
-    while (this.#isRunning && Date.now() < untilMs) {
+    const untilMs = runningMs() + START_MS_MAX
+    while (this.#isRunning && runningMs() < untilMs) {
       if (passes()) return
       await sleep(200)
     }

@@ -1,8 +1,10 @@
 // Durability test: cuts the power of an ext4 disk under load, and checks that acknowledged records survive.
+
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededPrng, type SpawnedBroker } from '@streambus/testkit'
+import { runningMs } from '../../../tools/wait.ts'
 import { startBroker } from './broker.ts'
 import { KILL_CONFIG, KILL_TOPICS } from './kill.ts'
 import { Load } from './load.ts'
@@ -129,8 +131,8 @@ async function cutUnderLoad({ disk, broker, prng }: System, load: Load, tally: T
 
 /** A broker must exit when its disk has failed. */
 async function waitForExit(broker: SpawnedBroker, load: Load, tally: Tally): Promise<void> {
-  const deadlineMs = performance.now() + SELF_END_MS_MAX
-  while (broker.isRunning && performance.now() < deadlineMs) await sleep(5)
+  const deadlineMs = runningMs() + SELF_END_MS_MAX
+  while (broker.isRunning && runningMs() < deadlineMs) await sleep(5)
   if (broker.isRunning) load.faults.add('broker', `was alive ${SELF_END_MS_MAX} ms after its disk was gone`)
   else tally.endedItself++
 }

@@ -2,6 +2,7 @@
 
 import { createClient } from '@streambus/client'
 import type { ClusterClient } from '@streambus/wire-client'
+import { runningMs } from '../../../tools/wait.ts'
 
 const POLL_MS = 20
 /** Far longer than the recovery from any fault of these tests. */
@@ -29,12 +30,12 @@ export async function partitionsOf(client: ClusterClient, topic: string): Promis
 
 /** Resolves when every partition has all its replicas in sync; throws when that takes too long. */
 export async function allInSync(client: ClusterClient, topic: string): Promise<void> {
-  const untilMs = Date.now() + IN_SYNC_MS_MAX
+  const untilMs = runningMs() + IN_SYNC_MS_MAX
   for (;;) {
     const partitions = await partitionsOf(client, topic)
     const behind = partitions.filter(({ isr, replicas }) => isr.length !== replicas.length)
     if (partitions.length > 0 && behind.length === 0) return
-    if (Date.now() > untilMs) {
+    if (runningMs() > untilMs) {
       const example = JSON.stringify(behind[0])
       throw new Error(
         `${behind.length} of ${partitions.length} partitions of ${topic} are not in sync, such as ${example}`

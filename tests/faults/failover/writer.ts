@@ -1,7 +1,9 @@
 // A real producer that writes with its default settings while brokers fail and restart.
+
 import { type ChildProcess } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
+import { runningMs } from '../../../tools/wait.ts'
 import { type ClientCommand, javaCommand, KAFKA, pythonCommand, SLF4J } from '../../support/client-commands.ts'
 import { endClient, spawnClient, untilClient } from './client-process.ts'
 
@@ -61,10 +63,10 @@ export class Writer {
 
   /** Waits until every partition has acknowledged a write since `sinceMs`. Throws on a timeout. */
   async goesOnSince(sinceMs: number): Promise<void> {
-    for (;;) {
+    for (const deadlineMs = runningMs() + RESUME_MS_MAX; ; ) {
       const [waiting] = [...this.#lastMs].find(([, lastMs]) => lastMs < sinceMs) ?? []
       if (waiting === undefined) return
-      if (Date.now() - sinceMs > RESUME_MS_MAX) {
+      if (runningMs() > deadlineMs) {
         throw new Error(`partition ${waiting} has acknowledged nothing for ${RESUME_MS_MAX / 1_000} s`)
       }
       await new Promise(resolve => setTimeout(resolve, 20))

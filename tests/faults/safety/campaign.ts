@@ -1,8 +1,10 @@
 // Rounds on real processes: stop or kill all brokers under load, damage the files of one, restart, check every replica.
+
 import path from 'node:path'
 import { nodeClock, nodeDisk } from '@streambus/base/node'
 import type { TestCluster } from '@streambus/testkit'
 import { ClusterClient, Connection, parseBootstrap, sleep } from '@streambus/wire-client'
+import { runningMs, withTimeout } from '../../../tools/wait.ts'
 import { Random } from '../../sim/kit/random.ts'
 import { Violation } from '../../sim/kit/violation.ts'
 import { checkRunning, healthProblem, IDS } from '../../support/cluster.ts'
@@ -164,13 +166,13 @@ export class Campaign {
 
   /** Waits until the cluster is healthy, before and after every replica has served all its records. */
   async #verify(): Promise<void> {
-    const untilMs = nodeClock.monotonicMs() + HEAL_MS_MAX
+    const untilMs = runningMs() + HEAL_MS_MAX
     for (;;) {
       checkRunning(this.#cluster)
       const violation =
         (await this.#healthViolation()) ?? (await this.#replicaViolation()) ?? (await this.#healthViolation())
       if (violation === null) return
-      if (nodeClock.monotonicMs() > untilMs) throw violation
+      if (runningMs() > untilMs) throw violation
       await sleep(nodeClock, POLL_MS)
     }
   }
@@ -189,10 +191,8 @@ export class Campaign {
   }
 
   async #withTimeout(what: string, work: Promise<unknown>): Promise<void> {
-    const late = Promise.withResolvers<boolean>()
-    const timer = nodeClock.after(HEAL_MS_MAX, () => late.resolve(true))
-    const isLate = await Promise.race([late.promise, work.then(() => false)]).finally(() => timer.cancel())
-    if (!isLate) return
+    const isSettled = await withTimeout(Promise.allSettled([work]), what, HEAL_MS_MAX).then(Boolean, () => false)
+    if (isSettled) return void (await work)
     checkRunning(this.#cluster)
     throw (await this.#healthViolation()) ?? new Violation('NOT_HEALED', `${what} took more than ${HEAL_MS_MAX} ms`)
   }

@@ -1,10 +1,12 @@
 // Starts a real Alertmanager for tests, sends it alerts and reads which of them are muted.
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { tempDir } from '@streambus/testkit'
 import { parse, stringify } from 'yaml'
+import { runningMs } from '../../../tools/wait.ts'
 
 const COMMAND = 'prometheus-alertmanager'
 const START_MS = 20_000
@@ -79,11 +81,11 @@ export class LiveAlertmanager {
     const body = JSON.stringify(alerts.map(labels => ({ labels })))
     const sent = await fetch(at, { method: 'POST', headers: { 'content-type': 'application/json' }, body })
     if (!sent.ok) throw new Error(`Alertmanager: ${await sent.text()}`)
-    const deadline = Date.now() + SETTLE_MS
+    const deadline = runningMs() + SETTLE_MS
     for (;;) {
       const present = (await (await fetch(at)).json()) as { labels: AlertLabels; status: { inhibitedBy: string[] } }[]
       const muted = present.filter(({ status }) => status.inhibitedBy.length > 0).map(({ labels }) => labels)
-      if ((present.length >= alerts.length && muted.length === count) || Date.now() > deadline) return muted
+      if ((present.length >= alerts.length && muted.length === count) || runningMs() > deadline) return muted
       await sleep(POLL_MS)
     }
   }

@@ -1,4 +1,5 @@
 // Starts a real Prometheus for a test, configures it and queries it.
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
@@ -6,6 +7,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort } from '@streambus/testkit'
 import { stringify } from 'yaml'
+import { runningMs } from '../../../tools/wait.ts'
 import type { ScrapeConfig } from '../../delivery/stack/scrape-config.ts'
 
 const WAIT_MS_MAX = 30_000
@@ -81,9 +83,9 @@ export class LivePrometheus {
     isEnough: (samples: readonly Sample[]) => boolean,
     waitMs = WAIT_MS_MAX
   ): Promise<readonly Sample[]> {
-    const untilMs = Date.now() + waitMs
+    const untilMs = runningMs() + waitMs
     let last = 'no answer'
-    while (Date.now() < untilMs && this.#child.exitCode === null) {
+    while (runningMs() < untilMs && this.#child.exitCode === null) {
       try {
         const samples = await this.query(expr)
         if (isEnough(samples)) return samples

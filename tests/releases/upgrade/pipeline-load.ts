@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createTopic } from '@streambus/client'
-import { eventually } from '../../../tools/wait.ts'
+import { eventually, runningMs } from '../../../tools/wait.ts'
 import { type Contents, checkLoss, checkOffsets, checkWhole, readContents } from '../../faults/disaster/oracle.ts'
 import { COMPACTED, INPUT, PARTITIONS, type Pipeline, PLAIN, TIERED } from '../../faults/disaster/pipeline.ts'
 import { Admin } from '../../faults/safety/admin.ts'
@@ -33,7 +33,7 @@ export async function enableTiering(session: Session): Promise<void> {
 /** Pauses the source until each output has every acknowledged input exactly once. */
 export async function verifyPipeline({ client }: Session, pipeline: Pipeline): Promise<void> {
   pipeline.isSourceStopped = true
-  for (const deadlineMs = performance.now() + WAIT_MS_MAX; ; ) {
+  for (const deadlineMs = runningMs() + WAIT_MS_MAX; ; ) {
     await sleep(POLL_MS)
     try {
       checkPipeline(await readContents(client), pipeline)
@@ -41,7 +41,7 @@ export async function verifyPipeline({ client }: Session, pipeline: Pipeline): P
     } catch (error) {
       // The other checks can fail while a transaction commits, because the partitions are read one after another.
       const isPermanent = error instanceof Violation && error.invariant === 'OFFSETS'
-      if (isPermanent || performance.now() > deadlineMs) throw error
+      if (isPermanent || runningMs() > deadlineMs) throw error
     }
   }
   pipeline.isSourceStopped = false
@@ -75,11 +75,11 @@ export function untilTiered(directory: string): Promise<void> {
  * returns their number. The CLI of `release` must find no corruption in any cut that it reads.
  */
 export async function verifyBackup(url: string, release: Release, segmentsBefore: number): Promise<number> {
-  for (const sinceMs = Date.now(); ; ) {
+  for (const sinceMs = Date.now(), deadlineMs = runningMs() + WAIT_MS_MAX; ; ) {
     await sleep(3 * POLL_MS)
     const output = await runCommand(release, 'restore', url, '--verify', '--json')
     const { createdAt, remoteSegments } = JSON.parse(output) as { createdAt: string; remoteSegments: number }
     if (Date.parse(createdAt) > sinceMs && remoteSegments > segmentsBefore) return remoteSegments
-    holds(Date.now() - sinceMs < WAIT_MS_MAX, 'TOO_OLD', () => `no new cut has a new remote segment: ${output}`)
+    holds(runningMs() < deadlineMs, 'TOO_OLD', () => `no new cut has a new remote segment: ${output}`)
   }
 }

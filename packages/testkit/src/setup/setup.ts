@@ -34,6 +34,8 @@ export interface SetupPlan<Node> {
   readonly nodes: readonly NodePlan<Node>[]
   /** If true, each broker gets its own subdirectory, and an `instance` label on its metrics. */
   readonly isCluster?: boolean
+  /** If true, a single broker gets reserved ports too, which no other process takes while the broker restarts. */
+  readonly reservesPorts?: boolean
   /** If true, the brokers run without an agent, so the setup ends when each has reported that it is ready. */
   readonly isAgentless?: boolean
   /** A metric collector that also works for a stopped broker. Default: query the running brokers' agents. */
@@ -150,7 +152,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
     await allSettled(downNodes.map(async node => (node.isRunning ? node.resume?.() : node.start())))
   }
 
-  async #createNodes({ starter, nodes, isCluster, collect }: SetupPlan<Node>): Promise<void> {
+  async #createNodes({ starter, nodes, isCluster, reservesPorts, collect }: SetupPlan<Node>): Promise<void> {
     const { config = {}, memory = false, logger, secure } = this.#options
     let allSettings: readonly Settings[] = nodes.map(({ host = '127.0.0.1', config: nodeConfig = {} }, index) => ({
       ...testDefaults(host),
@@ -160,7 +162,7 @@ export class Setup<Node extends BrokerNode = BrokerNode> {
       ...settingsAsText(nodeConfig),
       ...(logger !== undefined && { 'log.format': 'json' })
     }))
-    if (allSettings.some(settings => settings['cluster.listener'] !== 'none'))
+    if (reservesPorts === true || allSettings.some(settings => settings['cluster.listener'] !== 'none'))
       allSettings = await withFreePorts(allSettings)
     if (secure === true) {
       const baseDir = memory ? this.#temporaryDirectory() : this.dataDir

@@ -1,6 +1,8 @@
 // Controls a share group member that runs a real client in another process (workers/).
+
 import { randomUUID } from 'node:crypto'
 import { AcknowledgeType } from '@streambus/protocol'
+import { runningMs } from '../../../../tools/wait.ts'
 import type { LineProcess } from '../groups/line-process.ts'
 import { describeAcquired } from './raw-member.ts'
 import { PATIENCE_MS, type ShareStage } from './stage.ts'
@@ -61,7 +63,7 @@ export class Member {
 
   /** Polls until a poll returns jobs, and does not acknowledge them. */
   async take(): Promise<readonly Delivery[]> {
-    const deadlineMs = Date.now() + PATIENCE_MS
+    const deadlineMs = runningMs() + PATIENCE_MS
     while ((await this.#poll()).length === 0) this.#checkDeadline(deadlineMs)
     return this.#polled
   }
@@ -74,7 +76,7 @@ export class Member {
 
   /** Polls and acknowledges until `isDone`. An implicit member leaves the acknowledgements to its next poll. */
   async workUntil(isDone: () => boolean, decide?: Decide): Promise<void> {
-    for (const deadlineMs = Date.now() + PATIENCE_MS; !isDone(); this.#checkDeadline(deadlineMs)) {
+    for (const deadlineMs = runningMs() + PATIENCE_MS; !isDone(); this.#checkDeadline(deadlineMs)) {
       if ((await this.#poll()).length === 0 || this.#options.isImplicit) continue
       const errors = await this.acknowledge(decide)
       if (errors.length > 0) throw new Error(`an acknowledgement failed with ${errors.join()} after ${this.history}`)
@@ -109,7 +111,7 @@ export class Member {
   }
 
   #checkDeadline(deadlineMs: number): void {
-    if (Date.now() > deadlineMs) throw new Error(`the member still waits for jobs, and has received ${this.history}`)
+    if (runningMs() > deadlineMs) throw new Error(`the member still waits for jobs, and has received ${this.history}`)
   }
 
   #request(operation: string, fields: object): Promise<unknown> {

@@ -1,9 +1,11 @@
 // Runs the shipped alert rules 60 times as fast, and checks that each act makes its alerts fire and resolve.
+
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterBroker, startCluster } from '@streambus/testkit'
 import { parse, stringify } from 'yaml'
+import { runningMs } from '../../../../tools/wait.ts'
 import { startBroker } from '../../../faults/durability/broker.ts'
 import { Cleanup } from '../../../faults/durability/cleanup.ts'
 import { type AlertLabels, LiveAlertmanager } from '../../alerts/live-alertmanager.ts'
@@ -155,9 +157,9 @@ export class AlertHarness {
 
   /** Returns the alerts that have not reached `status` within the act's timeout. */
   async #awaitAlerts(status: 'firing' | 'resolved', act: Act, firstIndex: number): Promise<readonly string[]> {
-    const untilMs = performance.now() + (act.limitMs ?? LIMIT_MS)
+    const untilMs = runningMs() + (act.limitMs ?? LIMIT_MS)
     let missing: readonly string[] = act.alerts
-    while (performance.now() < untilMs) {
+    while (runningMs() < untilMs) {
       const reports = this.#webhook.told.slice(firstIndex).filter(({ labels }) => belongsTo(act, labels))
       missing = act.alerts.filter(wanted => {
         const last = new Map<string, string>()

@@ -1,8 +1,10 @@
 // Scenes of the dashboard test: restarts with corrupt logs or a missing log directory.
+
 import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fetchApi } from '@streambus/protocol'
+import { runningMs } from '../../../../../tools/wait.ts'
 import { withConnection } from '../../connect.ts'
 import { configureTopic } from '../configure.ts'
 import type { Scene } from '../scene.ts'
@@ -107,10 +109,9 @@ function partitionDirectory({ mainDir, smallDir }: Stage, name: string): string 
 
 /** Waits until each partition has three segments: one to corrupt, one to lose its index, and the active one. */
 async function untilEnoughSegments(stage: Stage, names: readonly string[]): Promise<void> {
-  const untilMs = performance.now() + SEGMENTS_MS_MAX
+  const untilMs = runningMs() + SEGMENTS_MS_MAX
   while (names.some(name => logFiles(stage, name).length < SEGMENTS_MIN)) {
-    if (performance.now() > untilMs)
-      throw new Error(`${names.join(', ')}: the traffic fills no ${SEGMENTS_MIN} segments`)
+    if (runningMs() > untilMs) throw new Error(`${names.join(', ')}: the traffic fills no ${SEGMENTS_MIN} segments`)
     await sleep(200)
   }
   // The recovery point is checkpointed once a second, and the corruption must lie below it.
