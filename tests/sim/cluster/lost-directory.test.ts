@@ -45,6 +45,18 @@ test('a segment roll does not hide that the directory was replaced', () =>
     await untilIsr(cluster, orders, [2, 3], 2_000)
   }))
 
+test('a failed fsync during a topic deletion is a disk failure, not an unhandled rejection', () =>
+  withSimCluster({ brokers: 3 }, async cluster => {
+    const orders = await createPartition(cluster, 'orders', [1, 2])
+    await cluster.healed()
+    const machine = cluster.machine(1)
+    machine.hasDiskErrors = true
+    const error = new DiskError({ code: 'EIO', operation: 'fsync', path: '/data' })
+    vi.spyOn(machine.disk, 'syncDirectorySoon').mockImplementationOnce((_, done) => done(error))
+    await cluster.admin.deleteTopic(orders.topic)
+    await logged(cluster, 'exits: fsync /data: EIO')
+  }))
+
 test('a broker keeps running if it merely cannot check its files', () =>
   withSimCluster({ brokers: 1 }, async cluster => {
     const machine = cluster.machine(1)

@@ -291,7 +291,11 @@ export class ReplicaManager {
   /** Applies a metadata change, time-sliced and without blocking fsyncs. Null if it completed synchronously. */
   applyDelta(image: MetadataImage, topics: ReadonlySet<string>, clock = this.#options.clock): Promise<void> | null {
     this.#image = image
-    return this.#deltaRunner.run(clock, this.#applier.applyDelta(image, topics))
+    const onError = (error: unknown): void => {
+      if (!(error instanceof DiskError)) throw error
+      this.#options.onFatal(error)
+    }
+    return this.#deltaRunner.run(clock, this.#applier.applyDelta(image, topics))?.catch(onError) ?? null
   }
 
   /**
