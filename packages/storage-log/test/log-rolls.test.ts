@@ -31,6 +31,15 @@ test('a roll makes no blocking fsync, and the listeners learn of the new segment
   expect(disk.list(DIRECTORY).filter(({ name }) => name.endsWith('.tmp'))).toEqual([])
 })
 
+test('a recovery that completes interrupted rolls counts each segment once', () => {
+  const { log, disk } = open()
+  appendLarge(log, 3)
+  disk.kill()
+  expect(disk.list(DIRECTORY).filter(({ name }) => name.endsWith('.roll.tmp'))).not.toEqual([])
+  const recovered = openLog(disk).log
+  expect([recovered.segmentCount, recovered.sizeBytes]).toEqual([3, log.sizeBytes])
+})
+
 test('the rolls of many logs have at most eight fsyncs in flight', () => {
   const disk = newDisk({ syncs: 'manual' })
   const fsyncQueue = new FsyncQueue()
