@@ -66,6 +66,16 @@ test.for([[[3, 4, 5]], [[3, 4]]])('a log that cannot be opened without a sealed 
   })
 )
 
+test('a leader that cannot open a sealed index is replaced, although the segment opens', () =>
+  withSimCluster(FIVE, async cluster => {
+    const orders = await filled(cluster)
+    replicaOn(cluster, orders, 3)!.log.lookUp(({ all }) => all[0]!.release())
+    deny(cluster, 'EMFILE', false, FIRST_SEGMENT.replace('.log', '.index'))
+    expect(() => replicaOn(cluster, orders, 3)!.log.lookUp(({ all }) => all[0]!.load())).toThrow('EMFILE')
+    await cluster.until(() => (cluster.partition(orders)?.leader === 3 ? '3 still leads' : null), 3_000)
+    expect([await valuesOf(cluster, orders), hasResynced(cluster)]).toEqual([VALUES, false])
+  }))
+
 test('the last ISR member stays online without a segment, and leaves once another replica is in sync', () =>
   withSimCluster(FIVE, async cluster => {
     const orders = await filled(cluster, [3, 4])

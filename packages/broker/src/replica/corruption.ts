@@ -24,7 +24,7 @@ export type RepairStep = 'keep' | 'withdraw' | 'resign' | 'yield' | 'replace'
 const FILE_ERROR_CODES = ['EACCES', 'ENOENT']
 
 /** Whether a segment is presumably intact, and cannot be opened for a reason that may pass, such as EMFILE. */
-export function isTransientOpenError(error: Error): boolean {
+export function isTransientOpenError(error: Error): error is DiskError {
   return error instanceof DiskError && error.operation === 'open' && !FILE_ERROR_CODES.includes(error.code)
 }
 

@@ -41,8 +41,8 @@ export class FaultyReplicas {
   readonly #corruptLogs = new Map<string, CorruptLog>()
   /** Topics that have had an offline replica. */
   readonly #offlineTopics = new Set<TopicEntry>()
-  /** The open replicas that have had a transient error in opening a segment. */
-  readonly #suspects = new Set<Replica>()
+  /** The open replicas that have had a transient error in opening a segment or its index, with that file's path. */
+  readonly #suspects = new Map<Replica, string>()
 
   constructor(options: FaultyReplicasOptions, topicsById: ReadonlyMap<string, TopicEntry>) {
     this.#options = options
@@ -58,18 +58,21 @@ export class FaultyReplicas {
     this.#corruptLogs.set(keyOf(topicId, index), { topicId, index })
   }
 
-  readonly addSuspect = (replica: Replica): void => void this.#suspects.add(replica)
+  readonly addSuspect = (replica: Replica, path: string): void => void this.#suspects.set(replica, path)
 
   /**
    * Tries to open each segment of a replicated log, and returns the error if the replica must go offline. It stays
    * online while no other ISR member could serve its other records, and for the steps of a resync.
    */
   checkSegments(replica: Replica): DiskError | null {
+    const failedPath = this.#suspects.get(replica)
     this.#suspects.delete(replica)
     if (replica.isSoleReplica) return null
     try {
       const { log } = replica
       log.lookUp(({ all }) => all.forEach(each => each.endOffset > log.logStartOffset && each.checkReadable()))
+      // Indexes are opened for each lookup, and so can fail while all segments are open.
+      if (failedPath?.endsWith('index') === true) this.#options.disk.open(failedPath, { readOnly: true }).close()
       return null
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -80,7 +83,7 @@ export class FaultyReplicas {
   /** The replicas that still cannot open a segment, and must go offline. */
   *unopenable(): IterableIterator<readonly [Replica, DiskError]> {
     // A failed check adds its replica to the set again.
-    for (const replica of Array.from(this.#suspects)) {
+    for (const replica of Array.from(this.#suspects.keys())) {
       if (replica.isClosed) this.#suspects.delete(replica)
       else if (replica.hasOtherIsrMember && !replica.needsResync && !replica.directory.isStalled) {
         const error = this.checkSegments(replica)

@@ -55,7 +55,7 @@ export interface ReplicaOptions {
   /** Called each time that corruption is found. Default: it is not repaired. */
   readonly onCorruption?: (replica: Replica) => void
   /** Called when a segment cannot be opened for a reason that may pass. */
-  readonly onOpenError?: (replica: Replica) => void
+  readonly onOpenError?: (replica: Replica, path: string) => void
   /** Called when the replica has changed in a way that a periodic check may have to see. */
   readonly onActive?: (replica: Replica) => void
   /** The segments in the object store when the replica is opened. Default: none. */
@@ -348,7 +348,7 @@ export class Replica extends ReplicaState {
   watchCorruption(): void {
     this.#log.onCorruption((error, endOffset) => {
       if (this.isSoleReplica) return true
-      if (isTransientOpenError(error)) this.#onOpenError?.(this)
+      if (isTransientOpenError(error)) this.#onOpenError?.(this, error.path)
       else this.markCorrupt(error, endOffset)
       return true
     })
