@@ -90,7 +90,8 @@ test('every npm script uses only syntax that sh and cmd.exe share', () => {
   for (const script of Object.values(scripts)) {
     // Without `exec`, a signal to npm kills only the shell. On Windows, the setup provides an `exec` for cmd.exe.
     const rest = script.replace(/^\(node tools\/setup\.mjs --quiet( --bundle)?\) && exec /, '')
-    for (const command of rest.split(' && ')) expect(command).toMatch(/^(node|vitest|tsc|oxlint|biome) [\w ./:-]+$/)
+    for (const command of rest.split(' && '))
+      expect(command).toMatch(/^(node|npm run|vitest|tsc|oxlint|biome) [\w ./:-]+$/)
   }
   provideExec(root)
   expect(fs.readFileSync(path.join(root, 'node_modules/.bin/exec.cmd'), 'utf8')).toBe('@%*\r\n')

@@ -1,6 +1,7 @@
 // Jobs and schedules in the CLI and the console, through a broker that has none of their data.
 import { Queue, RejectError } from '@streambus/client/queue'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { eventually } from '../../../tools/wait.ts'
 import { AdminClient, AUTHORIZER, cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
 
@@ -19,7 +20,7 @@ beforeAll(async () => {
   queue = new Queue('triple', { bootstrap: fixture.emptyBroker.bootstrap, group: 'mail' })
   for (const id of ['dead-1', 'dead-2', 'reused']) await queue.add('bad', { id })
   const worker = queue.work(() => Promise.reject(new RejectError(MARKUP)), { onFailed() {} })
-  await expect.poll(async () => Object.values(await queue.counts()).every(count => count === 0)).toBe(true)
+  await eventually(async () => expect(Object.values(await queue.counts()).filter(Boolean)).toEqual([]), 30_000)
   await worker.close()
 })
 

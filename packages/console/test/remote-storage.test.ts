@@ -2,6 +2,7 @@
 import { pathToFileURL } from 'node:url'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { eventually } from '../../../tools/wait.ts'
 import { AUTHORIZER, cli } from './changes/admin-client.ts'
 import { type ConsoleCluster, HAS_CHROMIUM, startConsoleCluster } from './cluster-fixture.ts'
 
@@ -21,15 +22,19 @@ beforeAll(async () => {
     'log.retention.check.interval.ms': 200
   })
   await streambus('config set topic double remote.storage.enable=true local.retention.ms=1 segment.ms=100')
-  await expect
-    .poll(async () => {
+  await eventually(
+    async () => {
       await streambus('produce double --partition 1', 'a record\n')
       const { partitions } = await json('/api/v1/topics/double')
       const { remote_storage: status } = await json('/api/v1/remote-storage')
       const isUsable = status.brokers.every(({ state }: { state: string }) => state === 'usable')
-      return isUsable && status.backup.last_cut_at !== null && partitions[1].log?.remote?.local_start_offset > 0
-    }, POLL)
-    .toBe(true)
+      expect(isUsable && status.backup.last_cut_at !== null && partitions[1].log?.remote?.local_start_offset > 0).toBe(
+        true
+      )
+    },
+    POLL.timeout,
+    POLL.interval
+  )
 }, 60_000)
 
 afterAll(async () => {

@@ -2,6 +2,7 @@
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { eventually } from '../../../../tools/wait.ts'
 import type { Line, RedriveLine } from '../../src/records/record-json.ts'
 
 let broker: TestBroker
@@ -16,9 +17,9 @@ beforeAll(async () => {
     beginTransaction(broker.bootstrap, { transactionalId, topic: 'orders', partitions: [0] })
   await plain('first')
   await (await begin('aborts')).end(false)
-  await expect.poll(() => endOffset()).toBe(3)
+  await eventually(async () => expect(await endOffset()).toBe(3), 60_000)
   await (await begin('commits')).end(true)
-  await expect.poll(() => endOffset()).toBe(5)
+  await eventually(async () => expect(await endOffset()).toBe(5), 60_000)
   await plain('second')
   await begin('stays open')
   await plain('behind it')
