@@ -8,7 +8,7 @@ import { parseOptions } from './script-options.ts'
 const ROOT = path.join(import.meta.dirname, '..')
 const RECORDED = path.join(ROOT, 'tools/test-times.json')
 /** The limit for the sum of the recorded durations. Do not raise it: a new slow test replaces or shortens another. */
-export const BUDGET_SECONDS = 8_995
+export const BUDGET_SECONDS = 8_586
 /** The measured sum may exceed the budget by this factor, because it varies between runs. */
 const MEASURED_MARGIN = 1.2
 /** A duration that differs from the recorded one by less than this factor is noise, and is not recorded. */

@@ -50,7 +50,7 @@ export async function brokerWith(config: StartOptions['config'], options: StartO
   }
   const whileTimePasses = async <T>(work: Promise<T>): Promise<T> => {
     const pending = Symbol()
-    while ((await Promise.race([work, pending])) === pending) await setTimeout(2).then(() => pass(10))
+    while ((await Promise.race([work, Promise.resolve(pending)])) === pending) await setTimeout(2).then(() => pass(10))
     return work
   }
   return { whileTimePasses, pass, logs, broker, clock, disk, client, connect, send, logOf }
