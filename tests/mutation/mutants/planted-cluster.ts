@@ -113,7 +113,7 @@ export const PLANTED_CLUSTER_BUGS: readonly NamedMutant[] = [
       text: 'nextVoter({ voters, learners, isRegistered, isAlive, rackOf })',
       replacement: 'null'
     }),
-    bug('c18', 'whoever asked hears the answer before he has what it rests on', 'cluster/command-route.ts', {
+    bug('c18', 'a command returns before its broker has applied the result', 'cluster/command-route.ts', {
       within: '#execute',
       text: 'await reached(index)',
       replacement: ''

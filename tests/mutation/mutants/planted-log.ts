@@ -225,7 +225,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'this.#target = Math.min(this.#target, endOffset)',
       replacement: ''
     }),
-    bug('46b', 'nobody hears of syncs after a truncation', FLUSHER, {
+    bug('46b', 'listeners miss fsyncs after a truncation', FLUSHER, {
       within: 'truncatedTo',
       text: 'this.#notified = Math.min(this.#notified, endOffset)',
       replacement: ''
@@ -428,7 +428,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'this.#ongoing.has(batch.producerId)',
       replacement: 'false'
     }),
-    bug('33f', 'compaction of a transaction that nobody has decided', TRANSACTIONS, {
+    bug('33f', 'compaction of an undecided transaction', TRANSACTIONS, {
       within: 'findAborted',
       text: 'Math.min(scan.upToOffset, undecidedSegment?.baseOffset ?? Number.MAX_SAFE_INTEGER)',
       replacement: 'scan.upToOffset'

@@ -83,7 +83,7 @@ export const PLANTED_RAFT_BUGS: readonly NamedMutant[] = [
       text: 'this.#state.isElectable',
       replacement: 'this.#state.isVoter'
     }),
-    bug('raft22', 'whoever has lost entries is believed to have them', 'raft/src/core/leader.ts', {
+    bug('raft22', 'the leader counts entries that a follower lost', 'raft/src/core/leader.ts', {
       within: 'handleAppendResponse',
       text: 'body.isRecovering',
       replacement: 'false'

@@ -67,7 +67,7 @@ test('planted: compaction takes aborted records for committed ones', () => {
   expect(cleaned(withAborted(), { nowMs: 100 })).toEqual([0, 2])
 })
 
-test('planted: compaction of a transaction that nobody has decided', () => {
+test('planted: compaction of an undecided transaction', () => {
   const log = new LogFiles(newDisk())
   log.append({ records: [put('a', '1')] })
   log.append({ records: [put('a', '2')] })

@@ -96,7 +96,7 @@ test('planted: a sync under way announces what a truncation has cut', () => {
   expect([log.durableEndOffset, log.logEndOffset]).toEqual([2, 3])
 })
 
-test('planted: nobody hears of syncs after a truncation', async () => {
+test('planted: listeners miss fsyncs after a truncation', async () => {
   const { log } = openLog(newDisk())
   const durableOffsets: number[] = []
   log.onDurable(offset => durableOffsets.push(offset))
