@@ -36,6 +36,7 @@ const HISTORY = ['git', 'tar']
 const SEEDS = '--seed SEED --seeds SIZE'
 const TIMES = '--seed SEED --times SIZE'
 const SIMULATED = { args: `${SEEDS} --quiet`, gateSeconds: 90 }
+const UPGRADE = { args: '--seed SEED --rollbacks SIZE', size: [1, 0.1], needs: HISTORY } as const
 const MIGRATION = { args: '--seed SEED --kills SIZE', seconds: 1_100, size: [1, 2], needs: [...JAVA, 'jq'] } as const
 
 const sources = (...packages: string[]): string[] => packages.map(name => `packages/${name}/src`)
@@ -50,6 +51,7 @@ const MONITORED = [
   ...sources('admin', 'metrics'),
   ...broker('observability', 'cluster-view', 'notify')
 ]
+const VERSIONED = ['tests/releases', ...sources('storage-log', 'raft'), ...broker('rpc', 'metadata', 'cluster')]
 const DEPLOYED = ['deploy', 'docker', 'alerts', 'tools/package', ...sources('cli'), ...broker('config', 'cluster')]
 
 /** These use every core, and would starve the brokers of another campaign. */
@@ -177,13 +179,14 @@ const SHARING: readonly Campaign[] = [
     needs: [...CLIENTS, 'go'],
     smoke: '--seed SEED --client kafkajs --sample 12'
   },
-  { name: 'upgrade', args: '--seed SEED --rollbacks SIZE', seconds: 1_500, size: [1, 0.1], needs: HISTORY },
+  { name: 'upgrade --only c99f6859b', ...UPGRADE, seconds: 900 },
+  { name: 'upgrade --only 58bd6e9,88e3a8f7', ...UPGRADE, seconds: 1_200, inputs: VERSIONED },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'compat', seconds: 900, needs: [...CLIENTS, 'go', 'kcat'], optional: /its librdkafka has no OIDC/ },
   { name: 'security', seconds: 40, needs: [...JAVA, 'keytool'] },
   { name: 'migration --kafka 2.8.2', ...MIGRATION, inputs: MIRRORED },
   { name: 'migration --kafka 3.9.1', ...MIGRATION, inputs: MIRRORED },
-  { name: 'migration --kafka 4.3.1', ...MIGRATION },
+  { name: 'migration --kafka 4.3.1', ...MIGRATION, inputs: MIRRORED },
   {
     name: 'migration --mirror-maker',
     args: '--seed SEED',
