@@ -25,7 +25,7 @@ export interface JoinOptions {
   readonly cooperative?: boolean
   /** Whether to commit every 200 ms and on leaving. Default: true. */
   readonly autoCommit?: boolean
-  /** Classic groups only. Default 6 s, the least that Kafka allows. */
+  /** Default 6 s, the least that Kafka allows. With KIP-848, it applies to the whole group. */
   readonly sessionTimeoutMs?: number
   /** For clients that support both protocols. Defaults to the client's own. */
   readonly protocol?: GroupProtocol

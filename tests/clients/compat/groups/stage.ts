@@ -1,4 +1,5 @@
 // Sets up one consumer group on one topic for a scenario, and checks ownership and reads at the end.
+import { setConfigs, withClient } from '@streambus/client'
 import { expect } from 'vitest'
 import { eventually } from '../../../../tools/wait.ts'
 import { Feeder } from './feeder.ts'
@@ -50,6 +51,13 @@ export class GroupStage {
 
   async join(host: GroupHost, member: string, options: Partial<JoinOptions> = {}): Promise<void> {
     this.#hostOf.set(member, host)
+    // With KIP-848, the session timeout is a setting of the group.
+    if (options.sessionTimeoutMs !== undefined && (options.protocol ?? this.client.protocol) === 'consumer') {
+      const values = new Map([['consumer.session.timeout.ms', `${options.sessionTimeoutMs}`]])
+      await withClient({ bootstrap: this.#options.bootstrap, clientId: 'stage' }, async client =>
+        setConfigs(await client.any(), { type: 'group', name: this.group }, values)
+      )
+    }
     await host.join(member, { group: this.group, topic: this.feeder.topic, ...options })
   }
 
