@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { queryObjects } from 'node:v8'
+import { releasePorts } from '@streambus/base/free-port'
 import { Broker } from '@streambus/broker'
 import { startBroker, startCluster } from '@streambus/testkit'
 
@@ -31,6 +32,8 @@ export async function runCycles(kind: Kind, count: number): Promise<Leaks> {
   const handlesBefore = process.getActiveResourcesInfo()
   const repeat = async (times: number): Promise<void> => {
     for (let done = 0; done < times; done++) await cycle(kind)
+    // Each block of reserved ports holds a descriptor, and their number is limited.
+    releasePorts()
   }
   const secondHalf = Math.floor(count / 2)
   await repeat(count - secondHalf)
