@@ -4,7 +4,6 @@ import { randomInt } from 'node:crypto'
 import fs from 'node:fs'
 import { availableParallelism } from 'node:os'
 import path from 'node:path'
-import { bundleOf } from '../../tools/package/in-clone.mjs'
 import { exitWithUsage, parseOptions } from '../../tools/script-options.ts'
 import { hasProgram } from '../delivery/stack/files.ts'
 import { runProcess } from './campaign-process.ts'
@@ -144,8 +143,7 @@ function has(tool: string): boolean {
 async function run(name: string, words: readonly string[], secondsMax: number): Promise<Exit> {
   console.log(`\n${commandOf(words)}`)
   // Campaigns start thousands of brokers, which need several times as long from the sources as from the bundle.
-  if (bundleOf('cli/src/main.ts') === null)
-    spawnSync(process.execPath, [path.join(ROOT, 'tools/package/for-clone.mjs')], { stdio: 'inherit' })
+  spawnSync(process.execPath, [path.join(ROOT, 'tools/setup.mjs'), '--quiet', '--bundle'], { stdio: 'inherit' })
   const limit = new AbortController()
   const timer = setTimeout(() => limit.abort(), 1_000 * secondsMax)
   const args = [path.join(ROOT, 'tools/run-script.ts'), 'test:long', ...words]
