@@ -26,6 +26,7 @@ export { directoryFsync, type Fsync, type FsyncWork, fileFsync, fsyncOf, runBloc
 export { reportGarbage } from './garbage.ts'
 export { loadOnce } from './load-once.ts'
 export { numberAmbiguity } from './number-text.ts'
+export { ownBytes, ownText } from './owned.ts'
 export { globsAsPattern, listAsPattern, patternAlternatives, patternAmbiguity } from './pattern-text.ts'
 export type { Prng } from './prng.ts'
 export { delayMsAt, isFaultAt, mark, scaledBytes } from './simulation-points.ts'

@@ -85,6 +85,8 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
   const onFatal = options.onFatal ?? throwUncaught
   const opened = await DiskStorage.open({ ...options, disk, clock, identity, onFatal })
   closers.push(() => opened.storage.close())
+  // No closure may refer to `opened`, or it would keep the snapshot and the log of this start alive.
+  const wasNew = isNew(opened)
   let driver: Driver<Result> | null = null
   const transport = new TcpTransport({
     cluster,
@@ -94,7 +96,7 @@ async function startLocked<Result>(options: RaftNodeOptions<Result>, closers: Cl
     advertised: options.advertised,
     sockets: options.sockets ?? plainSockets(),
     limits: options.transportLimits ?? {},
-    isNew: () => (driver === null ? isNew(opened) : driver.raft.membership.voters.length === 0),
+    isNew: () => (driver === null ? wasNew : driver.raft.membership.voters.length === 0),
     receive: message => driver?.receive(message),
     connected: peer => driver?.peerConnected(peer),
     gone: peer => driver?.peerGone(peer)

@@ -4,7 +4,7 @@
 // MessagePack: first the head, then pieces of the metadata, then the partitions of all topics in order.
 // A pack contains only record batches. A cut's extents map the pack's byte ranges to partitions and offsets.
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
-import { Packr } from 'msgpackr'
+import { Packr } from 'msgpackr/pack'
 import { CUTS_PREFIX, PACKS_PREFIX } from './keys.ts'
 import { leasedCutKey } from './lease.ts'
 import { type ObjectStore, StoreError } from './object-store.ts'

@@ -11,7 +11,6 @@ import {
 import { InvalidRecordError, RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
 import { topicSettings } from '../config/topic.ts'
 import { occurrenceRecord } from '../coordinator/group/schedules/occurrence-appender.ts'
-import { withOwnBuffers } from '../coordinator/group/schedules/schedule-store.ts'
 import type { TopicImage } from '../metadata/image.ts'
 import { INTERNAL_TOPICS } from '../metadata/topic-names.ts'
 import { CoordinatorError } from '../rpc/coordinator-error.ts'
@@ -64,7 +63,7 @@ export function listSchedulesHandler(services: ScheduleServices): HandlerOf<type
 function storedForm(definition: ScheduleDefinition): ScheduleDefinition {
   const { cron, timeZone, key, value, skipIfUnfinished = false } = definition
   const headers = definition.headers.filter(each => !DROPPED_HEADERS.has(each.key))
-  return withOwnBuffers({ cron, timeZone, key, value, headers, skipIfUnfinished })
+  return { cron, timeZone, key, value, headers, skipIfUnfinished }
 }
 
 async function topicOf(

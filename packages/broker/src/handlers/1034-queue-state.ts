@@ -40,8 +40,7 @@ export function restoreQueueStateHandler({
     const topic = image.topicById(id.topicId)
     if (topic === undefined) return standardError('UNKNOWN_TOPIC_ID')
     if (!isHidden(topic)) return NOT_HIDDEN
-    // The bytes are copied, because the read buffer is reused.
-    const records = decodeValid(id, Buffer.from(bytes), topic.partitions.length)
+    const records = decodeValid(id, bytes, topic.partitions.length)
     if (records === null) return invalidRequestError('the partition does not exist, or its state is malformed')
     // A repeated request must not undo what workers have done since the topic was published.
     const isStillHidden = (): boolean => isHidden(image.topicById(id.topicId) ?? topic)

@@ -10,7 +10,7 @@ export const saslAuthenticateHandler: HandlerOf<typeof saslAuthenticateApi> = {
   api: saslAuthenticateApi,
   async handle({ authBytes }, context) {
     const { authentication = null } = context.session
-    const outcome = (await authentication?.authenticate(Buffer.from(authBytes))) ?? null
+    const outcome = (await authentication?.authenticate(authBytes)) ?? null
     if (outcome === null) {
       const errorMessage = 'SaslAuthenticate was received before SaslHandshake.'
       return { errorCode: Errors.ILLEGAL_SASL_STATE.code, errorMessage, authBytes: NO_BYTES }

@@ -1,5 +1,5 @@
 // Reads the records of a share partition from the leader's log, through a cache that all share partitions use.
-import { reportGarbage, type Timer } from '@streambus/base'
+import { ownBytes, reportGarbage, type Timer } from '@streambus/base'
 import {
   type BatchRecord,
   computeCrc,
@@ -123,7 +123,7 @@ export class ShareLogReader {
   #readRemote(fromOffset: number): WindowRead | null {
     const read = readRemote(this.#replica, fromOffset, READ_LIMITS)
     if (read === null) return null
-    const allBatches = splitBatches(Buffer.from(read.batches))
+    const allBatches = splitBatches(ownBytes(read.batches))
     // Remote data is validated too: with replication factor 1, a corrupt batch is uploaded unchanged.
     const batches = this.#validBatches(allBatches, fromOffset)
     const nextOffset =
@@ -138,7 +138,7 @@ export class ShareLogReader {
   #readLocal(fromOffset: number): WindowRead {
     const { log } = this.#replica
     const read = this.#replica.read({ fromOffset, untilOffset: log.logEndOffset, ...READ_LIMITS })
-    const buffer = Buffer.from(read.buffer ?? [])
+    const buffer = ownBytes(read.buffer ?? Buffer.alloc(0))
     read.release()
     const batches = this.#validBatches(splitBatches(buffer), fromOffset)
     const [first, last] = [batches[0], batches.at(-1)]

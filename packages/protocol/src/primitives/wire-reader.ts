@@ -1,4 +1,5 @@
 // Reads the primitive values of one frame, and never allocates memory for an unverified length.
+import { ownBytes } from '@streambus/base'
 import { DecodeError } from './codec-error.ts'
 import { joinInt64, readClampedInt64, readInt32, readInt64 } from './int64.ts'
 import { UUID_BYTES, ZERO_UUID } from './uuid.ts'
@@ -159,14 +160,14 @@ export class WireReader {
     return length === -1 ? null : this.#text(length)
   }
 
-  /** Returns a copy, which stays valid after the frame's buffer is reused. */
+  /** Returns a copy that owns its memory, so it may be kept. */
   bytes(): Buffer {
     return this.nullableBytes() ?? this.#rejectNull('byte array')
   }
 
   nullableBytes(): Buffer | null {
     const view = this.nullableRecords()
-    return view === null ? null : Buffer.from(view)
+    return view === null ? null : ownBytes(view)
   }
 
   compactBytes(): Buffer {
@@ -175,7 +176,7 @@ export class WireReader {
 
   compactNullableBytes(): Buffer | null {
     const view = this.compactNullableRecords()
-    return view === null ? null : Buffer.from(view)
+    return view === null ? null : ownBytes(view)
   }
 
   /** A view into the frame, not a copy: valid as long as the frame's buffer is. */

@@ -1,5 +1,5 @@
 // The Raft algorithm of one node, without clock or I/O. It turns messages, ticks and proposals into actions (`Ready`).
-import { assert, type Prng } from '@streambus/base'
+import { assert, ownBytes, type Prng } from '@streambus/base'
 import type { Write } from './durability.ts'
 import { Election } from './election.ts'
 import {
@@ -211,7 +211,7 @@ export class Raft {
   propose(command: Uint8Array): Position | Rejection {
     const rejection = this.#checkProposal(command.length)
     if (rejection !== null) return rejection
-    return this.#append({ kind: 'command', command, ...this.#nextPosition() })
+    return this.#append({ kind: 'command', command: ownBytes(command), ...this.#nextPosition() })
   }
 
   /** Appends a membership change. The next change is accepted only after this one is committed. */

@@ -52,7 +52,8 @@ export interface DriverOptions<Result> {
 
 export class Driver<Result> {
   readonly raft: Raft
-  readonly #options: DriverOptions<Result>
+  /** Without the stored entries, which a snapshot must free. */
+  readonly #options: Omit<DriverOptions<Result>, 'stored'>
   readonly #snapshotFetch: SnapshotFetch
   readonly #pendingRequests = new PendingRequests<Result>()
   #isScheduled = false
@@ -67,9 +68,9 @@ export class Driver<Result> {
   #roleState: RoleState = { role: 'follower', term: -1, leader: null }
 
   /** The state machine must already be restored from `stored.snapshot`. */
-  constructor(options: DriverOptions<Result>) {
+  constructor({ stored, ...options }: DriverOptions<Result>) {
     this.#options = options
-    this.raft = new Raft(options)
+    this.raft = new Raft({ ...options, stored })
     this.#wasRecovering = this.raft.isRecovering
     this.#snapshotFetch = new SnapshotFetch({
       storage: options.storage,

@@ -1,5 +1,5 @@
 // Stores each Raft entry as a record batch: base offset is the index; leader epoch and base sequence are the term.
-import type { Clock } from '@streambus/base'
+import { type Clock, ownBytes } from '@streambus/base'
 import {
   computeCrc,
   forEachRecord,
@@ -82,7 +82,7 @@ export class EntryBatches {
   /** Throws if the record is not a known kind of entry. */
   #fromRecord({ key, value }: EntryRecord, { index, term }: Position): Entry {
     // Copy the command, because the record is a view of a reused buffer.
-    if (key === null) return { kind: 'command', command: Buffer.from(value ?? []), index, term }
+    if (key === null) return { kind: 'command', command: ownBytes(value ?? Buffer.alloc(0)), index, term }
     if (NO_OP_KEY.equals(key)) return { kind: 'leader', index, term }
     if (!MEMBERSHIP_KEY.equals(key)) throw new Error(`entry ${index} is of an unknown kind`)
     const membership = this.#unpackr.unpack(Buffer.from(value ?? [])) as Membership

@@ -1,4 +1,5 @@
 // Encodes messages as msgpack arrays, and validates every field when decoding.
+import { ownBytes } from '@streambus/base'
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import type { Entry, Member, Membership, Position, SnapshotInfo } from '../core/entry.ts'
@@ -164,7 +165,7 @@ function readEntry(fields: FieldReader, index: number): Entry {
   const term = fields.count()
   const kind = (['leader', 'command', 'membership'] as const)[fields.left]
   if (kind === 'leader') return { kind, index, term }
-  if (kind === 'command') return { kind, index, term, command: fields.bytes() }
+  if (kind === 'command') return { kind, index, term, command: ownBytes(fields.bytes()) }
   if (kind === 'membership') return { kind, index, term, membership: readMembership(fields) }
   throw new BadMessage('an entry is of an unknown kind')
 }

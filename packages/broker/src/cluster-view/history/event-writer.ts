@@ -1,7 +1,7 @@
 // Writes this broker's observations to its copy of the history. Limits their size, and merges an event that repeats.
 import { createHash } from 'node:crypto'
 import { type EventDetail, type EventKind, type HistoryEvent, subjectKey } from '@streambus/admin/history'
-import type { Clock } from '@streambus/base'
+import { type Clock, ownText } from '@streambus/base'
 import type { EventTable } from './event-table.ts'
 
 const NAME_LENGTH_MAX = 512
@@ -154,7 +154,6 @@ function withinLimit(details: readonly EventDetail[]): readonly EventDetail[] {
   })
 }
 
-/** The copy keeps a substring from retaining its whole original, which a client may have made 32 KiB long. */
 function shortened(text: string, lengthMax: number): string {
-  return text.length > lengthMax ? `${Buffer.from(text.slice(0, lengthMax)).toString()}…` : text
+  return text.length > lengthMax ? `${ownText(text, lengthMax)}…` : text
 }

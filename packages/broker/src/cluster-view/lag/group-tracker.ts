@@ -6,7 +6,7 @@ import {
   type MemberFacts,
   type ObservedGroup
 } from '@streambus/admin/lag'
-import type { Clock } from '@streambus/base'
+import { type Clock, ownText } from '@streambus/base'
 import type { ClassicGroup } from '../../coordinator/group/classic/classic-group.ts'
 import type { ConsumerGroup } from '../../coordinator/group/consumer/consumer-group.ts'
 import { awaitedMembers } from '../../coordinator/group/describe.ts'
@@ -228,7 +228,7 @@ export class GroupTracker {
     )
     if (live.duplicatedMember === undefined) return
     const { clientId, clientHost, instanceId } = live.duplicatedMember
-    const member = { clientId, clientHost, instanceId: instanceId?.slice(0, CLIENT_ID_LENGTH_MAX) ?? null }
+    const member = { clientId, clientHost, instanceId: instanceId ? ownText(instanceId, CLIENT_ID_LENGTH_MAX) : null }
     this.#duplicate = { member, atMs: nowMs }
     live.duplicatedMember = undefined
   }

@@ -70,13 +70,11 @@ export class GroupCoordinator {
   /** Resolves when the join phase ends. A CoordinatorError becomes a response with its error code. */
   join(groupId: string, request: JoinRequest): Promise<JoinResponse> {
     if (!this.gate.isGated(groupId)) return this.#join(groupId, request)
-    // The metadata is a view of the read buffer, which is reused while the request waits.
-    const protocols = request.protocols.map(each => ({ ...each, metadata: Buffer.from(each.metadata) }))
     const isConsumer = request.protocolType === CONSUMER_PROTOCOL_TYPE
-    const subscriptions = isConsumer ? protocols : []
+    const subscriptions = isConsumer ? request.protocols : []
     const topics = subscriptions.flatMap(({ metadata }) => subscribedTopics(metadata) ?? [])
     return this.gate.admit({ groupId, kind: 'join', topics, isConsumer }).then(
-      () => this.#join(groupId, { ...request, protocols }),
+      () => this.#join(groupId, request),
       (error: unknown) => joinFailure(errorNameOf(error), request.memberId)
     )
   }

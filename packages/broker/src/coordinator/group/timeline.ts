@@ -1,4 +1,5 @@
 // Keeps the most recent events of each group, such as rebalances and members that joined or left.
+import { ownText } from '@streambus/base'
 import type { MemberEvent } from './group-reporter.ts'
 
 /** Longer names are truncated, because clients control their length. */
@@ -154,12 +155,12 @@ export class GroupTimelines {
 }
 
 function truncateNames(event: GroupEvent): GroupEvent {
-  if ('reason' in event) return { ...event, reason: event.reason.slice(0, NAME_LENGTH_MAX) }
+  if ('reason' in event) return { ...event, reason: ownText(event.reason, NAME_LENGTH_MAX) }
   const { memberId, clientId, instanceId } = event
   return {
     ...event,
-    memberId: memberId.slice(0, NAME_LENGTH_MAX),
-    clientId: clientId.slice(0, NAME_LENGTH_MAX),
-    instanceId: instanceId?.slice(0, NAME_LENGTH_MAX) ?? null
+    memberId: ownText(memberId, NAME_LENGTH_MAX),
+    clientId: ownText(clientId, NAME_LENGTH_MAX),
+    instanceId: instanceId ? ownText(instanceId, NAME_LENGTH_MAX) : (instanceId ?? null)
   }
 }

@@ -1,5 +1,5 @@
 // Applies the ACLs, quotas and client accounting of the Kafka port to HTTP requests, as Produce and Fetch requests.
-import type { Clock } from '@streambus/base'
+import { type Clock, ownText } from '@streambus/base'
 import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import type { Call, CallRequest, Identity } from '@streambus/gateway'
 import { type ErrorName, Errors, errorByCode, fetchApi, metadataApi, produceApi, ZERO_UUID } from '@streambus/protocol'
@@ -61,7 +61,8 @@ export class Callers {
   }
 
   call(request: CallRequest): Call {
-    const { identity, clientId } = request
+    const { identity } = request
+    const clientId = ownText(request.clientId)
     const key = `${identity.host} ${clientId.length} ${clientId}${identity.principal}`
     let caller = this.#callers.get(key)
     const isKept = caller !== undefined || this.#callers.size < CALLERS_MAX

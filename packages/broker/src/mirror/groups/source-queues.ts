@@ -94,10 +94,7 @@ export class SourceQueues {
       const response = await connection.send(exportQueueStateApi, request)
       check(`queues of group ${groupId}`, response)
       for (const { bytes, ...section } of response.sections)
-        sections.push({
-          ...section,
-          bytes: bytes === null ? (known.get(section.digest) as Buffer) : Buffer.from(bytes)
-        })
+        sections.push({ ...section, bytes: bytes ?? (known.get(section.digest) as Buffer) })
       cursor = response.cursor
     }
     return sections

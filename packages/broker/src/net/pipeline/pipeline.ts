@@ -1,5 +1,5 @@
 // Takes each request through its stages: header, routing, decoding, handler, encoding and response.
-import { AssertionError } from '@streambus/base'
+import { AssertionError, ownText } from '@streambus/base'
 import {
   DecodeError,
   decodeRequestHeader,
@@ -202,7 +202,7 @@ export class Pipeline {
 const CLIENT_ID_LENGTH_MAX = 255
 
 function truncateClientId(clientId: string): string {
-  return clientId.length <= CLIENT_ID_LENGTH_MAX ? clientId : clientId.slice(0, CLIENT_ID_LENGTH_MAX).toWellFormed()
+  return clientId.length <= CLIENT_ID_LENGTH_MAX ? clientId : ownText(clientId, CLIENT_ID_LENGTH_MAX)
 }
 
 function identityOf(

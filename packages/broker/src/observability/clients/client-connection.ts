@@ -1,11 +1,12 @@
 // Attributes the requests of one connection to its client's account, and reports the connection's symptoms.
 import { CLIENT_INTERVAL_MS, type SymptomKind } from '@streambus/admin/diagnosis'
-import type { Clock } from '@streambus/base'
+import { type Clock, ownText } from '@streambus/base'
 import { addPartitionsToTxnApi, errorByCode, metadataApi } from '@streambus/protocol'
 import { readRecordCount } from '@streambus/protocol/records'
 import { examples } from '../../cluster-view/clients-view.ts'
 import type { ClientReporter, RequestTimes } from '../../security/client-reporter.ts'
 import type { ClientSoftware, Session } from '../../security/session.ts'
+import { clientText } from '../logs/log.ts'
 import { GROUP_PROTOCOL_ERRORS } from '../metrics/response-errors.ts'
 import { activeMsOf } from '../request-phases.ts'
 import { type Account, type Accounts, Counts, GROUP_ID_LENGTH_MAX, Traffic } from './accounts.ts'
@@ -20,7 +21,7 @@ import {
 } from './failures.ts'
 import type { KeySampler } from './key-sampler.ts'
 import { RequestLatency } from './latency.ts'
-import { detached, PROBE_CLIENT_ID, patternOf, storedName } from './names.ts'
+import { PROBE_CLIENT_ID, patternOf } from './names.ts'
 import type { SymptomEvent, Symptoms } from './symptoms.ts'
 
 /** A connection that its client closes sooner counts as short. */
@@ -174,20 +175,20 @@ export class ClientConnection implements ClientReporter {
 
   authenticationFailed(user: string | null, reason: string): void {
     this.#hasFailed = true
-    this.#count({ ...this.event('authentication-failing', reason), user: user && storedName(user) })
+    this.#count({ ...this.event('authentication-failing', reason), user: user && clientText(user) })
   }
 
   closed(reason: string, detail: string, clientId: string | undefined): void {
     const { accounts, clock, connections } = this.#tables
     const kind = symptomOfClose(reason, detail, this.#account !== null)
     if (clientId !== undefined && this.#sentClientId === null) this.#identify(clientId)
-    if (kind !== null) this.#count(this.event(kind, storedName(`${detail} (listener ${this.#session.listener})`)))
+    if (kind !== null) this.#count(this.event(kind, clientText(`${detail} (listener ${this.#session.listener})`)))
     this.isOpen = false
     connections.delete(this)
     if (this.#account === null) return
     this.#account.connections--
     if (this.#pendingCount > 0 && this.#api !== null && reason !== 'shutdown') {
-      const event = this.event('requests-failing', storedName(`a closed connection before the response: ${detail}`))
+      const event = this.event('requests-failing', clientText(`a closed connection before the response: ${detail}`))
       this.#countFailure({ api: this.#api, topic: null, partition: null }, event, true)
     }
     // Many clients reconnect after an error, for example in a failover.
@@ -217,7 +218,7 @@ export class ClientConnection implements ClientReporter {
   event(kind: SymptomKind, detail = '', topic: string | null = null): SymptomEvent {
     const { clientId, user, host } = this.#identity
     const transactionalId =
-      kind === 'producer-fenced' && this.#transactionalId ? storedName(this.#transactionalId) : null
+      kind === 'producer-fenced' && this.#transactionalId ? clientText(this.#transactionalId) : null
     return {
       kind,
       clientId,
@@ -241,11 +242,11 @@ export class ClientConnection implements ClientReporter {
 
   #identify(clientId: string): void {
     const { principal, software, authentication } = this.#session
-    const user = authentication?.isPending === true ? null : storedName(principal.replace(/^User:/, ''))
-    this.#sentClientId = detached(clientId)
+    const user = authentication?.isPending === true ? null : clientText(principal.replace(/^User:/, ''))
+    this.#sentClientId = ownText(clientId)
     this.#principal = user === null ? null : principal
     this.#software = software
-    this.#identity = { clientId: storedName(clientId), user, host: this.#identity.host }
+    this.#identity = { clientId: clientText(clientId), user, host: this.#identity.host }
     this.#pattern = null
     this.#requestCount = 0
     this.#chooseAccount(false)
@@ -264,7 +265,7 @@ export class ClientConnection implements ClientReporter {
     account.hosts = examples([host, ...account.hosts])
     if (this.#software === null) return
     const { name, version } = this.#software
-    account.software = examples([storedName(`${name} ${version}`, SOFTWARE_LENGTH_MAX), ...account.software])
+    account.software = examples([clientText(`${name} ${version}`, SOFTWARE_LENGTH_MAX), ...account.software])
   }
 
   #fetched(topic: TopicResult): void {
@@ -316,13 +317,13 @@ export class ClientConnection implements ClientReporter {
     const denial = kind === 'authorization-denied' ? this.#denial : null
     const topic = denial === null ? this.#nameOf(where.topic ?? {}) : denial.topic
     const detail = denial === null ? name : `${name} (it needs ${denial.permission})`
-    this.#countFailure({ api, ...where }, this.event(kind, detail, topic && storedName(topic)), needsRetry)
+    this.#countFailure({ api, ...where }, this.event(kind, detail, topic && clientText(topic)), needsRetry)
   }
 
   #countFailure(target: Omit<Target, 'groupId'>, bare: SymptomEvent, needsRetry: boolean): void {
     const id = target.api.hasGroupId ? this.#groupId : null
     // A long id is omitted, because the ACLs could not be applied to a truncated one.
-    const groupId = id && id.length <= GROUP_ID_LENGTH_MAX ? detached(id) : null
+    const groupId = id && id.length <= GROUP_ID_LENGTH_MAX ? ownText(id) : null
     const isAboutGroup = groupId !== null && (bare.kind === 'requests-rejected' || bare.kind === 'requests-failing')
     const event = { ...bare, api: target.api.name, ...(isAboutGroup && { groupId }) }
     const nowMs = this.#tables.clock.monotonicMs()

@@ -1,9 +1,9 @@
 // Decides which error responses and closed connections are symptoms, and follows the failures of one client.
 import { type ErrorMeaning, explainError, type SymptomKind } from '@streambus/admin/diagnosis'
+import { ownText } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import { isManagedTopic } from '../../metadata/topic-names.ts'
 import type { ApiTraits } from './api-traits.ts'
-import { detached } from './names.ts'
 import type { SymptomEvent } from './symptoms.ts'
 
 const NOT_FOUND = /^(UNKNOWN_TOPIC_|GROUP_ID_NOT_FOUND)/
@@ -72,7 +72,7 @@ export function locateError(response: TopicResults, code: number): Pick<Target, 
     if (isExpected) continue
     // A run keeps the topic, but must keep neither its records nor a long invalid name.
     return {
-      topic: { name: name && detached(name), topicId: topic.topicId ?? '' },
+      topic: { name: name && ownText(name), topicId: topic.topicId ?? '' },
       partition: failed ? indexOf(failed) : null
     }
   }

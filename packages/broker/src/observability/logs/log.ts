@@ -1,4 +1,5 @@
 // Interface of the broker's log, and its log levels.
+import { ownText } from '@streambus/base'
 /** The log levels, from most to least verbose. */
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'fatal'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
@@ -49,8 +50,8 @@ export function isLogLevel(text: string): text is LogLevel {
 /** Long enough for every name that Kafka allows (topics: 249). */
 const TEXT_LENGTH_MAX = 256
 
-/** Sanitizes a client-supplied string for logs and terminals: replaces control characters and limits the length. */
+/** A copy of a client's string that is safe to log, print and keep: short, and without control characters. */
 export function clientText(text: string, lengthMax = TEXT_LENGTH_MAX): string {
-  const truncatedText = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
+  const truncatedText = text.length > lengthMax ? `${ownText(text, lengthMax)}…` : ownText(text)
   return truncatedText.replace(/\p{Cc}|\p{Bidi_Control}/gu, '\u{fffd}')
 }

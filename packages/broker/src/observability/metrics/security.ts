@@ -62,7 +62,7 @@ export function bindAuthentication(
         reason: clientText(message)
       }
       const line = { log, level: 'warn', message: 'authentication failed', fields } as const
-      repeated.remind(`authentication ${host} ${reason} ${user ?? ''}`, line)
+      repeated.remind(`authentication ${host} ${reason} ${clientText(user ?? '')}`, line)
       const userExists = user !== null && isUser(user)
       client?.authenticationFailed(userExists ? user : null, `${reason.replaceAll('_', ' ')} (${mechanism})`)
       audit?.authenticationFailed({
@@ -114,7 +114,7 @@ export function bindAuthorization(
         resource: clientText(name),
         reason: decision.reason
       }
-      const key = `access_denied ${principal} ${host} ${operation} ${type} ${name}`
+      const key = `access_denied ${fields.principal} ${host} ${operation} ${type} ${fields.resource}`
       repeated.remind(key, { log, level: 'warn', message: 'authorization denied', fields })
     }
   }

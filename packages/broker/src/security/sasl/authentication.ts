@@ -1,4 +1,5 @@
 // The SASL state of one connection, and the requests allowed before, during and after authentication.
+import { ownText } from '@streambus/base'
 import { type AuthenticatedUser, AuthenticationError, type MechanismName, type SaslServer } from './mechanism.ts'
 
 const API_VERSIONS = 18
@@ -162,10 +163,11 @@ export class Authentication {
     const reauthMs = rules.reauthMs(this.#mechanism as MechanismName)
     const expiries = [expiresAtMs, reauthMs > 0 ? nowMs + reauthMs : null].filter(expiry => expiry !== null)
     this.#expiresAtMs = expiries.length === 0 ? null : Math.min(...expiries)
-    this.#user = user
+    // The name is a substring of the SASL message, which may have a password.
+    this.#user = ownText(user)
     this.#state = 'authenticated'
     this.#saslServer = null
-    this.#options.onAuthenticated(`User:${user}`)
+    this.#options.onAuthenticated(`User:${this.#user}`)
     return this.#expiresAtMs === null ? 0 : Math.max(1, Math.floor(this.#expiresAtMs - nowMs))
   }
 

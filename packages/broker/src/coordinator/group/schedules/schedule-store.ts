@@ -63,7 +63,7 @@ export class ScheduleStore {
     const schedules = topics.get(topicId) ?? new Map<string, StoredSchedule>()
     if (value === null) schedules.delete(name)
     else {
-      const state = { value: this.#isLoaded ? value : withOwnBuffers(value), sizeBytes: sizeOf(value) }
+      const state = { value, sizeBytes: sizeOf(value) }
       schedules.set(name, Object.assign(schedules.get(name) ?? { key: { groupId, topicId, name } }, state))
     }
     if (schedules.size > 0) topics.set(topicId, schedules)
@@ -102,11 +102,4 @@ export class ScheduleStore {
 export function sizeOf({ key, value, headers }: ScheduleDefinition): number {
   const headerBytes = headers.reduce((sum, header) => sum + Buffer.byteLength(header.key) + header.value.length + 2, 0)
   return (key?.length ?? 0) + value.length + headerBytes
-}
-
-/** Copies the buffers, which are views into a request or a log read. `Buffer.from` would keep a pooled slab alive. */
-export function withOwnBuffers<T extends ScheduleDefinition>(definition: T): T {
-  const copy = (bytes: Buffer): Buffer => Buffer.from(new Uint8Array(bytes).buffer)
-  const headers = definition.headers.map(({ key, value }) => ({ key, value: copy(value) }))
-  return { ...definition, key: definition.key && copy(definition.key), value: copy(definition.value), headers }
 }
