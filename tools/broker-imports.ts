@@ -189,6 +189,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'protocol/transaction-records',
     'replica',
     'rpc',
+    'security',
     'storage-log'
   ],
   'partition-access': [

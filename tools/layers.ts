@@ -325,7 +325,7 @@ const COMPOSITION_ROOTS = [
   // Runs the real GC.
   'packages/broker/src/server/startup/gc-flags.ts',
   // Generates files before a broker exists.
-  'packages/broker/src/server/secure-setup/make-files.ts',
+  'packages/broker/src/server/secure-setup/secure-files.ts',
   // These start worker threads.
   'packages/broker/src/replica/log-dirs/cleaner/worker-runner.ts',
   'packages/broker/src/replica/large-batches/worker-validator.ts',

@@ -1,5 +1,5 @@
 // Starts and stops the broker's subsystems in the right order.
-import { waitAtMost } from '@streambus/base/scheduling'
+import { type PeriodicTask, waitAtMost } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
 import { EffectiveSettings } from './config/dynamic.ts'
@@ -88,6 +88,7 @@ export class Broker {
   #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
   #security: ListenerSecurity | null = null
+  #certificateRenewal: PeriodicTask | null = null
   #listeners: readonly BrokerListener[] = []
   #ports: ReturnType<typeof announcePorts> = () => []
 
@@ -134,6 +135,10 @@ export class Broker {
     try {
       context.auditTrail.start()
       if (context.config.values['probe.enabled']) this.#probe = await createEndToEndProbe(context, view)
+      if (context.config.values['ssl.keystore.location'] + context.config.values['cluster.ssl.ca.location'] !== '')
+        this.#certificateRenewal = (await import('./server/startup/certificate-renewal.ts')).startCertificateRenewal(
+          context
+        )
       const admin = await this.#startAdmin()
       await checkClientPorts(context.config, clock)
       const subsystems = await this.#openStorage()
@@ -180,6 +185,7 @@ export class Broker {
     this.#lifecycleLog.stopping()
     this.#options.testHooks?.stopping()
     this.#probe?.stop()
+    this.#certificateRenewal?.stop()
     diagnosis.stop()
     notifier.stop()
     this.#history.stopping(isClean)

@@ -20,18 +20,30 @@ export async function peerSockets(
   if (values['cluster.ssl.ca.location'] === '') return plainSockets()
   const { peerCertificate, peerIdOf } = await import('@streambus/base/certificates')
   const { readClusterCa } = await import('../security/tls/cluster-ca.ts')
-  const { certificate, key, chain } = readClusterCa(disk, values, clock.wallMs())
+  const { certificate, key, chain: initialChain } = readClusterCa(disk, values, clock.wallMs())
+  let chain = initialChain
+  /** A renewed CA has the same key. Any other change needs a restart. */
+  const reloadChain = (): void => {
+    try {
+      const current = readClusterCa(disk, values, clock.wallMs())
+      if (current.key === key) chain = current.chain
+    } catch {
+      // The chain in memory is still the best one.
+    }
+  }
   let credentials: KeyAndCertificate | null = null
   const now = (): number => clock.wallMs()
   const isMember = (remoteCertificate: Parameters<typeof peerIdOf>[0]): boolean =>
     peerIdOf(remoteCertificate, { authority: certificate, nowMs: now() }) !== null
   return tlsSockets(() => {
+    const previous = credentials
     credentials = peerCertificate(credentials, {
       authority: { certificate, key },
       brokerId: values['node.id'],
       hosts: [],
       nowMs: now()
     })
+    if (previous !== null && previous !== credentials) reloadChain()
     return { key: credentials.key, cert: credentials.certificate, ca: chain, isMember }
   }, onRefused)
 }

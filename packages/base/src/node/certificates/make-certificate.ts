@@ -5,6 +5,7 @@
 import {
   createHash,
   createPrivateKey,
+  createPublicKey,
   generateKeyPairSync,
   type KeyObject,
   randomBytes,
@@ -29,6 +30,8 @@ export interface CertificateOptions {
   readonly hosts?: readonly string[]
   /** Creates an intermediate CA. Applies only if `authority` is set. */
   readonly isIntermediate?: boolean
+  /** The private key to certify, in PEM. Default: a new one. */
+  readonly key?: string
   readonly fromMs: number
   readonly days: number
 }
@@ -49,10 +52,13 @@ const ORGANIZATION = '2.5.4.10'
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
-/** Creates a certificate with a new P-256 key, which all clients support, including Java 7 and later. */
+/** Creates a certificate. A new key is a P-256 key, which all clients support, including Java 7 and later. */
 export function makeCertificate(options: CertificateOptions): KeyAndCertificate {
-  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
-  const spki = publicKey.export({ type: 'spki', format: 'der' })
+  const privateKey =
+    options.key === undefined
+      ? generateKeyPairSync('ec', { namedCurve: 'prime256v1' }).privateKey
+      : createPrivateKey(options.key)
+  const spki = createPublicKey(privateKey).export({ type: 'spki', format: 'der' })
   const { authority, commonName, fromMs, days } = options
   const subject = nameOf(commonName)
   const issuer = authority === null ? null : new X509Certificate(authority.certificate)

@@ -1,15 +1,9 @@
 /** The generated files and settings of a secured broker, for `streambus start --secure` and the testkit. */
 export { SECURE_DIRECTORY } from '@streambus/storage-log'
 export { checkLogDirs } from '../startup/open-directories.ts'
-export {
-  ADMIN,
-  certificateHosts,
-  filesIn,
-  hostsWithoutCertificate,
-  makeFiles,
-  newPassword,
-  type SecureFiles
-} from './make-files.ts'
+export { certificateHosts, hostsWithoutCertificate } from './certificates.ts'
+export { ADMIN, makeFiles, newPassword } from './make-files.ts'
+export { filesIn, type SecureFiles } from './secure-files.ts'
 export {
   hostsOf,
   lackingSuperUsers,

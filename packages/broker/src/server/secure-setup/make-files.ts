@@ -1,11 +1,10 @@
 // Creates the files of a secured broker: a CA, a certificate, an administrator and an admin token.
-import { randomBytes, X509Certificate } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import fs from 'node:fs'
-import { isIP } from 'node:net'
 import path from 'node:path'
-import { type KeyAndCertificate, makeCertificate } from '@streambus/base/certificates'
-import { nodeDisk } from '@streambus/base/node'
 import { saltedPassword } from '@streambus/wire-client'
+import { createCa, extendCa, issueBrokerCertificate } from './certificates.ts'
+import { filesIn, type SecureFiles, writeSecureFile } from './secure-files.ts'
 
 export const ADMIN = 'admin'
 const SCRAM_MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const
@@ -14,45 +13,11 @@ export const PASSWORD_MECHANISMS = [...SCRAM_MECHANISMS, 'PLAIN'] as const
 const ITERATIONS = 4_096
 const SALT_BYTES = 18
 const PASSWORD_BYTES = 24
-const CA_VALIDITY_DAYS = 3_650
-const SERVER_VALIDITY_DAYS = 825
-const OWNER_ONLY_MODE = 0o600
 const STRICT_TEXT = 'While this file exists, --secure uses its strict defaults: see docs/SECURITY.md.\n'
-
-/** Absolute paths. All except `directory` and `authority` (the CA certificate) are secrets with owner-only access. */
-export interface SecureFiles {
-  readonly directory: string
-  readonly authority: string
-  readonly authorityKey: string
-  readonly broker: string
-  readonly users: string
-  readonly password: string
-  readonly clientProperties: string
-  readonly kcat: string
-  readonly token: string
-  /** A marker file that enables STRICT_SETTINGS (secure-settings.ts). Setups created without it keep their defaults. */
-  readonly strict: string
-}
 
 /** 32 characters that need no escaping in shells or configuration files. */
 export function newPassword(): string {
   return randomBytes(PASSWORD_BYTES).toString('base64url')
-}
-
-export function filesIn(directory: string): SecureFiles {
-  const pathOf = (name: string): string => path.join(path.resolve(directory), name)
-  return {
-    directory: path.resolve(directory),
-    authority: pathOf('ca.pem'),
-    authorityKey: pathOf('ca.key'),
-    broker: pathOf('broker.pem'),
-    users: pathOf('users'),
-    password: pathOf('admin.password'),
-    clientProperties: pathOf('admin.properties'),
-    kcat: pathOf('admin.kcat.conf'),
-    token: pathOf('admin.token'),
-    strict: pathOf('strict')
-  }
 }
 
 export interface SecureFilesOptions {
@@ -74,28 +39,14 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
   const files = filesIn(directory)
   const writtenFiles: string[] = []
   fs.mkdirSync(files.directory, { recursive: true, mode: 0o700 })
-  const write = (file: string, text: string, mode = OWNER_ONLY_MODE): void => {
-    // Write and rename, so that a broker never reads a partial file and the mode always applies. Without the fsyncs, a
-    // power loss could keep the user in the metadata, and lose the only copy of its password.
-    fs.writeFileSync(`${file}.new`, text, { mode, flush: true })
-    fs.renameSync(`${file}.new`, file)
-    nodeDisk.syncDirectory(files.directory)
+  const write = (file: string, text: string): void => {
+    writeSecureFile(file, text)
     writtenFiles.push(path.basename(file))
   }
   const exists = (file: string): boolean => fs.existsSync(file)
-  if (!exists(files.authority)) {
-    const ca = makeCertificate({ commonName: 'StreamBus CA', authority: null, fromMs, days: CA_VALIDITY_DAYS })
-    write(files.authorityKey, ca.key)
-    write(files.authority, ca.certificate, 0o644)
-  }
-  if (!exists(files.broker) || isRenewal) {
-    const authority = readCa(files)
-    // Keep the old certificate's host names, which clients may still use.
-    const allHosts = [...new Set([...certificateHosts(files.broker), ...hosts])]
-    const commonName = allHosts[0] ?? 'broker'
-    const serverCert = makeCertificate({ commonName, authority, hosts: allHosts, fromMs, days: SERVER_VALIDITY_DAYS })
-    write(files.broker, serverCert.key + serverCert.certificate)
-  }
+  if (!exists(files.authority)) writtenFiles.push(...createCa(files, fromMs))
+  if (isRenewal && extendCa(files, fromMs)) writtenFiles.push(path.basename(files.authority))
+  if (!exists(files.broker) || isRenewal) writtenFiles.push(issueBrokerCertificate(files, hosts, fromMs))
   // An operator may delete the users file once the cluster has stored its users. Do not generate a new password then,
   // because it would overwrite the only copy of the valid password.
   const hasAdmin = exists(files.users) || (exists(files.password) && exists(files.token))
@@ -120,10 +71,6 @@ function updateClientConfigPaths(files: SecureFiles, write: WriteFile, requested
   ] as const) {
     if (!fs.readFileSync(file, 'utf8').includes(`=${files.authority}\n`)) write(file, text)
   }
-}
-
-function readCa({ authority, authorityKey }: SecureFiles): KeyAndCertificate {
-  return { certificate: fs.readFileSync(authority, 'utf8'), key: fs.readFileSync(authorityKey, 'utf8') }
 }
 
 async function makeAdmin(files: SecureFiles, write: WriteFile, mechanism: string): Promise<void> {
@@ -161,32 +108,4 @@ sasl.username=${ADMIN}
 sasl.password=${password}
 ssl.ca.location=${authority}
 `
-}
-
-/** The DNS names and IP addresses that a certificate covers. Empty if the file is missing or unreadable. */
-export function certificateHosts(file: string): readonly string[] {
-  const names = certificateIn(file)?.subjectAltName?.split(', ') ?? []
-  return names.flatMap(name => {
-    const [, kind, host = ''] = /^(DNS|IP Address):(.+)$/.exec(name) ?? []
-    if (kind === undefined) return []
-    // Compresses the IPv6 address, which the certificate spells out in full: 0:0:0:0:0:0:0:1.
-    return isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host
-  })
-}
-
-/** The `hosts` that the certificate does not cover. */
-export function hostsWithoutCertificate(file: string, hosts: readonly string[]): readonly string[] {
-  const certificate = certificateIn(file)
-  if (certificate === null) return []
-  return hosts.filter(
-    host => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) === undefined
-  )
-}
-
-function certificateIn(file: string): X509Certificate | null {
-  try {
-    return new X509Certificate(fs.readFileSync(file))
-  } catch {
-    return null
-  }
 }

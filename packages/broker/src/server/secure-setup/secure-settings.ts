@@ -2,7 +2,8 @@
 import fs from 'node:fs'
 import os from 'node:os'
 import { type Config, NO_DYNAMIC_SETTINGS, resolveListener, superUsersOf } from '../../config/index.ts'
-import { ADMIN, PASSWORD_MECHANISMS, type SecureFiles } from './make-files.ts'
+import { ADMIN, PASSWORD_MECHANISMS } from './make-files.ts'
+import type { SecureFiles } from './secure-files.ts'
 
 const REGISTRY_LISTENER = 'schema.registry.listener'
 const ADMIN_CLIENT_AUTH = 'listener.name.admin.ssl.client.auth'
