@@ -51,6 +51,8 @@ export interface Disk {
   exists(path: string): boolean
   /** The size of a file; null if it does not exist. */
   sizeOf(path: string): number | null
+  /** The wall time of a file's last write. Absent or undefined if the disk cannot tell. */
+  modifiedMsOf?(path: string): number | undefined
   /**
    * A value that changes if another directory takes the place of this one; null if it does not exist. Absent or
    * undefined if the disk cannot tell.

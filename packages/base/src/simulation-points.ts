@@ -17,7 +17,7 @@ export function delayMsAt(_name: string): number {
   return 0
 }
 
-/** Returns the size of a startup allocation. The simulator, which starts thousands of brokers, reduces it. */
+/** Returns a size that the simulator reduces: it starts thousands of brokers, and writes too little for thresholds. */
 export function scaledBytes(bytes: number): number {
   return bytes
 }

@@ -14,6 +14,9 @@ import {
 /** Differs from the suffix of `replaceWhole`, because Windows may not reuse the name of a file that is still open. */
 const TEMPORARY_SUFFIX = '.part.tmp'
 
+/** Writes a file's contents into the empty file at `path`. It leaves the last fsync to the caller. */
+export type SteppedWrite = (path: string) => FsyncWork
+
 interface PendingWrite {
   readonly path: string
   readonly onDurable: () => void
@@ -37,7 +40,7 @@ export class BackgroundWriter {
    * Writes the file, and calls `onDurable` once it survives a power loss. Does neither if another write is in flight,
    * or if `settle` cancels this one. Throws DiskError.
    */
-  *replace(path: string, bytes: Uint8Array, onDurable: () => void = () => {}): FsyncWork {
+  *replace(path: string, contents: Uint8Array | SteppedWrite, onDurable: () => void = () => {}): FsyncWork {
     if (this.#isRunning) return
     this.settle()
     const disk = this.#disk
@@ -47,13 +50,16 @@ export class BackgroundWriter {
     this.#isRunning = true
     try {
       if (disk.exists(temporaryPath)) disk.unlink(temporaryPath)
-      withFile(disk, temporaryPath, { create: true }, file => file.write([bytes], 0))
+      const isStepped = typeof contents === 'function'
+      withFile(disk, temporaryPath, { create: true }, file => (isStepped ? undefined : file.write([contents], 0)))
+      if (isStepped) yield* contents(temporaryPath)
       const isStillOpen = yield* syncUnlessOpen(disk, temporaryPath)
       if (this.#pendingWrite !== write) return
       if (isStillOpen) {
         // Windows cannot replace an open file, so renaming this one would make the next change of `path` fail.
         this.settle()
-        replaceWhole(disk, path, bytes)
+        if (isStepped) return
+        replaceWhole(disk, path, contents)
         return onDurable()
       }
       disk.rename(temporaryPath, path)

@@ -7,6 +7,11 @@ export interface LogConfig {
   readonly segmentMs: number
   /** A shorter `segmentMs` derived from local retention, for segments large enough to upload to tiered storage. */
   readonly localSegmentMs?: number
+  /**
+   * Also roll when the active segment has more than this size and more than the rest of the log, so that compaction
+   * keeps the log within a small multiple of its live records. Default: never.
+   */
+  readonly dirtySegmentBytesMin?: number
   /** The maximum jitter subtracted from segmentMs, to stagger segment rolls [segment.jitter.ms]. Default: 0. */
   readonly segmentJitterMs?: number
   /** One index entry per this many bytes of batches [index.interval.bytes]. */

@@ -91,7 +91,7 @@ export { type CountSearch, type RecordCount, RecordCounts } from './lookup/recor
 export type { TimestampOffset } from './lookup/time-lookup.ts'
 export type { AbortedTransaction } from './lookup/transaction-index.ts'
 export type { LostRange } from './lost-ranges.ts'
-export type { ProducerEntry } from './producer/producer-state.ts'
+export type { ProducerEntry } from './producer/producer-entry.ts'
 export { findLastBatch, type LastBatch } from './recovery/find-last-batch.ts'
 export {
   countExpired,

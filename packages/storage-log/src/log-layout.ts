@@ -10,6 +10,7 @@ import type { LostRanges } from './lost-ranges.ts'
 import { findAborted, loadProducerState, type ReplayOptions } from './producer/producer-replay.ts'
 import type { SnapshotFiles } from './producer/producer-snapshot.ts'
 import type { ProducerState } from './producer/producer-state.ts'
+import { ENTRY_BYTES } from './producer/snapshot-format.ts'
 import type { RecoveredLog } from './recovery/recovery.ts'
 import type { PendingRoll } from './segment/pending-roll.ts'
 import { Segment, type SegmentContext } from './segment/segment.ts'
@@ -17,8 +18,8 @@ import { createPendingSegment, createSegment, deleteSegment, listTornFiles } fro
 import { SegmentList } from './segment/segment-list.ts'
 
 /**
- * A checkpoint writes a producer snapshot only after the log has grown by this much. Replaying less after a crash is
- * fast, whereas a snapshot costs fsyncs.
+ * A checkpoint writes a producer snapshot only after the log has grown by this much, and by the snapshot's size.
+ * Replaying less after a crash is fast, whereas a snapshot costs fsyncs.
  */
 export const REPLAY_BYTES_MAX = 4 * 1024 * 1024
 
@@ -29,7 +30,6 @@ export interface LogLayoutOptions {
   readonly clock: Clock
   /** Called before the log end offset may drop below the checkpointed recovery point. */
   readonly lowerRecoveryPoint: (offset: number) => void
-  readonly expirationMs: () => number
 }
 
 /**
@@ -112,7 +112,8 @@ export class LogLayout {
   }
 
   get #isSnapshotDue(): boolean {
-    return this.pendingRolls.length === 0 && Math.abs(this.segments.sizeBytes - this.#sizeAtSnapshot) > REPLAY_BYTES_MAX
+    const replayBytesMax = Math.max(REPLAY_BYTES_MAX, this.producers.size * ENTRY_BYTES)
+    return this.pendingRolls.length === 0 && Math.abs(this.segments.sizeBytes - this.#sizeAtSnapshot) > replayBytesMax
   }
 
   /**
@@ -358,8 +359,7 @@ export class LogLayout {
   }
 
   #replayOptions(nowMs: number): ReplayOptions {
-    const expirationMs = this.#options.expirationMs()
-    return { segments: this.segments.all, snapshots: this.snapshots, nowMs, expirationMs }
+    return { segments: this.segments.all, snapshots: this.snapshots, nowMs }
   }
 
   /** The base offset of the batch that contains `offset`. Truncation removes whole batches. */

@@ -330,6 +330,7 @@ export class LogTail {
   #isRollDue(batch: { lastOffsetDelta: number; maxTimestamp: number }, sizeBytes: number, nowMs: number): boolean {
     const { active } = this.#layout
     if (this.rolls.isBacklogged && !isRollRequired(active, batch, sizeBytes)) return false
+    if (this.#rollPolicy.isMostlyDirty(active, this.#layout.segments.sizeBytes)) return true
     try {
       return this.#rollPolicy.isDueBefore(active, batch, sizeBytes, nowMs)
     } catch (error) {

@@ -28,7 +28,7 @@ import type { SegmentView } from './lookup/record-after.ts'
 import { findMaxTimestamp, findTimestamp, type TimestampOffset } from './lookup/time-lookup.ts'
 import type { AbortedTransaction } from './lookup/transaction-index.ts'
 import type { LostRange } from './lost-ranges.ts'
-import type { ProducerEntry } from './producer/producer-state.ts'
+import type { ProducerEntry } from './producer/producer-entry.ts'
 import type { CorruptionListener } from './read-verifier.ts'
 import { recoverLog } from './recovery/recovery.ts'
 import type { RetentionLimits } from './retention.ts'
@@ -118,7 +118,6 @@ export class Log {
       keepsCheckpoints: options.recoveryPoint !== undefined,
       logStartOffset: options.logStartOffset ?? 0,
       firstDirtyOffset: options.firstDirtyOffset ?? 0,
-      producerIdExpirationMs: config.producerIdExpirationMs,
       nowMs: options.clock.wallMs()
     })
     this.directory = directory
@@ -130,8 +129,7 @@ export class Log {
     this.#clock = options.clock
     this.#reporter = reporter
     this.#onTruncationFailed = options.onTruncationFailed
-    const expirationMs = () => this.config.producerIdExpirationMs
-    this.#layout = new LogLayout(context, recoveredLog, { clock: options.clock, lowerRecoveryPoint, expirationMs })
+    this.#layout = new LogLayout(context, recoveredLog, { clock: options.clock, lowerRecoveryPoint })
     this.#reader = new LogReader(this.#layout.segments, options)
     this.#tail = new LogTail(options, this.#layout, recoveredLog.durableEndOffset)
     this.#flusher = this.#tail.flusher
@@ -155,10 +153,7 @@ export class Log {
     return this.#flusher.durableEndOffset
   }
 
-  /**
-   * The recovery point to checkpoint. It never passes the start of a leader epoch that is missing from the epoch
-   * checkpoint file, because crash recovery must read that epoch from the batches.
-   */
+  /** The recovery point to checkpoint. It never passes a leader epoch that recovery must read from the batches. */
   get recoveryPoint(): number {
     return Math.min(this.#flusher.durableEndOffset, this.#layout.epochs.unsavedOffset)
   }
@@ -220,6 +215,10 @@ export class Log {
 
   activeProducers(): IterableIterator<ProducerEntry> {
     return this.#layout.producers.values()
+  }
+
+  producerOf(producerId: number): ProducerEntry | undefined {
+    return this.#layout.producers.get(producerId)
   }
 
   /** Whether `batch` is one of its producer's latest batches, so that `append` would only return its offsets. */
@@ -474,7 +473,7 @@ export class Log {
   planRound(bounds: RoundBounds): CompactionRound {
     const { producers, pendingOffset } = this.#layout
     const segments = this.#layout.segments.all.filter(({ baseOffset }) => baseOffset < pendingOffset)
-    const state = { segments, producers: producers.values(), generation: this.#generation }
+    const state = { segments, producers, generation: this.#generation }
     return planRound({ ...bounds, ...state, log: this, skips: this.#clock.skips })
   }
 

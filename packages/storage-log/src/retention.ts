@@ -109,6 +109,8 @@ export interface RetainedSegment extends AppendTimes {
   readonly endOffset: number
   readonly sizeBytes: number
   readonly createdMs: number
+  /** Whether `createdMs` is only an upper bound, because the log was opened later. */
+  readonly isReopened?: boolean
   /** When a batch without timestamps was last written. Equals `createdMs` if that is unknown. */
   readonly writtenMs: number
   /** The largest record timestamp, or −1 if no record has one. */

@@ -50,6 +50,11 @@ export class RollPolicy {
     )
   }
 
+  /** Whether the active segment has outgrown the rest of a log of `logBytes`; see `dirtySegmentBytesMin`. */
+  isMostlyDirty({ sizeBytes }: Segment, logBytes: number): boolean {
+    return sizeBytes > Math.max(this.#config.dirtySegmentBytesMin ?? Number.POSITIVE_INFINITY, logBytes - sizeBytes)
+  }
+
   /**
    * Whether `segment.ms` has elapsed. It uses record timestamps if there are any (`timestampMs` is not −1), so that old
    * records that are produced again are split into segments by their original times.

@@ -278,6 +278,11 @@ export const nodeDisk: Disk = {
   },
   exists: path => fs.existsSync(path),
   sizeOf: path => attempt('stat', path, () => fs.statSync(path, { throwIfNoEntry: false })?.size ?? null),
+  modifiedMsOf(path) {
+    const { mtimeMs } = attempt('stat', path, () => fs.statSync(path))
+    // Some archives and images give all files a time such as 1970 or 1980.
+    return mtimeMs < Date.UTC(2020, 0) ? undefined : Math.ceil(mtimeMs)
+  },
   identityOf: directory => attempt('stat', directory, () => identityOf(directory)),
   list: directory =>
     attempt('readdir', directory, () =>

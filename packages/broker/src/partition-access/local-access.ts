@@ -290,7 +290,7 @@ async function successOf<Result extends ProduceResult>(producing: Promise<Result
 
 async function committedPosition(leader: Leadership, producerId: number): Promise<Outcome<ProducerPosition | null>> {
   const { replica } = leader
-  const entry = [...replica.log.activeProducers()].find(producer => producer.producerId === producerId)
+  const entry = replica.log.producerOf(producerId)
   if (entry === undefined || entry.batchCount === 0) return null
   const position = { lastSequence: entry.lastSequence, lastOffset: entry.lastOffset }
   if (position.lastOffset >= replica.highWatermark) await untilAllCommitted([leader], APPEND_COMMIT_WAIT_MS)

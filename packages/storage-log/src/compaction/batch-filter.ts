@@ -1,6 +1,7 @@
 // Decides which batches and records compaction keeps, by Kafka's rules, and counts them.
 import { skippedMs, type TimeSkips } from '@streambus/base'
 import { DELETE_HORIZON_BIT, HEADER_BYTES, readBaseTimestamp, readRecordCount } from '@streambus/protocol/records'
+import type { ProducerEntry } from '../producer/producer-entry.ts'
 import { readMarker } from '../producer/producer-replay.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import type { BatchReader } from './batch-reader.ts'
@@ -19,6 +20,17 @@ export interface LastRecord {
   readonly lastDataOffset: number
 }
 
+/** Extracts each producer's last write from the producer state. */
+export function lastRecordsOf(
+  producers: Iterable<Pick<ProducerEntry, 'producerId' | 'epoch' | 'batchCount' | 'lastOffsetOf'>>
+): LastRecord[] {
+  return Array.from(producers, entry => ({
+    producerId: entry.producerId,
+    producerEpoch: entry.epoch,
+    lastDataOffset: entry.batchCount === 0 ? -1 : entry.lastOffsetOf(entry.batchCount - 1)
+  }))
+}
+
 export interface FilterRules {
   readonly map: KeyMap
   /** The key map covers the offsets below this one. */
@@ -32,7 +44,7 @@ export interface FilterRules {
   readonly purgeLimit: number
   /** See `CompactionInput.compactedOffset`. */
   readonly compactedOffset: number
-  readonly lastRecords: ReadonlyMap<number, LastRecord>
+  readonly lastRecordOf: (producerId: number) => LastRecord | undefined
   readonly transactions: TransactionTracker
   readonly stats: CompactionStats
 }
@@ -131,7 +143,7 @@ export class BatchFilter {
 
   #isRetainedWhenEmpty(batch: StoredBatch): boolean {
     if (batch.lastOffset + 1 === this.#rules.upToOffset) return true
-    const lastRecord = batch.producerId < 0 ? undefined : this.#rules.lastRecords.get(batch.producerId)
+    const lastRecord = batch.producerId < 0 ? undefined : this.#rules.lastRecordOf(batch.producerId)
     if (lastRecord === undefined) return false
     if (lastRecord.lastDataOffset >= 0) return batch.lastOffset === lastRecord.lastDataOffset
     // Keep the marker that began the producer's epoch, because it fences older epochs.

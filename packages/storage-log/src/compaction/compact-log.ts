@@ -2,8 +2,9 @@
 import { assert, type Clock, type Disk, type TimeSkips } from '@streambus/base'
 import { HEADER_BYTES, readRecordCount } from '@streambus/protocol/records'
 import { logFileName } from '../file-names.ts'
+import { IdleProducers } from '../producer/idle-producers.ts'
 import { readMarker } from '../producer/producer-replay.ts'
-import { BatchFilter, type CompactionStats, type LastRecord, newStats } from './batch-filter.ts'
+import { BatchFilter, type CompactionStats, type LastRecord, lastRecordsOf, newStats } from './batch-filter.ts'
 import { BatchReader, type CompactionHooks, CompactionStopped, NO_HOOKS } from './batch-reader.ts'
 import type { HashSeed } from './key-hash.ts'
 import { KeyMap } from './key-map.ts'
@@ -51,6 +52,8 @@ export interface CompactionInput {
   readonly ioBytes?: number
   /** The last write of each active producer; see `lastRecordsOf`. */
   readonly lastRecords: readonly LastRecord[]
+  /** Further producers, as the pages of `IdleProducers`. */
+  readonly idleProducers?: readonly DataView[]
 }
 
 export interface CompactionResult {
@@ -167,6 +170,12 @@ class Round {
     onGroup: (group: CleanedGroup) => void
   ): void {
     const { segments, config, directory, nowMs, lastRecords, purgeLimit = Number.POSITIVE_INFINITY } = this.#input
+    const recent = new Map(lastRecords.map(lastRecord => [lastRecord.producerId, lastRecord]))
+    const idle = new IdleProducers(this.#input.idleProducers)
+    const lastRecordOf = (producerId: number): LastRecord | undefined => {
+      const idleEntry = idle.get(producerId)
+      return idleEntry === undefined ? recent.get(producerId) : lastRecordsOf([idleEntry])[0]
+    }
     const filter = new BatchFilter({
       ...range,
       transactions: new TransactionTracker(range.aborted),
@@ -175,7 +184,7 @@ class Round {
       purgeLimit,
       compactedOffset: this.#input.compactedOffset ?? Number.POSITIVE_INFINITY,
       deleteRetentionMs: config.deleteRetentionMs,
-      lastRecords: new Map(lastRecords.map(lastRecord => [lastRecord.producerId, lastRecord])),
+      lastRecordOf,
       stats: this.#stats
     })
     const options = {

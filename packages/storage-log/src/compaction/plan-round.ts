@@ -1,10 +1,10 @@
 // Decides from an open log whether a round of compaction is due, and prepares its input.
 import type { TimeSkips } from '@streambus/base'
 import type { LogConfig } from '../config.ts'
-import type { ProducerEntry } from '../producer/producer-state.ts'
+import type { ProducerState } from '../producer/producer-state.ts'
 import { type AppendTimes, skippedSinceAppend } from '../retention.ts'
 import type { Segment } from '../segment/segment.ts'
-import type { LastRecord } from './batch-filter.ts'
+import { lastRecordsOf } from './batch-filter.ts'
 import type { CompactionInput } from './compact-log.ts'
 import { type CompactionPlan, firstDirtyOffset, planCompaction, type SegmentMetadata, segmentMetadata } from './plan.ts'
 
@@ -39,7 +39,7 @@ export interface PlanRoundOptions extends RoundBounds {
     readonly durableEndOffset: number
   }
   readonly segments: readonly Segment[]
-  readonly producers: Iterable<ProducerEntry>
+  readonly producers: ProducerState
   readonly generation: number
   readonly skips?: TimeSkips
 }
@@ -73,7 +73,8 @@ export function planRound(options: PlanRoundOptions): CompactionRound {
     config,
     nowMs,
     skips,
-    lastRecords: lastRecordsOf(options.producers)
+    lastRecords: lastRecordsOf(options.producers.recent()),
+    idleProducers: options.producers.idle.pages()
   })
   return { plan, generation: options.generation, input }
 }
@@ -93,15 +94,4 @@ function backdateMetadata(
     maxTimestampMs: backdate(metadata.maxTimestampMs, lastAppendMs),
     lastModifiedMs: backdate(metadata.lastModifiedMs, lastAppendMs)
   }
-}
-
-/** Extracts each producer's last write from the producer state. */
-export function lastRecordsOf(
-  producers: Iterable<Pick<ProducerEntry, 'producerId' | 'epoch' | 'batchCount' | 'lastOffsetOf'>>
-): LastRecord[] {
-  return Array.from(producers, entry => ({
-    producerId: entry.producerId,
-    producerEpoch: entry.epoch,
-    lastDataOffset: entry.batchCount === 0 ? -1 : entry.lastOffsetOf(entry.batchCount - 1)
-  }))
 }

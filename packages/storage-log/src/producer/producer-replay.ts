@@ -10,7 +10,6 @@ export interface ReplayOptions {
   readonly segments: readonly Segment[]
   readonly snapshots: SnapshotFiles
   readonly nowMs: number
-  readonly expirationMs: number
 }
 
 /** Loads the newest valid snapshot and replays the later batches up to `endOffset`. Throws DiskError, LogCorrupt. */
@@ -43,7 +42,7 @@ export function findAborted(options: ReplayOptions, segment: Segment): AbortedTr
 
 function restoreSnapshot(options: ReplayOptions, until: number): SnapshotRestore {
   const from = options.segments[0]?.baseOffset ?? 0
-  return options.snapshots.restore({ from, until }, options)
+  return options.snapshots.restore({ from, until }, options.nowMs)
 }
 
 interface SegmentReplay {

@@ -3,140 +3,13 @@ import { ageMs, type TimeSkips } from '@streambus/base'
 import { AppendError } from '../errors.ts'
 import type { ProducerTransaction } from '../log-options.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
+import { IdleProducers } from './idle-producers.ts'
+import { ProducerEntry, SEQUENCE_MODULUS } from './producer-entry.ts'
 
-/** The number of recent batches cached per producer. As in Kafka, it equals the limit of in-flight requests. */
-const CACHED_BATCHES = 5
-const FIELDS_PER_BATCH = 4
-const SEQUENCE_MODULUS = 2 ** 31
-/** Sequence numbers wrap around, so a sequence that is more than this far behind looks like a future sequence. */
-const CONSECUTIVE_SEQUENCES_MAX = SEQUENCE_MODULUS / 2
-
-/** The state of one producer id in a log (KIP-98). */
-export class ProducerEntry {
-  readonly producerId: number
-  epoch: number
-  coordinatorEpoch = -1
-  /** First offset of the open transaction, or −1. */
-  txnFirstOffset = -1
-  /** Offset of the producer's last marker since the log was opened, or −1. */
-  markerOffset = -1
-  /** Wall time of the last write, for expiry; record timestamps may be years older. */
-  lastActiveMs: number
-  /** Timestamp of the last batch or marker. */
-  lastTimestampMs = -1
-  /** A ring buffer of recent batches, with four numbers each: last sequence, last offset, offset delta, timestamp. */
-  readonly #batches: number[] = []
-  #oldestIndex = 0
-  /** The length of the producer's latest gapless range of sequence numbers, for detecting old duplicates. */
-  #consecutiveSequences = 0
-
-  constructor(producerId: number, epoch: number, nowMs: number) {
-    this.producerId = producerId
-    this.epoch = epoch
-    this.lastActiveMs = nowMs
-  }
-
-  get batchCount(): number {
-    return this.#batches.length / FIELDS_PER_BATCH
-  }
-
-  /** The producer's last sequence, or −1 if it has written nothing in its epoch. */
-  get lastSequence(): number {
-    return this.batchCount === 0 ? -1 : this.lastSequenceOf(this.batchCount - 1)
-  }
-
-  /** The last offset of the producer's last batch, or −1 if it has written nothing in its epoch. */
-  get lastOffset(): number {
-    return this.batchCount === 0 ? -1 : this.lastOffsetOf(this.batchCount - 1)
-  }
-
-  /** The base sequence of the producer's next batch in its epoch. */
-  get nextSequence(): number {
-    return (this.lastSequence + 1) % SEQUENCE_MODULUS
-  }
-
-  /** The last sequence of the cached batch with index `batch`, where 0 is the oldest. */
-  lastSequenceOf(batch: number): number {
-    return this.#batches[this.#slot(batch)] as number
-  }
-
-  lastOffsetOf(batch: number): number {
-    return this.#batches[this.#slot(batch) + 1] as number
-  }
-
-  offsetDeltaOf(batch: number): number {
-    return this.#batches[this.#slot(batch) + 2] as number
-  }
-
-  timestampOf(batch: number): number {
-    return this.#batches[this.#slot(batch) + 3] as number
-  }
-
-  firstSequenceOf(batch: number): number {
-    return (this.lastSequenceOf(batch) - this.offsetDeltaOf(batch) + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
-  }
-
-  /** The index of the cached batch with exactly this sequence range, or −1. */
-  findDuplicate(firstSequence: number, lastSequence: number): number {
-    for (let batch = this.batchCount - 1; batch >= 0; batch--) {
-      if (this.lastSequenceOf(batch) === lastSequence && this.firstSequenceOf(batch) === firstSequence) return batch
-    }
-    return -1
-  }
-
-  /** Whether this sequence range duplicates a batch in the log that is older than the cached batches. */
-  hasForgotten(firstSequence: number, lastSequence: number): boolean {
-    if (this.batchCount === 0) return false
-    const [first, last] = [this.#sequencesSince(firstSequence), this.#sequencesSince(lastSequence)]
-    const isOlder = last > this.#sequencesSince(this.firstSequenceOf(0))
-    // A range that extends past the last sequence has new records, and is not a duplicate.
-    return isOlder && first >= last && first < this.#consecutiveSequences
-  }
-
-  /** Whether the producer has already used this sequence number in its epoch. */
-  hasUsed(sequence: number): boolean {
-    return this.batchCount > 0 && this.#sequencesSince(sequence) < CONSECUTIVE_SEQUENCES_MAX
-  }
-
-  /** Whether the cached batch with index `batch` belongs to the open transaction. */
-  isInOpenTransaction(batch: number): boolean {
-    return this.txnFirstOffset >= 0 && this.lastOffsetOf(batch) >= this.txnFirstOffset
-  }
-
-  forgetBatches(): void {
-    this.#batches.length = 0
-    this.#oldestIndex = 0
-    this.#consecutiveSequences = 0
-  }
-
-  // Caches an appended batch. The fields are separate parameters to avoid an allocation per append.
-  addBatch(lastSequence: number, lastOffset: number, offsetDelta: number, timestampMs: number): void {
-    this.lastTimestampMs = timestampMs
-    const isNext = this.batchCount > 0 && this.#sequencesSince(lastSequence) === SEQUENCE_MODULUS - offsetDelta - 1
-    this.#consecutiveSequences = Math.min(
-      (isNext ? this.#consecutiveSequences : 0) + offsetDelta + 1,
-      CONSECUTIVE_SEQUENCES_MAX
-    )
-    if (this.#batches.length < CACHED_BATCHES * FIELDS_PER_BATCH) {
-      this.#batches.push(lastSequence, lastOffset, offsetDelta, timestampMs)
-      return
-    }
-    const slot = this.#oldestIndex * FIELDS_PER_BATCH
-    this.#batches[slot] = lastSequence
-    this.#batches[slot + 1] = lastOffset
-    this.#batches[slot + 2] = offsetDelta
-    this.#batches[slot + 3] = timestampMs
-    this.#oldestIndex = (this.#oldestIndex + 1) % CACHED_BATCHES
-  }
-
-  #sequencesSince(sequence: number): number {
-    return (this.lastSequence - sequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
-  }
-
-  #slot(batch: number): number {
-    return ((this.#oldestIndex + batch) % CACHED_BATCHES) * FIELDS_PER_BATCH
-  }
-}
+/** After this many new producers, those that have not written meanwhile count as idle. */
+const GENERATION_SIZE = 128
+/** So few entries are garbage before they leave V8's young generation. */
+const RESTORED_AT_ONCE = 1_024
 
 /** The fields of a data batch that producer state is made of. */
 export interface SequencedBatch {
@@ -162,7 +35,16 @@ export interface TransactionMarker {
  * Kafka's broker applies them, except that a batch is never a duplicate of one whose transaction has ended.
  */
 export class ProducerState {
-  readonly #producers = new Map<number, ProducerEntry>()
+  readonly idle = new IdleProducers()
+  /** How many producers have expired since the last periodic snapshot. */
+  expiredCount = 0
+  /**
+   * The producers that have written in this generation, and those that last wrote in the previous one. A generation
+   * ends with each expiry check, and after GENERATION_SIZE new producers.
+   */
+  #current = new Map<number, ProducerEntry>()
+  #previous = new Map<number, ProducerEntry>()
+  #newCount = 0
   /** Producers with an open transaction, the oldest first. */
   readonly #open = new Map<number, ProducerEntry>()
   #hasTransactions = false
@@ -173,11 +55,20 @@ export class ProducerState {
   }
 
   get size(): number {
-    return this.#producers.size
+    return this.idle.size + this.#previous.size + this.#current.size
   }
 
-  values(): IterableIterator<ProducerEntry> {
-    return this.#producers.values()
+  /** The producers that are known at the first step. The state may change between steps. */
+  *values(): IterableIterator<ProducerEntry> {
+    const recentEntries = [...this.recent()]
+    yield* this.idle.values()
+    yield* recentEntries
+  }
+
+  /** The producers that are not in `idle`, which include all with an open transaction. */
+  *recent(): IterableIterator<ProducerEntry> {
+    yield* this.#previous.values()
+    yield* this.#current.values()
   }
 
   /** Producers with an open transaction, the oldest first. */
@@ -185,12 +76,13 @@ export class ProducerState {
     return this.#open.values()
   }
 
+  /** For read-only use: the entry of an idle producer is a copy. */
   get(producerId: number): ProducerEntry | undefined {
-    return this.#producers.get(producerId)
+    return this.#current.get(producerId) ?? this.#previous.get(producerId) ?? this.idle.get(producerId)
   }
 
   transactionOf(producerId: number): ProducerTransaction {
-    const entry = this.#producers.get(producerId)
+    const entry = this.get(producerId)
     return {
       firstOffset: entry?.txnFirstOffset ?? -1,
       admission: entry?.markerOffset ?? -1,
@@ -214,7 +106,7 @@ export class ProducerState {
    * leader's response arrives late.
    */
   check(batch: SequencedBatch): number {
-    const entry = this.#producers.get(batch.producerId)
+    const entry = this.get(batch.producerId)
     // The producer's state may have expired or been deleted. Accept any sequence, or idle producers would fail.
     if (entry === undefined) return -1
     if (batch.producerEpoch < entry.epoch) throw staleEpochError(batch, entry)
@@ -232,7 +124,7 @@ export class ProducerState {
 
   /** Whether a duplicate is among the producer's cached batches, so that its original offsets are known. */
   isCached(batch: SequencedBatch): boolean {
-    const entry = this.#producers.get(batch.producerId)
+    const entry = this.get(batch.producerId)
     return entry?.epoch === batch.producerEpoch && entry.findDuplicate(batch.baseSequence, lastSequenceIn(batch)) >= 0
   }
 
@@ -252,7 +144,7 @@ export class ProducerState {
    */
   checkVerificationGuard(batch: Pick<SequencedBatch, 'producerId' | 'producerEpoch'>, admission: number): void {
     const { producerId, producerEpoch } = batch
-    const entry = this.#producers.get(producerId)
+    const entry = this.get(producerId)
     if (entry !== undefined && producerEpoch < entry.epoch) throw staleEpochError(batch, entry)
     if (entry !== undefined && entry.txnFirstOffset >= 0 && producerEpoch === entry.epoch) return
     if (admission === (entry?.markerOffset ?? -1)) return
@@ -261,7 +153,7 @@ export class ProducerState {
 
   /** Throws AppendError for a marker from a fenced coordinator or producer. */
   checkMarker({ producerId, producerEpoch, coordinatorEpoch }: TransactionMarker): void {
-    const entry = this.#producers.get(producerId)
+    const entry = this.get(producerId)
     if (entry === undefined) return
     if (producerEpoch < entry.epoch) throw staleEpochError({ producerId, producerEpoch }, entry)
     if (coordinatorEpoch >= entry.coordinatorEpoch) return
@@ -288,41 +180,66 @@ export class ProducerState {
     return { producerId: marker.producerId, firstOffset, lastOffset: offset, lastStableOffset }
   }
 
-  /** Returns the entry to fill from a snapshot. Several snapshot entries of one producer share it. */
-  restore(producerId: number, epoch: number, nowMs: number): ProducerEntry {
-    return this.#entryFor(producerId, epoch, nowMs)
-  }
-
-  /** Rebuilds the list of open transactions. Call it after the last `restore`. */
-  reopenTransactions(): void {
-    const open = [...this.#producers.values()].filter(({ txnFirstOffset }) => txnFirstOffset >= 0)
-    open.sort((a, b) => a.txnFirstOffset - b.txnFirstOffset)
-    for (const entry of open) this.#open.set(entry.producerId, entry)
-    const hasMarkers = [...this.#producers.values()].some(({ coordinatorEpoch }) => coordinatorEpoch >= 0)
-    this.#hasTransactions ||= hasMarkers || open.length > 0
+  /** Fills an empty state with the entries of a snapshot. */
+  restore(entries: Iterable<ProducerEntry>): void {
+    const openEntries: ProducerEntry[] = []
+    const idleEntries: ProducerEntry[] = []
+    for (const entry of entries) {
+      this.#hasTransactions ||= entry.coordinatorEpoch >= 0 || entry.txnFirstOffset >= 0
+      if (entry.txnFirstOffset >= 0) openEntries.push(entry)
+      else if (idleEntries.push(entry) === RESTORED_AT_ONCE) this.idle.add(idleEntries.splice(0))
+    }
+    this.idle.add(idleEntries)
+    for (const entry of openEntries.sort((a, b) => a.txnFirstOffset - b.txnFirstOffset)) {
+      this.#current.set(entry.producerId, entry)
+      this.#open.set(entry.producerId, entry)
+    }
   }
 
   /** Removes producers without an open transaction whose last write is older than `expirationMs`. Returns how many. */
   expire(nowMs: number, expirationMs: number, skips?: TimeSkips): number {
-    const initialCount = this.#producers.size
-    for (const entry of this.#producers.values()) {
-      if (entry.txnFirstOffset < 0 && ageMs(skips, entry.lastActiveMs, nowMs) >= expirationMs)
-        this.#producers.delete(entry.producerId)
-    }
-    return initialCount - this.#producers.size
+    const initialCount = this.size
+    const isExpired = (lastActiveMs: number): boolean => ageMs(skips, lastActiveMs, nowMs) >= expirationMs
+    this.#endGeneration()
+    this.idle.expire(isExpired)
+    for (const { producerId, txnFirstOffset, lastActiveMs } of this.#previous.values())
+      if (txnFirstOffset < 0 && isExpired(lastActiveMs)) this.#previous.delete(producerId)
+    this.expiredCount += initialCount - this.size
+    return initialCount - this.size
   }
 
   #entryFor(producerId: number, epoch: number, nowMs: number): ProducerEntry {
-    let entry = this.#producers.get(producerId)
-    if (entry === undefined) {
-      entry = new ProducerEntry(producerId, epoch, nowMs)
-      this.#producers.set(producerId, entry)
-    } else if (entry.epoch !== epoch) {
+    const entry = this.#current.get(producerId) ?? this.#activate(producerId, epoch, nowMs)
+    if (entry.epoch !== epoch) {
       entry.epoch = epoch
       entry.forgetBatches()
     }
     entry.lastActiveMs = nowMs
     return entry
+  }
+
+  /** Moves a producer into the current generation, or adds it there. */
+  #activate(producerId: number, epoch: number, nowMs: number): ProducerEntry {
+    const knownEntry = this.#previous.get(producerId) ?? this.idle.take(producerId)
+    this.#previous.delete(producerId)
+    if (knownEntry === undefined && ++this.#newCount > GENERATION_SIZE) this.#endGeneration()
+    const entry = knownEntry ?? new ProducerEntry(producerId, epoch, nowMs)
+    this.#current.set(producerId, entry)
+    return entry
+  }
+
+  #endGeneration(): void {
+    const [current, previous] = [this.#current, this.#previous]
+    const idleEntries: ProducerEntry[] = []
+    for (const entry of previous.values()) {
+      if (entry.txnFirstOffset < 0) idleEntries.push(entry)
+      else current.set(entry.producerId, entry)
+    }
+    this.idle.add(idleEntries)
+    previous.clear()
+    this.#current = previous
+    this.#previous = current
+    this.#newCount = 0
   }
 }
 

@@ -42,7 +42,6 @@ export interface RecoverOptions
   readonly keepsCheckpoints: boolean
   readonly logStartOffset: number
   readonly firstDirtyOffset: number
-  readonly producerIdExpirationMs: number
   readonly nowMs: number
   /** Called before a segment is quarantined: its records no longer count as durable. */
   readonly lowerRecoveryPoint: (offset: number) => void
@@ -138,7 +137,7 @@ function recoverSegments(options: RecoverOptions, names: readonly string[], segm
   if (epochs.wasIntact) epochs.truncateFromEnd(endOffset + 1)
   else epochs.rebuild(epochStartsOf(context, names, segments))
   snapshots.dropAbove(endOffset)
-  const replay = { segments, snapshots, nowMs, expirationMs: options.producerIdExpirationMs }
+  const replay = { segments, snapshots, nowMs }
   const producers = loadProducerState(replay, endOffset)
   if (active?.aborted === null) active.setAborted(findAborted(replay, active))
   const mayHaveRestoredSegments = lost.all.length > 0 || segments.some(segment => files.gaps.isReplaced(segment))

@@ -36,7 +36,10 @@ export function openSegment(
   const sizeBytes = context.disk.sizeOf(path)
   if (sizeBytes === null) throw new DiskError({ code: 'ENOENT', operation: 'stat', path })
   const endOffset = nextBaseOffset >= 0 ? nextBaseOffset : sizeBytes === 0 ? baseOffset : -1
-  return new Segment(context, { baseOffset, sizeBytes, endOffset, createdMs: options.nowMs })
+  // Unlike the current time, the file's time is the same at each restart, so an idle segment still ages.
+  const modifiedMs = sizeBytes === 0 ? undefined : context.disk.modifiedMsOf?.(path)
+  const createdMs = Math.min(options.nowMs, modifiedMs ?? options.nowMs)
+  return new Segment(context, { baseOffset, sizeBytes, endOffset, createdMs, isReopened: true })
 }
 
 /** Lists the `.torn` files, in which recovery has saved truncated tails. Throws DiskError. */

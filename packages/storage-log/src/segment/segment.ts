@@ -28,8 +28,10 @@ export interface SegmentOptions {
   readonly sizeBytes: number
   /** One past the last offset, or −1 if it must be read from the batches. */
   readonly endOffset: number
-  /** When the file was created or opened. It determines the age of records that have no timestamps. */
+  /** When the file was created. It determines the age of records that have no timestamps. */
   readonly createdMs: number
+  /** Whether the file already existed. `createdMs` is then only an upper bound. Default: false. */
+  readonly isReopened?: boolean
   /** Whether the data file has the temporary name of a pending roll. Default: false. */
   readonly isPending?: boolean
 }
@@ -49,6 +51,7 @@ export class Segment {
   readonly disk: Disk
   readonly baseOffset: number
   readonly createdMs: number
+  readonly isReopened: boolean
   readonly cursors = new ReadCursors()
   sizeBytes: number
   endOffset: number
@@ -79,6 +82,7 @@ export class Segment {
     this.sizeBytes = options.sizeBytes
     this.endOffset = options.endOffset
     this.createdMs = options.createdMs
+    this.isReopened = options.isReopened ?? false
     this.writtenMs = options.createdMs
     this.#isMaxTimestampKnown = options.sizeBytes === 0
     const pendingPath =

@@ -3,8 +3,8 @@ import { type Disk, DiskError, readWhole, withFile } from '@streambus/base'
 import { splitChecksumLine } from '../directory/checkpoints.ts'
 import type { AddIssue } from './report.ts'
 
-/** The read limit. Valid snapshots and checkpoints are far smaller. */
-const BYTES_MAX = 256 * 1024 * 1024
+/** The read limit: a snapshot of several million producers. */
+const BYTES_MAX = 1024 * 1024 * 1024
 
 /** Reads a whole file. If it exceeds the limit, reports a finding and returns null. Throws DiskError. */
 export function readLimited(disk: Disk, path: string, addIssue: AddIssue): Buffer | null {

@@ -2,9 +2,10 @@
 import { crc32c, DiskError } from '@streambus/base'
 import { logFileName } from '../file-names.ts'
 import type { AbortedTransaction } from '../lookup/transaction-index.ts'
+import type { ProducerEntry } from '../producer/producer-entry.ts'
 import { markerIn } from '../producer/producer-replay.ts'
-import { decodeSnapshot } from '../producer/producer-snapshot.ts'
-import { type ProducerEntry, ProducerState } from '../producer/producer-state.ts'
+import { ProducerState } from '../producer/producer-state.ts'
+import { decodeSnapshot } from '../producer/snapshot-format.ts'
 import type { StoredBatch } from '../segment/stored-batch.ts'
 import { type AddIssue, reporterFor, type VerifyTarget } from './report.ts'
 import { readLimited } from './small-file.ts'
@@ -80,7 +81,7 @@ export class SnapshotsCheck {
   // oxlint-disable-next-line max-params -- one call, in the method above
   #compare(bytes: Buffer, snapshotOffset: number, replay: ProducerReplay, addIssue: AddIssue): void {
     const state = new ProducerState()
-    decodeSnapshot(bytes, state, { nowMs: 0, expirationMs: 0 })
+    decodeSnapshot(bytes, state, { nowMs: 0, fileMs: 0 })
     if (replay.isExact) return replay.compare(state, addIssue)
     addIssue('info', 'unchecked-snapshot', -1, 'not compared: not all batches below it are here')
     replay.resumeFromSnapshot(state, snapshotOffset)

@@ -144,10 +144,10 @@ export class World {
     this.stateReloaded()
   }
 
-  /** Called after producer state was reloaded, which makes the producers' last activity times inexact. */
+  /** Called after producer state was reloaded. A snapshot is exact to a second; a replay counts as a write. */
   stateReloaded(): void {
-    const earliestMs = this.nowMs - this.config.producerIdExpirationMs / 2
-    for (const producerId of this.activity.keys()) this.activity.set(producerId, { earliestMs, latestMs: this.nowMs })
+    for (const [producerId, { earliestMs }] of this.activity)
+      this.activity.set(producerId, { earliestMs: earliestMs - 1_000, latestMs: this.nowMs })
   }
 
   /** Stops using a producer id whose state the log may or may not have. */

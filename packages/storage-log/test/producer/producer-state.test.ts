@@ -1,12 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AppendError, type Log } from '../../src/index.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../src/producer/producer-snapshot.ts'
+import { ProducerEntry } from '../../src/producer/producer-entry.ts'
 import { ProducerState, type SequencedBatch } from '../../src/producer/producer-state.ts'
+import { decodeSnapshot, encodeSnapshot } from '../../src/producer/snapshot-format.ts'
 import { makeMarker } from '../batches.ts'
 import { append, DIRECTORY, newDisk, openLog, SMALL, settle } from '../helpers.ts'
-
-const DAY_MS = 24 * 3_600_000
 
 function batch(fields: Partial<SequencedBatch>): SequencedBatch {
   const none = {
@@ -103,17 +102,19 @@ test('a snapshot restores everything, and any corruption of it is noticed', () =
   fc.assert(
     fc.property(fc.uniqueArray(producer, { selector: p => p.producerId, maxLength: 8 }), fc.nat(), (producers, at) => {
       const state = new ProducerState()
-      for (const { producerId, epoch, batches, txnFirstOffset } of producers) {
-        const entry = state.restore(producerId, epoch, 0)
-        for (let i = 0; i < batches; i++) entry.addBatch(i * 2 + 1, 1000 + i, 1, 5000 + i)
-        entry.txnFirstOffset = txnFirstOffset
-      }
+      state.restore(
+        producers.map(({ producerId, epoch, batches, txnFirstOffset }, index) => {
+          const entry = new ProducerEntry(producerId, epoch, 0)
+          for (let i = 0; i < batches; i++) entry.addBatch(i * 2 + 1, 1000 + i, 1, 5000 + i)
+          return Object.assign(entry, { txnFirstOffset: txnFirstOffset < 0 ? -1 : txnFirstOffset + index })
+        })
+      )
       const bytes = encodeSnapshot(state)
       const again = new ProducerState()
-      expect(decodeSnapshot(bytes, again, { nowMs: 6000, expirationMs: DAY_MS })).toBe(true)
+      expect(decodeSnapshot(bytes, again, { nowMs: 6000, fileMs: 5500 })).toBe(true)
       expect(encodeSnapshot(again).equals(bytes)).toBe(true)
       bytes[at % bytes.length] = (bytes[at % bytes.length] as number) ^ 0x40
-      expect(decodeSnapshot(bytes, new ProducerState(), { nowMs: 6000, expirationMs: DAY_MS })).toBe(false)
+      expect(decodeSnapshot(bytes, new ProducerState(), { nowMs: 6000, fileMs: 5500 })).toBe(false)
     })
   )
 })

@@ -52,6 +52,10 @@ export class MeasuredDisk implements Disk {
     return this.#meter.countingErrors(() => this.#disk.sizeOf(path))
   }
 
+  modifiedMsOf(path: string): number | undefined {
+    return this.#meter.countingErrors(() => this.#disk.modifiedMsOf?.(path))
+  }
+
   identityOf(directory: string): string | null | undefined {
     return this.#meter.countingErrors(() => this.#disk.identityOf?.(directory))
   }

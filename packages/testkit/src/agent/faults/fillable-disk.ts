@@ -23,6 +23,7 @@ export class DiskFiller {
       open: (path, options) => this.#wrapFile(disk.open(path, options)),
       exists: path => disk.exists(path),
       sizeOf: path => disk.sizeOf(path),
+      modifiedMsOf: path => disk.modifiedMsOf?.(path),
       identityOf: directory => disk.identityOf?.(directory),
       list: directory => disk.list(directory),
       makeDirectory: path => disk.makeDirectory(path),
