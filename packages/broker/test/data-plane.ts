@@ -18,6 +18,7 @@ import { openCoordinators } from '../src/coordinator/coordinators.ts'
 import { DeletedTopics } from '../src/coordinator/deleted-topics.ts'
 import { LazyPatterns } from '../src/coordinator/group/consumer/subscription-regex.ts'
 import { shareStateHandlers } from '../src/coordinator/group/share-state/share-state-rpcs.ts'
+import { IdLimits } from '../src/coordinator/id-limits.ts'
 import { currentConfigs } from '../src/handlers/config-catalogue.ts'
 import { CACHED_PARTITIONS_MAX, FetchSessions } from '../src/handlers/fetch/fetch-sessions.ts'
 import { createRegistry } from '../src/handlers/index.ts'
@@ -38,6 +39,7 @@ import { nearestReplica } from '../src/replica/follower-reader.ts'
 import { validateLargeBatch } from '../src/replica/large-batches/validate.ts'
 import type { Leadership } from '../src/replica/leadership.ts'
 import type { Replica } from '../src/replica/replica.ts'
+import { RetentionClock } from '../src/replica/retention-clock.ts'
 import { NO_OTHER_BROKERS } from '../src/rpc/other-brokers.ts'
 import { SHARE_GROUP_VERSION } from '../src/rpc/table.ts'
 import type { Access } from '../src/security/access.ts'
@@ -145,6 +147,8 @@ export async function openDataPlane(options: DataPlaneOptions = {}) {
     isUpToDate: async () => true,
     admit: async () => {},
     onScheduleTick() {},
+    retentionClock: retentionClockOn(clock),
+    idLimits: new IdLimits({ clock, settings: () => BROKER_DEFAULTS, heapBytesMax: 2 ** 32, onRejected() {} }),
     patterns,
     controller,
     partitions,
@@ -453,4 +457,14 @@ export function valuesIn(records: Buffer | null | undefined): string[] {
       values.push(`${record.offset}:${record.value?.toString()}`)
   })
   return values
+}
+
+export function retentionClockOn(clock: Clock): RetentionClock {
+  const reporter = { stepped() {}, trusted() {}, behind() {} }
+  return new RetentionClock({
+    clock,
+    limits: () => ({ jumpMs: 600_000, confirmMs: 3_600_000 }),
+    checkpoint: null,
+    reporter
+  })
 }

@@ -20,6 +20,8 @@ export interface ClusterClockOptions {
   readonly others: () => readonly number[]
   /** Fetches a broker's wall clock time; null if the broker does not respond, or its release lacks the RPC. */
   readonly fetchWallClock: (brokerId: number) => Promise<number | null>
+  /** Like `fetchWallClock`, for a broker's `uptimeMs`. */
+  readonly fetchUptime: (brokerId: number) => Promise<number | null>
   /** Called when skew begins, with how far the local clock is ahead of the cluster's, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
 }
@@ -47,6 +49,8 @@ export class ClusterClock implements Clock {
    * too few peers have reported their time, the offset of the peer that is furthest behind.
    */
   #retentionOffsetMs = Number.POSITIVE_INFINITY
+  /** The local monotonic time at which `uptimeMs` was 0. */
+  #upSinceMs: number
   #hasSkew = false
   #task: PeriodicTask | null = null
   #isStopped = false
@@ -55,6 +59,7 @@ export class ClusterClock implements Clock {
     this.#options = options
     const { clock } = options
     this.skips = clock.skips
+    this.#upSinceMs = clock.monotonicMs()
     this.logClock = {
       skips: clock.skips,
       monotonicMs: () => clock.monotonicMs(),
@@ -107,6 +112,11 @@ export class ClusterClock implements Clock {
     return ms > limitMs + SKEW_MS_MAX ? Math.floor(limitMs) : ms
   }
 
+  /** For how long at least one broker has been up. Brokers pass it on, so it outlasts the replacement of them all. */
+  uptimeMs(): number {
+    return this.monotonicMs() - this.#upSinceMs
+  }
+
   #correctSkew(ms: number): number {
     if (this.#maxOffsetMs === Number.POSITIVE_INFINITY && this.#minOffsetMs === Number.NEGATIVE_INFINITY) return ms
     const atMs = this.monotonicMs()
@@ -129,8 +139,14 @@ export class ClusterClock implements Clock {
     const roundTripMs = this.monotonicMs() - sentMs
     if (wallMs === null || roundTripMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
       throw new Error('the broker did not report its time')
+    if (!this.#clockOffsets.has(id)) void this.#adoptUptime(id)
     this.#clockOffsets.set(id, wallMs - sentMs - roundTripMs / 2)
     this.#computeBounds(others())
+  }
+
+  async #adoptUptime(id: number): Promise<void> {
+    const uptimeMs = (await this.#options.fetchUptime(id)) ?? 0
+    this.#upSinceMs = Math.min(this.#upSinceMs, this.monotonicMs() - uptimeMs)
   }
 
   #computeBounds(peerIds: readonly number[]): void {

@@ -107,6 +107,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   readonly replication: Replication
   readonly survey: LogReportSource = this
   readonly clock: ClusterClock
+  readonly uptimeMs = (): number => this.clock.uptimeMs()
   readonly retentionTimeMs = (wallMs: number): number => this.clock.retentionTimeMs(wallMs)
   readonly #options: NetworkPeersOptions
   readonly #memberId: PeerId
@@ -117,6 +118,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   #components: Components | null = null
   readonly #services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
     ['wallClock', async () => this.#options.clock.wallMs()],
+    ['clusterUptime', async () => this.uptimeMs()],
     ['describeLogs', this.#describeLogs.bind(this)]
   ])
   #beforeRetry = (): void => {}
@@ -144,7 +146,8 @@ export class NetworkPeers implements Peers, LogReportSource {
       tasks,
       onClockSkew,
       others: () => [...(this.#localMetadata?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
-      fetchWallClock: id => this.#fetchWallClock(id)
+      fetchWallClock: id => this.#fetchTime(id, 'wallClock'),
+      fetchUptime: id => this.#fetchTime(id, 'clusterUptime')
     })
     const broker = (brokerId: number) => this.#localMetadata?.store.image.brokers.get(brokerId)
     this.replication = new Replication({
@@ -525,9 +528,9 @@ export class NetworkPeers implements Peers, LogReportSource {
     }
   }
 
-  async #fetchWallClock(brokerId: number): Promise<number | null> {
+  async #fetchTime(brokerId: number, rpc: 'wallClock' | 'clusterUptime'): Promise<number | null> {
     try {
-      return await this.call(brokerId, 'wallClock', [])
+      return await this.call(brokerId, rpc, [])
     } catch (error) {
       if (!(error instanceof CoordinatorError)) throw error
       return null

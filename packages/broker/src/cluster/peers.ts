@@ -40,6 +40,8 @@ export interface Peers extends OtherBrokers {
   readonly logClock: Clock
   /** Converts local time to the time that retention uses. Undefined if there is no other clock to compare with. */
   readonly retentionTimeMs: ((wallMs: number) => number) | undefined
+  /** For how long at least one broker has been up. Absent for a single broker. */
+  readonly uptimeMs?: () => number
   /**
    * `replication`, `network` and `survey` are for use by partition replication and the metadata log only. They are null
    * without an inter-broker listener.

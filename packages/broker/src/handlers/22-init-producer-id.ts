@@ -3,8 +3,6 @@
 
 import { CLUSTER_NAME } from '@streambus/admin/acl'
 import { Errors, initProducerIdApi } from '@streambus/protocol'
-import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
-import type { ProducerIds } from '../coordinator/transaction/producer-ids.ts'
 import type { ProducerIdAndEpoch } from '../coordinator/transaction/transaction.ts'
 import type { Session } from '../security/session.ts'
 import { transactionErrorOf } from './errors.ts'
@@ -24,7 +22,7 @@ export function initProducerIdHandler({ transactions }: Services<'transactions'>
         access.wouldAllow('IDEMPOTENT_WRITE', 'CLUSTER', CLUSTER_NAME) ||
         access.allowsSomewhere('WRITE', 'TOPIC') ||
         access.isAllowed('IDEMPOTENT_WRITE', 'CLUSTER', CLUSTER_NAME)
-      if (mayWrite) return initIdempotentProducer(transactions.producerIds, session)
+      if (mayWrite) return initIdempotentProducer(transactions, session)
       return { errorCode: Errors.CLUSTER_AUTHORIZATION_FAILED.code, producerEpoch: -1 }
     }
     if (!access.isAllowed('WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
@@ -47,14 +45,16 @@ export function initProducerIdHandler({ transactions }: Services<'transactions'>
   })
 }
 
-async function initIdempotentProducer(producerIds: ProducerIds, { client }: Session) {
+async function initIdempotentProducer(
+  { producerIds, idLimits }: Services<'transactions'>['transactions'],
+  { client, principal }: Session
+) {
   try {
+    idLimits.admitProducer(principal)
     const producerId = await producerIds.take()
     client?.receivedProducerId()
     return { errorCode: Errors.NONE.code, producerId, producerEpoch: 0 }
   } catch (error) {
-    if (!(error instanceof ProposalRefused)) throw error
-    // No producer id could be allocated. The error is retriable, because a cause such as a full disk may be temporary.
-    return { errorCode: Errors.COORDINATOR_NOT_AVAILABLE.code, producerEpoch: -1 }
+    return { errorCode: Errors[transactionErrorOf(error, { supportsProducerFenced: true })].code, producerEpoch: -1 }
   }
 }

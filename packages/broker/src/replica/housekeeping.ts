@@ -18,7 +18,8 @@ import {
 } from '@streambus/storage-log'
 import type { Replica } from './replica.ts'
 import type { ReplicaManager } from './replica-manager.ts'
-import { type RetentionClock, storeTrustedTime, writeTrustedTime } from './retention-clock.ts'
+import type { RetentionClock } from './retention-clock.ts'
+import { storeClockCheckpoint, writeClockCheckpoint } from './retention-clock-file.ts'
 
 /** The resolution of acks=all timeouts. */
 const TIMEOUT_CHECK_MS = 250
@@ -62,7 +63,7 @@ export class Housekeeping {
   /** Replicas that have segments to delete before the next retention check. */
   readonly #retentionQueue = new Set<Replica>()
   readonly #sleeper: Sleeper
-  readonly #trustedTimeWriters = new Map<LogDirectory, BackgroundWriter>()
+  readonly #clockWriters = new Map<LogDirectory, BackgroundWriter>()
   /** The end offset of each log in the last round of checkpoints, and of snapshots. */
   readonly #savedEndOffsets = { saveCaches: new WeakMap<Log, number>(), snapshotProducers: new WeakMap<Log, number>() }
 
@@ -157,10 +158,10 @@ export class Housekeeping {
 
   *#storeCheckpoints(directory: LogDirectory): DiskWork {
     const { disk, retentionClock } = this.#options
-    const writer = this.#trustedTimeWriters.get(directory) ?? new BackgroundWriter(disk)
-    this.#trustedTimeWriters.set(directory, writer)
+    const writer = this.#clockWriters.get(directory) ?? new BackgroundWriter(disk)
+    this.#clockWriters.set(directory, writer)
     yield* directory.storeCheckpoints(() => this.#offsetsIn(directory))
-    yield* storeTrustedTime(writer, directory.path, retentionClock.nowMs())
+    yield* storeClockCheckpoint(writer, directory.path, retentionClock.checkpoint())
     this.#saveSoleReplicas(directory)
   }
 
@@ -171,8 +172,8 @@ export class Housekeeping {
   #writeCheckpoints(directory: LogDirectory): void {
     const { disk, retentionClock } = this.#options
     directory.saveCheckpoints(this.#offsetsIn(directory))
-    this.#trustedTimeWriters.get(directory)?.settle()
-    directory.ballast.withReserve(() => writeTrustedTime(disk, directory.path, retentionClock.nowMs()))
+    this.#clockWriters.get(directory)?.settle()
+    directory.ballast.withReserve(() => writeClockCheckpoint(disk, directory.path, retentionClock.checkpoint()))
     this.#saveSoleReplicas(directory)
   }
 
@@ -236,7 +237,9 @@ export class Housekeeping {
   }
 
   #repeat(intervalMs: number | (() => number), name: string, run: () => void): void {
-    const task = this.#options.tasks.repeat({ name, isCritical: true, intervalMs }, () => {
+    const { tasks, retentionClock } = this.#options
+    const firstDelayMs = retentionClock.msUntilNext(typeof intervalMs === 'number' ? intervalMs : intervalMs())
+    const task = tasks.repeat({ name, isCritical: true, intervalMs, firstDelayMs }, () => {
       try {
         run()
       } catch (error) {

@@ -5,7 +5,7 @@ import type { LogCleaner } from './log-dirs/cleaner/cleaner.ts'
 import type { RetentionClock } from './retention-clock.ts'
 
 export interface LogMaintenance {
-  /** The clock that retention and compaction use to compute the age of records. */
+  /** The clock of every expiry. */
   readonly retentionClock: RetentionClock
   readonly housekeeping: Housekeeping
   readonly cleaner: LogCleaner

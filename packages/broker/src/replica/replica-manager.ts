@@ -555,6 +555,7 @@ export class ReplicaManager {
     this.#faulty.forgetTopic(entry)
     const open = entry.partitions.filter(hosted => hosted != null)
     for (const hosted of open) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION', isRetained)
+    for (const logDir of this.#options.directories) logDir.forgetFirstDirtyOffsets(entry.name)
     if (!isRetained) return yield* this.#remover.deleteTopic(entry)
     const replicas = open.map(({ replica }) => replica)
     yield* this.retained.retain(replicas, replica => this.#opener.requireRecovery(replica))

@@ -74,7 +74,6 @@ export class ReplicaRemover {
 
   /** Renames the closed replicas of a deleted topic, one per step, and starts to delete their files. */
   *deleteTopic(entry: TopicEntry): ApplySteps {
-    for (const logDir of this.#options.directories) logDir.forgetFirstDirtyOffsets(entry.name)
     const paths = entry.partitions.flatMap((_, index) => this.removablePathsOf(entry, index))
     for (const [count, path] of paths.entries()) {
       this.#pendingRenames.set(entry.id, paths.length - count)

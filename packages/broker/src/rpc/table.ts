@@ -532,6 +532,7 @@ export const RPCS = {
 
   // Served by any broker.
   wallClock: rpc('wallClock', [], number),
+  clusterUptime: rpc('clusterUptime', [], number, OPTIONAL_RPC),
   describeLogs: rpc(
     'describeLogs',
     [number, array(struct(partitionName))],

@@ -62,10 +62,9 @@ export function bytesToUpload(replica: Replica, { baseOffset, endOffset, sizeByt
   return orElse(() => replica.log.bytesBetween(fromOffset, endOffset), sizeBytes)
 }
 
-/** When the segment was rolled. After a restart, which resets `createdMs`, its newest timestamp is used instead. */
+/** When the segment was rolled. After a restart that time is unknown, and its newest timestamp is used instead. */
 function rollTimeMs(replica: Replica, segment: RetainedSegment, next: RetainedSegment): number {
-  const wasReopened = segment.createdMs === next.createdMs && (segment.lastAppendMs ?? -1) < 0
-  return wasReopened ? newestTimestampMs(replica, segment, next) : next.createdMs
+  return next.isReopened === true ? newestTimestampMs(replica, segment, next) : next.createdMs
 }
 
 /** The segment's newest timestamp, capped at its roll time so that future timestamps cannot postpone the upload. */

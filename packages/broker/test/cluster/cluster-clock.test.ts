@@ -24,6 +24,7 @@ async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
       const aheadMs = aheads.get(id) ?? null
       return aheadMs === null ? null : rightMs() + aheadMs
     },
+    fetchUptime: async id => id * 1e6,
     onClockSkew: ms => void apart.push(ms)
   })
   await clock.start()
@@ -39,6 +40,12 @@ async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
 }
 
 describe('the cluster time', () => {
+  test('a new broker continues the longest uptime of its peers', async () => {
+    const { clock, pass } = await withPeerClocks([0, 0])
+    await pass(2_000)
+    expect(clock.uptimeMs()).toBe(3e6 + 2_000)
+  })
+
   test.each([
     ['alone: its own', [], HOUR_MS, [HOUR_MS, HOUR_MS]],
     ['of two the earlier one, for what is deleted', [0], HOUR_MS, [HOUR_MS, 0]],
@@ -94,6 +101,7 @@ test('a start does not wait for a broker that hangs', async () => {
     tasks: strictTasks(machine),
     others: () => [2],
     fetchWallClock: () => new Promise(() => {}),
+    fetchUptime: async () => null,
     onClockSkew() {}
   })
   const started = clock.start()
@@ -111,6 +119,7 @@ test("it defers work to the turn of the broker's clock, which a simulation contr
     tasks: strictTasks(clock),
     others: () => [],
     fetchWallClock: async () => null,
+    fetchUptime: async () => null,
     onClockSkew() {}
   }).nextTurn(run)
   expect(turns).toEqual([run])

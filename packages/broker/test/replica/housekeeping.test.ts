@@ -4,8 +4,8 @@ import { LOG_CONFIG_DEFAULTS, Log, withChecksumLine } from '@streambus/storage-l
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Housekeeping } from '../../src/replica/housekeeping.ts'
 import { Leadership } from '../../src/replica/leadership.ts'
-import { RetentionClock, readTrustedTime } from '../../src/replica/retention-clock.ts'
-import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane } from '../data-plane.ts'
+import { readClockCheckpoint } from '../../src/replica/retention-clock-file.ts'
+import { batchOf, type DataPlane, type DataPlaneOptions, openDataPlane, retentionClockOn } from '../data-plane.ts'
 import { strictTasks } from '../strict-tasks.ts'
 
 const MINUTE_MS = 60_000
@@ -32,12 +32,7 @@ async function setup(options: DataPlaneOptions & { partitionCount?: number; read
     disk,
     partitions,
     directories: [directory],
-    retentionClock: new RetentionClock({
-      clock: time,
-      limits: () => ({ jumpMs: 10 * MINUTE_MS, confirmMs: HOUR_MS }),
-      lastTrustedMs: null,
-      reporter: { stepped() {}, trusted() {}, behind() {} }
-    }),
+    retentionClock: retentionClockOn(time),
     retentionCheckMs: () => 5 * MINUTE_MS,
     checkpointMs: () => MINUTE_MS,
     isStalled() {
@@ -79,11 +74,11 @@ test('the recovery point and the trusted time are checkpointed every minute', as
   const { checkpoint, ...plane } = await setup()
   await produce(plane, ['a', 'b'])
   await advance(plane.clock, MINUTE_MS - 1)
-  expect([checkpoint(), readTrustedTime(plane.disk, ['/data'])]).toEqual(['', null])
+  expect([checkpoint(), readClockCheckpoint(plane.disk, ['/data'])]).toEqual(['', null])
   await advance(plane.clock, 1)
   await advance(plane.clock, 20)
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 2\n'))
-  expect(readTrustedTime(plane.disk, ['/data'])).toBe(plane.clock.wallMs())
+  expect(readClockCheckpoint(plane.disk, ['/data'])?.trustedMs).toBe(plane.clock.wallMs())
   await produce(plane, ['c'])
   await advance(plane.clock, MINUTE_MS + 20)
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 3\n'))

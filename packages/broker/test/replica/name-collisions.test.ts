@@ -7,8 +7,9 @@ import { expect, onTestFinished, test } from 'vitest'
 /** Paths that differ only by `fold` are one file. Listings show the folded names. */
 function folding(disk: MemoryDisk, fold: (path: string) => string): Disk {
   return new Proxy(disk, {
-    get(target, name: keyof Disk) {
+    get(target, name: keyof MemoryDisk) {
       const method = target[name] as (...args: unknown[]) => unknown
+      if (method === undefined) return undefined
       return (...args: unknown[]) =>
         method.apply(
           target,

@@ -1,7 +1,7 @@
 import { ManualClock } from '@streambus/testkit'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { RetentionClock } from '../../src/replica/retention-clock.ts'
+import { type ClockCheckpoint, RetentionClock } from '../../src/replica/retention-clock.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
@@ -12,6 +12,7 @@ const LATE_MS = HOUR_MS / 64 + 2 * MINUTE_MS
 
 interface Given {
   readonly lastTrustedMs?: number
+  readonly checkpoint?: ClockCheckpoint
   readonly limits?: Partial<typeof LIMITS>
   readonly clock?: ManualClock
   readonly agreedMs?: (wallMs: number) => number
@@ -19,6 +20,7 @@ interface Given {
 
 function setup(options: Given = {}) {
   const clock = options.clock ?? new ManualClock()
+  const { lastTrustedMs: trustedMs, checkpoint = null } = options
   const events: string[] = []
   const steps: number[][] = []
   let behindMs = Number.NaN
@@ -26,7 +28,10 @@ function setup(options: Given = {}) {
     clock,
     agreedMs: options.agreedMs,
     limits: () => ({ ...LIMITS, ...options.limits }),
-    lastTrustedMs: options.lastTrustedMs ?? null,
+    checkpoint:
+      trustedMs === undefined
+        ? checkpoint
+        : { trustedMs, runningMs: 0, minimumOffsets: [{ sinceMs: 0, offsetMs: trustedMs }] },
     reporter: {
       stepped(direction, wallMs, expectedMs) {
         events.push(direction)
@@ -161,6 +166,59 @@ describe('at a start', () => {
     }
     const { retention, events } = setup({ clock, lastTrustedMs: clock.wallMs() + DAY_MS })
     expect([retention.nowMs(), events]).toEqual([clock.wallMs(), ['backward']])
+  })
+})
+
+describe('across restarts', () => {
+  const restart = ({ clock, retention }: ReturnType<typeof setup>, downMs: number) => {
+    const next = setup({ clock: new ManualClock(clock.wallMs() + downMs), checkpoint: retention.checkpoint() })
+    next.retention.nowMs()
+    return next
+  }
+
+  test('short runs add up to confirm a downtime, and to make a periodic task due', () => {
+    const second = restart(setup(), 10 * DAY_MS)
+    second.pass(45 * MINUTE_MS)
+    const third = restart(second, 10 * DAY_MS)
+    expect(third.clock.wallMs() - third.retention.nowMs()).toBe(20 * DAY_MS)
+    expect(third.retention.msUntilNext(HOUR_MS)).toBe(15 * MINUTE_MS)
+    third.pass(15 * MINUTE_MS + LATE_MS)
+    expect(third.clock.wallMs() - third.retention.nowMs()).toBe(10 * DAY_MS)
+  })
+
+  test('a wrong clock that is corrected during a downtime is never trusted', () => {
+    const first = setup()
+    const second = restart(first, 365 * DAY_MS)
+    second.pass(50 * MINUTE_MS)
+    const third = restart(second, -365 * DAY_MS)
+    third.pass(2 * HOUR_MS)
+    expect(third.retention.nowMs()).toBe(first.clock.wallMs() + 170 * MINUTE_MS)
+  })
+
+  test('an age in running time is never too high, and stays close with any number of restarts', () => {
+    const run = fc.record({
+      minutes: fc.integer({ min: 2, max: 90 }),
+      downMs: fc.constantFrom(0, 5_000, HOUR_MS, 30 * DAY_MS)
+    })
+    fc.assert(
+      fc.property(fc.array(run, { minLength: 1, maxLength: 400, size: 'max' }), runs => {
+        let [current, runningMs] = [setup(), 0]
+        const events = runs.map(({ minutes, downMs }) => {
+          const event = { wallMs: current.clock.wallMs() + MINUTE_MS, atRunningMs: runningMs + MINUTE_MS }
+          current.pass(minutes * MINUTE_MS)
+          runningMs += minutes * MINUTE_MS
+          current = restart(current, downMs)
+          return event
+        })
+        expect(current.retention.checkpoint().minimumOffsets.length).toBeLessThan(132)
+        for (const { wallMs, atRunningMs } of events) {
+          const ratio = current.retention.runningMsSince(wallMs) / (runningMs - atRunningMs)
+          expect(ratio).toBeLessThanOrEqual(1)
+          expect(ratio).toBeGreaterThan(0.7)
+        }
+      }),
+      { numRuns: 10 }
+    )
   })
 })
 

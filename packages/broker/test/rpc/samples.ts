@@ -146,6 +146,7 @@ export const RPC_SAMPLES: { [Name in RpcName]: [request: Partial<RpcRequest<Name
   commitIfUnchanged: [['alter_acls', 9, [RECORD_SAMPLES.acl]], true],
   ...MIRROR_RPCS,
   wallClock: [[], 1_800_000_000_000],
+  clusterUptime: [[], 1_800_000_000_000],
   describeLogs: [
     [9, [place]],
     {

@@ -46,7 +46,7 @@ export const DISK_SETTINGS = dynamicSettings({
   'log.retention.clock.patience.ms': long({
     default: 3_600_000,
     min: 0,
-    doc: 'How long a forward jump of the wall clock must persist before retention uses the new time. 0: no delay.'
+    doc: 'How long the broker must run after a forward jump of the wall clock, or a downtime, before anything expires by the new time. 0: no delay.'
   })
 })
 

@@ -82,7 +82,7 @@ export const GROUP_SETTINGS = {
     'offsets.retention.minutes': int({
       default: 7 * 24 * 60,
       min: 1,
-      doc: "How long a group's committed offsets are retained after its last member leaves, in minutes."
+      doc: "How long a group's committed offsets are retained after its last member leaves, in minutes. The cluster's downtime does not count."
     }),
     'offsets.retention.check.interval.ms': long({
       default: 10 * MINUTE_MS,

@@ -278,5 +278,11 @@ export const LOG_SETTINGS = {
     min: 1,
     dynamic,
     doc: 'How long the broker retains the state of an inactive idempotent producer.'
+  }),
+  'producer.id.count.max': int({
+    default: 2_000_000,
+    min: 1,
+    dynamic,
+    doc: 'How many idempotent producers a principal may create on a broker at once, and per producer.id.expiration.ms. Further ones wait. An idle producer takes about 70 bytes of memory in each partition that it has written to.'
   })
 } as const

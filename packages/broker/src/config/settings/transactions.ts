@@ -1,9 +1,9 @@
 // Definitions of the settings for transactions.
-import { int } from '../setting.ts'
+import { int, optional } from '../setting.ts'
 
 const MINUTE_MS = 60_000
 
-/** These settings have Kafka's names and defaults. In Kafka, `transaction.version` is a feature level. */
+/** Except for the limit on ids, these are Kafka's settings. In Kafka, `transaction.version` is a feature level. */
 export const TRANSACTION_SETTINGS = {
   'transaction.version': int({
     default: 2,
@@ -25,6 +25,14 @@ export const TRANSACTION_SETTINGS = {
     min: 1,
     doc: 'How long a transactional id is retained after its last transaction.'
   }),
+  'coordinator.id.count.max': optional(
+    int({
+      default: 1,
+      min: 1,
+      dynamic: 'cluster',
+      doc: "Maximum number of groups, and of transactional ids, that a broker coordinates. Clients with a new id wait until others expire. Unset: one for each 16 KiB of Node's heap limit."
+    })
+  ),
   'transaction.remove.expired.transaction.cleanup.interval.ms': int({
     default: 60 * MINUTE_MS,
     min: 1,

@@ -18,7 +18,7 @@ const EXPIRY_TIMER_KEY = 'expiry'
 export interface ExpiryOptions extends GroupContext {
   readonly offsets: OffsetMetadataManager
   /** Returns an iterator that stays valid while groups are added and removed. */
-  readonly groups: () => Iterator<Group>
+  readonly groups: () => IterableIterator<Group>
   /** Whether the group has schedules or pending transactional offsets. */
   readonly isKept: (groupId: string) => boolean
   /** Called once the group's tombstones are committed. */
@@ -38,8 +38,13 @@ export class ExpiryScanner {
     this.#options = options
   }
 
-  /** Schedules the next scan after one check interval. */
+  /** Call when the shard is loaded. A group that is already empty does not wait again after each restart. */
   start(): void {
+    for (const group of this.#options.groups()) if (group.isUnused) this.#emptySinceMs.set(group, 0)
+    this.#scheduleScan()
+  }
+
+  #scheduleScan(): void {
     const { timers, settings } = this.#options
     timers.setSweep(EXPIRY_TIMER_KEY, settings().expiryCheckMs, nowMs => this.#scanBatch(nowMs))
   }
@@ -52,7 +57,7 @@ export class ExpiryScanner {
     let expiredCount = 0
     let scannedCount = 0
     for (let group = this.#nextGroup(); group !== null; group = this.#nextGroup()) {
-      const result = this.#options.offsets.expire(group, nowMs, tombstones)
+      const result = this.#options.offsets.expire(group, tombstones)
       expiredCount += result.expiredCount
       scannedCount += result.expiredCount + result.retainedCount + 1
       if (result.hasMore) {
@@ -65,7 +70,7 @@ export class ExpiryScanner {
       }
       if (scannedCount >= SCANNED_PER_TURN_MAX) break
     }
-    if (this.#remainingGroups === null) this.start()
+    if (this.#remainingGroups === null) this.#scheduleScan()
     else timers.setSweep(EXPIRY_TIMER_KEY, 0, laterMs => this.#scanBatch(laterMs))
     const committed = (): void => {
       for (const group of expiredGroups) onGroupExpired(group)
@@ -93,6 +98,6 @@ export class ExpiryScanner {
     if (expiredCount > 0) return true
     const sinceMs = this.#emptySinceMs.get(group) ?? nowMs
     this.#emptySinceMs.set(group, sinceMs)
-    return this.#options.timers.ageMs(sinceMs, nowMs) >= EMPTY_GROUP_RETENTION_MS
+    return this.#options.timers.runningAgeMs(sinceMs) >= EMPTY_GROUP_RETENTION_MS
   }
 }

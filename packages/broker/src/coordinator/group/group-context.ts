@@ -17,6 +17,8 @@ export interface GroupContext {
   /** The topic metadata. It includes the ACL version, because ACLs decide which topics a regex may match. */
   readonly topics: GroupTopics & { readonly acls: { readonly version: number } }
   readonly patterns: LazyPatterns
+  /** Throws CoordinatorError if no further group may be created. */
+  readonly admitNewGroup: () => void
   /** Whether the topic has a cleanup pause, during which its offsets do not expire. */
   readonly isCleanupPaused?: (topic: string) => boolean
 }

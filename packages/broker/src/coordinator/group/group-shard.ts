@@ -113,6 +113,10 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     })
   }
 
+  get size(): number {
+    return this.#groups.size
+  }
+
   groups(): IterableIterator<AnyGroup> {
     return this.#groups.values()
   }
@@ -204,6 +208,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       reply(joinFailure('UNKNOWN_MEMBER_ID', memberId))
       return nothing()
     }
+    if (!this.#groups.has(groupId)) this.#options.admitNewGroup()
     if (existingGroup === undefined)
       return this.#classicManager.join(this.#findOrCreate(groupId, nowMs), request, reply, nowMs)
     // An empty group takes the protocol of its first member. The conversion must not restart offset retention.
@@ -251,6 +256,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     if (request.memberEpoch < JOIN_EPOCH)
       return this.#consumerManager.leave(existingGroup ?? this.#newConsumerGroup(groupId), request, nowMs)
     if (existingGroup !== undefined) return this.#consumerManager.heartbeat(existingGroup, request, nowMs)
+    if (!this.#groups.has(groupId)) this.#options.admitNewGroup()
     const { group, records } = this.#toConsumerGroup(groupId, nowMs)
     const result = this.#consumerManager.heartbeat(group, request, nowMs)
     return { ...result, records: [...records, ...result.records] }
@@ -270,7 +276,11 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       if (caller.apiVersion >= notFoundVersion) throw groupNotFoundError(groupId)
       throw new CoordinatorError('ILLEGAL_GENERATION', `group ${groupId} does not exist`)
     }
-    if (group === undefined) this.#findOrCreate(groupId, request.nowMs)
+    if (group === undefined) {
+      // A mirror or a restore must not fail at the limit.
+      if (request.isTopicHidden !== true) this.#options.admitNewGroup()
+      this.#findOrCreate(groupId, request.nowMs)
+    }
     if (group?.type === 'classic') this.#classicManager.committed(group, caller.memberId)
     const result = this.#offsets.commit(groupId, request.commits, { ...request, validator })
     return request.transaction === undefined ? result : { ...result, transaction: request.transaction }

@@ -12,9 +12,10 @@ import { withoutHiddenTopics } from '../../metadata/hidden-topics.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-names.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import { JOB_CONTROL_VERSION } from '../../rpc/table.ts'
+import type { IdLimits } from '../id-limits.ts'
 import { CoordinatorRuntime, type PendingLeadership } from '../runtime/coordinator-runtime.ts'
 import { InternalTopic } from '../runtime/internal-topic.ts'
-import type { ShardReporter } from '../runtime/shard-host.ts'
+import type { ShardHostOptions, ShardReporter } from '../runtime/shard-host.ts'
 import type { LazyPatterns } from './consumer/subscription-regex.ts'
 import { describeGroup, type GroupDescription } from './describe.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
@@ -32,6 +33,8 @@ export interface GroupsOptions {
   readonly controller: Commands
   readonly partitions: Pick<ReplicaManager, 'leader'>
   readonly clock: Clock
+  readonly retentionClock: ShardHostOptions<GroupShard, GroupRecord>['retentionClock']
+  readonly idLimits: IdLimits
   readonly prng: Prng
   /** Returns the current broker settings. */
   readonly settings: () => ConfigValues
@@ -74,6 +77,7 @@ export class Groups {
       leader: index => partitions.leader(OFFSETS_TOPIC, index),
       pendingLeadership: options.pendingLeadership,
       clock,
+      retentionClock: options.retentionClock,
       format: { encode: encodeWithTopicId, decode: decodeGroupRecord },
       createShard: timers => {
         const dependencies = { prng, reporter, offsets: listener, topics: visibleTopics, patterns }
@@ -85,6 +89,7 @@ export class Groups {
           timers,
           timing,
           shareSettings,
+          admitNewGroup: () => options.idLimits.admitId('group id', this.runtime.shards()),
           onScheduleTick: options.onScheduleTick,
           isCleanupPaused: topic => controller.image.configsOf('topic', topic).has(CLEANUP_PAUSE),
           settings: () => groupSettings(settings())

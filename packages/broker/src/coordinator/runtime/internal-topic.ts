@@ -1,7 +1,22 @@
 // Creates the topic in which a coordinator keeps its records, when it is first needed.
-import { type ErrorName, errorByCode } from '@streambus/protocol'
+import { scaledBytes } from '@streambus/base'
+import { type ErrorName, errorByCode, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
+import type { TopicSettings } from '../../config/topic.ts'
 import type { Commands } from '../../controller/controller.ts'
 import { partitionFor } from './coordinator-runtime.ts'
+
+/** Each failover replays the tombstones and transaction markers of this period. Kafka Streams writes ten a second. */
+const DELETE_RETENTION_MS = 3_600_000
+/** After many ids have expired, a partition shrinks within this time, although it does not double. */
+const COMPACTION_LAG_MS_MAX = 86_400_000
+/** A broker may have to replay this much for each of 100 partitions. A smaller value would cause more segment rolls. */
+const DIRTY_SEGMENT_BYTES_MIN = 256 * 1024
+
+/** Makes the coordinators' topics roll as they grow, because each failover replays them. Other topics are unchanged. */
+export function withEarlyRolls(topic: string, settings: TopicSettings): TopicSettings {
+  if (!settings.isCompacted || (topic !== OFFSETS_TOPIC && topic !== TRANSACTIONS_TOPIC)) return settings
+  return { ...settings, log: { ...settings.log, dirtySegmentBytesMin: scaledBytes(DIRTY_SEGMENT_BYTES_MIN) } }
+}
 
 export interface InternalTopicSettings {
   readonly partitionCount: number
@@ -50,6 +65,8 @@ export class InternalTopic {
     const configs = new Map([
       ['cleanup.policy', 'compact'],
       ['compression.type', 'producer'],
+      ['delete.retention.ms', String(DELETE_RETENTION_MS)],
+      ['max.compaction.lag.ms', String(COMPACTION_LAG_MS_MAX)],
       ['segment.bytes', String(segmentBytes)]
     ])
     const topic = { name: this.name, partitionCount, replicationFactor, assignments: null, configs }

@@ -1,9 +1,10 @@
 // Connects a coordinator shard to its partition: loads its state, writes its records and sends its responses.
-import { AssertionError, ageMs, assert, type Clock, DiskError } from '@streambus/base'
+import { AssertionError, ageMs, assert, type Clock, DiskError, skippedMs } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendError, SegmentOffline } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
+import type { RetentionClock } from '../../replica/retention-clock.ts'
 import { CoordinatorError } from '../../rpc/coordinator-error.ts'
 import { DeferredResponses } from './deferred-responses.ts'
 import { replayLog } from './replay-log.ts'
@@ -40,6 +41,7 @@ export interface ShardHostOptions<S extends CoordinatorShard<R>, R> {
   /** The leadership of the partition that stores the shard's records. */
   readonly leadership: Leadership
   readonly clock: Clock
+  readonly retentionClock: Pick<RetentionClock, 'nowMs' | 'runningMsSince' | 'msUntilNext'>
   readonly format: RecordFormat<R>
   /** `epoch` is the partition's leader epoch, which is also the coordinator epoch. */
   readonly createShard: (timers: ShardTimers<R>, epoch: number) => S
@@ -86,13 +88,24 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.#options = options
     this.#timers = new Timers(options.clock)
     this.#deferredResponses = new DeferredResponses(options.clock, options.commitTimeoutMs)
+    const { clock, retentionClock } = options
+    let sweepMs = 0
     this.#shard = options.createShard(
       {
         set: (key, delayMs, operation) => this.#setTimer(key, delayMs, operation),
         setDeadline: (key, deadline, operation) =>
           this.#setSkippableTimer(key, { operation, deadline, delayMs: this.#remainingMs(deadline) }),
-        setSweep: (key, delayMs, operation) => this.#setSkippableTimer(key, { operation, deadline: null, delayMs }),
-        ageMs: (sinceMs, nowMs) => ageMs(options.clock.skips, sinceMs, nowMs),
+        setSweep: (key, intervalMs, operation) => {
+          const delayMs = intervalMs === 0 ? 0 : retentionClock.msUntilNext(intervalMs)
+          const sweep: TimerOperation<R> = nowMs => {
+            sweepMs = retentionClock.nowMs()
+            return operation(nowMs)
+          }
+          this.#setSkippableTimer(key, { operation: sweep, deadline: null, delayMs })
+        },
+        ageMs: (sinceMs, nowMs) => ageMs(clock.skips, sinceMs, nowMs),
+        trustedAgeMs: sinceMs => ageMs(clock.skips, sinceMs, sweepMs),
+        runningAgeMs: sinceMs => retentionClock.runningMsSince(sinceMs) + skippedMs(clock.skips, sinceMs),
         cancel: key => this.#cancelTimer(key),
         has: key => this.#timers.has(key),
         elapsedMs: key => this.#timers.elapsedMs(key)

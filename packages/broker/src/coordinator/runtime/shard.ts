@@ -63,10 +63,17 @@ export interface ShardTimers<R> {
   set(key: string, delayMs: number, operation: TimerOperation<R>): void
   /** Like `set`, for a deadline of stored state. The timer fires earlier if a test advances broker time. */
   setDeadline(key: string, deadline: Deadline, operation: TimerOperation<R>): void
-  /** Like `set`, for a periodic scan for expired state. The scan also runs whenever a test advances broker time. */
-  setSweep(key: string, delayMs: number, operation: TimerOperation<R>): void
-  /** The time since `sinceMs` for expiry checks, including any time by which a test has advanced broker time. */
+  /**
+   * Like `set`, for the next of a scan for expired state that is due once per `intervalMs` of running time, or at once
+   * with 0. The scan also runs whenever a test advances broker time.
+   */
+  setSweep(key: string, intervalMs: number, operation: TimerOperation<R>): void
+  /** The wall time since `sinceMs`. All ages include any time by which a test has advanced broker time. */
   ageMs(sinceMs: number, nowMs: number): number
+  /** The age by the retention clock, which a wrong wall clock does not affect. Valid only during a sweep. */
+  trustedAgeMs(sinceMs: number): number
+  /** Like `trustedAgeMs`, without the time in which the cluster was down. */
+  runningAgeMs(sinceMs: number): number
   cancel(key: string): void
   has(key: string): boolean
   /** The time since the key's timer was last set; null if it has none. */

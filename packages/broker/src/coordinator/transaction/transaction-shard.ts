@@ -26,6 +26,8 @@ const RETRY_MS = 500
 /** These limits make the tombstones of expired transactional ids fit in one batch. */
 const EXPIRED_MAX = 1_000
 const EXPIRED_CHARACTERS_MAX = 100_000
+/** How many transactional ids a shard scans per event loop turn. All shards may scan in the same turn. */
+const SCANNED_PER_TURN_MAX = 5_000
 const EXPIRY_TIMER_KEY = 'expiry'
 
 export interface TransactionSettings {
@@ -38,6 +40,8 @@ export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionChange>
   readonly settings: () => TransactionSettings
   readonly reporter: TransactionReporter
+  /** Throws CoordinatorError if no further transactional id may be added. */
+  readonly admitNewId: () => void
   /** The id to store in `Transaction.topicIds`, if any. */
   readonly topicIdToStore?: (topic: string) => string | undefined
   /** Throws CoordinatorError if the request comes from a partition leader that has missed its topic's deletion. */
@@ -91,6 +95,10 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     this.#options = options
   }
 
+  get size(): number {
+    return this.#transactions.size
+  }
+
   transactions(): IterableIterator<Transaction> {
     return this.#transactions.values()
   }
@@ -111,9 +119,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
       if (transaction.state === 'Ongoing') this.#onStateChange(transaction.transactionalId, transaction)
       else this.decided(transaction)
     }
-    this.#options.timers.setSweep(EXPIRY_TIMER_KEY, this.#options.settings().expiryCheckMs, laterMs =>
-      this.#expireIdleIds(laterMs)
-    )
+    this.#options.timers.setSweep(EXPIRY_TIMER_KEY, this.#options.settings().expiryCheckMs, () => this.#expireIdleIds())
   }
 
   unloaded(): void {
@@ -139,6 +145,7 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     const txn = this.#transactions.get(transactionalId)
     const emptyTxn = { ...EMPTY_TRANSACTION, transactionalId, timeoutMs, timedOutMs: txn?.timedOutMs } as const
     if (txn === undefined) {
+      this.#options.admitNewId()
       if (newProducerId === null) return respond('needs-id')
       const producer = { producerId: newProducerId, producerEpoch: 0 }
       return this.#write(
@@ -364,20 +371,24 @@ export class TransactionShard implements CoordinatorShard<TransactionChange> {
     for (const onEnded of callbacks) onEnded()
   }
 
-  #expireIdleIds(nowMs: number): ShardResult<void> {
+  #expireIdleIds(remaining = this.#transactions.values()): ShardResult<void> {
     const { timers, settings } = this.#options
     const { idExpirationMs, expiryCheckMs } = settings()
     const records: TransactionChange[] = []
     let characters = 0
     const isFull = (): boolean => records.length >= EXPIRED_MAX || characters >= EXPIRED_CHARACTERS_MAX
-    for (const transaction of this.#transactions.values()) {
-      if (isFull()) break
+    timers.setSweep(EXPIRY_TIMER_KEY, 0, () => this.#expireIdleIds(remaining))
+    for (let scannedCount = 0; scannedCount < SCANNED_PER_TURN_MAX && !isFull(); scannedCount++) {
+      const { value: transaction } = remaining.next()
+      if (transaction === undefined) {
+        timers.setSweep(EXPIRY_TIMER_KEY, expiryCheckMs, () => this.#expireIdleIds())
+        break
+      }
       const isIdle = transaction.state !== 'Ongoing' && !isEnding(transaction)
-      if (!isIdle || timers.ageMs(transaction.updatedMs, nowMs) < idExpirationMs) continue
+      if (!isIdle || timers.trustedAgeMs(transaction.updatedMs) < idExpirationMs) continue
       records.push({ transactionalId: transaction.transactionalId, transaction: null })
       characters += transaction.transactionalId.length
     }
-    timers.setSweep(EXPIRY_TIMER_KEY, isFull() ? 0 : expiryCheckMs, laterMs => this.#expireIdleIds(laterMs))
     return { records, response: undefined }
   }
 

@@ -41,7 +41,10 @@ import { type TransactionRouter, transactionRouter, transactionServices } from '
 import { TransactionShard } from './transaction-shard.ts'
 
 export interface TransactionsOptions
-  extends Pick<GroupsOptions, 'controller' | 'clock' | 'settings' | 'hostReporter' | 'pendingLeadership'> {
+  extends Pick<
+    GroupsOptions,
+    'controller' | 'clock' | 'retentionClock' | 'idLimits' | 'settings' | 'hostReporter' | 'pendingLeadership'
+  > {
   readonly partitions: ReplicaManager
   readonly groups: Pick<Groups, 'runtime' | 'topic'>
   readonly reporter: TransactionReporter
@@ -54,6 +57,7 @@ export class Transactions {
   /** Routes the requests of local partition leaders to the transaction's coordinator, on any broker. */
   readonly starts: TransactionRouter
   readonly producerIds: ProducerIds
+  readonly idLimits: TransactionsOptions['idLimits']
   readonly topic: InternalTopic
   readonly runtime: CoordinatorRuntime<TransactionShard, TransactionChange>
   readonly markers: MarkerWriter
@@ -73,6 +77,7 @@ export class Transactions {
     this.#partitions = partitions
     this.#worklist = partitions.worklist()
     this.hold = new CommitHold(clock)
+    this.idLimits = options.idLimits
     this.producerIds = new ProducerIds(() => controller.allocateProducerIds())
     this.topic = new InternalTopic(TRANSACTIONS_TOPIC, controller, () => ({
       partitionCount: settings()['transaction.state.log.num.partitions'],
@@ -96,6 +101,7 @@ export class Transactions {
       leader: index => partitions.leader(TRANSACTIONS_TOPIC, index),
       pendingLeadership: options.pendingLeadership,
       clock,
+      retentionClock: options.retentionClock,
       format: {
         encode: change => encodeTransactionRecord(toRecord(change)),
         decode(key, value) {
@@ -112,6 +118,7 @@ export class Transactions {
             idExpirationMs: settings()['transactional.id.expiration.ms'],
             expiryCheckMs: settings()['transaction.remove.expired.transaction.cleanup.interval.ms']
           }),
+          admitNewId: () => options.idLimits.admitId('transactional id', this.runtime.shards()),
           topicIdToStore: topic => topicIdToStore(controller.image, topic),
           checkLeader: producer => checkLeader(controller.image, producer),
           onDecided: transaction => void this.#finish(transaction, epoch).catch(hostReporter.bug)

@@ -1,7 +1,7 @@
 // Divides a mirror's byte rate among the brokers, and enforces this broker's share.
 import type { Clock } from '@streambus/base'
 import type { PartitionProgress } from '../../rpc/mirror/copy-shapes.ts'
-import { TokenBucket } from '../../security/quota/quotas.ts'
+import { TokenBucket } from '../../security/quota/token-buckets.ts'
 
 const BURST_SECONDS = 0.5
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024

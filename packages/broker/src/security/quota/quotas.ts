@@ -1,12 +1,11 @@
 // Records each client's usage, and computes its throttle time when it exceeds its quota.
 import type { Session } from '../session.ts'
 import type { QuotaKey, QuotaLimit, QuotaTable } from './quota-table.ts'
+import { type TokenBucket, TokenBuckets } from './token-buckets.ts'
 
 /** A client may use this many seconds of its quota in one burst. The values are Kafka's. */
 const BURST_SECONDS = 10
 const MUTATION_BURST_SECONDS = 11
-/** Maximum number of quota buckets. Clients choose their ids freely, so the number must be bounded. */
-const BUCKETS_MAX = 10_000
 /** Caps the throttle time, so that a quota set too low by mistake does not block a client until it restarts. */
 const THROTTLE_MS_MAX = 300_000
 const REQUEST_THROTTLE_MS_MAX = 1_000
@@ -32,8 +31,7 @@ export interface QuotaReporter {
 export class Quotas {
   readonly #table: QuotaTable
   readonly #reporter: QuotaReporter
-  /** The token buckets, least recently used first. */
-  readonly #buckets = new Map<string, TokenBucket>()
+  readonly #buckets = new TokenBuckets()
 
   constructor(table: QuotaTable, reporter: QuotaReporter) {
     this.#table = table
@@ -83,52 +81,12 @@ export class Quotas {
   }
 
   #bucketOf(quotaType: QuotaType | 'controller', { limit, sharedBy }: QuotaLimit, nowMs: number): TokenBucket {
-    const key = `${quotaType} ${sharedBy}`
-    const existingBucket = this.#buckets.get(key)
     const burstSeconds = quotaType === 'controller' ? MUTATION_BURST_SECONDS : BURST_SECONDS
-    const bucket = existingBucket ?? new TokenBucket(limit, burstSeconds, nowMs)
-    if (existingBucket !== undefined) this.#buckets.delete(key)
-    else if (this.#buckets.size >= BUCKETS_MAX) {
-      const [oldestKey] = this.#buckets.keys()
-      this.#buckets.delete(oldestKey as string)
-    }
-    this.#buckets.set(key, bucket)
-    return bucket
+    return this.#buckets.get(`${quotaType} ${sharedBy}`, { perSecond: limit, burstSeconds, nowMs })
   }
 }
 
 /** Quotas apply to a principal's name, without its type. */
 function userOf({ session: { principal } }: QuotaClient): string {
   return principal.slice(principal.indexOf(':') + 1)
-}
-
-/** A token bucket whose balance may go negative: the request succeeds, and the client then waits for the refill. */
-export class TokenBucket {
-  readonly #burstSeconds: number
-  #tokens: number
-  #lastRefillMs: number
-
-  /** The bucket starts full, and holds the tokens of `burstSeconds`. */
-  constructor(perSecond: number, burstSeconds: number, nowMs: number) {
-    this.#burstSeconds = burstSeconds
-    this.#tokens = perSecond * burstSeconds
-    this.#lastRefillMs = nowMs
-  }
-
-  take(count: number, perSecond: number, nowMs: number): void {
-    this.#refill(perSecond, nowMs)
-    this.#tokens -= count
-  }
-
-  /** The time until the balance is no longer negative. */
-  debtMs(perSecond: number, nowMs: number): number {
-    this.#refill(perSecond, nowMs)
-    return this.#tokens >= 0 ? 0 : Math.ceil((-this.#tokens / perSecond) * 1_000)
-  }
-
-  #refill(perSecond: number, nowMs: number): void {
-    const newTokens = ((nowMs - this.#lastRefillMs) / 1_000) * perSecond
-    this.#tokens = Math.min(this.#tokens + newTokens, perSecond * this.#burstSeconds)
-    this.#lastRefillMs = nowMs
-  }
 }

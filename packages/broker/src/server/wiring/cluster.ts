@@ -25,6 +25,7 @@ import type { LeaderChangeListener } from '../../controller/quorum/metadata-stre
 import { RecentlyUnfencedBrokers } from '../../controller/recently-unfenced.ts'
 import { internalTopics, topicDefaults } from '../../controller/topic-defaults.ts'
 import { deletedRetentionMs, retentionAt } from '../../controller/topic-deletion.ts'
+import { withEarlyRolls } from '../../coordinator/runtime/internal-topic.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts'
 import { MIN_IN_SYNC } from '../../metadata/min-in-sync.ts'
 import { readAllInto, readInto } from '../../net/acceptor.ts'
@@ -272,7 +273,7 @@ function createCommandQueue(
     onViolation: violationLines(context.log, context.repeated)
   })
   const settingsOf = (topic: TopicImage): TopicSettings => ({
-    ...topicSettings(topic.configs, settings()),
+    ...withEarlyRolls(topic.name, topicSettings(topic.configs, settings())),
     minInsyncReplicas: minInSync.forLeader(topic)
   })
   return { queue, minInSync, settingsOf }

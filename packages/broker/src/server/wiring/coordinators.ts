@@ -1,5 +1,6 @@
 // Creates the group and transaction coordinators, cluster-wide partition access, and the share partitions.
 
+import { getHeapStatistics } from 'node:v8'
 import { GroupQueues, type QueueServices, queueSettings } from '../../cluster-view/queues/group-queues.ts'
 import { LeaderQueues } from '../../cluster-view/queues/leader-queues.ts'
 import { cachedShareGroupSettings } from '../../config/share-group.ts'
@@ -10,6 +11,7 @@ import type { GroupsOptions } from '../../coordinator/group/groups.ts'
 import { offsetResetHandlers } from '../../coordinator/group/offset-reset.ts'
 import { isOccurrenceOf, OccurrenceAppender } from '../../coordinator/group/schedules/occurrence-appender.ts'
 import { shareStateHandlers } from '../../coordinator/group/share-state/share-state-rpcs.ts'
+import { IdLimits } from '../../coordinator/id-limits.ts'
 import { pendingLeadership } from '../../coordinator/pending-leadership.ts'
 import { abortHandlers } from '../../coordinator/transaction/abort.ts'
 import { produceBatch } from '../../handlers/00-produce.ts'
@@ -37,7 +39,7 @@ import { StateClient } from '../../share/state-client.ts'
 import type { BrokerContext } from './context.ts'
 import type { Needs } from './running.ts'
 
-type CoordinatorsNeeds = Needs<'controller' | 'partitions' | 'peers' | 'lag'> &
+type CoordinatorsNeeds = Needs<'controller' | 'partitions' | 'peers' | 'lag' | 'maintenance'> &
   Pick<GroupsOptions, 'admit' | 'onScheduleTick'>
 
 export function createCoordinators(context: BrokerContext, needs: CoordinatorsNeeds): Coordinators {
@@ -48,6 +50,8 @@ export function createCoordinators(context: BrokerContext, needs: CoordinatorsNe
   const coordinators: Coordinators = openCoordinators({
     nodeId,
     clock,
+    retentionClock: needs.maintenance.retentionClock,
+    idLimits: createIdLimits(context),
     prng,
     settings,
     controller,
@@ -65,6 +69,16 @@ export function createCoordinators(context: BrokerContext, needs: CoordinatorsNe
     transactionHosts: bindTransactionHosts(metrics, context.log.named('transactions'))
   })
   return coordinators
+}
+
+function createIdLimits({ clock, settings, log, repeated }: BrokerContext): IdLimits {
+  return new IdLimits({
+    clock,
+    settings,
+    heapBytesMax: getHeapStatistics().heap_size_limit,
+    onRejected: (setting, message) =>
+      repeated.remind(setting, { log, level: 'warn', message, fields: { event: 'id_limit_reached', setting } })
+  })
 }
 
 export function createDeletedTopics(

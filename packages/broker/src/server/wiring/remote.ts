@@ -22,6 +22,7 @@ interface RemoteNeeds extends Needs<'peers' | 'partitions'> {
   readonly transactions: () => Transactions
   /** The current time according to RetentionClock, which delays forward jumps of the wall clock. */
   readonly retentionNowMs: () => number
+  readonly runningMsSince: (wallMs: number) => number
 }
 
 export function createRemoteStorage(context: BrokerContext, needs: RemoteNeeds): RemoteStorage {
@@ -133,7 +134,7 @@ function createReader({ config, clock, settings }: BrokerContext, access: StoreA
 
 function createBackup(
   { nodeId, config, settings, clock, prng, tasks }: BrokerContext,
-  { metadata, peers, partitions, transactions }: RemoteNeeds,
+  { metadata, peers, partitions, transactions, runningMsSince }: RemoteNeeds,
   { bulk, stores, reporter, suspectSegment }: StoreAccess & { readonly bulk: BulkUploads }
 ): ContinuousBackup {
   const { controller, isActiveController, quorum, settingsOf } = metadata
@@ -154,6 +155,7 @@ function createBackup(
     bulk,
     stores,
     reporter,
+    runningMsSince,
     suspectSegment
   })
 }

@@ -25,7 +25,8 @@ import { spareBytesIn } from '../../replica/log-dirs/space-watch.ts'
 import { type LogMaintenance, logMaintenance } from '../../replica/log-maintenance.ts'
 import { ReplicaManager, type ReplicaManagerOptions } from '../../replica/replica-manager.ts'
 import { ReplicaMover } from '../../replica/replica-mover.ts'
-import { RetentionClock, readTrustedTime } from '../../replica/retention-clock.ts'
+import { RetentionClock } from '../../replica/retention-clock.ts'
+import { readClockCheckpoint } from '../../replica/retention-clock-file.ts'
 import type { BrokerContext } from './context.ts'
 import type { Needs } from './running.ts'
 
@@ -163,11 +164,12 @@ function openRetentionClock(context: BrokerContext, needs: MaintenanceNeeds): Re
   return new RetentionClock({
     clock,
     agreedMs: peers.retentionTimeMs,
+    clusterUptimeMs: peers.uptimeMs,
     limits: () => ({
       jumpMs: settings()['log.retention.clock.jump.ms'],
       confirmMs: settings()['log.retention.clock.patience.ms']
     }),
-    lastTrustedMs: readTrustedTime(disk, paths),
+    checkpoint: readClockCheckpoint(disk, paths),
     reporter: bindRetentionClock(metrics, log.named('retention'))
   })
 }

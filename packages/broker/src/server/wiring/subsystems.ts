@@ -68,6 +68,7 @@ export async function createSubsystems(context: BrokerContext, needs: Subsystems
     partitions,
     peers,
     lag,
+    maintenance,
     admit: async use => (await mirrors.load()).groups.admit(use),
     onScheduleTick: store => scheduler.tick(store)
   })
@@ -152,7 +153,9 @@ async function createStorage(
     }
   })
   const retentionNowMs = (): number => maintenance.retentionClock.nowMs()
-  const remoteNeeds = { clusterId: claimed.clusterId, metadata, peers, partitions, retentionNowMs, transactions }
+  const runningMsSince = (wallMs: number): number => maintenance.retentionClock.runningMsSince(wallMs)
+  const ages = { retentionNowMs, runningMsSince }
+  const remoteNeeds = { ...ages, clusterId: claimed.clusterId, metadata, peers, partitions, transactions }
   const remote = remoteModule?.createRemoteStorage(context, remoteNeeds) ?? null
   const maintenanceNeeds = { directories, controller, isActiveController, partitions, diskWatch, peers, remote }
   const maintenance: LogMaintenance = createLogMaintenance(context, maintenanceNeeds)

@@ -91,10 +91,12 @@ export class StoreGarbageCollector {
 
   /** Resolves with the keys of all restore points if backup is disabled and the newest has expired; else null. */
   async #expireAll(): Promise<string[] | null> {
-    const { keys, newestAgeMs } = this.#catalog
+    const { keys, cuts, newestAgeMs } = this.#catalog
     const settings = this.#term.settings()
+    // `newestAgeMs` starts again with each controller.
+    const ageMs = Math.max(newestAgeMs, this.#term.runningMsSince(cuts.at(-1)?.atMs ?? Number.POSITIVE_INFINITY))
     const isBackupExpired =
-      settings['remote.backup.interval.ms'] === 0 && newestAgeMs > settings['remote.backup.retention.ms']
+      settings['remote.backup.interval.ms'] === 0 && ageMs > settings['remote.backup.retention.ms']
     if (!isBackupExpired || !this.#cutter.reset()) return null
     const { controller, image, storeId } = this.#term
     const { lastCutMs, isCutExpired = false } = image.remote.store ?? {}

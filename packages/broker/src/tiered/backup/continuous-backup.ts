@@ -25,7 +25,10 @@ const REPORT_AFTER_MS = 5_000
 
 export interface ContinuousBackupOptions
   extends BackupSourceOptions,
-    Pick<ControllerTerm, 'prng' | 'reporter' | 'suspectSegment' | 'config' | 'settings' | 'settingsOf' | 'controller'> {
+    Pick<
+      ControllerTerm,
+      'prng' | 'runningMsSince' | 'reporter' | 'suspectSegment' | 'config' | 'settings' | 'settingsOf' | 'controller'
+    > {
   readonly tasks: PeriodicTasks
   readonly nodeId: number
   readonly peers: Pick<OtherBrokers, 'call'> & { readonly clock: Clock }

@@ -24,6 +24,8 @@ export interface ControllerTerm extends VerifiedStore {
   readonly image: MetadataImage
   /** A clock with the cluster's wall time. */
   readonly clock: Clock
+  /** The age of a wall time, without this broker's downtime. */
+  readonly runningMsSince: (wallMs: number) => number
   readonly prng: Prng
   readonly reporter: RemoteReporter
   readonly suspectSegment: SuspectSegment

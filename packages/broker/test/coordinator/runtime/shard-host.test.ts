@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { type CoordinatorShard, nothing } from '../../../src/coordinator/runtime/shard.ts'
 import { ShardHost } from '../../../src/coordinator/runtime/shard-host.ts'
 import { CoordinatorError } from '../../../src/rpc/coordinator-error.ts'
-import { openDataPlane } from '../../data-plane.ts'
+import { openDataPlane, retentionClockOn } from '../../data-plane.ts'
 
 class Shard implements CoordinatorShard<string> {
   readonly said: string[] = []
@@ -37,6 +37,7 @@ async function openHost() {
   const host = new ShardHost<Shard, string>({
     leadership,
     clock: new ManualClock(),
+    retentionClock: retentionClockOn(plane.clock),
     format: { encode: text => ({ key: Buffer.from(text), value: null }), decode: key => key.toString() },
     createShard: () => shard,
     commitTimeoutMs: () => 5_000,

@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type QuotaEntity, QuotaTable } from '../../../src/security/quota/quota-table.ts'
-import { Quotas, type QuotaType, TokenBucket } from '../../../src/security/quota/quotas.ts'
+import { Quotas, type QuotaType } from '../../../src/security/quota/quotas.ts'
+import { TokenBucket } from '../../../src/security/quota/token-buckets.ts'
 
 /** The order in Kafka's documentation: the first quota that exists applies. */
 const PRECEDENCE: readonly QuotaEntity[] = [

@@ -110,7 +110,7 @@ export class OffsetMetadataManager {
   }
 
   /** Adds tombstones for the group's expired offsets (KIP-211). */
-  expire(group: Group, nowMs: number, tombstones: TombstoneBatch): ExpiryResult {
+  expire(group: Group, tombstones: TombstoneBatch): ExpiryResult {
     const { store, pending } = this.#options
     const { groupId } = group
     let expiredCount = 0
@@ -119,8 +119,7 @@ export class OffsetMetadataManager {
       const isTopicExempt = group.isSubscribedTo(topic) || this.#options.isCleanupPaused?.(topic) === true
       for (const [partition, offset] of partitions) {
         // Keep an offset with a pending transactional commit, because the tombstone would delete that commit too.
-        const isRetained =
-          isTopicExempt || !this.#isExpired(group, offset, nowMs) || pending.has(groupId, topic, partition)
+        const isRetained = isTopicExempt || !this.#isExpired(group, offset) || pending.has(groupId, topic, partition)
         if (isRetained || this.#options.retained.isKept(topic, offset.topicId)) {
           retainedCount++
           continue
@@ -132,11 +131,12 @@ export class OffsetMetadataManager {
     return { expiredCount, retainedCount, hasMore: false }
   }
 
-  #isExpired(group: Group, { commitMs, expireMs }: CommittedOffset, nowMs: number): boolean {
+  /** Downtime does not count, because the group could not commit then. */
+  #isExpired(group: Group, { commitMs, expireMs }: CommittedOffset): boolean {
     const sinceMs = group.retentionStartMs(commitMs)
     if (sinceMs === null) return false
     const { timers, settings } = this.#options
-    if (expireMs !== -1) return timers.ageMs(commitMs, nowMs) >= expireMs - commitMs
-    return timers.ageMs(sinceMs, nowMs) >= settings().offsetsRetentionMs
+    if (expireMs !== -1) return timers.runningAgeMs(commitMs) >= expireMs - commitMs
+    return timers.runningAgeMs(sinceMs) >= settings().offsetsRetentionMs
   }
 }

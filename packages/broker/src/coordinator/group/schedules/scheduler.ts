@@ -86,6 +86,7 @@ export class Scheduler {
   alter(key: ScheduleKey, definition: ScheduleDefinition | null): Promise<ScheduleTimes & { isChanged: boolean }> {
     const { groupId } = key
     return this.#options.runtime.execute(groupId, (shard): GroupResult<ScheduleTimes & { isChanged: boolean }> => {
+      if (definition !== null) shard.share.admit(groupId)
       const groupRecords = shard.share.creation(groupId)
       const schedule = shard.schedules.get(key)
       const transition = declared(shard.schedules, key, definition, this.#time())

@@ -2,6 +2,7 @@
 
 import type { AcquireJobPermitsRequest } from '@streambus/protocol'
 import type { GroupRecord } from '@streambus/protocol/group-records'
+import { isHidden } from '../../../metadata/hidden-topics.ts'
 import type { MetadataImage } from '../../../metadata/image.ts'
 import { CoordinatorError } from '../../../rpc/coordinator-error.ts'
 import { JOB_CONTROL_VERSION, metadataLevelOf, QUEUE_STATE_VERSION, SHARE_GROUP_VERSION } from '../../../rpc/table.ts'
@@ -68,6 +69,8 @@ export class ShareCoordinator {
   /** With `ifUnset`, skips the topics for which the group has state. */
   alterOffsets(groupId: string, startOffsets: readonly StartOffsets[], ifUnset = false): Promise<void> {
     return this.#execute(groupId, shard => {
+      // A restore must not fail at the limit.
+      if (!startOffsets.every(({ topic }) => isHidden(topic))) shard.admit(groupId)
       const topicsWithState = shard.store.topicsOf(groupId)
       return shard.alterOffsets(
         groupId,

@@ -88,6 +88,11 @@ export class ShareShard {
     throw new CoordinatorError('GROUP_ID_NOT_FOUND', message)
   }
 
+  /** Throws CoordinatorError if the group is new, and no further group may be created. */
+  admit(groupId: string): void {
+    if (this.#options.groups.get(groupId) === undefined) this.#options.admitNewGroup()
+  }
+
   /** The records that create the group, unless it exists. Throws if it has another type. */
   creation(groupId: string): ShareRecord[] {
     return this.#findOrCreate(groupId) === this.find(groupId) ? [] : [groupRecord(groupId, 1, [])]
@@ -96,6 +101,7 @@ export class ShareShard {
   heartbeat(groupId: string, request: ShareHeartbeat, nowMs: number): GroupResult<HeartbeatResponse> {
     checkShareHeartbeat(request)
     const group = request.memberEpoch === JOIN_EPOCH ? this.#findOrCreate(groupId) : this.existing(groupId)
+    this.admit(groupId)
     return this.#membership.heartbeat(group, request, nowMs)
   }
 
