@@ -142,7 +142,9 @@ export class LogLayout {
   get #needsShutdownSnapshot(): boolean {
     const { baseOffset, sizeBytes } = this.active
     const hasBaseSnapshot = baseOffset === 0 || (this.snapshots.offsets[0] ?? -1) >= baseOffset
-    return !hasBaseSnapshot || sizeBytes - this.#snapshotBytes > CLEAN_REPLAY_BYTES_MAX
+    return (
+      !hasBaseSnapshot || this.producers.isMostlyExpired || sizeBytes - this.#snapshotBytes > CLEAN_REPLAY_BYTES_MAX
+    )
   }
 
   saveSnapshot(): void {

@@ -47,16 +47,15 @@ export class SnapshotFiles {
    */
   save(offset: number, producers: ProducerState, activeBaseOffset: number): void {
     this.settle()
-    if (this.#offsets[0] === offset) return
+    if (this.#offsets[0] === offset && !producers.isMostlyExpired) return
+    producers.expiredCount = 0
     replaceWhole(this.#disk, this.#path(offset), encodeSnapshot(producers))
     this.#add(offset, activeBaseOffset)
   }
 
   /** The asynchronous form of `save`. `onDurable` is not called if a concurrent change cancels the snapshot. */
   *store(offset: number, producers: ProducerState, activeBaseOffset: number, onDurable: () => void): FsyncWork {
-    // An idle log's snapshot is written again once most of its producers have expired, or each start would load them.
-    const isMostlyExpired = producers.expiredCount > producers.size
-    if (this.#offsets[0] === offset && !isMostlyExpired) return onDurable()
+    if (this.#offsets[0] === offset && !producers.isMostlyExpired) return onDurable()
     producers.expiredCount = 0
     yield* this.#writer.replace(this.#path(offset), snapshotContents(this.#disk, producers), () => {
       this.#add(offset, activeBaseOffset)

@@ -36,7 +36,7 @@ export interface TransactionMarker {
  */
 export class ProducerState {
   readonly idle = new IdleProducers()
-  /** How many producers have expired since the last periodic snapshot. */
+  /** How many producers have expired since the last snapshot. */
   expiredCount = 0
   /**
    * The producers that have written in this generation, and those that last wrote in the previous one. A generation
@@ -56,6 +56,11 @@ export class ProducerState {
 
   get size(): number {
     return this.idle.size + this.#previous.size + this.#current.size
+  }
+
+  /** Whether even an idle log needs a new snapshot, because each start would load mostly expired producers. */
+  get isMostlyExpired(): boolean {
+    return this.expiredCount > this.size
   }
 
   /** The producers that are known at the first step. The state may change between steps. */
