@@ -9,6 +9,8 @@ const CLASS_BITS_MAX = 26
  */
 export class BufferPool {
   readonly #freeLists: Buffer[][] = []
+  /** The lowest length of each free list since the last `trim`. */
+  readonly #unusedCounts: number[]
   readonly #idleBytesMax: number
   readonly #bitsMin: number
   #idleBytes = 0
@@ -19,6 +21,7 @@ export class BufferPool {
     this.#bitsMin = Math.log2(bytesMin)
     this.#idleBytesMax = idleBytesMax
     for (let bits = this.#bitsMin; bits <= CLASS_BITS_MAX; bits++) this.#freeLists.push([])
+    this.#unusedCounts = this.#freeLists.map(() => 0)
   }
 
   /** The total size of the buffers that are in use. */
@@ -36,7 +39,10 @@ export class BufferPool {
     const freeList = this.#freeLists[index]
     const pooledBuffer = freeList?.pop()
     const buffer = pooledBuffer ?? Buffer.allocUnsafeSlow(freeList === undefined ? bytes : 2 ** (index + this.#bitsMin))
-    if (pooledBuffer !== undefined) this.#idleBytes -= pooledBuffer.length
+    if (pooledBuffer !== undefined) {
+      this.#idleBytes -= pooledBuffer.length
+      this.#unusedCounts[index] = Math.min(this.#unusedCounts[index] as number, (freeList as Buffer[]).length)
+    }
     this.#takenBytes += buffer.length
     return buffer
   }
@@ -48,6 +54,14 @@ export class BufferPool {
     if (freeList === undefined || this.#idleBytes + buffer.length > this.#idleBytesMax) return
     this.#idleBytes += buffer.length
     freeList.push(buffer)
+  }
+
+  /** Drops the buffers that have been idle since the previous call, so that the pool shrinks after a peak. */
+  trim(): void {
+    for (const [index, freeList] of this.#freeLists.entries()) {
+      for (const { length } of freeList.splice(0, this.#unusedCounts[index])) this.#idleBytes -= length
+      this.#unusedCounts[index] = freeList.length
+    }
   }
 
   #sizeClassOf(bytes: number): number {

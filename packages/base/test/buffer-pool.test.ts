@@ -19,6 +19,19 @@ test('the smallest class is an option', () => {
   expect(pool.take(2048)).toBe(small)
 })
 
+test('trim drops only the buffers that were idle since the previous trim', () => {
+  const pool = new BufferPool(1 << 20, 1024)
+  const [unused, used] = [pool.take(1024), pool.take(1024)]
+  for (const buffer of [unused, used]) pool.give(buffer)
+  pool.trim()
+  expect(pool.idleBytes).toBe(2048)
+  pool.give(pool.take(1024))
+  pool.trim()
+  expect(pool.idleBytes).toBe(1024)
+  expect(pool.take(1024)).toBe(used)
+  expect(pool.take(1024)).not.toBe(unused)
+})
+
 test('never hands one buffer to two owners and never keeps more than its limit', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: -8, max: 3_000_000 }), { maxLength: 60 }), steps => {

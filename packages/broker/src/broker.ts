@@ -27,7 +27,13 @@ import { claimLogDirs, markAsDecommissioned } from './server/startup/open-direct
 import { announcePorts, warnOfUnreachable } from './server/startup/open-ports.ts'
 import { StartCancelled, throwIfAborted } from './server/startup/start-failure.ts'
 import { BrokerHistory } from './server/wiring/broker-history.ts'
-import { type BrokerContext, type BrokerOptions, createContext, type Monitoring } from './server/wiring/context.ts'
+import {
+  type BrokerContext,
+  type BrokerOptions,
+  createContext,
+  type Monitoring,
+  startPoolTrimming
+} from './server/wiring/context.ts'
 import { createAdminServer, createGateway, createSchemaService } from './server/wiring/http.ts'
 import { createEndToEndProbe, createHistoryArchive, createMonitoring } from './server/wiring/monitoring.ts'
 import {
@@ -88,7 +94,7 @@ export class Broker {
   #publisher: MetadataPublisher | null = null
   #requests: RequestPipeline | null = null
   #security: ListenerSecurity | null = null
-  #certificateRenewal: PeriodicTask | null = null
+  readonly #tasks: (PeriodicTask | null)[] = []
   #listeners: readonly BrokerListener[] = []
   #ports: ReturnType<typeof announcePorts> = () => []
 
@@ -136,9 +142,8 @@ export class Broker {
       context.auditTrail.start()
       if (context.config.values['probe.enabled']) this.#probe = await createEndToEndProbe(context, view)
       if (context.config.values['ssl.keystore.location'] + context.config.values['cluster.ssl.ca.location'] !== '')
-        this.#certificateRenewal = (await import('./server/startup/certificate-renewal.ts')).startCertificateRenewal(
-          context
-        )
+        this.#tasks.push((await import('./server/startup/certificate-renewal.ts')).startCertificateRenewal(context))
+      this.#tasks.push(startPoolTrimming(context))
       const admin = await this.#startAdmin()
       await checkClientPorts(context.config, clock)
       const subsystems = await this.#openStorage()
@@ -185,7 +190,7 @@ export class Broker {
     this.#lifecycleLog.stopping()
     this.#options.testHooks?.stopping()
     this.#probe?.stop()
-    this.#certificateRenewal?.stop()
+    for (const task of this.#tasks.splice(0)) task?.stop()
     diagnosis.stop()
     notifier.stop()
     this.#history.stopping(isClean)

@@ -2,7 +2,7 @@
 // buffer pools. Also declares the broker's options and its monitoring services.
 
 import { BufferPool, type Clock, type Disk, type DiskError, type Prng } from '@streambus/base'
-import { PeriodicTasks } from '@streambus/base/scheduling'
+import { type PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
 import { OpenFiles, TailCache } from '@streambus/storage-log'
@@ -40,6 +40,7 @@ import type { RunningSubsystems } from './running.ts'
 
 /** The maximum total size of the idle buffers that each pool keeps for reuse. */
 const IDLE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
+const POOL_TRIM_MS = 60_000
 /** The minimum is small because a Fetch response holds one buffer per partition, often for a single small batch. */
 const FETCH_BUFFER_BYTES_MIN = 2 * 1024
 
@@ -169,6 +170,13 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
     fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
     openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax(), connectionsMax), new TailCache())
   }
+}
+
+export function startPoolTrimming({ tasks, pool, fetchPool }: BrokerContext): PeriodicTask {
+  return tasks.repeat({ name: 'buffer_pools', isCritical: false, intervalMs: POOL_TRIM_MS }, () => {
+    pool.trim()
+    fetchPool.trim()
+  })
 }
 
 export type HookContext = RequestContext & Pick<PipelineContext, 'exchange' | 'throttledMs'>
