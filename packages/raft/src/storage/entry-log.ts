@@ -26,7 +26,7 @@ const BATCH_OVERHEAD_BYTES = 128
 const ENTRY_LOG_CONFIG: LogConfig = {
   ...LOG_CONFIG_DEFAULTS,
   maxMessageBytes: 64 * 1024 * 1024,
-  segmentBytes: 16 * 1024 * 1024,
+  segmentBytes: 2 * 1024 * 1024,
   segmentMs: Number.MAX_SAFE_INTEGER,
   retentionMs: -1,
   retentionBytes: -1
