@@ -387,9 +387,9 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       replacement: '[...this.#open.values()].reverse()'
     }),
     bug('28b', 'the last stable offset ignores a transaction that was open at the restart', PRODUCER_STATE, {
-      within: 'reopenTransactions',
-      text: 'for (const entry of open) this.#open.set(entry.producerId, entry)',
-      replacement: 'open.length = 0'
+      within: 'restore',
+      text: 'this.#open.set(entry.producerId, entry)',
+      replacement: ''
     }),
     bug('26', 'a marker of an old coordinator is taken', PRODUCER_STATE, {
       within: 'checkMarker',

@@ -240,7 +240,9 @@ test('a leader that has only the tail knows the offsets and epochs of the remote
     const timestamp = cluster.newProcess().wallMs()
     await orders.write('bc')
     await cluster.stop('graceful', 3)
-    await orders.write('defg')
+    await orders.write('def')
+    await cluster.sleep(1)
+    await orders.write('g')
     const epoch = cluster.partition(orders)?.leaderEpoch
     await evicted(orders, [4], 6)
     await cluster.admin.reassign(orders, [1])
