@@ -46,8 +46,8 @@ export class LogBackground {
     this.#logStartWritesInFlight++
     try {
       if (offset >= this.#layout.pendingOffset) yield* this.awaitRolls()
-      // Recovery would discard a pending segment that begins below the log start offset.
-      if (offset > this.#layout.pendingOffset) return
+      // Recovery deletes the segments below the log start offset, but needs the one before a pending roll.
+      if (offset >= this.#layout.pendingOffset) return
       if (resetCount === this.#layout.logStartResetCount)
         yield* this.#whileOpen(this.#layout.storeLogStart(offset, hasCopy))
     } catch (error) {

@@ -10,7 +10,7 @@ import type { LostRanges } from './lost-ranges.ts'
 import { findAborted, loadProducerState, type ReplayOptions } from './producer/producer-replay.ts'
 import type { SnapshotFiles } from './producer/producer-snapshot.ts'
 import type { ProducerState } from './producer/producer-state.ts'
-import { ENTRY_BYTES } from './producer/snapshot-format.ts'
+import { ENTRY_BYTES, isSnapshotLarge } from './producer/snapshot-format.ts'
 import type { RecoveredLog } from './recovery/recovery.ts'
 import type { PendingRoll } from './segment/pending-roll.ts'
 import { Segment, type SegmentContext } from './segment/segment.ts'
@@ -42,8 +42,10 @@ export class LogLayout {
   readonly epochs: EpochCache
   readonly snapshots: SnapshotFiles
   readonly lost: LostRanges
-  /** The rolls that are not durable yet, oldest first. They must be completed before a truncation or a shutdown. */
+  /** The unfinished rolls, oldest first. They must be completed before a truncation or a shutdown. */
   readonly pendingRolls: PendingRoll[] = []
+  /** Whether the oldest pending roll is durable, and lacks only its large producer snapshot. */
+  isOldestRollDurable = false
   producers: ProducerState
   /** True while a truncation is unfinished, so that this object may not match the files. */
   isPartlyTruncated = false
@@ -88,9 +90,9 @@ export class LogLayout {
     return this.segments.active
   }
 
-  /** The segment that recovery would treat as the last one: the active segment, unless a roll is pending. */
+  /** The segment that recovery would treat as the last one: the active one, unless a roll is not durable yet. */
   get lastOnDisk(): Segment {
-    return this.pendingRolls[0]?.oldSegment ?? this.segments.active
+    return this.pendingRolls[this.isOldestRollDurable ? 1 : 0]?.oldSegment ?? this.segments.active
   }
 
   /** The base offset of the oldest segment whose roll is pending, or Infinity. */
@@ -172,7 +174,13 @@ export class LogLayout {
     const commitSnapshot = this.snapshots.prepare(oldSegment.endOffset, this.producers, oldSegment.baseOffset)
     const newSegment = createPendingSegment(this.#context, oldSegment.endOffset, nowMs)
     this.segments.push(newSegment)
-    this.pendingRolls.push({ oldSegment, epochs, commitSnapshot, renameNewSegment: () => newSegment.takeFinalName() })
+    this.pendingRolls.push({
+      oldSegment,
+      epochs,
+      commitSnapshot,
+      isSnapshotLarge: isSnapshotLarge(this.producers),
+      renameNewSegment: () => newSegment.takeFinalName()
+    })
     this.#sizeAtSnapshot = this.segments.sizeBytes
     this.#snapshotBytes = 0
     oldSegment.isActive = false
@@ -211,9 +219,13 @@ export class LogLayout {
     this.#logStart.saveCopy()
   }
 
-  /** Whether the oldest segment has a durable successor, and is entirely below the log start offset. */
+  /** Whether the oldest segment has a successor, and that roll is complete. */
+  get isFirstRolled(): boolean {
+    return this.segments.first !== (this.pendingRolls[0]?.oldSegment ?? this.active)
+  }
+
   get isFirstDeleted(): boolean {
-    return this.segments.first !== this.lastOnDisk && this.segments.first.endOffset <= this.logStartOffset
+    return this.isFirstRolled && this.segments.first.endOffset <= this.logStartOffset
   }
 
   /**

@@ -24,8 +24,8 @@ export class LogRetention {
   deleteRecordsBefore(offset: number): void {
     assert(offset <= this.#tail.endOffset, 'records that do not exist yet cannot be deleted')
     if (offset <= this.#layout.logStartOffset) return
-    // Recovery would discard a pending segment that begins below the log start offset.
-    if (offset > this.#layout.pendingOffset) this.#tail.completeRolls()
+    // Recovery deletes the segments below the log start offset, but needs the one before a pending roll.
+    if (offset >= this.#layout.pendingOffset) this.#tail.completeRolls()
     this.#tail.withReserve(() => this.#layout.moveLogStart(offset))
   }
 
@@ -45,7 +45,7 @@ export class LogRetention {
       if (count === 0) return false
       // Roll only after all inactive segments are deleted, because that frees the space for the new segment.
       if (layout.segments.count === 1) this.#tail.withReserve(() => this.#tail.roll(nowMs))
-      if (layout.segments.first === layout.lastOnDisk) return true
+      if (!layout.isFirstRolled) return true
       this.deleteRecordsBefore(layout.startWithout(count))
     }
     const bytes = this.#tail.withReserve(() => layout.deleteFirst())

@@ -1,5 +1,5 @@
 // Rolls a log's segments, and completes each roll in the background.
-import { type Clock, DiskError, type DiskWork, mark, runBlocking, type Timer } from '@streambus/base'
+import { type Clock, DiskError, type DiskWork, type FsyncWork, mark, runBlocking, type Timer } from '@streambus/base'
 import { isDiskFull, isResourceExhausted } from './errors.ts'
 import { type FsyncQueue, FsyncTask } from './flush/fsync-queue.ts'
 import type { LogLayout } from './log-layout.ts'
@@ -17,11 +17,11 @@ export interface LogRollsOptions {
   /** Frees the reserved disk space. Returns false if there is none. */
   readonly releaseReserve: () => boolean
   /** Called after each roll has become durable. */
-  readonly onCompleted: () => void
+  readonly onDurable: () => void
   readonly onFatal: (error: DiskError) => void
 }
 
-/** Rolls are completed one at a time, oldest first. No record of a new segment counts as durable before that. */
+/** Rolls are completed one at a time, oldest first. No record of a new segment is durable before its roll is. */
 export class LogRolls {
   /** Whether the last attempt to complete a roll has failed. */
   hasFailed = false
@@ -78,13 +78,17 @@ export class LogRolls {
 
   #startNext(): void {
     const { clock, queue } = this.#options
-    const [roll] = this.#layout.pendingRolls
-    if (roll === undefined || queue === null || this.#task !== null || this.#isStopped) return
+    if (this.#layout.pendingRolls.length === 0 || queue === null || this.#task !== null || this.#isStopped) return
     const onLateError = (error: DiskError): void => {
       if (!this.#isStopped) this.#options.onFatal(error)
     }
-    this.#task = new FsyncTask(completeRoll(roll), { clock, queue, onLateError, onEnd: error => this.#onEnd(error) })
+    this.#task = new FsyncTask(this.#nextWork(), { clock, queue, onLateError, onEnd: error => this.#onEnd(error) })
     queue.add(this.#task)
+  }
+
+  #nextWork(): FsyncWork {
+    const roll = this.#layout.pendingRolls[0] as PendingRoll
+    return this.#layout.isOldestRollDurable ? roll.commitSnapshot() : completeRoll(roll)
   }
 
   #onEnd(error: DiskError | null): void {
@@ -98,7 +102,7 @@ export class LogRolls {
     const task = this.#task
     this.#task = null
     try {
-      if (task === null) runBlocking(completeRoll(this.#layout.pendingRolls[0] as PendingRoll))
+      if (task === null) runBlocking(this.#nextWork())
       else {
         mark('a segment roll is completed with blocking fsyncs')
         task.finishNow()
@@ -111,9 +115,12 @@ export class LogRolls {
   }
 
   #onCompleted(): void {
+    const layout = this.#layout
+    const wasDurable = layout.isOldestRollDurable
     this.hasFailed = false
-    this.#layout.pendingRolls.shift()
-    this.#options.onCompleted()
+    layout.isOldestRollDurable = !wasDurable && (layout.pendingRolls[0] as PendingRoll).isSnapshotLarge
+    if (!layout.isOldestRollDurable) layout.pendingRolls.shift()
+    if (!wasDurable) this.#options.onDurable()
     this.#wakeWaiters()
   }
 

@@ -69,7 +69,7 @@ export class LogTail {
       clock: options.clock,
       queue,
       releaseReserve: this.#releaseReserve,
-      onCompleted: () => {
+      onDurable: () => {
         this.flusher.rolled()
         // Requests during the roll could not cover the new segment.
         if (queue !== null) this.flusher.request('append')
@@ -226,7 +226,7 @@ export class LogTail {
   /** Fsyncs the active segment so that its descriptor can be closed. An fsync of the journal is not enough. */
   syncForEviction(): void {
     // A pending roll fsyncs the old segment, and then requests an fsync of the new one.
-    if (this.#layout.pendingRolls.length > 0) return
+    if (this.#layout.lastOnDisk !== this.#layout.active) return
     if (this.flusher.durableEndOffset < this.#endOffset) return this.requestCountedSync()
     this.#layout.active.sync(error => {
       if (error !== null) this.fail(error)

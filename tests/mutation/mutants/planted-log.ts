@@ -160,7 +160,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
   ...killedBy('packages/storage-log/test/planted/rolls.test.ts', [
     bug('37b', 'records count as durable before the roll of their segment is', 'storage-log/src/log-layout.ts', {
       within: 'lastOnDisk',
-      text: 'this.pendingRolls[0]?.oldSegment ?? this.segments.active',
+      text: 'this.pendingRolls[this.isOldestRollDurable ? 1 : 0]?.oldSegment ?? this.segments.active',
       replacement: 'this.segments.active'
     }),
     bug('37c', 'a process crash loses the records of a pending roll', 'storage-log/src/recovery/recovery.ts', {
@@ -185,7 +185,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
     }),
     bug('37g', 'the log start passes a pending roll', 'storage-log/src/log-retention.ts', {
       within: 'deleteRecordsBefore',
-      text: 'if (offset > this.#layout.pendingOffset) this.#tail.completeRolls()',
+      text: 'if (offset >= this.#layout.pendingOffset) this.#tail.completeRolls()',
       replacement: ''
     })
   ]),

@@ -41,12 +41,16 @@ export function encodeSnapshot(state: ProducerState): Buffer {
   return Buffer.concat([header.encode(), ...parts])
 }
 
+export function isSnapshotLarge(state: ProducerState): boolean {
+  return state.size * ENTRY_BYTES > scaledBytes(STEP_BYTES)
+}
+
 /**
  * The snapshot of `state` as it is now. A large one is encoded and written in steps. They are separated by fsyncs,
  * which frees the event loop and keeps the disk from being flooded.
  */
 export function snapshotContents(disk: Disk, state: ProducerState): Buffer | SteppedWrite {
-  if (state.size * ENTRY_BYTES <= scaledBytes(STEP_BYTES)) return encodeSnapshot(state)
+  if (!isSnapshotLarge(state)) return encodeSnapshot(state)
   const parts = partsOf(state)
   return function* (path) {
     const header = new SnapshotHeader()

@@ -40,7 +40,7 @@ export function completeInterruptedRolls<RecoveredLog extends RollableLog>(
       oldSegment.markUnsynced()
       const commitSnapshot = snapshots.prepare(baseOffset, producers, oldSegment.baseOffset)
       const renameNewSegment = (): void => disk.rename(path, `${directory}/${logFileName(baseOffset, 'log')}`)
-      runBlocking(completeRoll({ oldSegment, epochs, commitSnapshot, renameNewSegment }))
+      runBlocking(completeRoll({ oldSegment, epochs, commitSnapshot, isSnapshotLarge: false, renameNewSegment }))
     } finally {
       for (const segment of segments) segment.closeFile()
     }

@@ -12,13 +12,15 @@ export interface PendingRoll {
   readonly epochs: EpochCache
   /** Makes the producer snapshot at the end of the old segment durable, and fsyncs the directory. */
   readonly commitSnapshot: () => FsyncWork
+  /** A large snapshot is committed after `completeRoll`, so that the new segment's records do not wait for it. */
+  readonly isSnapshotLarge: boolean
   /** Gives the new segment's file its final name, unless it has it already. */
   readonly renameNewSegment: () => void
 }
 
 /**
- * Completes a roll. The producer snapshot comes before the rename, because it is the only record of a producer once
- * retention deletes its batches. The work may be repeated after a DiskError.
+ * Makes a roll durable. The producer snapshot is the only record of a producer once retention deletes its batches, so
+ * the old segment must stay until a large one is committed too. The work may be repeated after a DiskError.
  */
 export function* completeRoll(roll: PendingRoll): FsyncWork {
   const { oldSegment, epochs } = roll
@@ -29,7 +31,9 @@ export function* completeRoll(roll: PendingRoll): FsyncWork {
   yield* epochs.store()
   // `store` does nothing while a checkpoint is writing the same file, and a leader change can cancel it.
   if (epochs.unsavedOffset < oldSegment.endOffset) epochs.save()
-  yield* roll.commitSnapshot()
+  const directory = parentOf(oldSegment.path)
+  if (roll.isSnapshotLarge) yield directoryFsync(oldSegment.disk, directory)
+  else yield* roll.commitSnapshot()
   roll.renameNewSegment()
-  yield directoryFsync(oldSegment.disk, parentOf(oldSegment.path))
+  yield directoryFsync(oldSegment.disk, directory)
 }
