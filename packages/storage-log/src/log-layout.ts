@@ -70,6 +70,7 @@ export class LogLayout {
     this.#compactionGaps = recoveredLog.gaps
     this.#logStart = new LogStart(context.disk, context.directory, recoveredLog.logStartOffset)
     this.#sizeAtSnapshot = this.segments.sizeBytes
+    this.#resumeRoll()
   }
 
   get logStartOffset(): number {
@@ -346,6 +347,20 @@ export class LogLayout {
     const aborted = findAborted(this.#replayOptions(nowMs), segment)
     segment.setAborted(aborted)
     return aborted
+  }
+
+  /** Makes the last roll pending again if the log was closed before its large snapshot was committed. */
+  #resumeRoll(): void {
+    const { epochs, snapshots } = this
+    const [oldSegment, { baseOffset }] = [this.segments.all.at(-2), this.active]
+    if (oldSegment === undefined || (snapshots.offsets[0] ?? -1) >= baseOffset || !isSnapshotLarge(this.producers))
+      return
+    const producers = loadProducerState(this.#replayOptions(this.#options.clock.wallMs()), baseOffset)
+    function* commitSnapshot(): FsyncWork {
+      yield* snapshots.prepare(baseOffset, producers, baseOffset)()
+    }
+    this.pendingRolls.push({ oldSegment, epochs, commitSnapshot, isSnapshotLarge: true, renameNewSegment() {} })
+    this.isOldestRollDurable = true
   }
 
   #beginSegmentAt(offset: number, nowMs: number): void {

@@ -23,18 +23,24 @@ export interface LogRollsOptions {
 
 /** Rolls are completed one at a time, oldest first. No record of a new segment is durable before its roll is. */
 export class LogRolls {
-  /** Whether the last attempt to complete a roll has failed. */
-  hasFailed = false
   readonly #layout: LogLayout
   readonly #options: LogRollsOptions
   #task: FsyncTask | null = null
   #retryTimer: Timer | null = null
   #waiters: (() => void)[] = []
   #isStopped = false
+  /** Whether the last attempt to complete a roll has failed. */
+  #hasFailed = false
 
   constructor(layout: LogLayout, options: LogRollsOptions) {
     this.#layout = layout
     this.#options = options
+    this.#startNext()
+  }
+
+  /** Whether a failed roll keeps new records from becoming durable. */
+  get hasFailed(): boolean {
+    return this.#hasFailed && this.#layout.lastOnDisk !== this.#layout.active
   }
 
   /** Whether the log rolls faster than its disk can fsync. The active segment should then grow instead. */
@@ -58,7 +64,7 @@ export class LogRolls {
   *whenCompleted(): DiskWork {
     const { pendingRolls } = this.#layout
     const newestRoll = pendingRolls.at(-1) as PendingRoll
-    const isPending = (): boolean => pendingRolls.includes(newestRoll) && !this.hasFailed && !this.#isStopped
+    const isPending = (): boolean => pendingRolls.includes(newestRoll) && !this.#hasFailed && !this.#isStopped
     while (isPending()) yield () => new Promise(resolve => (isPending() ? this.#waiters.push(resolve) : resolve()))
   }
 
@@ -117,7 +123,7 @@ export class LogRolls {
   #onCompleted(): void {
     const layout = this.#layout
     const wasDurable = layout.isOldestRollDurable
-    this.hasFailed = false
+    this.#hasFailed = false
     layout.isOldestRollDurable = !wasDurable && (layout.pendingRolls[0] as PendingRoll).isSnapshotLarge
     if (!layout.isOldestRollDurable) layout.pendingRolls.shift()
     if (!wasDurable) this.#options.onDurable()
@@ -125,7 +131,7 @@ export class LogRolls {
   }
 
   #onFailed(error: DiskError): void {
-    this.hasFailed = true
+    this.#hasFailed = true
     this.#wakeWaiters()
     if (!isResourceExhausted(error)) return this.#options.onFatal(error)
     this.#retryTimer?.cancel()

@@ -4,6 +4,8 @@ import { ProducerEntry } from './producer-entry.ts'
 /** A change copies one page, and each page costs about 200 bytes of heap. */
 const PAGE_PRODUCERS_MAX = 64
 
+/** A page begins with the earliest write time of its producers, so that an expiry check can skip it. */
+const FIRST_AT = 8
 // The fields of a packed producer, which begins with its id. Its batches follow, oldest first.
 const ACTIVE_AT = 8
 const TIMESTAMP_AT = 16
@@ -26,7 +28,7 @@ const BATCH_BYTES = 24
 export class IdleProducers {
   size = 0
   /** No page is empty, and the producer ids ascend through all of them. A page is replaced, never changed. */
-  readonly #pages: DataView[]
+  #pages: DataView[]
 
   /** With the `pages` of another instance, which may come from another thread, only `get` may be used. */
   constructor(pages: readonly DataView[] = []) {
@@ -45,7 +47,7 @@ export class IdleProducers {
   /** Returns a copy of the producer's entry. */
   get(producerId: number): ProducerEntry | undefined {
     const page = this.#pages[this.#indexOf(producerId)]
-    for (let at = 0; page !== undefined && at < page.byteLength; at = endOf(page, at))
+    for (let at = FIRST_AT; page !== undefined && at < page.byteLength; at = endOf(page, at))
       if (page.getFloat64(at) === producerId) return unpack(page, at)
     return undefined
   }
@@ -70,18 +72,17 @@ export class IdleProducers {
     this.size += entries.length
   }
 
+  /** If `isExpired` is true for a time, it must be true for all earlier ones. */
   expire(isExpired: (lastActiveMs: number) => boolean): void {
-    let pageCount = 0
-    for (const page of this.#pages) {
-      const keptPositions: number[] = []
-      let count = 0
-      for (let at = 0; at < page.byteLength; at = endOf(page, at), count++)
-        if (!isExpired(page.getFloat64(at + ACTIVE_AT))) keptPositions.push(at)
-      this.size -= count - keptPositions.length
-      if (keptPositions.length === 0) continue
-      this.#pages[pageCount++] = keptPositions.length === count ? page : pack(keptPositions.map(at => unpack(page, at)))
-    }
-    this.#pages.length = pageCount
+    this.#pages = this.#pages.flatMap(page => {
+      if (!isExpired(page.getFloat64(0))) return page
+      const keptEntries: ProducerEntry[] = []
+      for (let at = FIRST_AT; at < page.byteLength; at = endOf(page, at)) {
+        if (isExpired(page.getFloat64(at + ACTIVE_AT))) this.size--
+        else keptEntries.push(unpack(page, at))
+      }
+      return keptEntries.length === 0 ? [] : pack(keptEntries)
+    })
   }
 
   /** The index of the page to which an id belongs. */
@@ -89,7 +90,7 @@ export class IdleProducers {
     let [low, high] = [0, this.#pages.length - 1]
     while (low < high) {
       const middle = (low + high + 1) >>> 1
-      if ((this.#pages[middle] as DataView).getFloat64(0) <= producerId) low = middle
+      if ((this.#pages[middle] as DataView).getFloat64(FIRST_AT) <= producerId) low = middle
       else high = middle - 1
     }
     return low
@@ -98,7 +99,8 @@ export class IdleProducers {
 
 export function unpackPage(page: DataView | undefined): ProducerEntry[] {
   const entries: ProducerEntry[] = []
-  for (let at = 0; page !== undefined && at < page.byteLength; at = endOf(page, at)) entries.push(unpack(page, at))
+  for (let at = FIRST_AT; page !== undefined && at < page.byteLength; at = endOf(page, at))
+    entries.push(unpack(page, at))
   return entries
 }
 
@@ -115,9 +117,10 @@ function endOf(page: DataView, at: number): number {
 }
 
 function pack(entries: readonly ProducerEntry[]): DataView {
-  const bytes = entries.reduce((sum, { batchCount }) => sum + BATCHES_AT + batchCount * BATCH_BYTES, 0)
+  const bytes = entries.reduce((sum, { batchCount }) => sum + BATCHES_AT + batchCount * BATCH_BYTES, FIRST_AT)
   const page = new DataView(new ArrayBuffer(bytes))
-  let at = 0
+  page.setFloat64(0, Math.min(...entries.map(({ lastActiveMs }) => lastActiveMs)))
+  let at = FIRST_AT
   for (const entry of entries) {
     page.setFloat64(at, entry.producerId)
     page.setFloat64(at + ACTIVE_AT, entry.lastActiveMs)

@@ -1,6 +1,7 @@
 // Encodes and decodes `.snapshot` files, which hold the state of idempotent and transactional producers.
-import { crc32c, type Disk, fileFsync, scaledBytes, shiftCrc32c, withFile } from '@streambus/base'
+import { crc32c, type Disk, DiskError, fileFsync, scaledBytes, shiftCrc32c, withFile } from '@streambus/base'
 import type { SteppedWrite } from '../background-writer.ts'
+import { isDiskFull } from '../errors.ts'
 import { unpackPage } from './idle-producers.ts'
 import { ProducerEntry } from './producer-entry.ts'
 import type { ProducerState } from './producer-state.ts'
@@ -54,10 +55,16 @@ export function snapshotContents(disk: Disk, state: ProducerState): Buffer | Ste
   const parts = partsOf(state)
   return function* (path) {
     const header = new SnapshotHeader()
-    for (const part of parts()) {
-      withFile(disk, path, {}, file => file.write([part], header.fileBytes))
-      header.add(part)
-      yield fileFsync(disk, path)
+    try {
+      for (const part of parts()) {
+        withFile(disk, path, {}, file => file.write([part], header.fileBytes))
+        header.add(part)
+        yield fileFsync(disk, path)
+      }
+    } catch (error) {
+      // The next attempt starts again, and the other logs need the space meanwhile.
+      if (error instanceof DiskError && isDiskFull(error)) withFile(disk, path, {}, file => file.truncate(0))
+      throw error
     }
     withFile(disk, path, {}, file => file.write([header.encode()], 0))
   }

@@ -21,7 +21,6 @@ import { LostRanges } from '../lost-ranges.ts'
 import { findAborted, loadProducerState } from '../producer/producer-replay.ts'
 import { SnapshotFiles } from '../producer/producer-snapshot.ts'
 import { ProducerState } from '../producer/producer-state.ts'
-import { isSnapshotLarge } from '../producer/snapshot-format.ts'
 import type { Segment, SegmentContext } from '../segment/segment.ts'
 import { createSegment, deleteSegment, openSegment } from '../segment/segment-lifecycle.ts'
 import { classifyBadTail, isZeroUntil } from './bad-tail.ts'
@@ -140,10 +139,6 @@ function recoverSegments(options: RecoverOptions, names: readonly string[], segm
   snapshots.dropAbove(endOffset)
   const replay = { segments, snapshots, nowMs }
   const producers = loadProducerState(replay, endOffset)
-  const { baseOffset } = segments.at(-1) as Segment
-  // The process ended before a roll's large snapshot was committed. Retention relies on that snapshot.
-  if (isSnapshotLarge(producers) && segments.length > 1 && (snapshots.offsets[0] ?? -1) < baseOffset)
-    snapshots.save(baseOffset, loadProducerState(replay, baseOffset), baseOffset)
   if (active?.aborted === null) active.setAborted(findAborted(replay, active))
   const mayHaveRestoredSegments = lost.all.length > 0 || segments.some(segment => files.gaps.isReplaced(segment))
   recordHoles({ ...options, ...files }, segments, startOffset)
