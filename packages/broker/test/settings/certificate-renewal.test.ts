@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { ManualClock, tempDir } from '@streambus/testkit'
 import { expect, onTestFinished, test } from 'vitest'
+import { renewCertificates } from '../../src/server/secure-setup/certificates.ts'
 import { filesIn, makeFiles } from '../../src/server/secure-setup/index.ts'
 import { brokerWith, ON_FILES } from './configured-broker.ts'
 
@@ -51,7 +52,7 @@ test('a renewed CA still signs for clients that have the old one', async () => {
 })
 
 test('a wrong clock renews nothing, and a certificate from the future is replaced', async () => {
-  const { files, make, start, daysLeft } = await filesOfAge(10)
+  const { files, make, start, certificateIn, daysLeft } = await filesOfAge(10)
   const clock = new ManualClock(Date.now())
   await start(clock)
   clock.jumpWall(700 * DAY_MS)
@@ -60,7 +61,21 @@ test('a wrong clock renews nothing, and a certificate from the future is replace
   clock.jumpWall(-700 * DAY_MS)
   await make(-700, true)
   clock.advance(61_000)
-  expect(daysLeft(files.broker)).toBe(825)
+  expect(Date.parse(certificateIn(files.broker).validFrom)).toBeLessThan(clock.wallMs())
+})
+
+test('a clock that is far behind does not shorten a certificate', async () => {
+  const { files, make, daysLeft } = await filesOfAge(1_000)
+  await make(10, true)
+  const wallMs = Date.now() - 900 * DAY_MS
+  renewCertificates(files, { wallMs, trustedMs: wallMs })
+  expect(daysLeft(files.broker)).toBeGreaterThanOrEqual(815)
+})
+
+test('a rarely used broker renews its certificate although its retention clock is a year behind', async () => {
+  const { files, daysLeft } = await filesOfAge(600)
+  const time = { wallMs: Date.now(), trustedMs: Date.now() - 365 * DAY_MS }
+  expect([renewCertificates(files, time).length, daysLeft(files.broker)]).toEqual([1, 825 - 365])
 })
 
 test.each([826, 3_651])('after %i days, startup fails with the command that renews the certificates', async days => {

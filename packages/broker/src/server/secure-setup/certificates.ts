@@ -13,8 +13,9 @@ const CERTIFICATES = new RegExp(FIRST_CERTIFICATE, 'g')
 const CA_NAME = 'StreamBus CA'
 const CA_VALIDITY_DAYS = 3_650
 const SERVER_VALIDITY_DAYS = 825
-/** A certificate is renewed in the last third of its validity, which a rarely used broker does not miss. */
+/** A certificate is renewed in the last third of its validity. */
 const RENEWAL_FRACTION = 1 / 3
+const EXTENSION_DAYS_MIN = 30
 
 /** Returns the names of the files written. */
 export function createCa(files: SecureFiles, fromMs: number): string[] {
@@ -41,10 +42,14 @@ export function extendCa(files: SecureFiles, nowMs: number): boolean {
 }
 
 /** Keeps the host names and the chain of an existing certificate. Returns the name of the file. */
-export function issueBrokerCertificate(files: SecureFiles, newHosts: readonly string[], fromMs: number): string {
+export function issueBrokerCertificate(
+  files: SecureFiles,
+  newHosts: readonly string[],
+  { fromMs, days = SERVER_VALIDITY_DAYS }: { readonly fromMs: number; readonly days?: number }
+): string {
   const hosts = [...new Set([...certificateHosts(files.broker), ...newHosts])]
   const [authority, commonName] = [authorityOf(files), hosts[0] ?? 'broker']
-  const serverCert = makeCertificate({ commonName, authority, hosts, fromMs, days: SERVER_VALIDITY_DAYS })
+  const serverCert = makeCertificate({ commonName, authority, hosts, fromMs, days })
   const [, ...chain] =
     (fs.existsSync(files.broker) ? fs.readFileSync(files.broker, 'utf8') : '').match(CERTIFICATES) ?? []
   writeSecureFile(files.broker, serverCert.key + serverCert.certificate + chain.map(pem => `${pem}\n`).join(''))
@@ -85,7 +90,10 @@ export interface Renewal {
   readonly previousExpiry: string
 }
 
-/** Renews the certificates that are due at `trustedMs`, or are not valid yet at `wallMs`. Throws filesystem errors. */
+/**
+ * Renews the certificates that are due, or not valid yet. A new one starts at `trustedMs`, because `wallMs` may be
+ * wrong, and never expires sooner than the old one. Throws filesystem errors.
+ */
 export function renewCertificates(files: SecureFiles, time: { wallMs: number; trustedMs: number }): Renewal[] {
   const [ca, certificate] = [certificateIn(files.authority), generatedCertificates(files).get(files.broker)]
   if (ca === null) return []
@@ -96,8 +104,11 @@ export function renewCertificates(files: SecureFiles, time: { wallMs: number; tr
   if (certificate === undefined) return renewals
   // It was issued while the clock was ahead, unless the clock is now behind even the CA.
   const isEarly = Date.parse(ca.validFrom) < wallMs && wallMs < Date.parse(certificate.validFrom)
-  if (isEarly || isDue(certificate, SERVER_VALIDITY_DAYS, trustedMs)) {
-    issueBrokerCertificate(files, [], trustedMs)
+  const remainingDays = (Date.parse(certificate.validTo) - trustedMs) / DAY_MS
+  // On a rarely used broker, `trustedMs` is months behind, so the wall clock decides when a renewal is due.
+  const isWorthwhile = remainingDays < SERVER_VALIDITY_DAYS - EXTENSION_DAYS_MIN
+  if (isEarly || (isWorthwhile && isDue(certificate, SERVER_VALIDITY_DAYS, wallMs))) {
+    issueBrokerCertificate(files, [], { fromMs: trustedMs, days: Math.max(SERVER_VALIDITY_DAYS, remainingDays) })
     renewals.push({ file: files.broker, previousExpiry: certificate.validTo })
   }
   return renewals

@@ -46,7 +46,7 @@ export async function makeFiles(options: SecureFilesOptions): Promise<readonly s
   const exists = (file: string): boolean => fs.existsSync(file)
   if (!exists(files.authority)) writtenFiles.push(...createCa(files, fromMs))
   if (isRenewal && extendCa(files, fromMs)) writtenFiles.push(path.basename(files.authority))
-  if (!exists(files.broker) || isRenewal) writtenFiles.push(issueBrokerCertificate(files, hosts, fromMs))
+  if (!exists(files.broker) || isRenewal) writtenFiles.push(issueBrokerCertificate(files, hosts, { fromMs }))
   // An operator may delete the users file once the cluster has stored its users. Do not generate a new password then,
   // because it would overwrite the only copy of the valid password.
   const hasAdmin = exists(files.users) || (exists(files.password) && exists(files.token))
