@@ -51,6 +51,8 @@ export class ClusterClock implements Clock {
   #retentionOffsetMs = Number.POSITIVE_INFINITY
   /** The local monotonic time at which `uptimeMs` was 0. */
   #upSinceMs: number
+  /** The cluster's wall time minus the monotonic time at the last poll. */
+  #lastOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
   #task: PeriodicTask | null = null
   #isStopped = false
@@ -112,7 +114,10 @@ export class ClusterClock implements Clock {
     return ms > limitMs + SKEW_MS_MAX ? Math.floor(limitMs) : ms
   }
 
-  /** For how long at least one broker has been up. Brokers pass it on, so it outlasts the replacement of them all. */
+  /**
+   * For how long at least one broker has been up, and the cluster's time has not jumped forward. Brokers pass it on, so
+   * it outlasts the replacement of them all.
+   */
   uptimeMs(): number {
     return this.monotonicMs() - this.#upSinceMs
   }
@@ -129,6 +134,9 @@ export class ClusterClock implements Clock {
     const peerIds = this.#options.others()
     for (const id of this.#clockOffsets.keys()) if (!peerIds.includes(id)) this.#clockOffsets.delete(id)
     this.#computeBounds(peerIds)
+    const offsetMs = this.wallMs() - this.monotonicMs()
+    if (offsetMs > this.#lastOffsetMs + SKEW_MS_MAX) this.#upSinceMs = this.monotonicMs()
+    this.#lastOffsetMs = offsetMs
     await Promise.any(peerIds.map(id => this.#pollPeer(id))).catch(() => {})
   }
 

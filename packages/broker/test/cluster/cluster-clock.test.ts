@@ -46,6 +46,15 @@ describe('the cluster time', () => {
     expect(clock.uptimeMs()).toBe(3e6 + 2_000)
   })
 
+  test('the uptime restarts when clocks that were behind are corrected, so that new offsets do not look old', async () => {
+    const { clock, aheads, own, pass } = await withPeerClocks([-HOUR_MS, -HOUR_MS], -HOUR_MS)
+    await pass(20_000)
+    own.ahead = 0
+    aheads.set(2, 0).set(3, 0)
+    await pass(30_000)
+    expect(clock.uptimeMs()).toBeLessThanOrEqual(30_000)
+  })
+
   test.each([
     ['alone: its own', [], HOUR_MS, [HOUR_MS, HOUR_MS]],
     ['of two the earlier one, for what is deleted', [0], HOUR_MS, [HOUR_MS, 0]],
