@@ -1,7 +1,7 @@
 // Limits the ids that clients create, and that brokers keep for days: producer ids, group ids and transactional ids.
 import type { Clock } from '@streambus/base'
 import type { ConfigValues } from '../config/schema.ts'
-import { CoordinatorError } from '../rpc/coordinator-error.ts'
+import { DelayedRejection } from '../rpc/coordinator-error.ts'
 import { TokenBuckets } from '../security/quota/token-buckets.ts'
 
 /** The default limit allows one id for this many bytes of heap, which is a group with about a hundred offsets. */
@@ -48,6 +48,6 @@ export class IdLimits {
     const message = `${problem}, or raise ${setting}`
     this.#options.onRejected(setting, message)
     // Java's idempotent producer cannot handle COORDINATOR_NOT_AVAILABLE, because it has no coordinator to find.
-    throw new CoordinatorError('COORDINATOR_LOAD_IN_PROGRESS', message)
+    throw new DelayedRejection('COORDINATOR_LOAD_IN_PROGRESS', message)
   }
 }

@@ -10,3 +10,8 @@ export class CoordinatorError extends Error {
     this.errorName = errorName
   }
 }
+
+/** A coordinator responds with it only after a delay, because Java's consumers repeat a rejected join at once. */
+export class DelayedRejection extends CoordinatorError {
+  static readonly DELAY_MS = 250
+}

@@ -83,7 +83,7 @@ test('producer.id.count.max makes further producers wait', async () => {
 })
 
 test('coordinator.id.count.max rejects only new groups and transactional ids', async () => {
-  const { client, send } = await brokerWith({ 'coordinator.id.count.max': 1 })
+  const { client, clock, send, whileTimePasses } = await brokerWith({ 'coordinator.id.count.max': 1 })
   await commitOffsets(client, 'g', OFFSETS)
   await client.retry(() => initProducerId(client, 'x'))
   const errorsOf = async (groupId: string, transactionalId: string) => {
@@ -100,7 +100,9 @@ test('coordinator.id.count.max rejects only new groups and transactional ids', a
       await send(protocol.shareGroupHeartbeatApi, member)
     ].map(errorOf)
   }
-  expect(new Set(await errorsOf('h', 'y'))).toEqual(new Set(['COORDINATOR_LOAD_IN_PROGRESS']))
+  const startMs = clock.monotonicMs()
+  expect(new Set(await whileTimePasses(errorsOf('h', 'y')))).toEqual(new Set(['COORDINATOR_LOAD_IN_PROGRESS']))
+  expect(clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(5 * 250)
   expect(await errorsOf('g', 'x')).not.toContain('COORDINATOR_LOAD_IN_PROGRESS')
 })
 

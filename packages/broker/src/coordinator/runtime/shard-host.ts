@@ -1,11 +1,12 @@
 // Connects a coordinator shard to its partition: loads its state, writes its records and sends its responses.
 import { AssertionError, ageMs, assert, type Clock, DiskError, skippedMs } from '@streambus/base'
+import { sleep } from '@streambus/base/scheduling'
 import type { ErrorName } from '@streambus/protocol'
 import { type EndMarker, RecordBatchBuilder } from '@streambus/protocol/records'
 import { AppendError, SegmentOffline } from '@streambus/storage-log'
 import type { Leadership } from '../../replica/leadership.ts'
 import type { RetentionClock } from '../../replica/retention-clock.ts'
-import { CoordinatorError } from '../../rpc/coordinator-error.ts'
+import { CoordinatorError, DelayedRejection } from '../../rpc/coordinator-error.ts'
 import { DeferredResponses } from './deferred-responses.ts'
 import { replayLog } from './replay-log.ts'
 import {
@@ -172,6 +173,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       // An error reveals state too, such as an abort that a failover can still lose.
       if (error instanceof CoordinatorError && !REDISCOVERY_ERRORS.has(error.errorName))
         await this.#respond(respondIfLeader(undefined))
+      if (error instanceof DelayedRejection) await sleep(this.#options.clock, DelayedRejection.DELAY_MS)
       throw error
     }
   }
