@@ -349,12 +349,13 @@ export class LogLayout {
     return aborted
   }
 
-  /** Makes the last roll pending again if the log was closed before its large snapshot was committed. */
+  /** Adds a pending roll if the log was closed before the large snapshot of its last roll was committed. */
   #resumeRoll(): void {
     const { epochs, snapshots } = this
-    const [oldSegment, { baseOffset }] = [this.segments.all.at(-2), this.active]
-    if (oldSegment === undefined || (snapshots.offsets[0] ?? -1) >= baseOffset || !isSnapshotLarge(this.producers))
-      return
+    const { baseOffset } = this.active
+    // All segments after the newest snapshot must stay.
+    const oldSegment = this.segments.all.find(({ endOffset }) => endOffset > (snapshots.offsets[0] ?? -1))
+    if (oldSegment === undefined || oldSegment === this.active || !isSnapshotLarge(this.producers)) return
     const producers = loadProducerState(this.#replayOptions(this.#options.clock.wallMs()), baseOffset)
     function* commitSnapshot(): FsyncWork {
       yield* snapshots.prepare(baseOffset, producers, baseOffset)()

@@ -35,7 +35,7 @@ export class LogRolls {
   constructor(layout: LogLayout, options: LogRollsOptions) {
     this.#layout = layout
     this.#options = options
-    this.#startNext()
+    if (layout.pendingRolls.length > 0) this.#startAfter(0)
   }
 
   /** Whether a failed roll keeps new records from becoming durable. */
@@ -134,8 +134,12 @@ export class LogRolls {
     this.#hasFailed = true
     this.#wakeWaiters()
     if (!isResourceExhausted(error)) return this.#options.onFatal(error)
+    this.#startAfter(RETRY_MS)
+  }
+
+  #startAfter(delayMs: number): void {
     this.#retryTimer?.cancel()
-    if (this.#options.queue !== null) this.#retryTimer = this.#options.clock.after(RETRY_MS, () => this.#startNext())
+    if (this.#options.queue !== null) this.#retryTimer = this.#options.clock.after(delayMs, () => this.#startNext())
   }
 
   #wakeWaiters(): void {

@@ -4,6 +4,7 @@ import type { EpochCache } from '../epoch-cache.ts'
 import { logFileName, pendingSegmentName } from '../file-names.ts'
 import type { SnapshotFiles } from '../producer/producer-snapshot.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
+import { isSnapshotLarge } from '../producer/snapshot-format.ts'
 import { completeRoll } from '../segment/pending-roll.ts'
 import type { Segment, SegmentContext } from '../segment/segment.ts'
 
@@ -40,7 +41,15 @@ export function completeInterruptedRolls<RecoveredLog extends RollableLog>(
       oldSegment.markUnsynced()
       const commitSnapshot = snapshots.prepare(baseOffset, producers, oldSegment.baseOffset)
       const renameNewSegment = (): void => disk.rename(path, `${directory}/${logFileName(baseOffset, 'log')}`)
-      runBlocking(completeRoll({ oldSegment, epochs, commitSnapshot, isSnapshotLarge: false, renameNewSegment }))
+      runBlocking(
+        completeRoll({
+          oldSegment,
+          epochs,
+          commitSnapshot,
+          isSnapshotLarge: isSnapshotLarge(producers),
+          renameNewSegment
+        })
+      )
     } finally {
       for (const segment of segments) segment.closeFile()
     }
