@@ -147,16 +147,16 @@ export const COORDINATOR_MUTANTS: readonly NamedMutant[] = [
     name: 'the offsets of an aborted transaction take effect',
     file: 'coordinator/group/offsets/pending-offsets.ts',
     within: 'end',
-    text: '!isCommit',
-    replacement: 'false'
+    text: 'isCommit &&',
+    replacement: ''
   },
   {
     id: 'g19',
     name: 'the offsets of a committed transaction are dropped',
     file: 'coordinator/group/offsets/pending-offsets.ts',
     within: 'end',
-    text: '!isCommit || this.#isSuperseded(key, order)',
-    replacement: 'true'
+    text: 'isCommit && !this.#isSuperseded(key, order)',
+    replacement: 'false'
   },
   {
     id: 'g20',

@@ -9,11 +9,18 @@ interface PendingOffset {
   readonly order: number
 }
 
+interface PendingKey {
+  /** How many open transactions have an offset for the key. At least one. */
+  pendingCount: number
+  /** The `order` of the last commit or deletion that was applied meanwhile. */
+  appliedOrder: number
+}
+
 /** Offsets of transactions that have not ended, by producer and then by group, topic and partition. */
 export class PendingOffsets {
   readonly #offsetsByProducer = new Map<number, Map<string, PendingOffset>>()
-  /** By group, topic and partition: the `order` of the last commit or deletion applied while transactions were open. */
-  readonly #appliedOrderByKey = new Map<string, number>()
+  /** By group, topic and partition. */
+  readonly #keys = new Map<string, PendingKey>()
   readonly #countByGroup = new Map<string, number>()
   #order = 0
 
@@ -21,13 +28,18 @@ export class PendingOffsets {
     let pendingOffsets = this.#offsetsByProducer.get(producerId)
     if (pendingOffsets === undefined) this.#offsetsByProducer.set(producerId, (pendingOffsets = new Map()))
     const key = keyOf(record)
-    if (!pendingOffsets.has(key)) this.#count(record.groupId, 1)
+    if (!pendingOffsets.has(key)) {
+      const { pendingCount = 0, appliedOrder = 0 } = this.#keys.get(key) ?? {}
+      this.#keys.set(key, { pendingCount: pendingCount + 1, appliedOrder })
+      this.#count(record.groupId, 1)
+    }
     pendingOffsets.set(key, { record, order: ++this.#order })
   }
 
   /** Records a non-transactional commit or a deletion, which supersedes earlier pending offsets of its partition. */
   supersede(record: OffsetRecord): void {
-    if (this.#offsetsByProducer.size > 0) this.#appliedOrderByKey.set(keyOf(record), ++this.#order)
+    const pendingKey = this.#keys.size === 0 ? undefined : this.#keys.get(keyOf(record))
+    if (pendingKey !== undefined) pendingKey.appliedOrder = ++this.#order
   }
 
   /** Ends the producer's transaction. Returns the offsets that take effect now, in order. */
@@ -38,11 +50,13 @@ export class PendingOffsets {
     const records: OffsetRecord[] = []
     for (const [key, { record, order }] of pendingOffsets) {
       this.#count(record.groupId, -1)
-      if (!isCommit || this.#isSuperseded(key, order)) continue
-      this.#appliedOrderByKey.set(key, order)
-      records.push(record)
+      const pendingKey = this.#keys.get(key) as PendingKey
+      if (isCommit && !this.#isSuperseded(key, order)) {
+        pendingKey.appliedOrder = order
+        records.push(record)
+      }
+      if (--pendingKey.pendingCount === 0) this.#keys.delete(key)
     }
-    if (this.#offsetsByProducer.size === 0) this.#appliedOrderByKey.clear()
     return records
   }
 
@@ -54,10 +68,7 @@ export class PendingOffsets {
   }
 
   has(groupId: string, topic: string, partition: number): boolean {
-    if (this.#offsetsByProducer.size === 0) return false
-    const key = keyOf({ groupId, topic, partition })
-    for (const pendingOffsets of this.#offsetsByProducer.values()) if (pendingOffsets.has(key)) return true
-    return false
+    return this.#keys.size > 0 && this.#keys.has(keyOf({ groupId, topic, partition }))
   }
 
   hasAny(groupId: string): boolean {
@@ -71,7 +82,7 @@ export class PendingOffsets {
   }
 
   #isSuperseded(key: string, order: number): boolean {
-    return order < (this.#appliedOrderByKey.get(key) ?? 0)
+    return order < (this.#keys.get(key) as PendingKey).appliedOrder
   }
 }
 
