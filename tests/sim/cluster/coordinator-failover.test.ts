@@ -56,9 +56,9 @@ test('a coordinator rejects no commit because of an abort that the next failover
     await initProducerId(cluster.session(), 'setup')
     // The script must neither kill the controller nor cut a link to it.
     const [first = 0, second = 0, third = 0, other = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
-    const state = { topic: cluster.image.topicByName('__transaction_state')!, index: 0 }
-    await cluster.admin.reassign(state, [first, second, third])
-    await cluster.until(() => (cluster.partition(state)?.leader === first ? null : 'the leader has not moved'))
+    const stateLog = { topic: cluster.image.topicByName('__transaction_state')!, index: 0 }
+    await cluster.admin.reassign(stateLog, [first, second, third])
+    await cluster.until(() => (cluster.partition(stateLog)?.leader === first ? null : 'the leader has not moved'))
     await cluster.healed()
     const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
     await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)

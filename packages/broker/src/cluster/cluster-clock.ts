@@ -147,7 +147,9 @@ export class ClusterClock implements Clock {
     const roundTripMs = this.monotonicMs() - sentMs
     if (wallMs === null || roundTripMs > RESPONSE_TIMEOUT_MS || this.#isStopped)
       throw new Error('the broker did not report its time')
-    if (!this.#clockOffsets.has(id)) void this.#adoptUptime(id)
+    // A peer whose clock is behind has not seen the jump yet that will restart its uptime.
+    const isSkewed = Math.abs(wallMs - this.#options.clock.wallMs()) > SKEW_MS_MAX
+    if (!this.#clockOffsets.has(id) && !isSkewed) void this.#adoptUptime(id)
     this.#clockOffsets.set(id, wallMs - sentMs - roundTripMs / 2)
     this.#computeBounds(others())
   }

@@ -40,8 +40,8 @@ async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
 }
 
 describe('the cluster time', () => {
-  test('a new broker continues the longest uptime of its peers', async () => {
-    const { clock, pass } = await withPeerClocks([0, 0])
+  test('a new broker continues the longest uptime of its peers that have the same time', async () => {
+    const { clock, pass } = await withPeerClocks([0, 0, -HOUR_MS])
     await pass(2_000)
     expect(clock.uptimeMs()).toBe(3e6 + 2_000)
   })
