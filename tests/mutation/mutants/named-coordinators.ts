@@ -147,8 +147,8 @@ export const COORDINATOR_MUTANTS: readonly NamedMutant[] = [
     name: 'the offsets of an aborted transaction take effect',
     file: 'coordinator/group/offsets/pending-offsets.ts',
     within: 'end',
-    text: 'isCommit &&',
-    replacement: ''
+    text: 'isCommit && !this.#isSuperseded(key, order)',
+    replacement: '!this.#isSuperseded(key, order)'
   },
   {
     id: 'g19',

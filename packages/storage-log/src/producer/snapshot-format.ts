@@ -1,5 +1,5 @@
 // Encodes and decodes `.snapshot` files, which hold the state of idempotent and transactional producers.
-import { crc32c, type Disk, DiskError, fileFsync, scaledBytes, shiftCrc32c, withFile } from '@streambus/base'
+import { crc32c, type Disk, DiskError, fileFsync, fsyncOf, scaledBytes, shiftCrc32c, withFile } from '@streambus/base'
 import type { SteppedWrite } from '../background-writer.ts'
 import { isDiskFull } from '../errors.ts'
 import { unpackPage } from './idle-producers.ts'
@@ -21,8 +21,9 @@ const TRANSACTION_AT = 38
 export const ENTRY_BYTES = 46
 /** A record timestamp that is this close to the time of the write stands in for that time. */
 const TIMESTAMP_TOLERANCE_MS = 1_000
-/** How many bytes of idle producers are encoded in one turn of the event loop. */
-const STEP_BYTES = 2 * 1024 * 1024
+const SMALL_SNAPSHOT_BYTES_MAX = 2 * 1024 * 1024
+/** How many bytes of idle producers are encoded in one turn of the event loop. A write waits for several such turns. */
+const STEP_BYTES = 256 * 1024
 
 /**
  * File `<offset>.snapshot`: the producers as of all records below that offset, in Kafka's format, big-endian:
@@ -43,7 +44,7 @@ export function encodeSnapshot(state: ProducerState): Buffer {
 }
 
 export function isSnapshotLarge(state: ProducerState): boolean {
-  return state.size * ENTRY_BYTES > scaledBytes(STEP_BYTES)
+  return state.size * ENTRY_BYTES > scaledBytes(SMALL_SNAPSHOT_BYTES_MAX)
 }
 
 /**
@@ -59,7 +60,8 @@ export function snapshotContents(disk: Disk, state: ProducerState): Buffer | Ste
       for (const part of parts()) {
         withFile(disk, path, {}, file => file.write([part], header.fileBytes))
         header.add(part)
-        yield fileFsync(disk, path)
+        // A caller that blocks needs only its own last fsync.
+        yield fsyncOf({ sync: done => fileFsync(disk, path).start(done), syncNow() {} })
       }
     } catch (error) {
       // The next attempt starts again, and the other logs need the space meanwhile.
