@@ -1,6 +1,7 @@
 // What each folder of source files is for. `npm run map` prints it above the files; folders of tests need no line.
 export const FOLDERS: Readonly<Record<string, string>> = {
   bench: 'Benchmarks; RESULTS.md has the results and methods',
+  'bench/ageing': 'A million producer ids, and a week of offset commits',
   'bench/beside': 'Latency of a small client while large requests run',
   'bench/console': 'Console performance in a real browser',
   'bench/groups': 'Consumer groups',
@@ -230,6 +231,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/monitoring/alerts': "Alerts and runbooks, checked with and without Prometheus' own tools",
   'tests/clients/applications': "KafkaJS applications with planted bugs, which the testkit's chaos must find",
   'tests/campaigns': 'Runs all long tests within a time budget',
+  'tests/stress/ageing': 'A year of real brokers with moving clocks',
   'tests/stress/chaos': 'Many misbehaving clients at once',
   'tests/stress/compaction': 'Many compaction rounds in one broker process',
   'tests/faults/remote': 'Tiered storage and restore on the file store, or on MinIO',

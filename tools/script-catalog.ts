@@ -58,6 +58,11 @@ const LONG_TESTS: readonly Script[] = [
     'tests/stress/soak/main.ts',
     'three brokers under load for an hour: flat memory, no election or ISR change'
   ),
+  script(
+    'ageing',
+    'tests/stress/ageing/main.ts',
+    'a year with moving clocks: memory, files and restart times level off'
+  ),
   script('crash', 'packages/storage-log/test/crash/main.ts', 'simulated power loss at every write and fsync of a log'),
   script('model', 'packages/storage-log/test/model/main.ts', 'a log against an in-memory model'),
   script('planted', 'tests/mutation/mutants/main.ts --planted', 'the mutants that name a test, which must kill them'),
@@ -165,6 +170,7 @@ const BENCHMARKS: readonly Script[] = [
   script('recovery', 'bench/recovery/main.ts', 'topic restore from MinIO, and undelete'),
   script('remote', 'bench/remote/main.ts', 'tiered storage and the continuous backup, on MinIO'),
   script('transactions', 'bench/transactions/main.ts', 'many transactional ids and open transactions'),
+  script('ageing', 'bench/ageing/main.ts', 'a million producer ids, and a failover after a week of offset commits'),
   script('storage', 'bench/storage/main.ts', 'the storage engine, against plain file operations'),
   script('clients', 'bench/overhead/clients.ts', 'the CPU and memory cost of client accounting'),
   script('overhead', 'bench/overhead/main.ts', 'the CPU cost of metrics'),

@@ -119,6 +119,12 @@ const TIMED: readonly Campaign[] = [
   { name: 'chaos', seconds: 40, smoke: '--seconds 1' },
   // A shorter run has too few samples to find the heap's minimum.
   { name: 'soak', args: '--minutes SIZE', seconds: 650, size: [10, 1], smoke: '--minutes 0.2 --rate 500 --brief' },
+  {
+    name: 'ageing',
+    seconds: 3_000,
+    smoke: '--days 1 --step-ms 0 --only company',
+    inputs: ['tests/stress/ageing', ...sources('broker', 'storage-log', 'raft', 'metrics')]
+  },
   { name: 'failover-many', args: '--times 1', seconds: 90, smoke: '--times 1 --partitions 6' },
   ...Object.entries(FAULTS).map(([fault, needs]): Campaign => {
     return { name: `failover --how ${fault}`, args: TIMES, seconds: 40, size: [2, 6], needs: [...CLIENTS, ...needs] }

@@ -18,15 +18,23 @@ export interface CampaignClusterOptions extends ClusterOptions {
   /** Gets each broker's log file and, unless `dataDir` is set, its data directory. Both are named by node id. */
   readonly directory: string
   readonly cleanup: Cleanup
+  /** Applies to the process of every broker. */
+  readonly process?: {
+    readonly nodeArguments: readonly string[]
+    readonly environment: Readonly<Record<string, string>>
+  }
 }
 
 export async function startCampaignCluster(count: number, options: CampaignClusterOptions): Promise<TestCluster> {
-  const { directory, cleanup, ...overrides } = options
+  const { directory, cleanup, process: processOptions, ...overrides } = options
   fs.mkdirSync(directory, { recursive: true })
   const cluster = await startCluster(count, {
     dataDir: directory,
-    hasFullJoinList: true,
-    own: nodeId => ({ onOutput: text => fs.appendFileSync(path.join(directory, `${nodeId}.log`), text) }),
+    hasFullJoinList: count > 1,
+    own: nodeId => ({
+      ...processOptions,
+      onOutput: text => fs.appendFileSync(path.join(directory, `${nodeId}.log`), text)
+    }),
     ...overrides
   })
   cleanup.add('brokers', () => cluster.kill())
