@@ -12,6 +12,8 @@ const ALLOWANCES: Readonly<Record<string, number>> = {
   '.history size, KiB': 2_048,
   // The Raft log varies by a segment of 2 MiB.
   '__cluster_metadata size, KiB': 1_024,
+  // Each arena of glibc's allocator stays at its peak size, and those peaks rise ever more slowly for months.
+  'RSS, MiB': 48,
   MiB: 0.5,
   KiB: 256,
   ms: 50,
