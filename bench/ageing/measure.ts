@@ -12,7 +12,7 @@ import { type Figures, record } from '../figures.ts'
 
 export interface Sizes {
   readonly producers: number
-  /** Of each group. */
+  /** The number of offset commits that each group makes. */
   readonly commits: number
   /** How long each phase lasts after its work, so that the brokers' periodic tasks fall into it. */
   readonly settleMs: number

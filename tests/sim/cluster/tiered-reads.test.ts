@@ -241,6 +241,7 @@ test('a leader that has only the tail knows the offsets and epochs of the remote
     await orders.write('bc')
     await cluster.stop('graceful', 3)
     await orders.write('def')
+    // The last record alone must have the largest timestamp.
     await cluster.sleep(1)
     await orders.write('g')
     const epoch = cluster.partition(orders)?.leaderEpoch

@@ -49,7 +49,7 @@ function withLength(bytes: Buffer): Buffer[] {
   return [length, bytes]
 }
 
-/** Throws DecodeError or RangeError unless all of them belong to section `id`. */
+/** Throws DecodeError or RangeError unless all records belong to section `id`. */
 export function decodeSection(id: SectionId, bytes: Buffer): QueueRecord[] {
   const records: QueueRecord[] = []
   for (const reader = new WireReader(bytes); reader.remaining > 0; ) {

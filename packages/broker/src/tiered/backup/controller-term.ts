@@ -24,7 +24,7 @@ export interface ControllerTerm extends VerifiedStore {
   readonly image: MetadataImage
   /** A clock with the cluster's wall time. */
   readonly clock: Clock
-  /** The age of a wall time, without this broker's downtime. */
+  /** The age of a wall time, without the cluster's downtime. */
   readonly runningMsSince: (wallMs: number) => number
   readonly prng: Prng
   readonly reporter: RemoteReporter
