@@ -20,7 +20,7 @@ export interface ClusterClockOptions {
   readonly others: () => readonly number[]
   /** Fetches a broker's wall clock time; null if the broker does not respond, or its release lacks the RPC. */
   readonly fetchWallClock: (brokerId: number) => Promise<number | null>
-  /** Like `fetchWallClock`, for a broker's `uptimeMs`. */
+  /** Like `fetchWallClock`, for a broker's `uptimeForPeerMs`. */
   readonly fetchUptime: (brokerId: number) => Promise<number | null>
   /** Called when skew begins, with how far the local clock is ahead of the cluster's, and with 0 when it ends. */
   readonly onClockSkew: (aheadMs: number) => void
@@ -51,7 +51,7 @@ export class ClusterClock implements Clock {
   #retentionOffsetMs = Number.POSITIVE_INFINITY
   /** The local monotonic time at which `uptimeMs` was 0. */
   #upSinceMs: number
-  /** The cluster's wall time minus the monotonic time at the last poll. */
+  /** The time for retention minus the monotonic time, at the last check for a jump. */
   #lastOffsetMs = Number.POSITIVE_INFINITY
   #hasSkew = false
   #task: PeriodicTask | null = null
@@ -119,7 +119,20 @@ export class ClusterClock implements Clock {
    * it outlasts the replacement of them all.
    */
   uptimeMs(): number {
+    this.#restartUptimeAfterJump()
     return this.monotonicMs() - this.#upSinceMs
+  }
+
+  /** The uptime for a peer, which compares only local clocks. It does not apply to a local clock that is overruled. */
+  uptimeForPeerMs(): number {
+    const localMs = this.#options.clock.wallMs()
+    return this.retentionTimeMs(localMs) === localMs ? this.uptimeMs() : 0
+  }
+
+  #restartUptimeAfterJump(): void {
+    const offsetMs = this.retentionTimeMs(this.#options.clock.wallMs()) - this.monotonicMs()
+    if (offsetMs > this.#lastOffsetMs + SKEW_MS_MAX) this.#upSinceMs = this.monotonicMs()
+    this.#lastOffsetMs = offsetMs
   }
 
   #correctSkew(ms: number): number {
@@ -134,9 +147,7 @@ export class ClusterClock implements Clock {
     const peerIds = this.#options.others()
     for (const id of this.#clockOffsets.keys()) if (!peerIds.includes(id)) this.#clockOffsets.delete(id)
     this.#computeBounds(peerIds)
-    const offsetMs = this.wallMs() - this.monotonicMs()
-    if (offsetMs > this.#lastOffsetMs + SKEW_MS_MAX) this.#upSinceMs = this.monotonicMs()
-    this.#lastOffsetMs = offsetMs
+    this.#restartUptimeAfterJump()
     await Promise.any(peerIds.map(id => this.#pollPeer(id))).catch(() => {})
   }
 

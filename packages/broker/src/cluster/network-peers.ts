@@ -118,7 +118,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   #components: Components | null = null
   readonly #services = new Map<RpcName, (...args: never[]) => Promise<unknown>>([
     ['wallClock', async () => this.#options.clock.wallMs()],
-    ['clusterUptime', async () => this.uptimeMs()],
+    ['clusterUptime', async () => this.clock.uptimeForPeerMs()],
     ['describeLogs', this.#describeLogs.bind(this)]
   ])
   #beforeRetry = (): void => {}

@@ -40,6 +40,24 @@ async function withPeerClocks(others: readonly (number | null)[], ownMs = 0) {
 }
 
 describe('the cluster time', () => {
+  test('the uptime restarts when the only peer corrects a clock that was behind', async () => {
+    const { clock, aheads, pass } = await withPeerClocks([-HOUR_MS])
+    await pass(60_000)
+    aheads.set(2, 0)
+    await pass(20_000)
+    expect(clock.uptimeMs()).toBeLessThan(20_000)
+  })
+
+  test('a peer gets no uptime that began before the jump of the local clock', async () => {
+    for (const peers of [[], [0, 0]]) {
+      const { clock, own, pass } = await withPeerClocks(peers)
+      await pass(60_000)
+      expect(clock.uptimeForPeerMs()).toBeGreaterThanOrEqual(60_000)
+      own.ahead = HOUR_MS
+      expect(clock.uptimeForPeerMs()).toBe(0)
+    }
+  })
+
   test('a new broker continues the longest uptime of its peers that have the same time', async () => {
     const { clock, pass } = await withPeerClocks([0, 0, -HOUR_MS])
     await pass(2_000)
