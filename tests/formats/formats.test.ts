@@ -32,6 +32,7 @@ const FIRST_WITH_SHARE_GROUPS = 6
 const FIRST_WITH_DELETED_TOPIC = 8
 const FIRST_WITH_REMINDERS = 8
 const FIRST_WITH_REPORTS = 11
+const FIRST_WITH_RUNNING_TIME = 13
 
 const written = formatNumbers().flatMap(format =>
   fs.readdirSync(unpack(format, GOLDEN)).map(end => path.join(String(format), end))
@@ -55,6 +56,9 @@ test.each(written)('what format %s has stored opens whole, and writing goes on',
     expect(sent).toMatchObject({ partitions: [{ firstOffset: LAST_BATCH + 3 }] })
     if (Number(path.dirname(place)) >= FIRST_WITH_SHARE_GROUPS) await expectJobs(broker, { isRecent: false })
     if (Number(path.dirname(place)) >= FIRST_WITH_DELETED_TOPIC) await expectUndelete(broker.bootstrap)
+    await broker.stop()
+    if (Number(path.dirname(place)) >= FIRST_WITH_RUNNING_TIME && place.endsWith('stopped'))
+      expect(runningMsIn(directory.path)).toBeGreaterThan(runningMsIn(path.join(GOLDEN, place, 'disk')))
   } finally {
     await broker.stop()
     directory.remove()
@@ -107,6 +111,10 @@ async function expectUndelete(bootstrap: string): Promise<void> {
 
 function seenIn(place: string): ClientView {
   return JSON.parse(fs.readFileSync(path.join(GOLDEN, place, 'seen.json'), 'utf8')) as ClientView
+}
+
+function runningMsIn(dataDir: string): number {
+  return Number(fs.readFileSync(path.join(dataDir, 'retention-clock-checkpoint'), 'utf8').split('\n')[2])
 }
 
 function hasStore(place: string): boolean {

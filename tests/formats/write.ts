@@ -54,7 +54,7 @@ for (const end of ['stopped', 'killed', 'power-cut'] as const) {
   await worker.destroy()
   if (end === 'power-cut') loseTails(dataDir)
   // A fixture needs neither lock files nor the ballast, a megabyte of reserved space that each start recreates.
-  for (const name of fs.readdirSync(dataDir)) if (/lock|ballast/.test(name)) fs.rmSync(path.join(dataDir, name))
+  for (const name of fs.readdirSync(dataDir)) if (/\block|ballast/.test(name)) fs.rmSync(path.join(dataDir, name))
 }
 if (format !== undefined) pack(Number(format), target)
 
