@@ -222,5 +222,23 @@ export const COORDINATOR_MUTANTS: readonly NamedMutant[] = [
     within: 'deletionRecords',
     text: 'offsetOwnerRecords(image, topic)',
     replacement: '[]'
+  },
+  {
+    id: 'g28',
+    name: "the cluster's downtime expires offsets",
+    file: 'coordinator/group/offsets/offset-metadata-manager.ts',
+    within: '#isExpired',
+    text: 'timers.runningAgeMs(sinceMs)',
+    replacement: 'timers.trustedAgeMs(sinceMs)',
+    cluster: ['expiry']
+  },
+  {
+    id: 'g29',
+    name: 'a clock that was behind and is corrected expires offsets',
+    file: 'cluster/cluster-clock.ts',
+    within: '#restartUptimeAfterJump',
+    text: 'offsetMs > this.#lastOffsetMs + SKEW_MS_MAX',
+    replacement: 'false',
+    cluster: ['expiry']
   }
 ]

@@ -77,6 +77,8 @@ export class Machine {
   hasLostPower = false
   /** The highest inter-broker protocol version that the next process registers. Null means the latest. */
   maxVersion: number | null = null
+  /** Settings that the operator has changed. The next process starts with them. */
+  changedSettings: Readonly<Record<string, string>> = {}
   /** Whether the service manager is about to restart the exited broker. */
   isRestartDue = false
   /** Whether some fsyncs hang. A graceful shutdown would then hang too. */
@@ -134,7 +136,11 @@ export class Machine {
 
   async #run(life: ProcessClock, prng: Random): Promise<void> {
     const { timeline, tcp, world, rack, onAlarm } = this.#options
-    const settings = { ...this.#options.settings, ...(rack !== undefined && { 'broker.rack': rack }) }
+    const settings = {
+      ...this.#options.settings,
+      ...this.changedSettings,
+      ...(rack !== undefined && { 'broker.rack': rack })
+    }
     const name = nameOf(this.id)
     const log = this.#createLog(life)
     const common = { disk: this.#disk, clock: life, prng, sockets: tcp.socketsOf(name, life) }

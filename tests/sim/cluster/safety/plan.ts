@@ -54,7 +54,7 @@ const WORKLOAD_CHANCES = {
 export type WorkloadName = keyof typeof WORKLOAD_CHANCES
 
 /** These do not depend on a seed's triple, so that each workload meets each fault and operation. */
-const INDEPENDENT_CHANCES = { ...WORKLOAD_CHANCES, 'clock-skew': 0.2, sasl: 0.3 }
+const INDEPENDENT_CHANCES = { ...WORKLOAD_CHANCES, 'clock-skew': 0.2, sasl: 0.3, expiry: 0.05 }
 export const INDEPENDENT_FEATURES = Object.keys(INDEPENDENT_CHANCES) as (keyof typeof INDEPENDENT_CHANCES)[]
 export type Feature = (typeof FEATURES)[number] | (typeof INDEPENDENT_FEATURES)[number]
 

@@ -3,6 +3,8 @@ import { holds } from '../../kit/violation.ts'
 import type { Replica } from '../parts.ts'
 import type { Records, StoredRecord } from './replica-state.ts'
 
+const DAY_MS = 86_400_000
+
 /** `records`: the partition's records up to the replica's log end, including those that it has deleted or never had. */
 export function checkProducers(replica: Replica, records: Records, committedEnd: number, name: string): void {
   const { log, highWatermark, lastStableOffset, settings } = replica
@@ -37,11 +39,13 @@ export function checkProducers(replica: Replica, records: Records, committedEnd:
   const writers = new Set(Array.from(records, record => record?.producerId))
   const phantom = writers.has(undefined) ? undefined : [...entries.keys()].find(id => !writers.has(id))
   holds(phantom === undefined, 'PRODUCER_STATE', () => `${name} knows producer ${phantom}, which has written nothing`)
+  // `expiry.ts` shortens the lifetime of producers, and checks when they expire.
+  const mayHaveExpired = log.config.producerIdExpirationMs < DAY_MS
   for (const { producerId, producerEpoch, lastSequence, kind, offset } of latest.values()) {
     const entry = entries.get(producerId)
     const isKnown = entry?.epoch === producerEpoch && (kind === 'marker' || entry.lastSequence === lastSequence)
     const what = (): string => `${name} does not know that producer ${producerId} wrote offset ${offset} last`
-    holds(isKnown || producerId < 0, 'PRODUCER_STATE', what)
+    holds(isKnown || producerId < 0 || (mayHaveExpired && entry === undefined), 'PRODUCER_STATE', what)
   }
 }
 

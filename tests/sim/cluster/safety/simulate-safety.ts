@@ -14,6 +14,7 @@ import { balanceProblem, checkPins } from './balance-checks.ts'
 import type { Context } from './context.ts'
 import { Disaster } from './disaster.ts'
 import { playEpisode } from './episode.ts'
+import { ExpiryRun } from './expiry.ts'
 import { drawFocus } from './focus.ts'
 import { checkSurvivors, type Forfeit, forfeit, isOnlyCopy } from './forfeits.ts'
 import { checkHandovers } from './handovers.ts'
@@ -74,7 +75,9 @@ export async function simulateSafety(options: SafetyOptions): Promise<ClusterOut
     await cluster.run(async () => {
       const disaster = hasStore ? new Disaster(context) : null
       void disaster?.watch()
-      if (await new SafetyRun(context, workloads).play()) await disaster?.play(settings)
+      if (!(await new SafetyRun(context, workloads).play())) return
+      if (disaster !== null) await disaster.play(settings)
+      else if (context.has('expiry')) await new ExpiryRun(context).play()
     })
   } catch (error) {
     violation = error instanceof Violation ? error : new Violation('CRASH', String((error as Error).stack))
