@@ -41,6 +41,8 @@ export class ExpiryRun {
   readonly #processes: Processes
   readonly #session: Session
   readonly #states: IdleState[] = []
+  /** When a broker last started while its clock was behind, which backdates its producers. */
+  #startedBehindMs = 0
 
   constructor(context: Context) {
     this.#context = context
@@ -98,8 +100,11 @@ export class ExpiryRun {
     const skewMs = random.pick([HOUR_MS, HOUR_MS, -HOUR_MS])
     count('wrong clocks')
     for (const machine of machines) machine.setClockSkew(skewMs)
-    if (random.chance(0.5)) await this.#processes.stop([random.pick(cluster.ids)], 'kill')
-    this.#processes.start(...cluster.ids)
+    if (random.chance(0.5)) {
+      if (skewMs < 0) this.#startedBehindMs = this.#session.clock.wallMs()
+      await this.#processes.stop([random.pick(cluster.ids)], 'kill')
+      this.#processes.start(...cluster.ids)
+    }
     await cluster.sleep(random.between(1, CLOCK_POLL_MS))
     for (const machine of machines) machine.setClockSkew(0)
     await cluster.sleep(CLOCK_POLL_MS)
@@ -146,8 +151,9 @@ export class ExpiryRun {
       const { log } = cluster.machine(id).running?.partitions.find(name, 0) ?? {}
       return kind === 'record' ? log?.logStartOffset === 0 : log?.producerCount === 1
     }
+    const logAgeMs = (): number => ageMs() + (kind === 'producer' && this.#startedBehindMs > startMs ? HOUR_MS : 0)
     this.#states.push(
-      { name: `the ${kind} of ${name}`, ageMs, exists: async () => replicas.map(isOnReplica) },
+      { name: `the ${kind} of ${name}`, ageMs: logAgeMs, exists: async () => replicas.map(isOnReplica) },
       { name: `the transactional id ${name}`, ageMs, exists: async () => [await hasTransactionalId(session, name)] }
     )
     await this.#addOffset()
