@@ -23,6 +23,8 @@ export const QUERY_PARAMETERS = {
     schema: { type: 'string', enum: ['true', 'false'] }
   },
   from: text('earliest (the default), latest, a position from an earlier response, or in one partition an offset.'),
+  lastEventId: text('The header Last-Event-ID, as the package event-source-polyfill sends it. It overrides from.'),
+  evs_buffer_size_limit: text('The package eventsource-polyfill announces that it reconnects after this many bytes.'),
   limit: integer('The most records in a page.', { minimum: 1, maximum: PAGE_RECORDS_MAX, default: 1000 }),
   wait_ms: integer('How long a page waits for its first record.', { minimum: 0, maximum: WAIT_MS_MAX, default: 0 }),
   signature: text('The credential in a signed URL.'),
@@ -68,7 +70,7 @@ const PRODUCE = {
 const READ = {
   action: 'read',
   method: 'GET',
-  parameters: ['from', 'key', 'limit', 'wait_ms', 'signature', 'client_id'],
+  parameters: ['from', 'key', 'limit', 'wait_ms', 'signature', 'client_id', 'lastEventId', 'evs_buffer_size_limit'],
   errors: [...TOPIC_ERRORS, 'unknown_partition', 'position_gone', 'unreadable']
 } as const
 const DOCUMENT = { method: 'GET', parameters: [], errors: [] } as const

@@ -172,6 +172,22 @@ describe('a stream', () => {
     }
   })
 
+  test('resumes for the EventSource polyfills, which add parameters to the URL', async () => {
+    const { url } = await newTopic()
+    await post(url, 'one')
+    const { next } = (await get(url)).body
+    await post(url, 'two')
+    for (const resumed of [
+      await stream(`${url}?from=earliest&lastEventId=${next}`),
+      await stream(`${url}?from=earliest&evs_buffer_size_limit=262144`, { 'Last-Event-ID': next })
+    ]) {
+      expect(resumed.response.statusCode).toBe(200)
+      await resumed.until(1)
+      resumed.close()
+      expect(resumed.values()).toEqual(['two'])
+    }
+  })
+
   test('is neither buffered nor cached, and a value cannot forge an event', async () => {
     const { url } = await newTopic()
     const forged = 'a\r\n\r\nid: x\ndata: 1\n\n\r'

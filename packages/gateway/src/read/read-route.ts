@@ -31,8 +31,9 @@ export class ReadRoute {
     const { responder, query, partition } = request
     if (responder.wantsStream) query.forbid(['limit', 'wait_ms'], 'does not apply to a stream')
     const pageOptions = { limit: query.integer('limit'), waitMs: query.integer('wait_ms') }
-    // An EventSource reconnects with its original URL, so the header has precedence.
-    const from = String(responder.request.headers['last-event-id'] ?? '') || (query.text('from') ?? 'earliest')
+    // An EventSource reconnects with its original URL, so the id of its last event has precedence.
+    const lastEventId = String(responder.request.headers['last-event-id'] ?? '') || query.text('lastEventId')
+    const from = lastEventId || (query.text('from') ?? 'earliest')
     const topic = await this.#topicFor(from, request.topic)
     const reason = this.#host.unavailableReason()
     if (reason !== null) throw new HttpError('unavailable', reason)
