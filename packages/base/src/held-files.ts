@@ -2,6 +2,13 @@
 import { type Disk, type DiskError, type DiskWork, type HeldFileWait, mayBeInUse } from './disk.ts'
 
 const DELAY_MS_MAX = 128
+/** How long a starting broker waits for held files. It has no clients yet, and needs the files to continue. */
+export const STARTUP_HELD_FILE_WAIT_MS = 30_000
+
+/** Returns `disk` with that wait, for the steps of a startup that run outside the broker. */
+export function withStartupWait(disk: Disk): Disk {
+  return disk.withHeldFileWait?.((_error, _delayMs, waitedMs) => waitedMs < STARTUP_HELD_FILE_WAIT_MS) ?? disk
+}
 
 /** Repeats an operation that fails on a held file, with growing delays, for as long as `mayWait` allows. */
 export function retryWhileHeld<T>(run: () => T, mayWait: HeldFileWait, sleep: (ms: number) => void): T {

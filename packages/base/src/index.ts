@@ -26,7 +26,14 @@ export {
 export { durationAmbiguity, durationOf } from './duration-text.ts'
 export { directoryFsync, type Fsync, type FsyncWork, fileFsync, fsyncOf, runBlocking } from './fsync-work.ts'
 export { reportGarbage } from './garbage.ts'
-export { discardFile, retryWhileHeld, unlessHeld, unlessHeldSteps } from './held-files.ts'
+export {
+  discardFile,
+  retryWhileHeld,
+  STARTUP_HELD_FILE_WAIT_MS,
+  unlessHeld,
+  unlessHeldSteps,
+  withStartupWait
+} from './held-files.ts'
 export { loadOnce } from './load-once.ts'
 export { checkLevelLibc, requireNapiPackage } from './node/native-module.ts'
 export { numberAmbiguity } from './number-text.ts'

@@ -1,6 +1,6 @@
 // Starts and stops the broker's subsystems in the right order.
 
-import { mayBeInUse } from '@streambus/base'
+import { mayBeInUse, STARTUP_HELD_FILE_WAIT_MS } from '@streambus/base'
 import { type PeriodicTask, waitAtMost } from '@streambus/base/scheduling'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { LogDirectory } from '@streambus/storage-log'
@@ -36,7 +36,7 @@ import {
   type Monitoring,
   startPoolTrimming
 } from './server/wiring/context.ts'
-import { SHUTDOWN_WAIT_MS, STARTUP_WAIT_MS } from './server/wiring/held-file-policy.ts'
+import { SHUTDOWN_WAIT_MS } from './server/wiring/held-file-policy.ts'
 import { createAdminServer, createGateway, createSchemaService } from './server/wiring/http.ts'
 import { createEndToEndProbe, createHistoryArchive, createMonitoring } from './server/wiring/monitoring.ts'
 import {
@@ -143,7 +143,7 @@ export class Broker {
     const { view, runtime, instruments, diagnosis, notifier } = this.#monitoring
     runtime.start()
     if (!this.metrics.isEnabled) warnOfNoMetrics(log)
-    context.heldFiles.allow(STARTUP_WAIT_MS)
+    context.heldFiles.allow(STARTUP_HELD_FILE_WAIT_MS)
     try {
       context.auditTrail.start()
       if (context.config.values['probe.enabled']) this.#probe = await createEndToEndProbe(context, view)

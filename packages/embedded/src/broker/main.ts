@@ -1,7 +1,7 @@
 // Runs the broker of an embedded broker's process, for as long as an application has a lease on it.
 
 import { once } from 'node:events'
-import { assert, replaceWhole } from '@streambus/base'
+import { assert, replaceWhole, withStartupWait } from '@streambus/base'
 import { releasePorts } from '@streambus/base/free-port'
 import { nodeDisk } from '@streambus/base/node'
 import { type Addresses, ExitCode, runBroker } from '@streambus/broker'
@@ -23,8 +23,6 @@ import { applicationConfig, clientProperties, setUp } from './settings.ts'
 import { takeDirectory } from './succession.ts'
 
 const OWNER_ONLY_UMASK = 0o077
-/** As long as the rest of the startup waits for a file that another program holds on Windows. */
-const HELD_FILE_WAIT_MS = 30_000
 const IF_LOST = 'If it is lost, back the directory up, and restore it with --drop-user admin (docs/BACKUP.md)'
 
 let heartbeats: NodeJS.Timeout | undefined
@@ -109,7 +107,7 @@ function publish(
     application: application ?? null
   }
   const properties = clientProperties(dataDir, ports.kafka, credentials)
-  const disk = nodeDisk.withHeldFileWait?.((_error, _delayMs, waitedMs) => waitedMs < HELD_FILE_WAIT_MS) ?? nodeDisk
+  const disk = withStartupWait(nodeDisk)
   replaceWhole(disk, embeddedFile(dataDir, 'client.properties'), Buffer.from(properties))
   replaceWhole(disk, embeddedFile(dataDir, 'broker.json'), Buffer.from(JSON.stringify(record)))
 }

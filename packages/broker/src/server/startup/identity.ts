@@ -1,6 +1,6 @@
 // Determines a broker's node id and cluster id before startup, from its log directories or the cluster that it joins.
 import { hostname, networkInterfaces } from 'node:os'
-import type { Clock, Disk, Prng } from '@streambus/base'
+import { type Clock, type Disk, type Prng, withStartupWait } from '@streambus/base'
 import { waitAtMost } from '@streambus/base/scheduling'
 import type { Sockets } from '@streambus/raft/network'
 import { METADATA_DIRECTORY } from '@streambus/storage-log'
@@ -12,7 +12,6 @@ import { hasQuorumState } from '../../controller/quorum/metadata-location.ts'
 import type { BrokerInfo, Endpoint } from '../../metadata/image.ts'
 import type { Log } from '../../observability/logs/log.ts'
 import { LATEST_VERSION } from '../../rpc/table.ts'
-import { STARTUP_WAIT_MS } from '../wiring/held-file-policy.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkLogDirs } from './open-directories.ts'
 import { throwIfAborted } from './start-failure.ts'
@@ -40,8 +39,7 @@ export interface IdentityOptions {
 export async function identified(config: Config, options: IdentityOptions): Promise<Config> {
   const { disk, clock, log } = options
   const { values, sources, cluster } = config
-  const waitingDisk = disk.withHeldFileWait?.((_error, _delayMs, waitedMs) => waitedMs < STARTUP_WAIT_MS) ?? disk
-  const own = findMetaProperties(waitingDisk, values['log.dirs'])
+  const own = findMetaProperties(withStartupWait(disk), values['log.dirs'])
   const nodeId = sources.has('node.id') ? values['node.id'] : (own?.nodeId ?? null)
   const known = { own, nodeId }
   if (cluster.seeds.length === 0) {

@@ -3,8 +3,6 @@ import { type Clock, type DiskError, type HeldFileWait, parentOf } from '@stream
 import type { Log } from '../../observability/logs/log.ts'
 import type { RepeatedLines } from '../../observability/logs/repeated-lines.ts'
 
-/** The total wait of a startup, until the broker registers. It has no clients yet, and needs the files to continue. */
-export const STARTUP_WAIT_MS = 30_000
 /** The total wait of a shutdown, after its last response. After that, the next startup recovers the logs. */
 export const SHUTDOWN_WAIT_MS = 3_000
 /** A running broker blocks at most this long per operation. */
