@@ -40,14 +40,28 @@ export function setVariableCommand(name: string, value: string): string {
 }
 
 /**
- * Text with control characters uses bash's `$'…'` syntax. No quote in the text ends a string of PowerShell either,
- * because a broker's advice may be pasted on another machine.
+ * Quotes text as one word of a POSIX shell on any platform. Line feeds stay as they are, for a page that shows a
+ * command with a schema or a record's value.
  */
-function posixWord(text: string): string {
-  if (/^[\w@%+=:,./][\w@%+=:,./-]*$/.test(text)) return text
-  if (printable(text) === text) return `'${text.replace(QUOTES, `'"$&"'`)}'`
-  const bytes = (quote: string): string => (quote === "'" ? '\\x27' : encodeURIComponent(quote).replaceAll('%', '\\x'))
-  return `$'${printable(text.replaceAll('\\', '\\\\')).replace(QUOTES, bytes)}'`
+export function multilinePosixWord(text: string): string {
+  return posixWord(text, text.split('\n'))
+}
+
+/**
+ * Uses bash's `$'…'` syntax if one of the `lines` has a control character. No quote in the text ends a string of
+ * PowerShell either, because the command may be pasted on another machine.
+ */
+function posixWord(text: string, lines: readonly string[] = [text]): string {
+  // zsh expands a leading `=`, and PowerShell a leading `@`.
+  if (/^[\w%+:,./][\w@%+=:,./-]*$/.test(text)) return text
+  if (lines.every(line => printable(line) === line)) return `'${text.replace(QUOTES, `'"$&"'`)}'`
+  const escaped = Array.from(text.replaceAll('\\', '\\\\'), each => (printable(each) === each ? each : byteEscapes(each)))
+  return `$'${escaped.join('').replace(QUOTES, byteEscapes)}'`
+}
+
+/** Escapes the bytes of UTF-8, because bash's `\u` depends on the locale. */
+function byteEscapes(character: string): string {
+  return character === "'" ? '\\x27' : encodeURIComponent(character).toLowerCase().replaceAll('%', '\\x')
 }
 
 /** Prefers the forms that cmd.exe reads in the same way: no quotes, or double quotes around nothing that expands. */

@@ -1,7 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { setVariableCommand, shellArguments, shellWord } from '../src/format.ts'
+import { multilinePosixWord, setVariableCommand, shellArguments, shellWord } from '../src/format.ts'
+
+const SPECIAL = fc.constantFrom(...'a1 \'"`$%!\\@#;,(){}|&<>-\u0007\n\u0085\u2018\u2019\u201c\u201d\u2013\u202e'.split(''))
 
 const { platform } = process
 const setPlatform = (value: string): void => void Object.defineProperty(process, 'platform', { value })
@@ -17,9 +19,16 @@ it.each([
   ['\u2019;a', `''"\u2019"';a'`],
   ['$(reboot)', "'$(reboot)'"],
   ['', "''"],
-  ['a\u0007b', "$'a\\x07b'"]
+  ['a\u0007b', "$'a\\x07b'"],
+  ['\u0085\u202e', "$'\\xc2\\x85\\xe2\\x80\\xae'"],
+  ['=ls', "'=ls'"],
+  ['@args', "'@args'"]
 ])('%j is %s', (text, word) => {
   expect(shellWord(text)).toBe(word)
+})
+
+it('a multiline word keeps its line feeds, unless it has another control character', () => {
+  expect(['a\nb', 'a\r\nb'].map(multilinePosixWord)).toEqual(["'a\nb'", "$'a\\x0d\\x0ab'"])
 })
 
 it('arguments that look like options are preceded by --', () => {
@@ -29,11 +38,10 @@ it('arguments that look like options are preceded by --', () => {
 
 it.for(['sh', 'bash'])('%s reads back what was written', (shell, { skip }) => {
   skip(spawnSync(shell, ['-c', ':']).status !== 0, `${shell} is not installed`)
-  // C1 controls are two bytes in UTF-8, and an argument cannot contain NUL.
-  // oxlint-disable-next-line no-control-regex -- the pattern excludes control characters
-  const text = fc.string({ unit: 'grapheme', maxLength: 20 }).filter(each => !/[\u0000\u0080-\u009f]/.test(each))
+  const text = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 20 }), fc.string({ unit: SPECIAL, maxLength: 6 }))
   const texts = fc.sample(fc.oneof(text, fc.string({ maxLength: 20 })), 200)
   const words = texts
+    // An argument cannot contain NUL.
     .filter(each => !each.includes('\0'))
     .map(each => each.toWellFormed())
     // Not every sh knows $'…', which control characters need.
@@ -41,6 +49,16 @@ it.for(['sh', 'bash'])('%s reads back what was written', (shell, { skip }) => {
   const script = `printf '%s\\0' ${words.map(shellWord).join(' ')}`
   const { stdout } = spawnSync(shell, ['-c', script], { encoding: 'utf8' })
   expect(stdout.split('\0').slice(0, -1)).toEqual(words)
+})
+
+it('PowerShell runs no part of a word that is quoted for a POSIX shell', ({ skip }) => {
+  const words = fc.sample(fc.string({ unit: SPECIAL, maxLength: 6 }), 200).map(each => `${each};exit 1;${each}`)
+  const commands = words.map(multilinePosixWord).map(word => `ignore ${word} --option=${word}`)
+  const input = `function ignore {}; Invoke-Expression ([Console]::In.ReadToEnd()); 'done'`
+  setPlatform(platform)
+  const { stdout, error } = spawnSync('pwsh', ['-NoProfile', '-Command', input], { input: commands.join('\n') })
+  skip(error !== undefined, 'pwsh is not installed')
+  expect(String(stdout).trim()).toBe('done')
 })
 
 describe('on Windows', () => {
@@ -62,9 +80,7 @@ describe('on Windows', () => {
   })
 
   it('PowerShell reads back what was written', ({ skip }) => {
-    const characters = 'a1 \'"`$%!\\@#;,(){}|&<>-\u0007\n\u2018\u2019\u201c\u201d\u2013\u202e'
-    const special = fc.constantFrom(...characters.split(''))
-    const text = fc.oneof(fc.string({ unit: special, maxLength: 6 }), fc.string({ unit: 'grapheme', maxLength: 20 }))
+    const text = fc.oneof(fc.string({ unit: SPECIAL, maxLength: 6 }), fc.string({ unit: 'grapheme', maxLength: 20 }))
     const words = fc.sample(text, 200).map(each => each.toWellFormed())
     const print = 'ConvertTo-Json -EscapeHandling EscapeNonAscii @($args | ForEach-Object { "$_" })'
     const script = Buffer.from(`& { ${print} } ${words.map(shellWord).join(' ')}`, 'utf16le').toString('base64')

@@ -1,6 +1,7 @@
 // The `streambus` command that has the same effect as a previewed change.
 import type { Acl, AdminChange, ChangeOf } from '@streambus/admin/changes'
-import { commandPrefix, option, shellQuote, subcommand } from './command.ts'
+import { multilinePosixWord } from '@streambus/base/format'
+import { commandPrefix, option, subcommand } from './command.ts'
 
 const RESOURCE_OPTIONS: Readonly<Record<string, string>> = {
   TOPIC: '--topic',
@@ -19,7 +20,7 @@ const QUOTA_OPTIONS: Readonly<Record<string, string>> = {
 /** Null if the CLI has no such command, or the change contains NUL. `user` commands prompt for the password. */
 export function changeCommand(change: AdminChange, bootstrap: string): string | null {
   const commands = subcommandsOf(change).map(words => `${commandPrefix(bootstrap)} ${words}`)
-  const input = change.kind === 'register-schema' ? `printf %s ${shellQuote(change.schema)} | ` : ''
+  const input = change.kind === 'register-schema' ? `printf %s ${multilinePosixWord(change.schema)} | ` : ''
   const hasNul = /(?<!\\)(?:\\\\)*\\u0000/.test(JSON.stringify(change))
   return commands.length === 0 || hasNul ? null : `${input}${commands.join(' && ')}`
 }

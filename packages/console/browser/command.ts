@@ -1,4 +1,5 @@
 // Builds the `streambus` commands that are equivalent to a page, quoted for a POSIX shell.
+import { multilinePosixWord } from '@streambus/base/format'
 import type { ProduceBody, ProduceResponse } from '../src/records/record-json.ts'
 import { formatIsoTime } from './format.ts'
 
@@ -8,17 +9,17 @@ const RESOURCE_TYPES = ['topic', 'group', 'transactional-id', 'subject', 'cluste
 export function consumeCommand(topic: string, query: URLSearchParams, bootstrap: string): string {
   const words: string[] = []
   const partition = query.get('partition') ?? ''
-  if (partition !== '') words.push('-p', shellQuote(partition))
+  if (partition !== '') words.push('-p', multilinePosixWord(partition))
   const [kind = '', value = ''] = (query.get('from') ?? '').split(':')
   const searchText = query.get('find') ?? ''
   if (kind === 'live') words.push('-o end --follow')
-  else if (kind === 'offset') words.push('-o', shellQuote(value))
-  else if (kind === 'time') words.push('-t', shellQuote(formatIsoTime(Number(value) || 0)))
+  else if (kind === 'offset') words.push('-o', multilinePosixWord(value))
+  else if (kind === 'time') words.push('-t', multilinePosixWord(formatIsoTime(Number(value) || 0)))
   // Print the last 100 records by default, except for a search, which must read the whole topic.
   else if (kind !== 'oldest' && searchText === '') words.push('-o -100')
   words.push('--keys --headers --print-offsets')
   const command = commandLine(subcommand('consume', [topic], words), bootstrap)
-  return searchText === '' ? command : `${command} | grep -F -- ${shellQuote(searchText)}`
+  return searchText === '' ? command : `${command} | grep -F -- ${multilinePosixWord(searchText)}`
 }
 
 /** The command that produces the same record; null if the CLI cannot express its headers or schemas. */
@@ -28,9 +29,9 @@ export function produceCommand(
   schemas: Pick<ProduceResponse, 'keySchema' | 'valueSchema'> = {}
 ): string | null {
   if (headers.some(header => header.value === null || header.name.includes('='))) return null
-  const input = value === null ? 'echo' : `printf %s ${shellQuote(value)}`
+  const input = value === null ? 'echo' : `printf %s ${multilinePosixWord(value)}`
   const words = [value === null ? "--null ''" : '--raw']
-  if (key !== null) words.push('-k', shellQuote(key))
+  if (key !== null) words.push('-k', multilinePosixWord(key))
   words.push(...option('-p', partition))
   for (const field of ['key', 'value'] as const) {
     const schema = schemas[`${field}Schema`]
@@ -39,7 +40,7 @@ export function produceCommand(
     const prefix = field === 'key' ? '--key-' : '--'
     words.push(`${prefix}schema`, ...option(`${prefix}message`, schema.message ?? null))
   }
-  for (const header of headers) words.push('-H', shellQuote(`${header.name}=${header.value}`))
+  for (const header of headers) words.push('-H', multilinePosixWord(`${header.name}=${header.value}`))
   return `${input} | ${commandLine(subcommand('produce', [topic], words), bootstrap)}`
 }
 
@@ -64,34 +65,22 @@ export function aclTestCommand(parameters: URLSearchParams, bootstrap: string): 
 
 /** The CLI's default bootstrap addresses. */
 const DEFAULT_BOOTSTRAP = ['127.0.0.1:9092', 'localhost:9092']
-/** Matches a word that needs no quoting. It must not start with =, which zsh expands. */
-const SHELL_SAFE_WORD = /^[\w.@%+:,/-][\w.@%+=:,/-]*$/
-/** A terminal would act on these when they are pasted. A line feed inside quotes is safe. */
-const CONTROL_CHARACTERS = /[^\n\x20-\x7e\u{80}-\u{10ffff}]/gu
-
-/** Quotes any text as a single shell word. */
-export function shellQuote(text: string): string {
-  if (SHELL_SAFE_WORD.test(text)) return text
-  if (text.search(CONTROL_CHARACTERS) === -1) return `'${text.replaceAll("'", `'\\''`)}'`
-  const hex = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`
-  return `$'${text.replace(/[\\']/g, '\\$&').replace(CONTROL_CHARACTERS, hex)}'`
-}
 
 /** `streambus`, with the broker's address unless it is the default. */
 export function commandPrefix(bootstrap: string): string {
-  return DEFAULT_BOOTSTRAP.includes(bootstrap) ? 'streambus' : `streambus -b ${shellQuote(bootstrap)}`
+  return DEFAULT_BOOTSTRAP.includes(bootstrap) ? 'streambus' : `streambus -b ${multilinePosixWord(bootstrap)}`
 }
 
 /** Formats an option, or nothing for null. A value with a leading dash is attached, so it is not read as an option. */
 export function option(name: string, value: string | number | null): string[] {
   if (value === null) return []
   const text = String(value)
-  return text.startsWith('-') ? [`${name}=${shellQuote(text)}`] : [name, shellQuote(text)]
+  return text.startsWith('-') ? [`${name}=${multilinePosixWord(text)}`] : [name, multilinePosixWord(text)]
 }
 
 /** A subcommand with its arguments and its already quoted options. */
 export function subcommand(name: string, operands: readonly string[], options: readonly string[] = []): string {
-  const words = operands.map(shellQuote)
+  const words = operands.map(multilinePosixWord)
   const isAmbiguous = operands.some(operand => /^-./s.test(operand))
   return [name, ...(isAmbiguous ? [...options, '--', ...words] : [...words, ...options])].join(' ')
 }

@@ -1,5 +1,8 @@
-// Formats numbers, sizes and times. Pages cannot import other packages, so `bytes` and `duration` repeat
-// the CLI's functions in @streambus/admin/format; a test keeps their results equal.
+// Formats numbers, sizes and times.
+import { formatBytes as bytes, formatDuration as duration } from '@streambus/base/format'
+
+export { bytes, duration }
+
 const INTEGER_FORMAT = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const COMPACT_FORMAT = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 })
 const TIME_FORMAT = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' })
@@ -7,8 +10,6 @@ const DAY_FORMAT = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'sh
 
 /** The largest value of a Date. Producers set record timestamps, and some send nanoseconds. */
 const DATE_MS_MAX = 8.64e15
-
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB']
 
 /** Formats an integer, such as '1,234,567'. */
 export function formatInteger(value: number): string {
@@ -32,29 +33,6 @@ export function partialSum(
 export function formatCompact(value: number): string {
   if (value >= 0.001 && value < 0.1) return String(Number(value.toPrecision(1)))
   return value < 10 && value % 1 !== 0 ? value.toFixed(1).replace('.0', '') : COMPACT_FORMAT.format(value)
-}
-
-/** Formats a size in decimal units with three significant digits, such as '1.23 MB'. */
-export function bytes(value: number): string {
-  let unit = 0
-  let amount = value
-  while (amount >= 999.5 && unit < UNITS.length - 1) {
-    amount /= 1000
-    unit++
-  }
-  return `${amount.toFixed(unit === 0 || amount >= 99.95 ? 0 : amount < 9.995 ? 2 : 1)} ${UNITS[unit]}`
-}
-
-/** Formats a duration with a single unit, such as '0.40 ms', '12 s' or '3 h'. */
-export function duration(ms: number): string {
-  if (ms <= 0) return '0 s'
-  if (ms < 1) return `${ms.toFixed(2)} ms`
-  if (ms < 1000) return `${ms < 10 ? ms.toFixed(1).replace('.0', '') : Math.round(ms)} ms`
-  const seconds = ms / 1000
-  if (seconds < 90) return `${seconds < 10 ? seconds.toFixed(1).replace('.0', '') : Math.round(seconds)} s`
-  if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`
-  if (seconds < 48 * 3600) return `${Math.round(seconds / 3600)} h`
-  return `${Math.round(seconds / 86_400)} days`
 }
 
 /** Time of day, with the date unless it is today's. */

@@ -26,9 +26,15 @@ const LIBRARIES: ReadonlyMap<string, string> = new Map([
   ['@preact/signals', '@preact/signals/dist/signals.mjs'],
   ['@preact/signals-core', '@preact/signals-core/dist/signals-core.mjs'],
   ['htm', 'htm/dist/htm.mjs'],
-  ['uplot', 'uplot/dist/uPlot.esm.js']
+  ['uplot', 'uplot/dist/uPlot.esm.js'],
+  ['@streambus/base/format', '@streambus/base/src/format.ts']
 ])
-const LIBRARY_FILES = new Set(LIBRARIES.values())
+/** Includes the files that those import by a relative path. */
+const LIBRARY_FILES = new Set([
+  ...LIBRARIES.values(),
+  '@streambus/base/src/platform-text.ts',
+  '@streambus/base/src/printable.ts'
+])
 const LIBRARY_PATH = 'lib/'
 
 /** The name of a console file: no parent directory, no hidden file. */

@@ -1,5 +1,3 @@
-import { formatBytes, formatDuration } from '@streambus/base/format'
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { bytes, duration, formatCompact, formatIsoTime, formatTime } from '../browser/format.ts'
 
@@ -8,15 +6,8 @@ test('an out-of-range record timestamp is still shown', () => {
   expect(formatIsoTime(0)).toBe('1970-01-01T00:00:00.000Z')
 })
 
-test('the console and the CLI format sizes and durations alike', () => {
+test('sizes are decimal, and durations have one unit', () => {
   expect([bytes(2 ** 30), bytes(12.4), duration(0), duration(303_000)]).toEqual(['1.07 GB', '12 B', '0 s', '5 min'])
-  fc.assert(
-    fc.property(fc.nat(10_000), fc.integer({ min: -4, max: 12 }), (digits, exponent) => {
-      const value = digits * 10 ** exponent
-      expect([bytes(value), duration(value)]).toEqual([formatBytes(value), formatDuration(value)])
-    }),
-    { numRuns: 2_000 }
-  )
 })
 
 test('a small rate is not shown as zero', () => {

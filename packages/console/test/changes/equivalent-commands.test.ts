@@ -1,11 +1,11 @@
 // Applies each change in the console of one broker and runs its printed command against another: both must agree.
 import { spawnSync } from 'node:child_process'
 import type { AdminChange } from '@streambus/admin/changes'
+import { multilinePosixWord } from '@streambus/base/format'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { changeCommand } from '../../browser/change-command.ts'
-import { shellQuote } from '../../browser/command.ts'
 import { AdminClient, AUTHORIZER, cli, parseInShell } from './admin-client.ts'
 
 const PASSWORD = 'correct horse battery staple'
@@ -118,7 +118,7 @@ test('a preview changes nothing, and the printed command has the same effect as 
 test.skipIf(spawnSync('bash', ['-c', ':']).status !== 0)('bash reads any quoted text as one word', () => {
   const character = fc.oneof(fc.string({ unit: 'binary-ascii', maxLength: 1 }), fc.constantFrom('ü', '😀', "'", '\\'))
   const words = fc.sample(fc.string({ unit: character }), 500).map(word => word.replaceAll('\0', ''))
-  expect(parseInShell(`streambus ${words.map(shellQuote).join(' ')}`, 'bash')[0]?.args).toEqual(words)
+  expect(parseInShell(`streambus ${words.map(multilinePosixWord).join(' ')}`, 'bash')[0]?.args).toEqual(words)
 })
 
 test('there is no command for a name that a shell cannot pass', () => {
