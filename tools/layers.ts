@@ -202,6 +202,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   embedded: [
     'base',
     'base/free-port',
+    'base/listen',
     'base/node',
     'base/wait',
     'broker',

@@ -78,6 +78,8 @@ export interface BrokerRecord {
   readonly directory: string
   readonly settings: Settings
   readonly ports: Ports
+  /** The ports of all its listeners, including those of `config`. Missing if an earlier release has written this. */
+  readonly boundPorts?: readonly number[]
   readonly adminUrl: string
   readonly credentials: EmbeddedCredentials
   readonly lease: LeaseAddress

@@ -299,16 +299,20 @@ test.skipIf(process.getuid?.() !== 0)("root does not start a broker in another u
 
 test('the broker returns if its successor fails, and an application is told of another Kafka port', async () => {
   const [dataDir, port] = [newDataDir(), await freePort()]
-  const first = await start({ dataDir })
+  // The successors have this listener too, and must not mistake the running broker for another program.
+  const config = { 'schema.registry.listener': `127.0.0.1:${await freePort()}` }
+  const first = await start({ dataDir, config })
   const squatter = await occupy(port)
   const { pid } = first
-  await expect(start({ dataDir, port })).rejects.toThrow('is in use')
+  const taken = { ...config, 'http.listener': `127.0.0.1:${port}` }
+  await expect(start({ dataDir, port, config })).rejects.toThrow('is in use')
+  await expect(start({ dataDir, config: taken })).rejects.toThrow(/is in use.*http\.listener/)
   expect(first.pid).toBe(pid)
-  await expect(start({ dataDir, config: { 'http.listener': `127.0.0.1:${port}` } })).rejects.toThrow('in use')
+  await expect(start({ dataDir, config: { ...config, 'node.id': 7 } })).rejects.toThrow('node.id is 7')
   await addJob(first, 'after the failed deploy')
   squatter.close()
   const closed = expect(first.closed).rejects.toThrow('has another port or login')
-  expect(await takeJob((await start({ dataDir, port })).clients.queue)).toBe('after the failed deploy')
+  expect(await takeJob((await start({ dataDir, port, config })).clients.queue)).toBe('after the failed deploy')
   await closed
 })
 

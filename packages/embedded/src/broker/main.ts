@@ -49,7 +49,7 @@ export async function runEmbedded(): Promise<number> {
 
 async function serve(request: StartRequest, leases: Leases): Promise<number> {
   const config = await applicationConfig(request)
-  const holder = await takeDirectory(request, leases.unused)
+  const holder = await takeDirectory(request, config, leases.unused)
   if (holder !== null) return respond({ kind: 'locked', holder }).then(() => ExitCode.ok)
   const { flags, credentials } = await setUp(request, config)
   const { application = null, isTerminal = false } = request
@@ -88,7 +88,7 @@ function limitShutdown(leases: Leases): void {
 /** Writes the files through which applications and the CLI find this broker. */
 function publish(
   { dataDir, settings, application }: StartRequest,
-  { kafka, admin }: Addresses,
+  { kafka, admin, schemaRegistry, http }: Addresses,
   { credentials, lease }: { readonly credentials: EmbeddedCredentials; readonly lease: BrokerRecord['lease'] }
 ): void {
   assert(kafka[0] !== undefined && admin !== null, 'an embedded broker has both ports')
@@ -101,6 +101,7 @@ function publish(
     directory,
     settings,
     ports,
+    boundPorts: [...kafka, admin, schemaRegistry, http].flatMap(address => address?.port ?? []),
     adminUrl,
     credentials,
     lease,

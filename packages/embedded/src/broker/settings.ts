@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { freePortExcept, isPortFree } from '@streambus/base/free-port'
+import { checkPort } from '@streambus/base/listen'
 import { nodeClock } from '@streambus/base/node'
 import { type Config, ConfigErrors, NO_DYNAMIC_SETTINGS, resolveListener, startConfig } from '@streambus/broker/config'
 import {
@@ -13,7 +14,7 @@ import {
   SECURE_DIRECTORY,
   secureSettings
 } from '@streambus/broker/secure'
-import { LOOPBACK, type Ports, readRecord, type StartRequest } from '../protocol.ts'
+import { type BrokerRecord, LOOPBACK, type Ports, readRecord, type StartRequest } from '../protocol.ts'
 import type { EmbeddedCredentials } from '../types.ts'
 
 const PROTOCOL = 'SASL_PLAINTEXT'
@@ -39,6 +40,13 @@ export interface BrokerSetup {
   readonly credentials: EmbeddedCredentials
 }
 
+/** An address to listen on, with the option of `startBroker` that changes it. */
+interface Listener {
+  readonly option: string
+  readonly host: string
+  readonly port: number
+}
+
 /** Validates the application's settings, including those in the environment. Writes nothing. */
 export async function applicationConfig({ dataDir, settings }: StartRequest): Promise<Config> {
   const config = await load(settings.config)
@@ -61,8 +69,8 @@ export async function applicationConfig({ dataDir, settings }: StartRequest): Pr
 export async function setUp(request: StartRequest, own: Config): Promise<BrokerSetup> {
   const { dataDir, settings, restartPorts } = request
   const ports = restartPorts ?? (await choosePorts(request, own))
-  await requireFree(ports.kafka, 'port')
-  if (!own.sources.has('admin.listener')) await requireFree(ports.admin, 'adminPort')
+  await requireFree({ option: 'port', host: LOOPBACK, port: ports.kafka })
+  if (!own.sources.has('admin.listener')) await requireFree({ option: 'adminPort', host: LOOPBACK, port: ports.admin })
   const defaults = Object.entries({ ...DEFAULTS, 'admin.listener': `http://${LOOPBACK}:${ports.admin}` })
   const flags = {
     ...Object.fromEntries(defaults.filter(([name]) => !own.sources.has(name as keyof typeof DEFAULTS))),
@@ -101,7 +109,7 @@ ssl.ca.location=${ca}
 /** Reuses the last ports while they are free, so that a bookmark of the console keeps working. */
 async function choosePorts({ dataDir, settings }: StartRequest, own: Config): Promise<Ports> {
   const last = readRecord(dataDir)?.ports
-  const taken = [settings.port, settings.adminPort, ...configuredPorts(own)]
+  const taken = [settings.port, settings.adminPort, ...configuredListeners(own).map(({ port }) => port)]
   const choose = async (lastPort: number | undefined): Promise<number> =>
     lastPort !== undefined && !taken.includes(lastPort) && (await isPortFree(lastPort))
       ? lastPort
@@ -111,28 +119,40 @@ async function choosePorts({ dataDir, settings }: StartRequest, own: Config): Pr
   return { kafka, admin: settings.adminPort ?? (await choose(last?.admin)) }
 }
 
-/** The ports of the listeners that the application has configured. */
-function configuredPorts({ sources, adminListener, httpListener, schemaRegistryListener }: Config): number[] {
+function configuredListeners({ sources, adminListener, httpListener, schemaRegistryListener }: Config): Listener[] {
   const listeners = [
     ['admin.listener', adminListener],
     ['http.listener', httpListener],
     ['schema.registry.listener', schemaRegistryListener]
   ] as const
-  return listeners.flatMap(([name, address]) => (address !== null && sources.has(name) ? [address.port] : []))
+  return listeners.flatMap(([name, address]) =>
+    address !== null && sources.has(name) ? [{ option: `config['${name}']`, host: address.host, port: address.port }] : []
+  )
 }
 
 /** Checks the ports that the running broker does not have, so that it need not hand over to a broker that will fail. */
-export async function requireNewPortsFree({ settings }: StartRequest, { kafka, admin }: Ports): Promise<void> {
-  for (const option of ['port', 'adminPort'] as const) {
+export async function requireNewPortsFree(
+  { settings }: Pick<StartRequest, 'settings'>,
+  own: Config,
+  { ports, boundPorts }: Pick<BrokerRecord, 'ports' | 'boundPorts'>
+): Promise<void> {
+  const listeners: Listener[] = (['port', 'adminPort'] as const).flatMap(option => {
     const port = settings[option]
-    if (port !== null && port !== kafka && port !== admin) await requireFree(port, option)
-  }
+    return port === null ? [] : [{ option, host: LOOPBACK, port }]
+  })
+  // Without `boundPorts`, the program that has such a port may be the running broker.
+  if (boundPorts !== undefined) listeners.push(...configuredListeners(own))
+  const runningPorts = boundPorts ?? [ports.kafka, ports.admin]
+  for (const listener of listeners) if (!runningPorts.includes(listener.port)) await requireFree(listener)
 }
 
 /** The broker's own message would suggest a command-line flag. */
-async function requireFree(port: number, option: string): Promise<void> {
-  if (await isPortFree(port)) return
-  throw new Error(`port ${port} is in use, or needs root privileges: free it, or change the option ${option}`)
+async function requireFree({ option, host, port }: Listener): Promise<void> {
+  await checkPort({ host, port }).catch(({ code, message }: NodeJS.ErrnoException) => {
+    const isTaken = code === 'EADDRINUSE' || code === 'EACCES'
+    const problem = isTaken ? `port ${port} is in use, or needs root privileges: free it, or` : `${message}:`
+    throw new Error(`${problem} change the option ${option}`)
+  })
 }
 
 function load(flags: Readonly<Record<string, string>>): Promise<Config> {

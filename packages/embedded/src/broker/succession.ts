@@ -1,5 +1,6 @@
 // Waits for the lock of the data directory: replaces a broker that is outdated or hung, and yields to any other.
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Config } from '@streambus/broker/config'
 import { replaces } from '../application.ts'
 import { killBroker, runningRecord, sharesNamespaces } from '../broker-process.ts'
 import { connect, HANDSHAKE_TIMEOUT_MS, SILENCE_MS_MAX, send } from '../lease.ts'
@@ -14,7 +15,7 @@ const NOTICE_AFTER_MS = 5_000
  * Resolves to null with the lock, or to the lock's holder if the application can use that broker. Rejects with a
  * message for the developer.
  */
-export async function takeDirectory(request: StartRequest, cancelled: AbortSignal): Promise<string | null> {
+export async function takeDirectory(request: StartRequest, config: Config, cancelled: AbortSignal): Promise<string | null> {
   const { dataDir, application } = request
   const startedMs = performance.now()
   let silentMs = 0
@@ -27,7 +28,7 @@ export async function takeDirectory(request: StartRequest, cancelled: AbortSigna
     silentMs = socket === 'silent' ? silentMs + HANDSHAKE_TIMEOUT_MS : 0
     if (record !== null && typeof socket !== 'string') {
       if (!replaces(application, record)) return socket.end(), holder
-      await requireNewPortsFree(request, record.ports)
+      await requireNewPortsFree(request, config, record)
       send(socket, { kind: 'hand-over' })
       socket.end()
     } else if (record !== null && silentMs >= SILENCE_MS_MAX) {
