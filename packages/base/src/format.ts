@@ -1,5 +1,12 @@
 // Formats numbers, times and lists for messages. Also exports the formatting of shell commands and untrusted text.
-export { byPlatform, multilinePosixWord, setVariableCommand, shellArguments, shellWord, toolsFor } from './platform-text.ts'
+export {
+  byPlatform,
+  multilinePosixWord,
+  setVariableCommand,
+  shellArguments,
+  shellWord,
+  toolsFor
+} from './platform-text.ts'
 export { printable } from './printable.ts'
 
 const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB'] as const

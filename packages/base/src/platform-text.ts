@@ -55,7 +55,9 @@ function posixWord(text: string, lines: readonly string[] = [text]): string {
   // zsh expands a leading `=`, and PowerShell a leading `@`.
   if (/^[\w%+:,./][\w@%+=:,./-]*$/.test(text)) return text
   if (lines.every(line => printable(line) === line)) return `'${text.replace(QUOTES, `'"$&"'`)}'`
-  const escaped = Array.from(text.replaceAll('\\', '\\\\'), each => (printable(each) === each ? each : byteEscapes(each)))
+  const escaped = Array.from(text.replaceAll('\\', '\\\\'), each =>
+    printable(each) === each ? each : byteEscapes(each)
+  )
   return `$'${escaped.join('').replace(QUOTES, byteEscapes)}'`
 }
 

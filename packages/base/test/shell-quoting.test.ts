@@ -3,7 +3,9 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { multilinePosixWord, setVariableCommand, shellArguments, shellWord } from '../src/format.ts'
 
-const SPECIAL = fc.constantFrom(...'a1 \'"`$%!\\@#;,(){}|&<>-\u0007\n\u0085\u2018\u2019\u201c\u201d\u2013\u202e'.split(''))
+const SPECIAL = fc.constantFrom(
+  ...'a1 \'"`$%!\\@#;,(){}|&<>-\u0007\n\u0085\u2018\u2019\u201c\u201d\u2013\u202e'.split('')
+)
 
 const { platform } = process
 const setPlatform = (value: string): void => void Object.defineProperty(process, 'platform', { value })

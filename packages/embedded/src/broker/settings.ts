@@ -126,7 +126,9 @@ function configuredListeners({ sources, adminListener, httpListener, schemaRegis
     ['schema.registry.listener', schemaRegistryListener]
   ] as const
   return listeners.flatMap(([name, address]) =>
-    address !== null && sources.has(name) ? [{ option: `config['${name}']`, host: address.host, port: address.port }] : []
+    address !== null && sources.has(name)
+      ? [{ option: `config['${name}']`, host: address.host, port: address.port }]
+      : []
   )
 }
 

@@ -15,7 +15,11 @@ const NOTICE_AFTER_MS = 5_000
  * Resolves to null with the lock, or to the lock's holder if the application can use that broker. Rejects with a
  * message for the developer.
  */
-export async function takeDirectory(request: StartRequest, config: Config, cancelled: AbortSignal): Promise<string | null> {
+export async function takeDirectory(
+  request: StartRequest,
+  config: Config,
+  cancelled: AbortSignal
+): Promise<string | null> {
   const { dataDir, application } = request
   const startedMs = performance.now()
   let silentMs = 0
