@@ -17,6 +17,7 @@ function v2Request(data: Schema): object {
   return { schema: closedObject({ records: { ...arrayOf(record), maxItems: RECORDS_MAX } }) }
 }
 
+const CLOUD_EVENT = object({}, { partitionkey: { ...nullableString, description: 'The record key.' } })
 const V2_RESULTS = { offsets: arrayOf(ref('V2Result')), key_schema_id: natural, value_schema_id: natural }
 const VALUE = { value: nullableString, value_base64: { ...base64, description: 'Instead of value, if not UTF-8.' } }
 
@@ -65,6 +66,8 @@ const ACTIONS: Readonly<Record<Route['action'], { responses: object; headers?: o
         [JSON_TYPE]: { schema: {} },
         'application/octet-stream': { schema: { ...string, format: 'binary' } },
         'application/x-ndjson': { schema: { ...string, description: 'One JSON value per line and record.' } },
+        'application/cloudevents+json': { schema: CLOUD_EVENT },
+        'application/cloudevents-batch+json': { schema: arrayOf(CLOUD_EVENT) },
         'application/vnd.kafka.json.v2+json': v2Request({}),
         'application/vnd.kafka.binary.v2+json': v2Request(base64),
         'application/vnd.kafka.text.v2+json': v2Request(nullableString)

@@ -13,13 +13,19 @@ export const QUERY_PARAMETERS = {
     description: 'A header of all written records, as NAME:VALUE. Repeatable.',
     schema: { type: 'array', items: { type: 'string', pattern: '^[^:]+:' } }
   },
+  keep_headers: text('The HTTP headers to store as record headers, separated by commas. The body is then one record.'),
+  idempotency_header: text('The HTTP header to use instead of Idempotency-Key, such as the delivery id of a webhook.'),
+  split: {
+    description: 'Stores each line of the body, or each item of its JSON array, as a record.',
+    schema: { type: 'string', enum: ['lines', 'array'] }
+  },
   delay_ms: integer('Job queues deliver the records after this time.', {
     minimum: 0,
     maximum: DELAY_MS_MAX,
     default: 0
   }),
   async: {
-    description: "Strimzi's option. Success is then 204, but is still sent only after the commit.",
+    description: 'Success is 204 without a body, as in Strimzi, but is still sent only after the commit.',
     schema: { type: 'string', enum: ['true', 'false'] }
   },
   from: text('earliest (the default), latest, a position from an earlier response, or in one partition an offset.'),
@@ -56,7 +62,7 @@ const TOPIC_ERRORS = ['unauthorized', 'forbidden', 'unknown_topic', 'too_many_re
 const PRODUCE = {
   action: 'produce',
   method: 'POST',
-  parameters: ['key', 'header', 'delay_ms', 'async', 'client_id'],
+  parameters: ['key', 'header', 'keep_headers', 'idempotency_header', 'split', 'delay_ms', 'async', 'client_id'],
   errors: [
     ...TOPIC_ERRORS,
     'unknown_partition',
@@ -159,6 +165,13 @@ export class Query {
     if (value === null) return fallback
     if (/^\d+$/.test(value) && Number(value) >= minimum && Number(value) <= maximum) return Number(value)
     throw invalid(`${name} is ${quoted(value)}: must be a whole number from ${minimum} to ${maximum}`)
+  }
+
+  choice(name: 'split' | 'async'): string | null {
+    const choices: readonly string[] = QUERY_PARAMETERS[name].schema.enum
+    const value = this.text(name)
+    if (value === null || choices.includes(value)) return value
+    throw invalid(`${name} is ${quoted(value)}: must be ${choices.join(' or ')}`)
   }
 
   /** Rejects parameters that would have no effect on this kind of request. */

@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { HttpError } from '../src/http-error.ts'
-import { compacted, membersOf, outlineOf } from '../src/produce/json-source.ts'
+import { jacksonJson } from '../src/produce/json-key.ts'
+import { itemsOf, membersOf, outlineOf } from '../src/produce/json-source.ts'
 import { type V2Format, v2Records } from '../src/produce/rest-v2.ts'
 import { EARLIEST, formatPosition, parsePosition } from '../src/read/position.ts'
 
@@ -15,6 +16,7 @@ function resultOf<T>(steps: Generator<void, T>) {
     if (step.done) return step.value
   }
 }
+const compacted = (source: string) => JSON.stringify(JSON.parse(source))
 const parse = (text: string, format: V2Format) =>
   resultOf(v2Records(text, { format, partition: null, batchBytesMax: 100_000 }))
 
@@ -30,6 +32,36 @@ test('the source texts of items and members parse to their values', () => {
     expect(items.map(compacted)).toEqual(texts.map(([, text]) => text))
   })
   fc.assert(property, OPTIONS)
+})
+
+test('the items of an array are valid exactly if the array is', () => {
+  const inside = fc.string({
+    unit: fc.constantFrom('1', '1', ',', ',', '[', ']', '{', '}', '"', '\\', ' '),
+    maxLength: 6
+  })
+  const valuesOf = (sources: Iterable<string>) => {
+    try {
+      return Array.from(sources, source => JSON.parse(source))
+    } catch {
+      return undefined
+    }
+  }
+  const property = fc.property(inside, text => {
+    expect(valuesOf(itemsOf(`[${text}]`))).toEqual(valuesOf([`[${text}]`])?.[0])
+  })
+  fc.assert(property, { ...OPTIONS, numRuns: 3000 })
+})
+
+// The part `json-keys` of the `http` campaign compares random keys with Jackson itself.
+test.for([
+  [String.raw`"k\u00f6ln\/\u0041"`, '"köln/A"'],
+  [String.raw`"😀\ud83d\u001f\u000a\\u001f"`, String.raw`"\uD83D\uDE00\uD83D\u001F\n\\u001f"`],
+  ['[1.50, 1e2, -0, -0.0, 9007199254740993, true, null]', '[1.5,100.0,0,-0.0,9007199254740993,true,null]'],
+  ['[0.001, 0.00099, 9999999.0, 1e7, 5e-324, -1e999]', '[0.001,9.9E-4,9999999.0,1.0E7,4.9E-324,"-Infinity"]'],
+  [String.raw`{ "b": 1, "2": {}, "1": [ ], "\u0062": "" }`, '{"b":"","2":{},"1":[]}']
+] as const)('the JSON key %s is stored as %s', ([source, expected]) => {
+  expect(String(parse(`{"records":[{"key":${source}}]}`, 'json')[0]?.key)).toBe(expected)
+  expect(jacksonJson(expected)).toBe(expected)
 })
 
 test('of a repeated or escaped name, the last value is stored', () => {

@@ -23,10 +23,11 @@ def before_call(ctx, case, kwargs):
         for parameters in (case.path_parameters, query):
             for name, value in list(parameters.items()):
                 parameters[name] = VALID.get(f"{case.path} {name}", VALID.get(name, value))
-        query.pop("signature", None)
+        for name in ("signature", "lastEventId", "idempotency_header", "split"):
+            query.pop(name, None)
         headers.pop("Last-Event-ID", None)
         if "vnd.kafka" in (case.media_type or ""):
-            for name in ("key", "header", "delay_ms"):
+            for name in ("key", "header", "keep_headers", "delay_ms"):
                 query.pop(name, None)
     if "wait_ms" in query and str(query["wait_ms"]).isdecimal() and int(query["wait_ms"]) <= 50_000:
         query["wait_ms"] = min(int(query["wait_ms"]), WAIT_MS_MAX)

@@ -8,6 +8,7 @@ import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'
 import type { TopicRequest } from '../topic-request.ts'
 import type { NewRecord } from './new-record.ts'
+import { namedHeader } from './request-headers.ts'
 
 /** In base64: 132 bits for an id, and 66 for a digest, which only has to detect mistakes. */
 const ID_LENGTH = 22
@@ -16,19 +17,21 @@ const DIGEST_LENGTH = 11
 export const IDEMPOTENCY_HEADERS_BYTES = 128
 
 /** The request's idempotency key, scoped to its principal so that no user can suppress another's records. */
-export function idempotencyKeyOf({ responder, identity }: TopicRequest): string | null {
-  const header = responder.request.headers['idempotency-key']
-  if (header === undefined) return null
+export function idempotencyKeyOf(request: TopicRequest): string | null {
+  const chosenName = request.query.text('idempotency_header')
+  const name = chosenName ?? 'Idempotency-Key'
+  const header = namedHeader(request, 'idempotency_header', name)
+  if (header === null && chosenName === null) return null
   // The IETF draft quotes the key, and most clients do not.
-  const key = String(header).replace(/^"(.*)"$/s, '$1')
-  if (key !== '' && key.length <= IDEMPOTENCY_KEY_LENGTH_MAX) return JSON.stringify([identity.principal, key])
-  throw invalid(`Idempotency-Key must have 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} characters`)
+  const key = header?.replace(/^"(.*)"$/s, '$1') ?? ''
+  if (key !== '' && key.length <= IDEMPOTENCY_KEY_LENGTH_MAX) return JSON.stringify([request.identity.principal, key])
+  throw invalid(`the request needs the header ${name} with 1 to ${IDEMPOTENCY_KEY_LENGTH_MAX} characters`)
 }
 
 /** Identifies what a retry repeats: the body, and the key and headers that its records may have from elsewhere. */
 export function requestDigestOf(body: Buffer, firstRecord: NewRecord | undefined): string {
   const { key = null, headers = [] } = firstRecord ?? {}
-  const fields = [key, ...headers.flatMap(header => [header.key, header.value])]
+  const fields = [key, ...headers.flatMap(header => (header.mayDifferInRetry ? [] : [header.key, header.value]))]
   return hash('sha256', body, 'base64url') + JSON.stringify(fields.map(field => field?.toString('latin1')))
 }
 

@@ -38,7 +38,7 @@ export function* outlineOf(text: string, depth: number): Generator<void, { outli
 /** The source text of each member of a valid object, by name. As in JSON.parse, the last one of a name wins. */
 export function membersOf(objectSource: string): Map<string, string> {
   const members = new Map<string, string>()
-  for (const member of itemsOf(objectSource)) {
+  for (const member of itemsOf(objectSource.trim())) {
     const nameEnd = stringEnd(member, 0)
     const value = member.slice(member.indexOf(':', nameEnd) + 1).trimStart()
     members.set(JSON.parse(member.slice(0, nameEnd)) as string, value)
@@ -46,40 +46,29 @@ export function membersOf(objectSource: string): Map<string, string> {
   return members
 }
 
-/** The source text of each name and value of an object, without outer whitespace. */
-function itemsOf(source: string): string[] {
-  const items: string[] = []
-  let depth = 0
-  let start = 0
-  for (let at = 0; at < source.length; at++) {
+/**
+ * The source text, without outer whitespace, of each item of an array or each member of an object. Only the first and
+ * last character of `source` are known to be valid: if anything between them is not, one of the items is invalid too.
+ */
+export function* itemsOf(source: string): Generator<string> {
+  const end = source.length - 1
+  let [level, start] = [0, 1]
+  for (let at = start; at < end; at++) {
     const character = source[at]
     if (character === '"') at = stringEnd(source, at) - 1
-    else if (character === '{' || character === '[') {
-      if (++depth === 1) start = at + 1
-    } else if (character === ',' ? depth === 1 : (character === '}' || character === ']') && --depth === 0) {
-      const item = source.slice(start, at).trim()
-      if (item !== '') items.push(item)
+    else if (character === '{' || character === '[') level++
+    else if (character === '}' || character === ']') level--
+    else if (character === ',' && level === 0) {
+      yield source.slice(start, at).trim()
       start = at + 1
     }
   }
-  return items
-}
-
-/** Removes the whitespace outside strings. */
-export function compacted(source: string): string {
-  let result = ''
-  for (let at = 0; at < source.length; ) {
-    const start = source.indexOf('"', at)
-    result += source.slice(at, start < 0 ? undefined : start).replaceAll(/\s+/g, '')
-    if (start < 0) break
-    at = stringEnd(source, start)
-    result += source.slice(start, at)
-  }
-  return result
+  const last = source.slice(start, end).trim()
+  if (last !== '' || start > 1) yield last
 }
 
 /** The index after the string that begins at `start`. */
-function stringEnd(source: string, start: number): number {
+export function stringEnd(source: string, start: number): number {
   let at = start + 1
   while (at < source.length && source.charCodeAt(at) !== QUOTE) at += source.charCodeAt(at) === BACKSLASH ? 2 : 1
   return at + 1

@@ -6,6 +6,8 @@ import { RECORDS_MAX } from '../limits.ts'
 export interface Header {
   readonly key: string
   readonly value: Buffer | null
+  /** A webhook's sender signs each attempt anew, or numbers it. */
+  readonly mayDifferInRetry?: boolean
 }
 
 export interface NewRecord {
@@ -25,6 +27,16 @@ export function invalidRecords(message: string): HttpError {
 /** Call before parsing a record, because that cannot be interrupted. */
 export function recordTooLarge(where: string): HttpError {
   return new HttpError('too_large', `${where} exceeds the topic's max.message.bytes`)
+}
+
+/** Parses the source of one record. Throws HttpError. */
+export function parsedJson(source: string, where: string, batchBytesMax: number): unknown {
+  if (source.length > batchBytesMax) throw recordTooLarge(where)
+  try {
+    return JSON.parse(source)
+  } catch (error) {
+    throw invalidRecords(`${where} is not one JSON value: ${(error as Error).message}`)
+  }
 }
 
 export function checkCount(recordCount: number): void {

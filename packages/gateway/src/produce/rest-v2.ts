@@ -1,7 +1,8 @@
 // Parses the produce requests of Confluent's REST Proxy API v2, with Strimzi's text format, timestamps and headers.
 import { IDEMPOTENCY_HEADER_PREFIX } from '@streambus/protocol'
 import { quoted } from '../http-error.ts'
-import { compacted, membersOf, outlineOf } from './json-source.ts'
+import { jacksonJson } from './json-key.ts'
+import { membersOf, outlineOf } from './json-source.ts'
 import { checkCount, type Header, invalidRecords, type NewRecord, recordTooLarge } from './new-record.ts'
 
 export type V2Format = 'json' | 'binary' | 'text'
@@ -54,8 +55,7 @@ function recordOf(source: string, where: string, { format, partition: pathPartit
     const field = record[name] ?? null
     if (field === null) return null
     if (members === null) return (format === 'text' ? utf8 : base64)(field, `${where}.${name}`)
-    // A key must hash to the same partition as with Confluent's proxy, which writes it without whitespace.
-    return Buffer.from(name === 'key' ? compacted(members.get(name) as string) : (members.get(name) as string))
+    return Buffer.from(name === 'key' ? jacksonJson(members.get(name) as string) : (members.get(name) as string))
   }
   const partition = naturalNumber(record['partition'], `${where}.partition`) ?? pathPartition
   if (pathPartition !== null && partition !== pathPartition)
