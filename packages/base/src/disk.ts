@@ -83,8 +83,11 @@ export interface Disk {
    * need not stop halfway. Ignores a missing file. Absent if files cannot be held.
    */
   throwIfHeld?(path: string): void
-  /** Returns this disk with another limit on how long an operation waits for a held file. Absent if none waits. */
-  withHeldFileWait?(mayWait: HeldFileWait): Disk
+  /**
+   * Returns this disk with another limit on how long an operation waits for a held file. Absent if none waits. If files
+   * can be held, `onWritten` gets each file that is created, or closed after a write: a virus scanner opens it then.
+   */
+  withHeldFileWait?(mayWait: HeldFileWait, onWritten?: (path: string) => void): Disk
 }
 
 /** Decides whether an operation that has waited `waitedMs` for a held file blocks for another `delayMs`. */

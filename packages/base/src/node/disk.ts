@@ -107,14 +107,21 @@ function isDirectory(path: string): boolean {
 /** Repeats an operation while it fails on a held file. */
 type Retry = <T>(run: () => T) => T
 
+/** What a file needs of its disk's handling of held files. */
+interface HeldFileHooks {
+  readonly retry: Retry
+  readonly onWritten: ((path: string) => void) | undefined
+}
+
 class NodeFile implements DiskFile {
   readonly path: string
   readonly fullPath: string
   readonly #fd: number
-  readonly #retry: Retry
+  readonly #hooks: HeldFileHooks
+  #isWritten = false
 
-  constructor(path: string, fd: number, retry: Retry) {
-    this.#retry = retry
+  constructor(path: string, fd: number, hooks: HeldFileHooks) {
+    this.#hooks = hooks
     this.path = path
     this.fullPath = isWindows() ? resolve(path) : path
     this.#fd = fd
@@ -122,6 +129,7 @@ class NodeFile implements DiskFile {
   }
 
   write(parts: readonly Uint8Array[], position: number): void {
+    this.#isWritten = true
     try {
       if (parts.length === 1) this.#writeOne(parts[0] as Uint8Array, position)
       else this.#writeMany(parts, position)
@@ -175,7 +183,8 @@ class NodeFile implements DiskFile {
   }
 
   truncate(sizeBytes: number): void {
-    this.#retry(() => attempt('ftruncate', this.path, () => fs.ftruncateSync(this.#fd, sizeBytes)))
+    this.#isWritten = true
+    this.#hooks.retry(() => attempt('ftruncate', this.path, () => fs.ftruncateSync(this.#fd, sizeBytes)))
   }
 
   sizeBytes(): number {
@@ -185,6 +194,7 @@ class NodeFile implements DiskFile {
   close(): void {
     openFiles.delete(this)
     attempt('close', this.path, () => fs.closeSync(this.#fd))
+    if (this.#isWritten) this.#hooks.onWritten?.(this.path)
   }
 }
 
@@ -280,10 +290,10 @@ export function supportsDirectoryFsync(directory: string): boolean {
   }
 }
 
-function openFile(path: string, options: OpenOptions, retry: Retry): DiskFile {
+function openFile(path: string, options: OpenOptions, hooks: HeldFileHooks): DiskFile {
   const { O_RDONLY, O_RDWR, O_CREAT } = fs.constants
   const flags = options.readOnly ? O_RDONLY : options.create ? O_RDWR | O_CREAT : O_RDWR
-  return attempt('open', path, () => new NodeFile(path, fs.openSync(path, flags, 0o644), retry))
+  return attempt('open', path, () => new NodeFile(path, fs.openSync(path, flags, 0o644), hooks))
 }
 
 function rename(from: string, to: string): void {
@@ -317,11 +327,17 @@ function throwIfHeld(path: string): void {
 
 /** The operations that fail on a held file, with retries for as long as `mayWait` allows. */
 function waitingOperations(
-  mayWait: HeldFileWait
+  mayWait: HeldFileWait,
+  onWritten?: HeldFileHooks['onWritten']
 ): Pick<Required<Disk>, 'open' | 'rename' | 'unlink' | 'removeDirectory' | 'throwIfHeld'> {
   const retry: Retry = run => retryWhileHeld(run, mayWait, sleepSync)
+  const hooks = { retry, onWritten }
   return {
-    open: (path, options = {}) => retry(() => openFile(path, options, retry)),
+    open(path, options = {}) {
+      const file = retry(() => openFile(path, options, hooks))
+      if (options.create === true) onWritten?.(path)
+      return file
+    },
     rename: (from, to) => (isBlockedByOwnHandle(from, to) ? rename(from, to) : retry(() => rename(from, to))),
     unlink: path => retry(() => unlink(path)),
     removeDirectory: path => retry(() => removeDirectory(path)),
@@ -331,8 +347,8 @@ function waitingOperations(
 
 export const nodeDisk: Disk = {
   ...waitingOperations((_error, _delayMs, waitedMs) => waitedMs < HELD_FILE_WAIT_MS),
-  withHeldFileWait(mayWait) {
-    return isWindows() ? { ...this, ...waitingOperations(mayWait) } : this
+  withHeldFileWait(mayWait, onWritten) {
+    return isWindows() ? { ...this, ...waitingOperations(mayWait, onWritten) } : this
   },
   exists: path => fs.existsSync(path),
   sizeOf: path => attempt('stat', path, () => fs.statSync(path, { throwIfNoEntry: false })?.size ?? null),

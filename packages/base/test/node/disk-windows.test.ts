@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { type TempDir, tempDir } from '@streambus/testkit'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { mayBeInUse, syncedDirectory } from '../../src/index.ts'
+import { mayBeInUse, syncedDirectory, withFile } from '../../src/index.ts'
 import { nodeDisk, supportsDirectoryFsync } from '../../src/node/index.ts'
 
 const { platform } = process
@@ -82,6 +82,16 @@ test.each(['EPERM', 'EACCES', 'EBUSY'])(
     expect([waits, unlink.mock.calls.length]).toEqual([[1, 2, 4], 4])
   }
 )
+
+test('the policy learns of a file when it is created, and when it is closed after a write', () => {
+  const [path, onWritten] = [`${directory.path}/a`, vi.fn<(path: string) => void>()]
+  const disk = nodeDisk.withHeldFileWait?.(() => false, onWritten) ?? nodeDisk
+  disk.open(path, { create: true }).close()
+  withFile(disk, path, {}, file => file.sizeBytes())
+  expect(onWritten.mock.calls).toEqual([[path]])
+  withFile(disk, path, {}, file => file.write([Buffer.from('a')], 0))
+  expect(onWritten.mock.calls).toEqual([[path], [path]])
+})
 
 test('a truncation outlasts a scanner that has mapped the file', () => {
   fs.writeFileSync(`${directory.path}/a`, 'abc')

@@ -5,16 +5,16 @@ import { HeldFilePolicy } from '../../src/server/wiring/held-file-policy.ts'
 
 const HELD = new DiskError({ code: 'EBUSY', operation: 'unlink', path: '/data/t-0/a.log', mayBeInUse: true })
 
-function newPolicy(error = HELD): { policy: HeldFilePolicy; clock: ManualClock; blockedMs: () => number } {
+function newPolicy(): { policy: HeldFilePolicy; clock: ManualClock; blockedMs: () => number } {
   const clock = new ManualClock()
   const policy = new HeldFilePolicy({ clock, onDelayed() {} })
   const fail = (): never => {
-    throw error
+    throw HELD
   }
   /** How long one operation on a held file blocks. */
   const blockedMs = (): number => {
     let totalMs = 0
-    expect(() => retryWhileHeld(fail, policy.mayWait, ms => (totalMs += ms))).toThrow(error)
+    expect(() => retryWhileHeld(fail, policy.mayWait, ms => (totalMs += ms))).toThrow(HELD)
     return totalMs
   }
   return { policy, clock, blockedMs }
@@ -27,13 +27,12 @@ test('a running broker blocks for 15 ms per operation, and for 50 ms per second'
   expect(blockedMs()).toBe(15)
 })
 
-test("it outlasts a scanner's hold on a temporary file, but does not block again and again for a longer hold", () => {
-  const { clock, blockedMs } = newPolicy(
-    new DiskError({ code: 'EBUSY', operation: 'rename', path: '/data/vote.tmp', mayBeInUse: true })
-  )
-  expect([blockedMs(), blockedMs()]).toEqual([1_023, 15])
+test("it outlasts a scanner's hold on a new file, but does not block again and again for a longer hold", () => {
+  const { policy, clock, blockedMs } = newPolicy()
+  const blockedAfterWriteMs = (): number => (policy.onWritten(HELD.path), blockedMs())
+  expect([blockedAfterWriteMs(), blockedAfterWriteMs()]).toEqual([1_023, 15])
   clock.advance(10_000)
-  expect(blockedMs()).toBe(1_023)
+  expect([blockedMs(), blockedAfterWriteMs()]).toEqual([15, 1_023])
 })
 
 test('all operations of a startup or shutdown share its allowance', () => {

@@ -6,6 +6,7 @@ import {
   mayBeInUse,
   readWhole,
   runBlocking,
+  unlessHeld,
   withFile
 } from '@streambus/base'
 import { LogCorrupt } from '../errors.ts'
@@ -41,6 +42,8 @@ export function writeManifest(disk: Disk, directory: string, baseOffsets: readon
     file.syncNow()
   })
   disk.syncDirectory(directory)
+  // Waits for a virus scanner here, in the cleaner's thread, so that the event loop need not.
+  for (const each of cleanedPaths(directory, baseOffsets[0] as number)) unlessHeld(() => disk.throwIfHeld?.(each))
 }
 
 /**

@@ -152,7 +152,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
   const tasks = new PeriodicTasks({ clock, onFailure })
   const { events, addEvent, log } = createEventHistory({ config, clock, log: watchedLog }, state, tasks)
   const heldFiles = new HeldFilePolicy({ clock, onDelayed: heldFileLogger(log.named('disk'), repeated) })
-  const waitingDisk = options.disk.withHeldFileWait?.(heldFiles.mayWait) ?? options.disk
+  const waitingDisk = options.disk.withHeldFileWait?.(heldFiles.mayWait, heldFiles.onWritten) ?? options.disk
   const disk = measuredDisk(options.testHooks?.disk(waitingDisk) ?? waitingDisk, { clock, log, metrics, repeated })
   const auditTrail = new AuditTrail({ disk, clock, tasks, log, values: config.values, metrics, repeated })
   const connectionsMax = config.values['max.connections'] * (config.listeners.length + (config.httpListener ? 1 : 0))

@@ -10,12 +10,11 @@ const OPERATION_WAIT_MS_MAX = 15
 /** It also blocks at most this long per second, however many files are held. */
 const WAIT_MS_PER_SECOND_MAX = 50
 /**
- * A virus scanner opens each file that was just written. Postponed work would write its temporary file again, and never
- * succeed, so the broker waits longer for such a file.
+ * A virus scanner opens each file that was just written, so the broker waits longer for such a file. Postponed work
+ * would write its temporary file again and never succeed, and each compaction would take its replica offline.
  */
-const TEMPORARY_FILE = /\.(tmp|cleaned)$/
 const SCAN_MS_MAX = 1_000
-/** After a temporary file has outlasted that wait, the short limits apply for this long. */
+/** After a file has outlasted that wait, the short limits apply for this long. */
 const SCAN_WAIT_PAUSE_MS = 10_000
 
 export interface HeldFilePolicyOptions {
@@ -40,6 +39,8 @@ export class HeldFilePolicy {
   #secondStartMs = Number.NEGATIVE_INFINITY
   #waitedMsInSecond = 0
   #scanWaitFromMs = Number.NEGATIVE_INFINITY
+  /** When each recently written file was created or closed, oldest first. */
+  readonly #writtenMs = new Map<string, number>()
 
   constructor(options: HeldFilePolicyOptions) {
     this.#options = options
@@ -48,6 +49,16 @@ export class HeldFilePolicy {
   /** Lets operations block for `totalMs` beyond the limits of a running broker. Zero restores those limits. */
   allow(totalMs: number): void {
     this.#allowanceMs = totalMs
+  }
+
+  readonly onWritten = (path: string): void => {
+    const nowMs = this.#options.clock.monotonicMs()
+    this.#writtenMs.delete(path)
+    this.#writtenMs.set(path, nowMs)
+    for (const [oldest, writtenMs] of this.#writtenMs) {
+      if (nowMs - writtenMs < SCAN_MS_MAX) break
+      this.#writtenMs.delete(oldest)
+    }
   }
 
   readonly mayWait: HeldFileWait = (error, delayMs, waitedMs) => {
@@ -61,8 +72,9 @@ export class HeldFilePolicy {
 
   #mayBeScanned({ code, path }: DiskError, waitedMs: number): boolean {
     const nowMs = this.#options.clock.monotonicMs()
+    const isNew = nowMs - waitedMs - (this.#writtenMs.get(path) ?? Number.NEGATIVE_INFINITY) < SCAN_MS_MAX
     // A rename fails with another code if its target is held.
-    if (code !== 'EBUSY' || !TEMPORARY_FILE.test(path) || nowMs < this.#scanWaitFromMs) return false
+    if (code !== 'EBUSY' || !isNew || nowMs < this.#scanWaitFromMs) return false
     if (waitedMs >= SCAN_MS_MAX) this.#scanWaitFromMs = nowMs + SCAN_WAIT_PAUSE_MS
     return waitedMs < SCAN_MS_MAX
   }
