@@ -41,5 +41,14 @@ export const BLOCKING_MUTANTS: readonly NamedMutant[] = [
     within: '#execute',
     text: 'await this.#propose(records)',
     replacement: 'await this.#propose(records).then(() => store.applied())'
+  },
+  {
+    id: 'bl6',
+    name: "a broker does not outlast a scanner's hold on a file that it has just written",
+    file: 'server/wiring/held-file-policy.ts',
+    within: '#mayBeScanned',
+    text: '!isNew',
+    replacement: 'true',
+    cluster: ['held-files', 'crashes', 'delete-records']
   }
 ]

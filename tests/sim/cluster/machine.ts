@@ -3,7 +3,7 @@ import { makeDurableDirectory, readWhole, replaceWhole } from '@streambus/base'
 import { Broker, type Config, identified, type Log, loadConfig } from '@streambus/broker'
 import { inlineRunner } from '@streambus/broker/inline-compaction'
 import { type Target, targetsIn } from '../../faults/safety/damage.ts'
-import { TimedDisk } from '../kit/disk.ts'
+import { type Scanner, TimedDisk } from '../kit/disk.ts'
 import { ProcessClock } from '../kit/process-clock.ts'
 import type { Random } from '../kit/random.ts'
 import type { SimStore } from '../kit/sim-store.ts'
@@ -31,6 +31,8 @@ const SETTINGS = {
 
 export interface MachineOptions {
   readonly platform?: TimedDisk['platform'] | undefined
+  /** Runs whenever the broker does. */
+  readonly scanner?: Scanner | null | undefined
   readonly id: number
   readonly rack?: string | undefined
   readonly timeline: Timeline
@@ -137,6 +139,7 @@ export class Machine {
     this.#process = life
     this.compactionStartMs = null
     this.#disk.onBlocked = ms => life.block(ms)
+    this.#disk.scanner = this.#options.scanner ?? null
     this.hasDiskErrors = this.#openFault !== null || this.isHanging || this.#disk.isNearlyFull
     void this.#run(life, random.fork(`life ${++this.startCount}`))
   }
@@ -289,7 +292,7 @@ export class Machine {
     this.hasLostPower = how === 'power'
     this.exitedMs = this.#options.timeline.nowMs
     this.#process = null
-    this.#disk.onBlocked = null
+    this.#disk.onBlocked = this.#disk.scanner = null
     this.#broker = null
     this.isServing = false
     this.#disk.forgetScheduledSyncs()

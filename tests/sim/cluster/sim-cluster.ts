@@ -56,6 +56,7 @@ export interface SimClusterOptions extends WorldOptions {
   readonly diskMsMax?: number
   /** The operating system whose file system rules the disks follow. */
   readonly platform?: MachineOptions['platform']
+  readonly scanner?: MachineOptions['scanner']
 }
 
 export class SimCluster {
@@ -212,6 +213,7 @@ export class SimCluster {
       tcp: this.tcp,
       store: this.store,
       platform: this.#options.platform,
+      scanner: this.#options.scanner,
       diskMsMax: () => this.diskMsMax,
       seeds: () => (this.machines.size === 1 ? [] : this.ids),
       settings: this.#options.settings ?? {},

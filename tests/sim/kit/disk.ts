@@ -11,7 +11,16 @@ import { MemoryDisk } from '@streambus/testkit'
 import type { ProcessClock } from './process-clock.ts'
 import type { Timeline } from './timeline.ts'
 
+/** How long the real disk waits for a held file by default. */
+const WORKER_WAIT_MS = 1_000
+
 export type ShareMode = Parameters<MemoryDisk['hold']>[1]
+
+/** A virus scanner that holds every file for `holdMs`, from the moment when the process closes it after a write. */
+export interface Scanner {
+  readonly share: ShareMode
+  readonly holdMs: number
+}
 
 interface Hold {
   readonly path: string
@@ -26,12 +35,15 @@ export class TimedDisk extends MemoryDisk {
   #scheduled = 0
   #holds: Hold[] = []
   #mayWait: HeldFileWait = () => false
+  #onWritten: ((path: string) => void) | null = null
+  #isInWorker = false
   /** The time on the timeline until which the process has waited for held files. */
   #waitedUntilMs = 0
   /** The number of operations that have failed on a held file. */
   heldFailures = 0
   /** Called for each file that is opened, as a virus scanner would be. */
   onOpened: ((path: string) => void) | null = null
+  scanner: Scanner | null = null
   /** Reports so little free space that a broker rejects producers. */
   isNearlyFull = false
   /** The additional duration of each fsync whose path contains `path`. */
@@ -53,6 +65,7 @@ export class TimedDisk extends MemoryDisk {
   override open(path: string, options?: OpenOptions): DiskFile {
     const file = this.#retry(() => super.open(path, options))
     this.onOpened?.(path)
+    if (this.platform === 'win32') this.#watchWrites(path, file, options)
     const truncate = file.truncate.bind(file)
     file.truncate = sizeBytes => this.#retry(() => truncate(sizeBytes))
     const syncNow = file.syncNow.bind(file)
@@ -79,7 +92,8 @@ export class TimedDisk extends MemoryDisk {
     this.#retry(() => super.throwIfHeld(path))
   }
 
-  withHeldFileWait(mayWait: HeldFileWait): Disk {
+  withHeldFileWait(mayWait: HeldFileWait, onWritten?: (path: string) => void): Disk {
+    this.#onWritten = onWritten ?? null
     this.#mayWait = mayWait
     return this
   }
@@ -88,8 +102,11 @@ export class TimedDisk extends MemoryDisk {
   holdFor(path: string, share: ShareMode, durationMs: number): boolean {
     const release = this.hold(path, share)
     if (release === null) return false
-    this.#holds.push({ path, share, untilMs: this.#timeline.nowMs + durationMs, release })
-    this.#timeline.after(durationMs, () => this.releaseHolds(this.#timeline.nowMs))
+    const { nowMs } = this.#timeline
+    // A process that has just waited for another file is ahead of the timeline.
+    const untilMs = Math.max(nowMs, this.#waitedUntilMs) + durationMs
+    this.#holds.push({ path, share, untilMs, release })
+    this.#timeline.after(untilMs - nowMs, () => this.releaseHolds(this.#timeline.nowMs))
     return true
   }
 
@@ -118,18 +135,47 @@ export class TimedDisk extends MemoryDisk {
     super.crash(options)
   }
 
+  #watchWrites(path: string, file: DiskFile, { create }: OpenOptions = {}): void {
+    // The broker does not see what its worker threads write.
+    const onWritten = this.#isInWorker ? null : this.#onWritten
+    if (create === true) onWritten?.(path)
+    const [write, close] = [file.write.bind(file), file.close.bind(file)]
+    let isWritten = false
+    file.write = (...args) => {
+      isWritten = true
+      return write(...args)
+    }
+    file.close = () => {
+      close()
+      if (!isWritten) return
+      onWritten?.(path)
+      if (this.scanner !== null) this.holdFor(path, this.scanner.share, this.scanner.holdMs)
+    }
+  }
+
   #retry<T>(run: () => T): T {
     if (this.#holds.length === 0) return run()
     const mayWait: HeldFileWait = (...args) => {
+      if (this.#isInWorker && this.#outlastInWorker(args[0].path)) return true
       if (this.onBlocked !== null && this.#mayWait(...args)) return true
       this.heldFailures++
       return false
     }
     return retryWhileHeld(run, mayWait, ms => {
+      if (this.#isInWorker) return
       this.onBlocked?.(ms)
       this.#waitedUntilMs = Math.max(this.#waitedUntilMs, this.#timeline.nowMs) + ms
       this.releaseHolds(this.#waitedUntilMs)
     })
+  }
+
+  /** A worker's work takes no simulated time, so its wait ends the brief holds of a file. False if there are none. */
+  #outlastInWorker(path: string): boolean {
+    const untilMs = Math.max(this.#timeline.nowMs, this.#waitedUntilMs) + WORKER_WAIT_MS
+    const brief = this.#holds.filter(hold => hold.path === path && hold.untilMs <= untilMs)
+    for (const { release } of brief) release()
+    this.#holds = this.#holds.filter(hold => !brief.includes(hold))
+    return brief.length > 0
   }
 
   override syncDirectory(path: string): void {
@@ -148,9 +194,11 @@ export class TimedDisk extends MemoryDisk {
   inWorker<T>(work: () => T): T {
     const { onBlocked } = this
     this.onBlocked = null
+    this.#isInWorker = true
     try {
       return work()
     } finally {
+      this.#isInWorker = false
       this.onBlocked = onBlocked
     }
   }

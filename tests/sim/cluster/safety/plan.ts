@@ -1,6 +1,7 @@
 // Picks a seed's cluster and its features (the kinds of faults and operations that it may use). Short runs with few
 // features find bugs that long runs with all of them miss, so consecutive seeds enumerate all triples.
 import { BROKER_SETTINGS as QUEUE_SETTINGS } from '../../../faults/queues/groups.ts'
+import type { Scanner } from '../../kit/disk.ts'
 import { Random, shuffled } from '../../kit/random.ts'
 import { AUTHORIZER_SETTINGS } from '../acls.ts'
 import { GROUP_SETTINGS } from '../workloads/groups/timing.ts'
@@ -147,6 +148,8 @@ export interface Plan {
   readonly reauthMs: number
   /** The transaction version of the workload `exactly-once`. In version 1, its producers identify topics by name. */
   readonly processorVersion: 1 | 2
+  /** Runs on every machine for the whole seed. It counts as no fault, so every check of progress applies. */
+  readonly scanner: Scanner | null
 }
 
 export interface FeatureChoice {
@@ -211,8 +214,14 @@ export function drawPlan(seed: number, choice: FeatureChoice): Plan {
     hasTightQueueLimits: has('queues') && forWorkloads.chance(0.3) && !has('groups', 'exactly-once'),
     commitTimeoutMs: has('registry', 'groups', 'exactly-once') ? forWorkloads.pick([200, 5_000, 5_000]) : 5_000,
     reauthMs: forWorkloads.pick([0, 3_000]),
-    processorVersion: has('exactly-once') ? forWorkloads.pick([1, 2, 2] as const) : 2
+    processorVersion: has('exactly-once') ? forWorkloads.pick([1, 2, 2] as const) : 2,
+    scanner: has('held-files') ? drawScanner(new Random(seed).fork('scanner')) : null
   }
+}
+
+function drawScanner(random: Random): Scanner | null {
+  if (random.chance(0.5)) return null
+  return { share: random.pick(['truncate', 'write', 'read', 'none'] as const), holdMs: random.pick([20, 50]) }
 }
 
 export function settingsOf({
