@@ -56,7 +56,7 @@ it.for(['sh', 'bash'])('%s reads back what was written', (shell, { skip }) => {
 it('PowerShell runs no part of a word that is quoted for a POSIX shell', ({ skip }) => {
   const words = fc.sample(fc.string({ unit: SPECIAL, maxLength: 6 }), 200).map(each => `${each};exit 1;${each}`)
   const commands = words.map(multilinePosixWord).map(word => `ignore ${word} --option=${word}`)
-  const input = `function ignore {}; Invoke-Expression ([Console]::In.ReadToEnd()); 'done'`
+  const input = `function ignore {}; & ([scriptblock]::Create([Console]::In.ReadToEnd() + "\n'done'"))`
   setPlatform(platform)
   const { stdout, error } = spawnSync('pwsh', ['-NoProfile', '-Command', input], { input: commands.join('\n') })
   skip(error !== undefined, 'pwsh is not installed')

@@ -173,6 +173,19 @@ describe('win32: files that another program holds', () => {
     })
   )
 
+  test('compaction outlasts a scanner that holds every written file, and its replica stays online', () =>
+    withSimCluster({ ...options, scanner: { share: 'truncate', holdMs: 50 } }, async cluster => {
+      const { topic } = await filled(cluster, 't')
+      const logOf = () => cluster.machine(1).running?.partitions.find('t', 0)?.log
+      const log = logOf()
+      const { disk } = cluster.machine(1)
+      // A large file takes longer to scan.
+      disk.onOpened = path => void (path.endsWith('.log.cleaned') && disk.holdFor(path, 'truncate', 800))
+      await cluster.admin.replaceConfigs(topic, { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0' })
+      await cluster.until(() => ((logOf()?.sizeBytes ?? Number.NaN) < 3 * LARGE.length ? null : 'nothing is compacted'))
+      expect(logOf() === log, 'the log was not reopened').toBe(true)
+    }))
+
   test.each([false, true])('a deletion waits for them, and its name gets an empty log (restart: %s)', restarts =>
     withSimCluster(options, async cluster => {
       const { topic } = await filled(cluster, 't')
