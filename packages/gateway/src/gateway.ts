@@ -1,4 +1,4 @@
-// Takes each request through its checks, in this order: origin, route, parameters, login, ACL, quota and topic.
+// Takes each request through its checks, in this order: origin, route, parameters, body, login, ACL, quota and topic.
 import { AssertionError } from '@streambus/base'
 import type { ErrorName } from '@streambus/protocol'
 import type { Call, GatewayHost, Identity, IncomingMessage, ServerResponse, Topic } from './host.ts'
@@ -12,6 +12,7 @@ import { Responder, StalledResponses } from './responder.ts'
 import { findRoute, invalid, Query, ROUTES, type RouteMatch } from './routes.ts'
 import { type Scope, sign, signedUrl, verify } from './signed-urls.ts'
 import { forbidden, type TopicRequest } from './topic-request.ts'
+import { checkBody } from './unused-input.ts'
 
 const DEFAULT_CLIENT_ID = 'http'
 const CLIENT_ID_LENGTH_MAX = 255
@@ -55,7 +56,10 @@ export class Gateway {
       if (method === 'OPTIONS' && !isHealthCheck) responder.send(204, '', preflightHeaders(request))
       else {
         match = findRoute(isHealthCheck ? 'GET' : method, url.slice(0, pathEnd))
-        await this.#respond(match, new Query(match.route, url.slice(pathEnd + 1)), responder)
+        const query = new Query(match.route, url.slice(pathEnd + 1))
+        const checking = checkBody(match.route, request, clock)
+        if (checking !== null) await checking
+        await this.#respond(match, query, responder)
       }
     } catch (error) {
       if (error instanceof AssertionError) throw error
@@ -117,13 +121,17 @@ export class Gateway {
   async #signerOf(request: IncomingMessage, scope: Scope, signature: string): Promise<Identity> {
     const host = this.#host
     let signer = verify(host.signingKeys(), scope, signature)
-    // Another broker may have just created the key.
-    if (signer === null) {
+    // Another broker may have just created the key, or may already know the signer's new password.
+    if (signer === null || !host.canStillLogIn(signer)) {
       await this.#awaitMetadata()
       signer = verify(host.signingKeys(), scope, signature)
     }
-    if (signer !== null && host.clock.wallMs() < (signer.expiresMs ?? 0)) return signer
-    const reason = signer === null ? 'the signature does not match the URL' : 'the signed URL has expired'
+    let reason = 'the signature does not match the URL'
+    if (signer !== null) {
+      const isExpired = host.clock.wallMs() >= (signer.expiresMs ?? 0)
+      if (!isExpired && host.canStillLogIn(signer)) return signer
+      reason = isExpired ? 'the signed URL has expired' : 'the login that signed the URL is no longer valid'
+    }
     host.reporter.denied(request, 'signed URL', reason)
     // Without a challenge, because a browser would ask its user for a password.
     throw new HttpError('unauthorized', reason)

@@ -31,6 +31,11 @@ export interface Identity {
   readonly host: string
   /** The wall time at which the credential expires, or null if it does not. */
   readonly expiresMs: number | null
+  /**
+   * Identifies the password of the login, equally on all brokers. Empty for an anonymous caller. Absent for a token, a
+   * certificate, and a URL that an earlier release has signed.
+   */
+  readonly passwordId?: string | undefined
 }
 
 export interface CallRequest {
@@ -138,6 +143,8 @@ export interface GatewayHost {
   isLoginRequired(): boolean
   /** Null if the login is missing or wrong, which the host has then reported. `busy` if too many wait for a check. */
   logIn(request: IncomingMessage): Identity | Promise<Identity | 'busy' | null>
+  /** False once the identity's user is deleted or has another password. Called before each write to a stream. */
+  canStillLogIn(identity: Identity): boolean
   call(request: CallRequest): Call
   /** The origins of the web pages that may use the gateway. */
   allowedOrigins(): readonly string[]

@@ -52,6 +52,8 @@ export interface Route {
   readonly operationId: string
   readonly summary: string
   readonly parameters: readonly ParameterName[]
+  /** Other routes reject a body. */
+  readonly hasBody?: true
   /** Besides the errors that every route has. */
   readonly errors: readonly ErrorCode[]
 }
@@ -62,6 +64,7 @@ const TOPIC_ERRORS = ['unauthorized', 'forbidden', 'unknown_topic', 'too_many_re
 const PRODUCE = {
   action: 'produce',
   method: 'POST',
+  hasBody: true,
   parameters: ['key', 'header', 'keep_headers', 'idempotency_header', 'split', 'delay_ms', 'async', 'client_id'],
   errors: [
     ...TOPIC_ERRORS,

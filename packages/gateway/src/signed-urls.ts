@@ -14,14 +14,18 @@ export interface Scope {
   readonly clientId: string | null
 }
 
-export function sign(secret: string, scope: Scope, { principal, host, expiresMs }: Identity): string {
+/** Brokers ignore the elements that they do not know, so releases accept each other's URLs. Only append to it. */
+type Signer = [principal: string, host: string, expiresMs: number | null, passwordId?: string | null]
+
+export function sign(secret: string, scope: Scope, { principal, host, expiresMs, passwordId }: Identity): string {
+  const signer: Signer = [principal, host, expiresMs, passwordId ?? null]
   const iv = randomBytes(IV_BYTES)
   const cipher = createCipheriv(CIPHER, hash('sha256', secret, 'buffer'), iv).setAAD(bytesOf(scope))
-  const sealed = Buffer.concat([cipher.update(JSON.stringify([principal, host, expiresMs])), cipher.final()])
+  const sealed = Buffer.concat([cipher.update(JSON.stringify(signer)), cipher.final()])
   return Buffer.concat([iv, cipher.getAuthTag(), sealed]).toString('base64url')
 }
 
-/** Returns the signer, or null if no secret has signed this scope. Does not check the expiry. */
+/** Returns the signer, or null if no secret has signed this scope. Checks neither the expiry nor the password. */
 export function verify(secrets: readonly string[], scope: Scope, signature: string): Identity | null {
   const bytes = Buffer.from(signature, 'base64url')
   if (bytes.length <= IV_BYTES + TAG_BYTES) return null
@@ -34,8 +38,8 @@ export function verify(secrets: readonly string[], scope: Scope, signature: stri
     } catch {
       continue
     }
-    const [principal, host, expiresMs] = JSON.parse(json) as [string, string, number]
-    return { principal, host, expiresMs }
+    const [principal, host, expiresMs, passwordId] = JSON.parse(json) as Signer
+    return { principal, host, expiresMs, passwordId: passwordId ?? undefined }
   }
   return null
 }

@@ -7,7 +7,7 @@ import { Authentication, type AuthenticationReporter, type SaslConfig } from '..
 import { parseJaas, usersOfJaas } from '../security/sasl/jaas.ts'
 import type { MechanismName, SaslServer } from '../security/sasl/mechanism.ts'
 import { oauthBearer, type VerifyToken } from '../security/sasl/oauth-bearer.ts'
-import { type CheckPassword, checkPassword, plain } from '../security/sasl/plain.ts'
+import { type CheckPassword, checkPassword, passwordIdOf, plain } from '../security/sasl/plain.ts'
 import { scram } from '../security/sasl/scram.ts'
 import type { Session } from '../security/session.ts'
 import type { OauthOptions } from './listener-oauth.ts'
@@ -21,8 +21,12 @@ export interface SaslOptions extends OauthOptions {
   readonly reporterOf: (session: Session, isUser: (name: string) => boolean) => AuthenticationReporter
 }
 
-/** Creates the SASL state machine of a new connection. */
-export type Authenticate = (session: Session) => Authentication
+export interface Authenticate {
+  /** Creates the SASL state machine of a new connection. */
+  (session: Session): Authentication
+  /** Changes whenever the password that PLAIN accepts for the user is set. Null if there is no such user. */
+  readonly passwordIdOf: (user: string) => string | null
+}
 
 /** Rejects with a message for the operator. */
 export async function createSasl(listener: string, options: SaslOptions): Promise<Authenticate> {
@@ -55,7 +59,7 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
     begin: mechanism => servers[mechanism]()
   }
   const isUser = (name: string): boolean => listed.has(name) || image.scramUsers.mechanismsOf(name).length > 0
-  return session =>
+  const authenticate = (session: Session): Authentication =>
     new Authentication({
       rules,
       clock,
@@ -64,6 +68,9 @@ export async function createSasl(listener: string, options: SaslOptions): Promis
         session.principal = principal
       }
     })
+  return Object.assign(authenticate, {
+    passwordIdOf: (user: string) => passwordIdOf(user, { listed, scram: image.scramUsers })
+  })
 }
 
 /** Any HTTP request can cause a check, and fsyncs wait in the same thread pool. */

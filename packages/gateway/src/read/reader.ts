@@ -53,6 +53,8 @@ export class Reader {
     const { call, identity, topic } = this.request
     if (identity.expiresMs !== null && this.host.clock.wallMs() >= identity.expiresMs)
       throw new HttpError('unauthorized', 'the token or signed URL has expired')
+    if (!this.host.canStillLogIn(identity))
+      throw new HttpError('unauthorized', 'the user has been deleted, or its password has changed')
     if (!call.isStillAllowed()) throw forbidden('READ', topic.name)
   }
 

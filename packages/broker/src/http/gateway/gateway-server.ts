@@ -135,6 +135,7 @@ export class GatewayServer {
       topic: name => partitions.topic(name),
       isLoginRequired: () => this.#logins.rules.isLoginRequired,
       logIn: request => this.#logins.logIn(request, this.#port.principalOf(request.socket), reporter),
+      canStillLogIn: identity => this.#logins.canStillLogIn(identity),
       call: request => this.#callers.call(request),
       allowedOrigins: () => settings()['http.allowed.origins'],
       signingKeys: () => settings()[SIGNING_KEYS_SETTING],

@@ -14,11 +14,13 @@ import type { MechanismName } from '../../security/sasl/mechanism.ts'
 import { ANONYMOUS } from '../../security/session.ts'
 import { type CallOptions, openSession } from './callers.ts'
 
-/** Checking a password takes milliseconds. A changed password therefore stays valid for this long. */
+/** Checking a password takes milliseconds, so its result is cached for this long. */
 const CACHE_MS = 10_000
 const CACHE_MAX = 10_000
 /** Passwords are checked one at a time, so this is a wait of about two seconds. */
 const PENDING_MAX = 256
+/** The id of no password, so that its identity is valid only while no login is required. */
+const NO_PASSWORD = ''
 
 export interface LoginOptions extends Pick<CallOptions, 'track'> {
   readonly config: Config
@@ -38,7 +40,7 @@ interface Login {
 
 export class Logins {
   readonly #options: LoginOptions
-  /** By the hash of the address and the Authorization header. Concurrent requests share one check. */
+  /** By the hash of the address, the password id and the Authorization header. Concurrent requests share one check. */
   readonly #cache = new Map<string, Login>()
   readonly #checkingSockets = new WeakSet<Socket>()
   #pendingCount = 0
@@ -75,21 +77,34 @@ export class Logins {
       )
     }
     const principal = certifiedPrincipal ?? ANONYMOUS
-    if (!isLoginRequired || principal !== ANONYMOUS) return { principal, host, expiresMs: null }
+    if (principal !== ANONYMOUS) return { principal, host, expiresMs: null }
+    if (!isLoginRequired) return { principal, host, expiresMs: null, passwordId: NO_PASSWORD }
     reporter.denied(request, 'none', 'the request has no Authorization header')
     return Promise.resolve(null)
   }
 
+  canStillLogIn({ principal, passwordId }: Identity): boolean {
+    if (passwordId === undefined) return true
+    const { isLoginRequired, mechanisms } = this.rules
+    if (!isLoginRequired) return true
+    const user = principal.slice(principal.indexOf(':') + 1)
+    return mechanisms.includes('PLAIN') && this.#options.authenticate.passwordIdOf(user) === passwordId
+  }
+
   async #userOf(authorization: string, socket: Socket, deny: (reason: string) => void): Promise<User | 'busy' | null> {
-    const { clock } = this.#options
+    const { clock, authenticate } = this.#options
     const host = socket.remoteAddress ?? ''
-    const key = hash('sha256', `${host} ${authorization}`, 'base64')
+    const sasl = saslLoginOf(authorization)
+    // Read before the check, so that an old password never gets the id of one that is set meanwhile.
+    const passwordId = sasl?.user === undefined ? undefined : (authenticate.passwordIdOf(sasl.user) ?? NO_PASSWORD)
+    const key = hash('sha256', `${host} ${passwordId} ${authorization}`, 'base64')
     const known = this.#cache.get(key)
     if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.user
     // Pipelined guesses would avoid the delay after a failed login. A flood must not lock out logins that were valid.
     if (this.#checkingSockets.has(socket) || (known === undefined && this.#pendingCount >= PENDING_MAX)) return 'busy'
     if (this.#cache.size >= CACHE_MAX) this.#cache.clear()
-    const login = { user: this.#authenticate(authorization, host, deny), untilMs: Number.POSITIVE_INFINITY }
+    const checked = this.#authenticate(sasl, host, deny).then(user => user && { ...user, passwordId })
+    const login = { user: checked, untilMs: Number.POSITIVE_INFINITY }
     this.#cache.set(key, login)
     this.#checkingSockets.add(socket)
     this.#pendingCount++
@@ -105,13 +120,12 @@ export class Logins {
     }
   }
 
-  async #authenticate(authorization: string, host: string, deny: (reason: string) => void): Promise<User | null> {
+  async #authenticate(login: SaslLogin | null, host: string, deny: (reason: string) => void): Promise<User | null> {
     const { authenticate, clock } = this.#options
     const session = openSession(this.#options, { principal: ANONYMOUS, host })
     const authentication = authenticate(session)
     session.authentication = authentication
     try {
-      const login = saslLoginOf(authorization)
       const isAccepted = login !== null && this.rules.mechanisms.includes(login.mechanism)
       if (!isAccepted || authentication.choose(login.mechanism, 1) !== 'chosen') {
         deny(
@@ -131,12 +145,21 @@ export class Logins {
   }
 }
 
-/** The first SASL message that has the same credentials as the header. */
-function saslLoginOf(authorization: string): { readonly mechanism: MechanismName; readonly message: Buffer } | null {
+interface SaslLogin {
+  readonly mechanism: MechanismName
+  /** The first SASL message. */
+  readonly message: Buffer
+  /** The name that goes with a password. */
+  readonly user?: string
+}
+
+/** The SASL login that has the same credentials as the header. */
+function saslLoginOf(authorization: string): SaslLogin | null {
   const [, scheme = '', credentials = ''] = /^(basic|bearer) +(\S+)$/i.exec(authorization) ?? []
   if (scheme === '') return null
   if (scheme.toLowerCase() === 'bearer')
     return { mechanism: 'OAUTHBEARER', message: Buffer.from(`n,,\x01auth=Bearer ${credentials}\x01\x01`) }
-  const userAndPassword = Buffer.from(credentials, 'base64').toString()
-  return { mechanism: 'PLAIN', message: Buffer.from(`\0${userAndPassword.replace(':', '\0')}`) }
+  const userAndPassword = Buffer.from(credentials, 'base64').toString().replace(':', '\0')
+  const [user = ''] = userAndPassword.split('\0', 1)
+  return { mechanism: 'PLAIN', message: Buffer.from(`\0${userAndPassword}`), user }
 }

@@ -1,7 +1,7 @@
 // SASL PLAIN (RFC 4616): sends the username and password in clear text, so it should be used only with TLS.
-import { createHash, timingSafeEqual } from 'node:crypto'
+import { createHash, hash, timingSafeEqual } from 'node:crypto'
 import { AuthenticationError, EMPTY_TOKEN, type SaslServer, type SaslStep } from './mechanism.ts'
-import { hasPassword, type ScramMechanism } from './scram-credential.ts'
+import { hasPassword, type ScramCredential, type ScramMechanism } from './scram-credential.ts'
 import type { ScramUsers } from './scram-table.ts'
 
 /** Whether the user's password is correct, or null if there is no such user. */
@@ -32,17 +32,43 @@ export function plain(check: CheckPassword): SaslServer {
 
 const MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-512', 'SCRAM-SHA-256']
 
+/** 48 bits in base64. */
+const PASSWORD_ID_LENGTH = 8
+
+interface PasswordUsers {
+  /** The passwords in `sasl.jaas.config`, by user. They have precedence. */
+  readonly listed: ReadonlyMap<string, string>
+  readonly scram: ScramUsers
+}
+
 /** Whether the user's password is correct, or null if there is no such user. */
-export async function checkPassword(
+export async function checkPassword(user: string, password: string, users: PasswordUsers): Promise<boolean | null> {
+  const stored = storedPassword(user, users)
+  if (stored === null) return null
+  if (typeof stored === 'string') return constantTimeEquals(stored, password)
+  return hasPassword(stored.mechanism, stored.credential, password)
+}
+
+/**
+ * Identifies what `checkPassword` compares with, or returns null if there is no such user. The id allows offline
+ * guessing of the password, so a client may get it only in encrypted form.
+ */
+export function passwordIdOf(user: string, users: PasswordUsers): string | null {
+  const stored = storedPassword(user, users)
+  if (stored === null) return null
+  const digest = typeof stored === 'string' ? hash('sha256', `${user}\0${stored}`, 'base64') : stored.credential.storedKey
+  return digest.slice(0, PASSWORD_ID_LENGTH)
+}
+
+function storedPassword(
   user: string,
-  password: string,
-  users: { readonly listed: ReadonlyMap<string, string>; readonly scram: ScramUsers }
-): Promise<boolean | null> {
-  const configuredPassword = users.listed.get(user)
-  if (configuredPassword !== undefined) return constantTimeEquals(configuredPassword, password)
+  { listed, scram }: PasswordUsers
+): string | { readonly mechanism: ScramMechanism; readonly credential: ScramCredential } | null {
+  const configuredPassword = listed.get(user)
+  if (configuredPassword !== undefined) return configuredPassword
   for (const mechanism of MECHANISMS) {
-    const credential = users.scram.find(user, mechanism)
-    if (credential !== undefined) return hasPassword(mechanism, credential, password)
+    const credential = scram.find(user, mechanism)
+    if (credential !== undefined) return { mechanism, credential }
   }
   return null
 }
