@@ -46,6 +46,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'admin/previews',
     'admin/requests',
     'base/json-schema',
+    'base/route-input',
     'cluster',
     'cluster-view',
     'config',

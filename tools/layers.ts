@@ -28,7 +28,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   raft: ['base', 'base/listen', 'base/node', 'base/timers', 'base/wait', 'protocol/records', 'storage-log'],
   // Accesses its topic through an interface, and has no other dependency on the broker.
-  'schema-registry': [],
+  'schema-registry': ['base/route-input'],
   // Pure functions, which the console's pages import too.
   diagnosis: ['base/format', 'protocol/errors', 'protocol/fates', 'protocol/internal-topics'],
   // Works through a Kafka client, both in the CLI and in a broker.
@@ -46,11 +46,12 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   // Reaches the broker only through its interface GatewayHost.
-  gateway: ['base', 'base/json-schema', 'base/scheduling', 'protocol', 'protocol/records'],
+  gateway: ['base', 'base/json-schema', 'base/route-input', 'base/scheduling', 'protocol', 'protocol/records'],
   // Reads the broker through interfaces of its own.
   console: [
     'admin/changes',
     'admin/jobs',
+    'base/route-input',
     'diagnosis',
     'diagnosis/fates',
     'diagnosis/history',
@@ -107,6 +108,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'base/keystore',
     'base/listen',
     'base/node',
+    'base/route-input',
     'base/scheduling',
     'base/timers',
     // The console is loaded on the first browser request, and its metrics history at startup.

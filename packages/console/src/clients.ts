@@ -8,14 +8,14 @@ import { ROWS_MAX } from './groups.ts'
 import type { QueueSource } from './queues.ts'
 import { groupLagsOf } from './topics.ts'
 
-const ORDERS = [
+export const CLIENT_ORDERS = [
   'producedBytesPerSecond',
   'fetchedBytesPerSecond',
   'requestsPerSecond',
   'errorsPerSecond',
   'connections'
 ] as const
-export type ClientOrder = (typeof ORDERS)[number]
+export type ClientOrder = (typeof CLIENT_ORDERS)[number]
 
 export interface ClientCoverage extends Completeness, Pick<ClientsFacts, 'unmeasuredBrokers' | 'isHidden'> {}
 
@@ -61,7 +61,7 @@ export async function clientList(sources: ClientSources, query: URLSearchParams)
   const matches = all.filter(({ clientId, user, hosts, software }) =>
     [clientId, user, ...hosts, ...software].some(text => searchParts.every(part => text.toLowerCase().includes(part)))
   )
-  const order = ORDERS.find(each => each === query.get('sort'))
+  const order = CLIENT_ORDERS.find(each => each === query.get('sort'))
   const sorted = order === undefined ? sortClients(matches) : matches.sort((a, b) => b[order] - a[order])
   const clients = sorted.slice(0, ROWS_MAX)
   const diagnosis = topic === null ? await sources.cluster.diagnosis?.() : null

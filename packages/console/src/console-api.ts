@@ -21,6 +21,7 @@ import { type ConsoleRequest, type ConsoleResponse, errorResponse, forTrusted, t
 import { namesOf } from './names.ts'
 import { NO_QUEUES, queueList, queuePage } from './queues.ts'
 import { RecordsApi, type RecordsSources } from './records/records-api.ts'
+import { inputError } from './route-inputs.ts'
 import { RegistryUnreadable, subjectList, subjectPage } from './schemas.ts'
 import { TOPIC_ORDERS, type TopicSources, Topics } from './topics.ts'
 import { transactionList, transactionPage } from './transactions.ts'
@@ -146,7 +147,7 @@ export class ConsoleApi {
     const handler = this.#handlers.get(`${request.method} ${path.slice(API_PREFIX.length)}`)
     if (handler === undefined) return errorResponse(API_PREFIX, 404, 'The console has no such route.')
     try {
-      return await handler(request)
+      return inputError(request) ?? (await handler(request))
     } catch (error) {
       if (error instanceof BrokersMissing || error instanceof RegistryUnreadable)
         return errorResponse(path, 503, error.message)

@@ -71,7 +71,7 @@ export function subjectList(
   const allNames = registry === null ? [] : [...registry.subjects].filter(name => registry.versions(name).length > 0)
   const searchText = find.toLowerCase()
   const isMatch = (name: string): boolean =>
-    topic === null ? name.toLowerCase().includes(searchText) : topicOf(name) === topic
+    name.toLowerCase().includes(searchText) && (topic === null || topicOf(name) === topic)
   const matches = allNames.filter(isMatch).toSorted()
   const subjects = matches.slice(0, ROWS_MAX).flatMap(name => (registry === null ? [] : (rowOf(registry, name) ?? [])))
   return { subjects, found: matches.length, total: allNames.length, problem: registry?.problem }

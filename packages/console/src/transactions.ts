@@ -127,9 +127,12 @@ export function readAbortTarget(text: string): AbortTarget | null {
   const { kind, id, topic, partition, producerId, producerEpoch, firstOffset } =
     parseJsonObject<Record<string, unknown>>(text)
   if (!isNonNegativeInteger(producerId) || !isNonNegativeInteger(producerEpoch)) return null
-  if (kind === 'known') return typeof id === 'string' ? { kind, id, producerId, producerEpoch } : null
+  // A known transaction is aborted in all its partitions.
+  const hasPartition = (topic ?? partition ?? firstOffset ?? null) !== null
+  if (kind === 'known') return typeof id === 'string' && !hasPartition ? { kind, id, producerId, producerEpoch } : null
   if (
     kind !== 'hanging' ||
+    (id ?? null) !== null ||
     typeof topic !== 'string' ||
     !isNonNegativeInteger(partition) ||
     !isNonNegativeInteger(firstOffset)

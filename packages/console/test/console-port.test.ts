@@ -228,9 +228,10 @@ describe('an offset reset', () => {
     for (const target of [null, { kind: 'far' }, { kind: 'offset', value: -1 }, { kind: 'time' }]) {
       expect(await plan(target)).toEqual(unclear)
     }
-    for (const moves of [null, 7, [null], [{ topic: 'moved', partition: 0, from: 2 }]]) {
+    for (const moves of [null, [null], [{ topic: 'moved', partition: 0, from: 2 }]]) {
       expect(await post('move-offsets', { moves })).toEqual(unclear)
     }
+    expect(await post('move-offsets', { moves: 7 })).toEqual({ message: expect.stringContaining('must be an array') })
   })
 })
 
@@ -241,7 +242,8 @@ describe('the data', () => {
   })
 
   test('topics by any order, with odd names', async () => {
-    for (const sort of ['name', 'size', 'rate', 'records', 'nonsense']) {
+    expect((await get('/console/api/topics?sort=nonsense')).status).toBe(400)
+    for (const sort of ['name', 'size', 'rate', 'records', '']) {
       const { topics } = (await (await get(`/console/api/topics?sort=${sort}`)).json()) as TopicList
       expect(topics.map(({ name }) => name).toSorted()).toEqual(
         expect.arrayContaining(['__proto__', 'orders', 'moved'])

@@ -1,11 +1,10 @@
 // Rejects the parts of a request that its route would not read. `Query` does the same for the query parameters.
 import type { Clock } from '@streambus/base'
+import { isEmptyBody } from '@streambus/base/route-input'
 import type { IncomingMessage } from './host.ts'
 import { quoted } from './http-error.ts'
 import { invalid, type Route } from './routes.ts'
 
-/** What HTTP libraries send for a POST without arguments. */
-const EMPTY_BODY = /^\s*(\{\s*\}|null)?\s*$/
 const EMPTY_BODY_BYTES_MAX = 16
 /** The connection of a GET cannot be evicted, so a client without a login must not hold it by withholding a body. */
 const GET_BODY_WAIT_MS = 500
@@ -17,7 +16,7 @@ export function checkBody(route: Route, request: IncomingMessage, clock: Clock):
   if (coding !== undefined && coding.toLowerCase() !== 'chunked')
     throw invalid(`Transfer-Encoding is ${quoted(coding)}: must be chunked; name a compression in Content-Encoding`)
   if (route.hasBody === true || (coding === undefined && Number(length) === 0)) return null
-  return isBodyEmpty(request, clock).then(isEmpty => {
+  return receivesEmptyBody(request, clock).then(isEmpty => {
     if (isEmpty) return
     const { method, path, parameters } = route
     const remedy = parameters.length === 0 ? '' : `; put its parameters (${parameters.join(', ')}) into the URL's query`
@@ -25,7 +24,7 @@ export function checkBody(route: Route, request: IncomingMessage, clock: Clock):
   })
 }
 
-function isBodyEmpty(request: IncomingMessage, clock: Clock): Promise<boolean> {
+function receivesEmptyBody(request: IncomingMessage, clock: Clock): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
   const timer = request.method === 'GET' ? clock.after(GET_BODY_WAIT_MS, () => resolve(false)) : null
   let text = ''
@@ -34,6 +33,6 @@ function isBodyEmpty(request: IncomingMessage, clock: Clock): Promise<boolean> {
     else text += chunk.toString('latin1')
   }
   request.on('data', onData)
-  request.once('end', () => resolve(EMPTY_BODY.test(text))).once('close', () => resolve(false))
+  request.once('end', () => resolve(isEmptyBody(text))).once('close', () => resolve(false))
   return promise.finally(() => timer?.cancel())
 }

@@ -1,7 +1,7 @@
 import { createDecipheriv, hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { startBroker, startCluster, type TestCluster, tempDir } from '@streambus/testkit'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { sign, signedUrl } from '../src/signed-urls.ts'
 import { cli, GATEWAY, get, post, stream } from './http.ts'
 
@@ -29,8 +29,8 @@ describe('in a cluster with SCRAM users', () => {
     }
     cluster = await startCluster(3, { memory: true, config: { ...CONFIG, ...logins }, topics: ['t'] })
     bases = cluster.brokers.map(({ httpUrl }) => httpUrl)
-    await expect.poll(() => statuses('/topics/t', as('kept'))).toEqual([200, 200, 200])
   })
+  beforeEach(() => expect.poll(() => statuses('/topics/t', as('kept'))).toEqual([200, 200, 200]))
   afterAll(() => cluster?.stop())
 
   test.for([

@@ -1,35 +1,61 @@
-// Reads request bodies up to a size limit, and sends response bodies whole, streamed or gzipped.
+// Reads and checks the input of requests, and sends response bodies whole, streamed or gzipped.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { inputProblem } from '@streambus/base/route-input'
 import { nextTurn } from '@streambus/base/timers'
-import { type AdminResponse, failure } from './route.ts'
+import { type AdminResponse, failure, type Route } from './route.ts'
 
 const BODY_BYTES_MAX = 64 * 1024
+const COMPRESSION = /\b(gzip|deflate|br|zstd|compress)\b/i
 
 export type Body = { readonly value: unknown } | { readonly error: AdminResponse }
 
+/** Reads the body of any request of the admin port. `errors` has the API's error format. Rejects on a disconnect. */
+export async function readText(
+  request: IncomingMessage,
+  bytesMax: number,
+  errors: { readonly failure: typeof failure } = { failure }
+): Promise<string | AdminResponse> {
+  const { 'content-length': length = 0, 'content-encoding': encoding, 'transfer-encoding': coding } = request.headers
+  if (coding === undefined && Number(length) === 0) return ''
+  const bytes = await readLimited(request, bytesMax)
+  if (bytes === null)
+    return errors.failure(413, 'body_too_large', `the request body exceeds the limit of ${bytesMax} bytes`)
+  if (bytes.length > 0 && COMPRESSION.test(`${encoding} ${coding}`))
+    return errors.failure(415, 'unsupported_media_type', 'send the body without compression')
+  return bytes.toString('utf8')
+}
+
 /**
- * Reads a JSON request body. Requiring the content type prevents CSRF: a cross-site page cannot send `application/json`
- * without a CORS preflight request, which this server rejects.
+ * Reads a route's JSON body, and rejects the input that the route does not declare. Requiring the content type prevents
+ * CSRF: a cross-site page cannot send `application/json` without a CORS preflight request, which this server rejects.
  */
-export async function readJson(request: IncomingMessage): Promise<Body> {
-  if (!/^application\/json\b/i.test(request.headers['content-type'] ?? '')) {
+export async function readInput(request: IncomingMessage, route: Route, query: URLSearchParams): Promise<Body> {
+  const { method, input = {}, inputErrors } = route
+  if (input === 'unchecked') return { value: undefined }
+  if (method !== 'GET' && !/^application\/json\b/i.test(request.headers['content-type'] ?? ''))
     return { error: failure(415, 'unsupported_media_type', 'send Content-Type: application/json') }
-  }
-  const bytes = await readLimited(request, BODY_BYTES_MAX)
-  if (bytes === null) {
-    return { error: failure(413, 'body_too_large', `the request body exceeds the limit of ${BODY_BYTES_MAX} bytes`) }
-  }
+  const body = await readText(request, BODY_BYTES_MAX)
+  if (typeof body !== 'string') return { error: body }
+  let value: unknown
   try {
-    return { value: JSON.parse(bytes.toString('utf8')) as unknown }
+    if (method !== 'GET') value = JSON.parse(body)
   } catch {
     return { error: failure(400, 'invalid_json', 'the body is not valid JSON') }
   }
+  const problem = inputProblem(input, { query, body })
+  if (problem === null) return { value }
+  return { error: (inputErrors?.[problem.part] ?? INPUT_ERRORS[problem.part])(problem.message) }
+}
+
+const INPUT_ERRORS: Required<NonNullable<Route['inputErrors']>> = {
+  query: message => failure(400, 'invalid_parameter', message),
+  body: message => failure(400, 'unexpected_body', message)
 }
 
 /** Resolves with null as soon as the body exceeds the limit. Rejects if the client disconnects. */
-export function readLimited(request: IncomingMessage, bytesMax: number): Promise<Buffer | null> {
+function readLimited(request: IncomingMessage, bytesMax: number): Promise<Buffer | null> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer | null>()
   const chunks: Buffer[] = []
   let bytes = 0

@@ -4,7 +4,7 @@ import type { ConsoleRequest } from '@streambus/console'
 import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
 import { type TokenCheck, trustOf } from './access.ts'
-import { readLimited } from './body.ts'
+import { readText } from './body.ts'
 import type { AdminResponse } from './route.ts'
 
 export interface MountedRequest extends ConsoleRequest {
@@ -36,28 +36,33 @@ const CONTENT_TYPE = /^application\/(octet-stream|([\w.+-]+\+)?json)\b/i
 
 type ResolvedField = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isAdmin' | 'access'
 
+/** Calls `onReceived` when the whole request has arrived, and the API begins to handle it. */
 export async function handleMounted(
   api: MountedApi,
   { request, ...resolvedFields }: Pick<MountedRequest, ResolvedField> & { readonly request: IncomingMessage },
-  tokens: TokenCheck
+  tokens: TokenCheck,
+  onReceived: () => void
 ): Promise<AdminResponse> {
   const method = request.method ?? ''
   const { accept, authorization, 'accept-encoding': acceptEncoding } = request.headers
   const client = request.socket.remoteAddress ?? ''
   const trust = trustOf(request, tokens)
   const commonFields = { ...resolvedFields, method, accept, acceptEncoding, client, trust }
-  if (READ_METHODS.has(method)) return api.handle({ ...commonFields, body: '' })
+  const isRead = READ_METHODS.has(method)
   const isLookup = method === 'POST' && api.isLookup?.(resolvedFields.path) === true
-  if (!isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
+  if (!isRead && !isLookup && tokens.isConfigured && !tokens.accepts(authorization)) {
     return api.errorResponse(
       401,
       'send Authorization: Bearer TOKEN with a token from admin.tokens or admin.tokens.file'
     )
   }
-  if (method !== 'DELETE' && !CONTENT_TYPE.test(request.headers['content-type'] ?? '')) {
+  if (!isRead && method !== 'DELETE' && !CONTENT_TYPE.test(request.headers['content-type'] ?? '')) {
     return api.errorResponse(415, 'HTTP 415 Unsupported Media Type: send Content-Type: application/json')
   }
-  const body = await readLimited(request, api.bodyBytesMax)
-  if (body === null) return api.errorResponse(413, `the request body exceeds the limit of ${api.bodyBytesMax} bytes`)
-  return api.handle({ ...commonFields, body: body.toString('utf8') })
+  const body = await readText(request, api.bodyBytesMax, {
+    failure: (status, _code, message) => api.errorResponse(status, message)
+  })
+  if (typeof body !== 'string') return body
+  onReceived()
+  return api.handle({ ...commonFields, body })
 }

@@ -1,6 +1,7 @@
 // The routes of the admin port: their request and response types, shared helpers, and lookup by method and path.
 import type { Operation } from '@streambus/admin/acl'
 import { assert, type Prng } from '@streambus/base'
+import { type InputProblem, type RouteInput, TEXT } from '@streambus/base/route-input'
 import type { ConsoleResponse, Trust } from '@streambus/console'
 import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
@@ -42,6 +43,13 @@ export interface Route {
   readonly path: string
   /** A one-line description, which `GET /` lists. */
   readonly summary: string
+  /**
+   * The server rejects other input. Default: the route takes none. Probes, scrapes and pages are 'unchecked', because
+   * their clients add parameters, and a rejection would take a healthy broker out of service.
+   */
+  readonly input?: RouteInput | 'unchecked'
+  /** The responses to rejected input, if the route has its own error codes. */
+  readonly inputErrors?: { readonly [Part in InputProblem['part']]?: (message: string) => AdminResponse }
   /** Whether the route requires a bearer token. Default: 'open'. */
   readonly access?: Access
   /**
@@ -76,11 +84,14 @@ export function timestamp(wallMs: number): string {
 
 /** Whether a query flag such as `?verbose=1` is set. */
 export function isFlagSet(flag: string | null): boolean {
-  return flag !== null && flag !== '0' && flag !== 'false'
+  return flag !== null && !/^(0|false|no|off)$/i.test(flag)
 }
 
 /** The maximum and default page size. */
 export const PAGE_LIMIT_MAX = 1_000
+
+/** The parameters of `pageLimit` and `pageAfter`. */
+export const PAGING = { limit: TEXT, after: TEXT }
 
 /** Parses `?limit=`. Returns an error response unless it is between 1 and PAGE_LIMIT_MAX. */
 export function pageLimit(query: URLSearchParams): number | AdminResponse {

@@ -9,7 +9,7 @@ import type { Telemetry } from '../observability/telemetry.ts'
 import { type HttpAccess, TOKEN_PRINCIPAL } from '../security/acl/http-access.ts'
 import { ANONYMOUS } from '../security/session.ts'
 import { type TokenCheck, tokenError, trustOf } from './access.ts'
-import { readJson, send } from './body.ts'
+import { readInput, send } from './body.ts'
 import { handleMounted, type MountedApi, READ_METHODS } from './mounted.ts'
 import { type AdminTls, type BoundHttpAddress, HttpPort, PORT_LIMITS } from './port.ts'
 import { type AdminResponse, correlationId, failure, type Route, type RouteMatch, Router } from './route.ts'
@@ -185,14 +185,13 @@ export class AdminServer {
     const caller = this.#callerOf(exchange)
     const access = this.#options.isOpen?.(path) ? undefined : this.#accessOf(exchange)
     if (target.kind === 'mounted') {
-      exchange.isBeingHandled = true
-      this.#port.connections.requestStarted(request.socket)
       const isAdmin = exchange.login === null || exchange.login.result === 'admin'
       const identity = { caller, access, isAdmin, principal: this.#principalOf(exchange) }
       return handleMounted(
         target.api,
         { request, path, query, ...identity, signal: closeSignal(response) },
-        permissions
+        permissions,
+        () => this.#startHandling(exchange)
       )
     }
     if (target.kind === 'unknown') {
@@ -219,15 +218,16 @@ export class AdminServer {
       trust: trustOf(request, permissions),
       signal: closeSignal(response)
     }
-    let body: unknown
-    if (target.route.method !== 'GET') {
-      const parsedBody = await readJson(request)
-      if ('error' in parsedBody) return parsedBody.error
-      body = parsedBody.value
-    }
+    const body = await readInput(request, target.route, query)
+    if ('error' in body) return body.error
+    this.#startHandling(exchange)
+    return target.route.handle({ ...routeRequest, body: body.value })
+  }
+
+  /** Until then the connection can be evicted, so that a client cannot hold it by withholding a body. */
+  #startHandling(exchange: HttpExchange): void {
     exchange.isBeingHandled = true
-    this.#port.connections.requestStarted(request.socket)
-    return target.route.handle({ ...routeRequest, body })
+    this.#port.connections.requestStarted(exchange.request.socket)
   }
 
   /** Returns the caller's permissions, or an error response. A valid token has every permission. */

@@ -207,12 +207,6 @@ describe('rejects with a remedy:', () => {
       '/metrics always has it'
     ],
     [
-      'an unknown parameter',
-      'family=streambus_topic_size_bytes&topics=a',
-      'unknown_parameter',
-      'unknown parameter topics'
-    ],
-    [
       'a filter without effect',
       'family=streambus_topic_size_bytes&group=g',
       'filter_without_effect',

@@ -238,8 +238,15 @@ describe('the responses of a cluster in use', () => {
   })
 
   test('match the document if the request is invalid', async () => {
-    const query = 'limit=0&after=x&seconds=0'
-    const failures = await callAll(url, { name: 'missing', query })
+    const failures: Record<number, string[]> = {}
+    for (const [route, { parameters }] of checker.operations) {
+      // Only the route's own parameters, so that its handler gets the request.
+      const pairs = ['limit=0', 'after=x', 'seconds=0']
+      const query = pairs.filter(pair => parameters.some(({ name }) => pair.startsWith(`${name}=`))).join('&')
+      const { status } = await call(url, route, { name: 'missing', query })
+      if (status !== 200) (failures[status] ??= []).push(route)
+    }
+    expect((await callAll(url, { query: 'unknown=1' }))[400]).toContain('GET /api/v1/cluster')
     expect(Object.keys(failures)).toEqual(['400', '404', '409'])
     const withLimit = [...checker.operations].filter(([, { parameters }]) =>
       parameters.some(({ name }) => ['limit', 'after', 'seconds', 'family'].includes(name))

@@ -267,6 +267,7 @@ describe('streamed responses', () => {
   const streamed: Route = {
     method: 'GET',
     path: '/streamed',
+    input: { query: { parts: {} } },
     summary: '',
     hasNoHead: true,
     handle({ query, signal }) {

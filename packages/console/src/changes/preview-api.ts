@@ -12,6 +12,7 @@ import {
   parseChange
 } from '@streambus/admin/changes'
 import { type ConsoleRequest, type ConsoleResponse, errorResponse, forTrusted, json } from '../http.ts'
+import { inputError } from '../route-inputs.ts'
 
 const ROUTE_PREFIX = '/console/api/admin/'
 const DIFFERENCES_MAX = 200
@@ -34,6 +35,8 @@ export interface AdminRequest extends ConsoleRequest {
 /** `tasks` is null during startup and shutdown. */
 export async function handleAdminRequest(request: AdminRequest, tasks: AdminTasks | null): Promise<ConsoleResponse> {
   if (tasks === null) return errorResponse(ROUTE_PREFIX, 503, 'The broker is starting or shutting down.')
+  const rejection = inputError(request)
+  if (rejection !== null) return rejection
   const { method, path, query } = request
   const queue = { group: query.get('group') ?? '', topic: query.get('topic') ?? '' }
   try {

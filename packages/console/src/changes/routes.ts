@@ -128,6 +128,6 @@ function isPartition(value: Partial<Pick<OffsetReset, 'topic' | 'partition'>> | 
 
 function isTarget(target: Partial<PreviewTarget> | undefined): target is PreviewTarget {
   const { kind, value } = (target ?? {}) as { readonly kind?: string; readonly value?: unknown }
-  if (kind === 'oldest' || kind === 'newest' || kind === 'skip') return true
+  if (kind === 'oldest' || kind === 'newest' || kind === 'skip') return value === undefined || value === null
   return (kind === 'offset' || kind === 'time') && isNonNegativeInteger(value)
 }

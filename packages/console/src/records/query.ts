@@ -36,6 +36,7 @@ export interface RecordQuery {
 }
 
 const LIMIT_MAX = 1_000
+const OFFSETS = /^(\d{1,9}=\d{1,15}(,|$))*$/
 
 /** Returns the parsed query, or an error message. */
 export function readQuery(parameters: URLSearchParams): RecordQuery | string {
@@ -73,16 +74,18 @@ export function positionText(position: Position): string {
 function startOf(text: string): ScanStart | string {
   const [first = '', defaultText = 'end'] = text.split(';')
   const [kind = '', value = ''] = first.split(':')
-  if (kind === '' || kind === 'newest') return { kind: 'newest', before: offsetsOf(value) }
-  if (kind !== 'cursor') return positionOf(first)
+  if (kind !== '' && kind !== 'newest' && kind !== 'cursor') return positionOf(first)
+  if (!OFFSETS.test(value)) return 'The offsets must be a list such as 0=12,1=40.'
+  if (kind !== 'cursor') return { kind: 'newest', before: offsetsOf(value) }
   const others = positionOf(defaultText)
   return typeof others === 'string' ? others : { kind, at: offsetsOf(value), others }
 }
 
-/** Parses 'oldest', 'end', 'offset:12' or 'time:1700000000000'. Returns an error message for an invalid number. */
+/** Parses 'oldest', 'end', 'offset:12' or 'time:1700000000000'. Returns an error message for other text. */
 export function positionOf(text: string): Position | string {
   const [kind = '', value = ''] = text.split(':')
   if (kind === 'oldest' || kind === 'end') return { kind }
+  if (kind !== 'offset' && kind !== 'time') return 'The position must be oldest, end, offset:N or time:MS.'
   const number = parseInteger(value)
   if (number === undefined)
     return kind === 'time' ? 'The time is invalid.' : 'The offset must be a non-negative integer.'

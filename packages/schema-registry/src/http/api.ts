@@ -13,6 +13,7 @@ import {
   type RouteContext,
   RouteRequest
 } from './exchange.ts'
+import { checkInput } from './input.ts'
 import { schemaRoutes } from './schemas.ts'
 import { settingsRoutes } from './settings.ts'
 import { subjectRoutes } from './subjects.ts'
@@ -28,9 +29,7 @@ export class RegistryApi {
   /** `onBug` is called for unexpected errors. */
   constructor(options: RouteContext | ReleasedContext, onBug: (error: Error) => void) {
     const context = 'probe' in options ? { ...options, reporter: options.probe } : options
-    this.#routes = [schemaRoutes, subjectRoutes, settingsRoutes, serverRoutes]
-      .flatMap(routes => routes(context))
-      .map(route => ({ route, segments: segmentsOf(route.path) }))
+    this.#routes = registryRoutes(context).map(route => ({ route, segments: segmentsOf(route.path) }))
     this.#registry = context.registry
     this.#onUnexpectedError = onBug
   }
@@ -44,6 +43,7 @@ export class RegistryApi {
       route = match.route.path
       const call = new RouteRequest(match.params, { ...request, query })
       if (request.rights !== undefined) authorize(match.route, call, await this.#registry.state())
+      checkInput(match.route, request)
       const body = await match.route.handle(call)
       return { status: body === null ? 204 : 200, contentType, text: textOf(body), route }
     } catch (error) {
@@ -72,6 +72,10 @@ export class RegistryApi {
     }
     return { route: match.route, params: path.filter((_segment, index) => match.segments[index]?.startsWith(':')) }
   }
+}
+
+export function registryRoutes(context: RouteContext): readonly RegistryRoute[] {
+  return [schemaRoutes, subjectRoutes, settingsRoutes, serverRoutes].flatMap(routes => routes(context))
 }
 
 function textOf(body: ResponseBody): string {
@@ -130,7 +134,7 @@ function withoutContext({ path, query }: RegistryRequest): {
 function serverRoutes({ registry, clusterId, version }: RouteContext): readonly RegistryRoute[] {
   return [
     { method: 'GET', path: '/', handle: async () => ({}) },
-    { method: 'POST', path: '/', handle: async () => ({}) },
+    { method: 'POST', path: '/', isLookup: true, handle: async () => ({}) },
     {
       method: 'GET',
       path: '/contexts',

@@ -1,9 +1,11 @@
 // Registry requests, responses and the route interface, independent of the HTTP server.
+import type { Shape } from '@streambus/base/route-input'
 import { errors, RegistryError } from '../errors.ts'
 import type { Registry } from '../registry/registry.ts'
 import { isObject, type Json, type JsonObject, member, numberOf, parseJson } from '../schema/json-text.ts'
 import type { RegistryState } from '../state.ts'
 import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
+import type { ParameterName } from './input.ts'
 
 type Grant = readonly [name: string, operations: readonly string[]]
 
@@ -73,12 +75,12 @@ export class RouteRequest {
     return this.#params[index] ?? ''
   }
 
-  flag(name: string): boolean {
+  flag(name: ParameterName): boolean {
     return this.query.get(name)?.toLowerCase() === 'true'
   }
 
-  /** Parses a query parameter as an integer. Returns null if it is absent or invalid. */
-  integer(name: string): number | null {
+  /** Parses a query parameter as an integer. Returns null if it is unset. */
+  integer(name: ParameterName): number | null {
     const value = this.query.get(name)
     return value !== null && /^-?\d+$/.test(value) ? Number(value) : null
   }
@@ -162,5 +164,11 @@ export interface RegistryRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   /** The path pattern, in which `:name` matches one segment. */
   readonly path: string
+  /** A POST that changes nothing. */
+  readonly isLookup?: true
+  /** The query parameters of a change. Default: none. */
+  readonly parameters?: readonly ParameterName[]
+  /** Default: the route takes no body. */
+  readonly body?: Shape
   readonly handle: (call: RouteRequest) => Promise<ResponseBody>
 }

@@ -11,12 +11,13 @@ import {
   parseMode,
   updateConfig
 } from '../registry/settings.ts'
-import type { Json } from '../schema/json-text.ts'
+import type { Json, JsonObject } from '../schema/json-text.ts'
 import { isValidSubject, normalizeSubject } from '../subject-name.ts'
 import type { RegistryRoute, RouteContext, RouteRequest } from './exchange.ts'
+import { CONFIG_BODY } from './input.ts'
 
 export function settingsRoutes({ registry }: RouteContext): readonly RegistryRoute[] {
-  const withSubjectVariants = (path: string, routes: Pick<RegistryRoute, 'method' | 'handle'>[]): RegistryRoute[] =>
+  const withSubjectVariants = (path: string, routes: Omit<RegistryRoute, 'path'>[]): RegistryRoute[] =>
     routes.flatMap(route => [
       { ...route, path },
       { ...route, path: `${path}/:subject` }
@@ -50,16 +51,24 @@ export function settingsRoutes({ registry }: RouteContext): readonly RegistryRou
       { method: 'GET', handle: getConfig },
       {
         method: 'PUT',
-        handle: call => registry.write(state => updateConfig(state, checkedScopeOf(call), call.body()))
+        body: CONFIG_BODY,
+        handle: call => registry.write(state => updateConfig(state, checkedScopeOf(call), configUpdate(call.body())))
       },
       { method: 'DELETE', handle: call => registry.write(state => deleteConfig(state, scopeOf(call))) }
     ]),
     ...withSubjectVariants('/mode', [
       { method: 'GET', handle: getMode },
-      { method: 'PUT', handle: putMode },
-      { method: 'DELETE', handle: removeMode }
+      { method: 'PUT', parameters: ['force'], body: { mode: 'any' }, handle: putMode },
+      { method: 'DELETE', parameters: ['recursive'], handle: removeMode }
     ])
   ]
+}
+
+/** Clients send a response again, which has the level under another name. A changed level is in `compatibility`. */
+function configUpdate({ compatibilityLevel = null, ...update }: JsonObject): JsonObject {
+  return compatibilityLevel === null
+    ? update
+    : { ...update, compatibility: update['compatibility'] ?? compatibilityLevel }
 }
 
 /** The subject or context in the request path; null for the whole default context. */

@@ -11,17 +11,27 @@ import { ALL_CONTEXTS, isValidSubject } from '../subject-name.ts'
 import { authorizeFormat } from './authorization.ts'
 import { registeredEntity, schemaRequest, versionEntity, withQualifiedReferences } from './entities.ts'
 import { type RegistryRoute, type RouteContext, type RouteRequest, subjectOf } from './exchange.ts'
+import { SCHEMA_BODY } from './input.ts'
 import { subjectsWithPrefix } from './schemas.ts'
+
+const LOOKUP = { method: 'POST', isLookup: true, body: SCHEMA_BODY } as const
+const DELETION = { method: 'DELETE', parameters: ['permanent'] } as const
 
 export function subjectRoutes(context: RouteContext): readonly RegistryRoute[] {
   const routes = new SubjectRoutes(context)
   return [
     { method: 'GET', path: '/subjects', handle: call => routes.list(call) },
-    { method: 'POST', path: '/subjects/:subject', handle: call => routes.find(call) },
-    { method: 'DELETE', path: '/subjects/:subject', handle: call => routes.delete(call) },
+    { ...LOOKUP, path: '/subjects/:subject', handle: call => routes.find(call) },
+    { ...DELETION, path: '/subjects/:subject', handle: call => routes.delete(call) },
     { method: 'GET', path: '/subjects/:subject/metadata', handle: call => routes.findByMetadata(call) },
     { method: 'GET', path: '/subjects/:subject/versions', handle: call => routes.listVersions(call) },
-    { method: 'POST', path: '/subjects/:subject/versions', handle: call => routes.register(call) },
+    {
+      method: 'POST',
+      path: '/subjects/:subject/versions',
+      parameters: ['normalize', 'format', 'force', 'import'],
+      body: SCHEMA_BODY,
+      handle: call => routes.register(call)
+    },
     { method: 'GET', path: '/subjects/:subject/versions/:version', handle: call => routes.version(call) },
     {
       method: 'GET',
@@ -33,10 +43,10 @@ export function subjectRoutes(context: RouteContext): readonly RegistryRoute[] {
       path: '/subjects/:subject/versions/:version/referencedby',
       handle: call => routes.referrers(call)
     },
-    { method: 'DELETE', path: '/subjects/:subject/versions/:version', handle: call => routes.deleteVersion(call) },
-    { method: 'POST', path: '/compatibility/subjects/:subject/versions', handle: call => routes.check(call, null) },
+    { ...DELETION, path: '/subjects/:subject/versions/:version', handle: call => routes.deleteVersion(call) },
+    { ...LOOKUP, path: '/compatibility/subjects/:subject/versions', handle: call => routes.check(call, null) },
     {
-      method: 'POST',
+      ...LOOKUP,
       path: '/compatibility/subjects/:subject/versions/:version',
       handle: call => routes.check(call, call.version(1))
     }
@@ -76,6 +86,7 @@ class SubjectRoutes {
     const { state, subject } = await this.#resolveSubject(call)
     const keys = call.query.getAll('key')
     const values = call.query.getAll('value')
+    if (keys.length !== values.length) throw new RegistryError(400, 'pass one value for each key')
     const matches = ({ isDeleted, metadata }: SchemaVersion): boolean => {
       const properties = (metadata?.['properties'] ?? {}) as JsonObject
       return (!isDeleted || call.flag('deleted')) && keys.every((key, index) => properties[key] === values[index])

@@ -115,13 +115,17 @@ function describeResponses(route: ExposedRoute, { content, isHealthCheck, errors
 /** The errors that the server sends instead of calling the route's handler, or after the handler has thrown. */
 function serverErrors(route: ExposedRoute): Errors[] {
   const { method, path, access = 'open', clusterOperation, isAlwaysOpen, isLivenessProbe, hasStartupGuard } = route
+  const isChecked = route.input !== 'unchecked'
   const conditionalErrors: readonly (readonly [applies: boolean, errors: Errors])[] = [
     [!isAlwaysOpen, { 307: ['tls_needed'], 401: ['unauthorized'], 429: ['too_many_failures'] }],
     [access !== 'open' || clusterOperation !== undefined, { 403: ['forbidden'] }],
     [access === 'token', { 403: ['tokens_not_configured'] }],
     // A path parameter with invalid percent-encoding matches no route.
     [path.includes(':'), { 404: ['not_found'] }],
-    [method !== 'GET', { 400: ['invalid_json'], 413: ['body_too_large'], 415: ['unsupported_media_type'] }],
+    [method !== 'GET', { 400: ['invalid_json'] }],
+    [isChecked, { 413: ['body_too_large'], 415: ['unsupported_media_type'] }],
+    [isChecked && route.inputErrors?.query === undefined, { 400: ['invalid_parameter'] }],
+    [isChecked && route.inputErrors?.body === undefined, { 400: ['unexpected_body'] }],
     [hasStartupGuard === true, { 503: ['starting'] }],
     [isLivenessProbe !== true, { 503: ['too_many_requests'] }]
   ]

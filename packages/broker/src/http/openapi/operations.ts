@@ -195,13 +195,13 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     },
     content: json('HistoryPage'),
     errors: {
-      400: ['invalid_time', 'invalid_subject', 'invalid_kind', 'invalid_parameter', 'invalid_limit', 'invalid_after']
+      400: ['invalid_time', 'invalid_subject', 'invalid_kind', 'invalid_limit', 'invalid_after']
     }
   },
   'GET /api/v1/notifications': { id: 'getNotifications', content: json('Notifications') },
   'PUT /api/v1/notifications/test': {
     id: 'testNotifications',
-    body: { type: 'object' },
+    body: { type: 'object', additionalProperties: false },
     content: json('NotificationTest')
   },
   'PUT /api/v1/notifications/silence': {

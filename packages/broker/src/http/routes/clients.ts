@@ -1,4 +1,5 @@
 // GET /api/v1/clients: the traffic, errors and connections of the cluster's clients, the busiest first.
+import { TEXT } from '@streambus/base/route-input'
 import type { ClientUsage, TrafficRates } from '@streambus/diagnosis'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import { roundToThreeDecimals as round } from '../../observability/telemetry.ts'
@@ -9,6 +10,7 @@ export function clientsRoute({ cluster }: { readonly cluster: ClusterView }): Ro
     method: 'GET',
     path: '/api/v1/clients',
     summary: `clients by client id and user, the busiest first; ?client_id=, ?user=, ?topic=, ?limit=1…${PAGE_LIMIT_MAX}`,
+    input: { query: { client_id: TEXT, user: TEXT, topic: TEXT, limit: TEXT } },
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit

@@ -1,6 +1,8 @@
 // GET /api/v1/diagnostics/…: event loop delay, heap statistics, CPU profiles and heap snapshots.
+
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Clock } from '@streambus/base'
+import { type RouteInput, TEXT } from '@streambus/base/route-input'
 import type { Log } from '../../observability/logs/log.ts'
 import { cpuProfileText, DiagnosticsLock, heapSnapshot, profileCpu, watchEventLoop } from '../diagnostics.ts'
 import { type AdminRequest, type AdminResponse, failure, json, type Route } from '../route.ts'
@@ -19,6 +21,7 @@ export interface DiagnosticsOptions {
 interface Diagnostic {
   readonly name: string
   readonly summary: string
+  readonly input?: RouteInput
   run(request: AdminRequest): AdminResponse | Promise<AdminResponse>
 }
 
@@ -29,11 +32,12 @@ export function diagnosticsRoutes(options: DiagnosticsOptions): readonly Route[]
   return diagnostics.map(diagnostic => route(diagnostic, lock, options.log))
 }
 
-function route({ name, summary, run }: Diagnostic, lock: DiagnosticsLock, log: Log): Route {
+function route({ name, summary, input = {}, run }: Diagnostic, lock: DiagnosticsLock, log: Log): Route {
   return {
     method: 'GET',
     path: `/api/v1/diagnostics/${name}`,
     summary,
+    input,
     access: 'token',
     clusterOperation: 'ALTER',
     hasNoHead: true,
@@ -62,6 +66,7 @@ function eventLoop({ clock }: DiagnosticsOptions): Diagnostic {
   return {
     name: 'event-loop',
     summary: `event loop delay and utilization; ?seconds=1…${SECONDS_MAX}`,
+    input: { query: { seconds: TEXT } },
     async run({ query, signal }) {
       const seconds = secondsOf(query)
       if (typeof seconds !== 'number') return seconds
@@ -91,6 +96,7 @@ function cpuProfile({ clock, brokerId }: DiagnosticsOptions): Diagnostic {
   return {
     name: 'cpu-profile',
     summary: `a .cpuprofile of the event loop; ?seconds=1…${SECONDS_MAX}`,
+    input: { query: { seconds: TEXT } },
     async run({ query, signal }) {
       const seconds = secondsOf(query)
       if (typeof seconds !== 'number') return seconds

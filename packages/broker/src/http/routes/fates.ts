@@ -1,6 +1,7 @@
 // GET /api/v1/topics/:name/fates: what each group and queue has done with a record. Also the JSON of counts and ranges.
 
 import type { Clock } from '@streambus/base'
+import { TEXT } from '@streambus/base/route-input'
 import {
   type ExceptionRange,
   FATES,
@@ -24,7 +25,6 @@ import { type AdminRequest, type AdminResponse, failure, json, type Route } from
 const LIMIT_DEFAULT = 5
 const LIMIT_MAX = 20
 const SELECTORS = ['offset', 'key', 'job'] as const
-const PARAMETERS: readonly string[] = [...SELECTORS, 'partition', 'before', 'limit']
 /** The job id of a job that was added without one. */
 const POSITION_ID = /^(\d{1,9}):(\d{1,15})$/
 
@@ -58,11 +58,13 @@ export function fatesRoute(options: FatesRouteOptions): Route {
     method: 'GET',
     path: '/api/v1/topics/:name/fates',
     summary: 'what each group and queue has done with a record; ?partition=P&offset=N, ?key=KEY or ?job=ID',
+    input: { query: { offset: TEXT, key: TEXT, job: TEXT, partition: TEXT, before: TEXT, limit: TEXT } },
+    inputErrors: { query: invalidSelection },
     hasNoHead: true,
     async handle(request) {
       const topic = request.params.get('name') ?? ''
       const selection = selectionOf(request.query)
-      if (typeof selection === 'string') return failure(400, 'invalid_selection', selection)
+      if (typeof selection === 'string') return invalidSelection(selection)
       const topicView = visibleTo(options.view, request.access).topic(topic)
       const found = await findRecords(options, request, selection, topicView)
       if ('status' in found) return found
@@ -98,6 +100,10 @@ export function fatesRoute(options: FatesRouteOptions): Route {
   }
 }
 
+function invalidSelection(message: string): AdminResponse {
+  return failure(400, 'invalid_selection', message)
+}
+
 const UNKNOWN_TOPIC = failure(404, 'unknown_topic', 'no topic has this name; GET /api/v1/topics lists them')
 
 /** An aborted record is no reader's work, but a `read_uncommitted` queue may be known to have received it. */
@@ -107,8 +113,6 @@ function isAbortedJob({ isQueue, fate }: ReaderFate): boolean {
 
 /** Returns an error message if the parameters are invalid. */
 function selectionOf(query: URLSearchParams): Selection | string {
-  const unknownName = [...query.keys()].find(name => !PARAMETERS.includes(name) || query.getAll(name).length > 1)
-  if (unknownName !== undefined) return `${unknownName} is repeated, or is none of ${PARAMETERS.join(', ')}`
   const [field, other] = SELECTORS.filter(name => query.has(name))
   if (field === undefined || other !== undefined) return 'pass exactly one of offset, key and job'
   const numbers = ['partition', 'offset', 'before', 'limit'].filter(name => query.has(name))

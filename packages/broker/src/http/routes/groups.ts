@@ -1,5 +1,6 @@
 // GET /api/v1/groups and /api/v1/queues: consumer groups with their lag, and share groups with their jobs.
 
+import { TEXT } from '@streambus/base/route-input'
 import { type HistoryEvent, offsetResetsOf } from '@streambus/diagnosis/history'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import {
@@ -16,7 +17,16 @@ import {
 } from '../../cluster-view/queues/queue-view.ts'
 import type { MemberDescription } from '../../coordinator/group/describe.ts'
 import type { TimelineEvent } from '../../coordinator/group/timeline.ts'
-import { type AdminResponse, failure, json, PAGE_LIMIT_MAX, pageAfter, pageLimit, type Route } from '../route.ts'
+import {
+  type AdminResponse,
+  failure,
+  json,
+  PAGE_LIMIT_MAX,
+  PAGING,
+  pageAfter,
+  pageLimit,
+  type Route
+} from '../route.ts'
 import { describeFateDetails, describeFates } from './fates.ts'
 import { describeHistoryEvent } from './history.ts'
 
@@ -25,6 +35,7 @@ export function groupsRoute({ cluster }: { readonly cluster: ClusterView }): Rou
     method: 'GET',
     path: '/api/v1/groups',
     summary: `consumer groups with their lag; ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
+    input: { query: PAGING },
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit
@@ -68,6 +79,7 @@ export function groupRoute({ cluster }: { readonly cluster: ClusterView }): Rout
     method: 'GET',
     path: '/api/v1/groups/:id',
     summary: 'one consumer group: members, their partitions, lag by partition, recent events; ?after=EVENT',
+    input: { query: { after: TEXT } },
     async handle({ params, query }) {
       const afterText = query.get('after') ?? '0'
       const afterId = /^\d{1,15}$/.test(afterText) ? Number(afterText) : -1
@@ -176,6 +188,7 @@ export function queuesRoute({ cluster }: { readonly cluster: ClusterView }): Rou
     method: 'GET',
     path: '/api/v1/queues',
     summary: `job queues (share groups) with their backlog; ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
+    input: { query: PAGING },
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit

@@ -23,6 +23,7 @@ export function healthRoute(health: Health, view: BrokerView, clock: Clock): Rou
     method: 'GET',
     path: '/health',
     summary: 'health of this broker: 200 or 503; ?verbose=1 for details',
+    input: 'unchecked',
     async handle({ query }) {
       const report = await health.run()
       const commonFields = { status: statusOf(report), timestamp: timestamp(clock.wallMs()) }
@@ -74,6 +75,7 @@ export function healthLiveRoute(): Route {
     method: 'GET',
     path: '/health/live',
     summary: 'liveness: 200 while the process responds',
+    input: 'unchecked',
     isLivenessProbe: true,
     handle: () => json(200, { status: 'alive' })
   }
@@ -90,6 +92,7 @@ export function readyRoute(health: Health, view: BrokerView, path: '/ready' | '/
     method: 'GET',
     path,
     summary: 'readiness: 200 while clients are served, 503 otherwise; ?synced=1 also until replicas are in sync',
+    input: 'unchecked',
     async handle({ query }) {
       const status = view.status()
       // Skips the health checks, because the disks are busy during startup and shutdown.
@@ -146,6 +149,7 @@ export function healthClusterRoute(view: BrokerView, clock: Clock): Route {
     method: 'GET',
     path: '/health/cluster',
     summary: 'cluster health: 503 without a metadata quorum, or while partitions are offline or below the minimum ISR',
+    input: 'unchecked',
     handle() {
       const now = timestamp(clock.wallMs())
       const status = view.status()
@@ -205,6 +209,7 @@ export function monitoringHealthRoute(health: Health): Route {
     method: 'GET',
     path: '/api/v1/monitoring/health',
     summary: 'every health check as a service, with its latency: 200 or 503',
+    input: 'unchecked',
     async handle() {
       const { checks } = await health.run()
       const worstState = checks.reduce<CheckState>((state, check) => worseState(state, check.state), 'ok')

@@ -1,4 +1,5 @@
 // GET /api/v1/history: the incidents, restarts, elections and administrative changes of any time and subject.
+import { TEXT } from '@streambus/base/route-input'
 import {
   EVENT_KINDS,
   type EventQuery,
@@ -10,9 +11,8 @@ import {
   selectEvents
 } from '@streambus/diagnosis/history'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
-import { type AdminResponse, failure, json, pageLimit, type Route } from '../route.ts'
+import { type AdminResponse, failure, json, PAGING, pageLimit, type Route } from '../route.ts'
 
-const PARAMETERS: readonly string[] = ['from', 'to', 'subject', 'kind', 'limit', 'after']
 const RFC_3339 = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/
 const CURSOR = /^(\d{1,15})\.(.+)$/
 
@@ -21,6 +21,7 @@ export function historyRoute({ cluster }: { readonly cluster: ClusterView }): Ro
     method: 'GET',
     path: '/api/v1/history',
     summary: 'incidents, restarts, elections and changes, the newest first; ?from=&to=&subject=topic:NAME&kind=',
+    input: { query: { from: TEXT, to: TEXT, subject: TEXT, kind: TEXT, ...PAGING } },
     async handle({ query }) {
       const [selection, limit] = [parseQuery(query), pageLimit(query)]
       if ('status' in selection) return selection
@@ -72,10 +73,6 @@ function isoTime(wallMs: number): string {
 }
 
 function parseQuery(query: URLSearchParams): EventQuery | AdminResponse {
-  const invalidName = [...query.keys()].find(name => !PARAMETERS.includes(name) || query.getAll(name).length > 1)
-  if (invalidName !== undefined) {
-    return failure(400, 'invalid_parameter', `'${invalidName}' is unknown or repeated; use ${PARAMETERS.join(', ')}`)
-  }
   const [fromMs, toMs] = [timeOf(query.get('from')), timeOf(query.get('to'))]
   if (Number.isNaN(fromMs) || Number.isNaN(toMs)) {
     const message = 'from and to must be times such as 2026-11-01T12:00:00Z, or Unix times in milliseconds'

@@ -123,6 +123,7 @@ function homeRoute({ view, page }: AdminRoutesOptions, routes: () => readonly Ro
     method: 'GET',
     path: '/',
     summary: 'the list of routes',
+    input: 'unchecked',
     handle({ accept = '', acceptEncoding }) {
       if (page !== undefined && accept.includes('text/html')) return page(acceptEncoding)
       const endpoints = routes().map(({ method, path, summary, access = 'open' }) => {

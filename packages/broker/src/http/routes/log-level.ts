@@ -20,6 +20,8 @@ export function putLogLevelRoute(control: LogControl, log: Log): Route {
     method: 'PUT',
     path: '/api/v1/log-level',
     summary: 'set the log level: {"level":"debug"}, or {"logger":"groups","level":"debug"}; level null removes it',
+    input: { body: { level: 'any', logger: 'any' } },
+    inputErrors: { body: badRequest },
     access: 'token-if-set',
     clusterOperation: 'ALTER_CONFIGS',
     handle({ body, correlationId, caller }) {
@@ -58,8 +60,6 @@ function parse(body: unknown): LevelChange | AdminResponse {
   const fields = new Map(Object.entries(body))
   const level: unknown = fields.get('level')
   const logger: unknown = fields.get('logger') ?? null
-  const unknownFields = [...fields.keys()].filter(key => key !== 'level' && key !== 'logger')
-  if (unknownFields.length > 0) return badRequest('known fields are level and logger')
   if (logger !== null && (typeof logger !== 'string' || !LOGGER_NAME.test(logger))) {
     return badRequest(
       'logger must be a dotted name of lower case letters, digits, "." "_" "-", at most 64 characters long'

@@ -1,5 +1,7 @@
 // GET /metrics/detailed: selected metrics of all topics, partitions and groups, without the limits of /metrics.
+
 import type { Clock } from '@streambus/base'
+import { REPEATABLE } from '@streambus/base/route-input'
 import { CONTENT_TYPES, catalogue, type Definition, type MetricKey, negotiate, writeSnapshot } from '@streambus/metrics'
 import { visibleTo } from '../../cluster-view/visible-view.ts'
 import {
@@ -33,6 +35,8 @@ export function metricsDetailedRoute(sources: DetailedSources): Route {
     method: 'GET',
     path: '/metrics/detailed',
     summary: 'metrics of all topics, partitions and groups: ?family=NAME&topic=NAME&group=NAME, each NAME or PREFIX*',
+    input: { query: { family: REPEATABLE, topic: REPEATABLE, group: REPEATABLE } },
+    inputErrors: { query: message => badQuery('unknown_parameter', message) },
     hasNoHead: true,
     async handle({ query, accept, signal, access }) {
       if (!isEnabled) return metricsDisabledResponse()
@@ -82,13 +86,6 @@ const CATALOGUE: readonly Definition[] = Object.values(catalogue)
 
 /** Parses `?family=…&topic=…&group=…`. Returns an error response if the query is invalid. */
 function detailedQuery(query: URLSearchParams): DetailedQuery | AdminResponse {
-  const unknownParameter = [...query.keys()].find(name => !(PARAMETERS as readonly string[]).includes(name))
-  if (unknownParameter !== undefined) {
-    return badQuery(
-      'unknown_parameter',
-      `unknown parameter ${truncate(unknownParameter)}; the parameters are ${PARAMETERS.join(', ')}`
-    )
-  }
   const params = { family: query.getAll('family'), topic: query.getAll('topic'), group: query.getAll('group') }
   for (const name of PARAMETERS) {
     const count = params[name].length

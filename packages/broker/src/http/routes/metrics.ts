@@ -19,6 +19,7 @@ export function metricsRoute(metrics: BrokerMetrics): Route {
     path: '/metrics',
     clusterOperation: 'DESCRIBE',
     summary: 'Prometheus metrics, as text or OpenMetrics',
+    input: 'unchecked',
     async handle({ accept, acceptEncoding }) {
       if (!metrics.isEnabled) return metricsDisabledResponse()
       const { contentType, pieces } = await metrics.expose(accept)

@@ -1,5 +1,7 @@
 // GET /api/v1/mirrors: the progress and problems of every mirror.
+
 import { type MirrorProgress, type MirrorStatus, standbyReadiness } from '@streambus/admin/requests'
+import { TEXT } from '@streambus/base/route-input'
 import type { OrphanedTopic } from '../../metadata/mirror-table.ts'
 import { failure, isFlagSet, json, type Route } from '../route.ts'
 
@@ -13,6 +15,7 @@ export function mirrorsRoute(read: MirrorReader = async () => ({ mirrors: [], or
     method: 'GET',
     path: '/api/v1/mirrors',
     summary: 'the progress and problems of mirrors; ?blockers=1 also checks what blocks a promotion',
+    input: { query: { blockers: TEXT } },
     clusterOperation: 'DESCRIBE',
     async handle({ query }) {
       const result = await read(isFlagSet(query.get('blockers')))

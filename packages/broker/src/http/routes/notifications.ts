@@ -39,6 +39,7 @@ export function notificationRoutes(options: NotificationRoutesOptions): Route[] 
       method: 'PUT',
       path: '/api/v1/notifications/test',
       summary: 'send a test message to each destination: {}',
+      input: { body: {} },
       access: 'token-if-set',
       clusterOperation: 'ALTER_CONFIGS',
       handle: async () => json(200, describeStatus(await notifier.test(`test-${prng.u32()}-${prng.u32()}`)))
@@ -52,6 +53,8 @@ function silenceRoute({ notifier, addEvent }: NotificationRoutesOptions): Route 
     method: 'PUT',
     path: '/api/v1/notifications/silence',
     summary: 'silence a subject: {"subject":"group:billing","duration_ms":3600000}; a duration of 0 ends the silence',
+    input: { body: { subject: 'any', cause: 'any', duration_ms: 'any' } },
+    inputErrors: { body: invalid },
     access: 'token-if-set',
     clusterOperation: 'ALTER_CONFIGS',
     async handle({ body, caller }) {
@@ -84,10 +87,12 @@ function silenceRoute({ notifier, addEvent }: NotificationRoutesOptions): Route 
   }
 }
 
+function invalid(message: string): AdminResponse {
+  return failure(400, 'invalid_silence', message)
+}
+
 function parseSilence(body: unknown): (Omit<Silence, 'untilMs'> & { readonly durationMs: number }) | AdminResponse {
-  const invalid = (message: string): AdminResponse => failure(400, 'invalid_silence', message)
-  const { subject: text, cause = null, duration_ms: durationMs, ...others } = { ...(body as Record<string, unknown>) }
-  if (Object.keys(others).length > 0) return invalid('known fields are subject, cause and duration_ms')
+  const { subject: text, cause = null, duration_ms: durationMs } = { ...(body as Record<string, unknown>) }
   const subject = typeof text === 'string' && text.length <= NAME_LENGTH_MAX ? parseSubject(text) : null
   if (
     subject === null ||

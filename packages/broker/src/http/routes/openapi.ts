@@ -23,6 +23,7 @@ export function openApiRoute(routes: () => readonly Route[], version: string): R
     method: 'GET',
     path: '/openapi.json',
     summary: 'the OpenAPI 3.1 document of the admin API',
+    input: 'unchecked',
     handle: loadOnce(async () => {
       const { openApiDocument } = await import('../openapi/document.ts')
       return json(200, openApiDocument({ routes: routes(), version, isOpenPath, valueSchemas: valueSchemas() }))

@@ -10,11 +10,18 @@ const NAME_PATTERN = /^([A-Za-z0-9]{1,100})(?:\.md)?$/
 /** These routes need no login: runbooks are the same in every installation, and on-call staff may have no account. */
 export function runbookRoutes(): readonly Route[] {
   return [
-    { method: 'GET', path: '/runbooks', summary: 'the index of alert runbooks', handle: () => runbook('README') },
+    {
+      method: 'GET',
+      path: '/runbooks',
+      summary: 'the index of alert runbooks',
+      input: 'unchecked',
+      handle: () => runbook('README')
+    },
     {
       method: 'GET',
       path: '/runbooks/:alert',
       summary: 'the runbook of one alert',
+      input: 'unchecked',
       handle: ({ params }) => runbook(params.get('alert') ?? '')
     }
   ]

@@ -1,7 +1,7 @@
 // GET /api/v1/topics: the topics with their configs and partitions.
 import type { BrokerView, LogView } from '../../cluster-view/broker-view.ts'
 import type { ClusterPartition, ClusterTopic, ClusterView } from '../../cluster-view/cluster-view.ts'
-import { failure, json, PAGE_LIMIT_MAX, pageAfter, pageLimit, type Route } from '../route.ts'
+import { failure, json, PAGE_LIMIT_MAX, PAGING, pageAfter, pageLimit, type Route } from '../route.ts'
 import { describeRemoteLog } from './cluster.ts'
 
 export function topicsRoute({ view, cluster }: { readonly view: BrokerView; readonly cluster: ClusterView }): Route {
@@ -9,6 +9,7 @@ export function topicsRoute({ view, cluster }: { readonly view: BrokerView; read
     method: 'GET',
     path: '/api/v1/topics',
     summary: `topics; ?after=NAME&limit=1…${PAGE_LIMIT_MAX} for pages`,
+    input: { query: PAGING },
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit

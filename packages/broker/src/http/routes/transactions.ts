@@ -1,10 +1,12 @@
 // GET /api/v1/transactions: the cluster's transactional ids, page by page, and its hanging transactions.
+
 import type { Clock } from '@streambus/base'
+import { TEXT } from '@streambus/base/route-input'
 import type { TransactionView } from '../../cluster-view/broker-view.ts'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { HangingTransaction } from '../../coordinator/transaction/hanging.ts'
 import { isEnding, isTransactionState } from '../../coordinator/transaction/transaction.ts'
-import { failure, json, PAGE_LIMIT_MAX, pageAfter, pageLimit, type Route } from '../route.ts'
+import { failure, json, PAGE_LIMIT_MAX, PAGING, pageAfter, pageLimit, type Route } from '../route.ts'
 
 /** Hanging transactions are repeated on every page, so their number is limited. */
 const HANGING_MAX = 100
@@ -16,6 +18,7 @@ export function transactionsRoute({ cluster, clock }: { readonly cluster: Cluste
     method: 'GET',
     path: '/api/v1/transactions',
     summary: `transactional ids and hanging transactions; ?state=Ongoing, ?after=ID&limit=1…${PAGE_LIMIT_MAX} for pages`,
+    input: { query: { state: TEXT, ...PAGING } },
     async handle({ query }) {
       const limit = pageLimit(query)
       if (typeof limit !== 'number') return limit

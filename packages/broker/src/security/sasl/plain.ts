@@ -56,7 +56,8 @@ export async function checkPassword(user: string, password: string, users: Passw
 export function passwordIdOf(user: string, users: PasswordUsers): string | null {
   const stored = storedPassword(user, users)
   if (stored === null) return null
-  const digest = typeof stored === 'string' ? hash('sha256', `${user}\0${stored}`, 'base64') : stored.credential.storedKey
+  const digest =
+    typeof stored === 'string' ? hash('sha256', `${user}\0${stored}`, 'base64') : stored.credential.storedKey
   return digest.slice(0, PASSWORD_ID_LENGTH)
 }
 

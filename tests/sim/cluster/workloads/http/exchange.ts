@@ -156,6 +156,7 @@ function gatewayOf(cluster: SimCluster, { id, life, isServing, broker, running }
     isUpToDate: () => peers.isUpToDate(),
     topic: name => partitions.topic(name),
     isLoginRequired: () => false,
+    canStillLogIn: () => true,
     logIn: () => ({ principal: 'User:ANONYMOUS', host: 'client', expiresMs: null }),
     call: () => OPEN_CALL,
     allowedOrigins: () => [],
