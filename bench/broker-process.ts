@@ -16,6 +16,8 @@ const MS_PER_TICK = 10
 const MAIN = fileURLToPath(new URL('../packages/cli/src/main.ts', import.meta.url))
 
 export interface BrokerProcessOptions {
+  /** A command that executes node in its own place, such as one that limits its memory. */
+  readonly launcher?: readonly string[]
   /** Options of node itself, such as --cpu-prof. */
   readonly nodeArguments?: readonly string[]
   /** A value of undefined removes the variable. */
@@ -69,10 +71,9 @@ export class BrokerProcess {
       ...options.environment
     }
     const startMs = performance.now()
-    const child = spawn(process.execPath, [...(options.nodeArguments ?? []), options.main ?? MAIN, 'start'], {
-      env,
-      stdio: ['ignore', 'pipe', 'pipe']
-    })
+    const { launcher = [], nodeArguments = [], main = MAIN } = options
+    const [command = '', ...words] = [...launcher, process.execPath, ...nodeArguments, main, 'start']
+    const child = spawn(command, words, { env, stdio: ['ignore', 'pipe', 'pipe'] })
     let output = ''
     const note = (chunk: Buffer): void => {
       output = (output + chunk.toString()).slice(-4000)

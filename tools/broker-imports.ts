@@ -3,6 +3,7 @@
 /** The allowed imports of each folder of packages/broker/src. Files directly in src may import everything. */
 export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   server: [
+    'base/budget',
     'admin',
     'diagnosis',
     'diagnosis/history',
@@ -36,6 +37,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   http: [
+    'base/budget',
     'admin',
     'diagnosis/fates',
     'console/batches',
@@ -72,6 +74,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'storage-log'
   ],
   observability: [
+    'base/budget',
     'base/format',
     'diagnosis/fates',
     'admin/acl',
@@ -99,7 +102,17 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   notify: ['diagnosis', 'base/format', 'diagnosis/history', 'cluster-view', 'config', 'rpc'],
-  net: ['base/certificates', 'base/keystore', 'config', 'controller', 'handlers', 'metadata', 'protocol', 'security'],
+  net: [
+    'base/budget',
+    'base/certificates',
+    'base/keystore',
+    'config',
+    'controller',
+    'handlers',
+    'metadata',
+    'protocol',
+    'security'
+  ],
   handlers: [
     'admin/acl',
     'cluster-view',
@@ -265,6 +278,7 @@ export const BROKER_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   metadata: ['admin/acl', 'config', 'protocol', 'rpc', 'schema-registry/log', 'security', 'tiered-storage'],
   config: [
     'admin/acl',
+    'base/budget',
     'base/keystore',
     'wire-client',
     'protocol/cleanup-pause',

@@ -41,6 +41,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'packages/apply/src/file': 'Parses and writes the resource file',
   'packages/apply/src/plan': 'Compares each section of the file with the cluster and validates the changes',
   'packages/base/src': 'Kafka-independent interfaces and utilities',
+  'packages/base/src/budget': 'The memory and file descriptors that the clients of all ports share',
   'packages/base/src/node': 'Node implementations of the clock, disk, lock file and random source',
   'packages/base/src/node/certificates': 'Creates and inspects X.509 certificates',
   'packages/base/src/node/keystore': 'Reads JKS and PKCS12 keystores',

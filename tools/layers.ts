@@ -46,7 +46,15 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire-client'
   ],
   // Reaches the broker only through its interface GatewayHost.
-  gateway: ['base', 'base/json-schema', 'base/route-input', 'base/scheduling', 'protocol', 'protocol/records'],
+  gateway: [
+    'base',
+    'base/budget',
+    'base/json-schema',
+    'base/route-input',
+    'base/scheduling',
+    'protocol',
+    'protocol/records'
+  ],
   // Reads the broker through interfaces of its own.
   console: [
     'admin/changes',
@@ -105,6 +113,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     // Loaded by the first request for the OpenAPI document.
     'base/json-schema',
     // Loaded by the first listener with TLS.
+    'base/budget',
     'base/keystore',
     'base/listen',
     'base/node',
@@ -344,6 +353,7 @@ const IO_ALLOWED = [
 const COMPOSITION_ROOTS = [
   'packages/broker/src/broker.ts',
   'packages/broker/src/main.ts',
+  'packages/broker/src/server/wiring/budget.ts',
   'packages/broker/src/server/wiring/monitoring.ts',
   // Runs the real GC.
   'packages/broker/src/server/startup/gc-flags.ts',

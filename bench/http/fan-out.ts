@@ -12,7 +12,8 @@ const RECORD_BYTES = 100
 /** Below the listen backlog of Node. */
 const CONCURRENT_CONNECTS = 100
 const PAUSE_MS = 100
-const WAIT_MS_MAX = 30_000
+const WAIT_MS_MAX = 120_000
+const KEPT_LENGTH = 1000
 const MB_PER_MIB = 2 ** 20 / 1e6
 
 export const DELIVERY_P99 = 'delivery to the readers, p99'
@@ -47,7 +48,7 @@ export async function measureFanOut(server: Server, load: FanOutLoad, figures: F
 }
 
 /** Event streams of one topic, which wait for one record at a time. */
-class Readers implements Disposable {
+export class Readers implements Disposable {
   readonly #port: number
   readonly #sockets: Socket[] = []
   readonly #failure = Promise.withResolvers<never>()
@@ -69,11 +70,11 @@ class Readers implements Disposable {
   }
 
   /** Posts a record. Resolves with the milliseconds from sending the POST until each reader had the record. */
-  async deliverRecord(): Promise<number[]> {
+  async deliverRecord(bytes = RECORD_BYTES): Promise<number[]> {
     const { promise: delivered, resolve } = Promise.withResolvers<void>()
     const latenciesMs: number[] = []
     this.#marker = `record ${++this.#recordNumber}.`
-    const requests = [postRequest(bodyOf(this.#marker, RECORD_BYTES))]
+    const requests = [postRequest(bodyOf(this.#marker, bytes))]
     const sentMs = performance.now()
     this.#onRecord = () => {
       if (latenciesMs.push(performance.now() - sentMs) === this.#sockets.length) resolve()
@@ -94,6 +95,9 @@ class Readers implements Disposable {
     let events = ''
     const onText = (text: string): void => {
       events += text
+      // Of a large record, only the start with its marker and the end are kept.
+      if (events.length > 2 * KEPT_LENGTH)
+        events = Buffer.from(events.slice(0, KEPT_LENGTH) + text.slice(-2)).toString()
       if (!isOpen && !isOk(events)) return this.#failure.reject(new Error(`a stream has failed:\n${events}`))
       if (!events.endsWith('\n\n')) return
       if (!isOpen) resolve()

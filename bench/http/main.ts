@@ -4,7 +4,8 @@ import { count, runBench } from '../command-line.ts'
 import { table } from '../figures.ts'
 import { bundledCommand } from '../footprint.ts'
 import { FULL, type Load, measureGateway, TINY, verdicts } from './measure.ts'
-import { BARE } from './servers.ts'
+import { measureOverload } from './overload.ts'
+import { BARE, startGateway } from './servers.ts'
 
 const HELP = `usage: npm run bench http -- [options]
 
@@ -19,16 +20,30 @@ readers, so the time includes its own reads.
 POSTs: each keep-alive connection sends one record per request, and waits for the response. The passes alternate
 between the servers, and each verifies the number of stored records.
 
-  --quick          a short run with ${TINY.readers} readers
-  --readers N      event streams, default ${FULL.readers}
-  --records N      records that they receive, default ${FULL.records}
-  --connections N  connections that send POSTs, default ${FULL.connections}
-  --repeats N      passes of ${FULL.passMs / 1000} s per kind of POST, after a warm-up, default ${FULL.repeats}`
+Overload, with --overload instead of the above: while the readers get a record every second, one to three senders of
+JSON lines find the best rate. Then twice that rate is offered, and then again while all readers get one large record.
 
-function readOptions(): Load | null {
+  --overload BYTES  the size of a batch, such as 10000000
+  --launcher WORDS  starts its broker, such as "systemd-run --scope --quiet -p MemoryMax=512M"
+  --quick           a short run with ${TINY.readers} readers
+  --readers N       event streams, default ${FULL.readers}
+  --records N       records that they receive, default ${FULL.records}
+  --connections N   connections that send POSTs, default ${FULL.connections}
+  --repeats N       passes of ${FULL.passMs / 1000} s per kind of POST, after a warm-up, default ${FULL.repeats}`
+
+const OVERLOAD_PHASE_MS = 20_000
+
+interface Options extends Load {
+  readonly batchBytes: number | null
+  readonly launcher: readonly string[]
+}
+
+function readOptions(): Options | null {
   const { values } = parseArgs({
     options: {
       quick: { type: 'boolean', default: false },
+      overload: { type: 'string' },
+      launcher: { type: 'string' },
       readers: { type: 'string' },
       records: { type: 'string' },
       connections: { type: 'string' },
@@ -40,10 +55,17 @@ function readOptions(): Load | null {
   const load = { ...(values.quick ? TINY : FULL) }
   for (const name of ['readers', 'records', 'connections', 'repeats'] as const)
     load[name] = count(name, values[name] ?? String(load[name]))
-  return load
+  if (values.launcher !== undefined && values.overload === undefined) throw new Error('--launcher needs --overload')
+  const batchBytes = values.overload === undefined ? null : count('overload', values.overload)
+  return { ...load, batchBytes, launcher: values.launcher?.split(' ') ?? [] }
 }
 
-async function run(load: Load): Promise<void> {
+async function run({ batchBytes, launcher, ...load }: Options): Promise<void> {
+  if (batchBytes !== null) {
+    await using gateway = await startGateway(bundledCommand(), launcher)
+    const lines = await measureOverload(gateway, { readers: load.readers, batchBytes, phaseMs: OVERLOAD_PHASE_MS })
+    return console.log(lines.join('\n'))
+  }
   console.log(`${load.readers} readers of ${load.records} records; POSTs on ${load.connections} connections`)
   const figures = await measureGateway(load, bundledCommand())
   const byName = [...figures].toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))

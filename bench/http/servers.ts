@@ -21,11 +21,15 @@ export interface Server extends AsyncDisposable {
   countFromNow(recordBytes: number): Promise<() => Promise<number>>
 }
 
+export interface GatewayServer extends Server {
+  readonly broker: BrokerProcess
+}
+
 /** `main` is the broker's entry script. Default: the unbundled sources. */
-export async function startGateway(main?: string): Promise<Server> {
+export async function startGateway(main?: string, launcher: readonly string[] = []): Promise<GatewayServer> {
   const port = await freePort()
   const environment = { STREAMBUS_HTTP_LISTENER: `127.0.0.1:${port}` }
-  const broker = await BrokerProcess.start({ environment, ...(main !== undefined && { main }) })
+  const broker = await BrokerProcess.start({ environment, launcher, ...(main !== undefined && { main }) })
   await createTopic(broker.address, TOPIC, 1).catch(async (error: unknown) => {
     await broker.discard()
     throw error
@@ -33,6 +37,7 @@ export async function startGateway(main?: string): Promise<Server> {
   const endOffset = (): Promise<number> => latestOffset(broker.address, TOPIC, 0)
   return {
     name: GATEWAY,
+    broker,
     pid: broker.pid,
     port,
     async countFromNow() {

@@ -1,15 +1,16 @@
 // Takes each request through its checks, in this order: origin, route, parameters, body, login, ACL, quota and topic.
 import { AssertionError } from '@streambus/base'
+import { type ClientBudget, createClientBudget } from '@streambus/base/budget'
 import type { ErrorName } from '@streambus/protocol'
 import type { Call, GatewayHost, Identity, IncomingMessage, ServerResponse, Topic } from './host.ts'
 import { HttpError, quoted } from './http-error.ts'
-import { READERS_SHARE } from './limits.ts'
 import { openApiDocument } from './openapi.ts'
 import { checkOrigin, preflightHeaders } from './origins.ts'
 import { ProduceRoute } from './produce/produce-route.ts'
 import { ReadRoute } from './read/read-route.ts'
-import { Responder, StalledResponses } from './responder.ts'
+import { Responder } from './responder.ts'
 import { findRoute, invalid, Query, ROUTES, type RouteMatch } from './routes.ts'
+import { Output } from './sender.ts'
 import { type Scope, sign, signedUrl, verify } from './signed-urls.ts'
 import { forbidden, type TopicRequest } from './topic-request.ts'
 import { checkBody } from './unused-input.ts'
@@ -20,30 +21,33 @@ const CHALLENGE = { 'WWW-Authenticate': 'Basic realm="StreamBus", charset="UTF-8
 
 export interface GatewayOptions {
   readonly needsTls: boolean
-  /** The port's limit. Default: none. */
+  /** The port's limit, which is read for each new reader. Default: none. */
   readonly connectionsMax?: number
+  /** Default: a budget of its own. */
+  readonly clientBudget?: ClientBudget
 }
 
 export class Gateway {
   readonly #host: GatewayHost
   readonly #needsTls: boolean
-  readonly #stalled: StalledResponses
+  readonly #output: Output
   readonly #produce: ProduceRoute
   readonly #read: ReadRoute
 
-  constructor(host: GatewayHost, { needsTls, connectionsMax = Number.POSITIVE_INFINITY }: GatewayOptions) {
+  constructor(host: GatewayHost, options: GatewayOptions) {
+    const { requests, responses } = options.clientBudget ?? createClientBudget()
     this.#host = host
-    this.#needsTls = needsTls
-    this.#stalled = new StalledResponses(host)
-    this.#produce = new ProduceRoute(host)
-    this.#read = new ReadRoute(host, Math.floor(connectionsMax * READERS_SHARE))
+    this.#needsTls = options.needsTls
+    this.#output = new Output(host, responses)
+    this.#produce = new ProduceRoute(host, requests)
+    this.#read = new ReadRoute(host, responses, () => options.connectionsMax ?? Number.POSITIVE_INFINITY)
   }
 
-  /** Rejects only with a failed assertion. */
+  /** Resolves when the response is sent. Rejects only with a failed assertion. */
   async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { clock, reporter } = this.#host
     const startedMs = clock.monotonicMs()
-    const responder = new Responder(request, response, this.#stalled)
+    const responder = new Responder(request, response, this.#output)
     const { url = '/', method = '' } = request
     const pathEnd = url.includes('?') ? url.indexOf('?') : url.length
     let match: RouteMatch | null = null
@@ -57,7 +61,7 @@ export class Gateway {
       else {
         match = findRoute(isHealthCheck ? 'GET' : method, url.slice(0, pathEnd))
         const query = new Query(match.route, url.slice(pathEnd + 1))
-        const checking = checkBody(match.route, request, clock)
+        const checking = checkBody(match.route, responder, clock)
         if (checking !== null) await checking
         await this.#respond(match, query, responder)
       }
@@ -68,6 +72,7 @@ export class Gateway {
     }
     const durationMs = clock.monotonicMs() - startedMs
     reporter.responded(match?.route.method ?? 'other', match?.route.path ?? 'unmatched', responder.status, durationMs)
+    return responder.finish() ?? undefined
   }
 
   /** Ends the streams and the waiting pages, so that their clients reconnect, perhaps to another broker. */

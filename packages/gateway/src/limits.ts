@@ -2,11 +2,12 @@
 
 const MIB = 1024 * 1024
 
-/** The size limit of a request body, before and after decompression. */
-export const BODY_BYTES_MAX = 8 * MIB
-export const RECORDS_MAX = 50_000
-/** The memory limit for all request bodies and their records on one broker. */
-export const BODIES_BYTES_MAX = 64 * MIB
+/** The size limit of a request body, before and after decompression. Vector's batches have 10 MB by default. */
+export const BODY_BYTES_MAX = 16 * MIB
+/** Such a batch has this many records of 50 bytes. */
+export const RECORDS_MAX = 200_000
+/** The port's time limit for a whole request. */
+export const UPLOAD_MS_MAX = 30_000
 export const IDEMPOTENCY_KEY_LENGTH_MAX = 256
 
 export const PAGE_RECORDS_MAX = 10_000
@@ -20,9 +21,7 @@ export const DECOMPRESSED_BATCH_BYTES_MAX = 16 * MIB
 /** The share of the connections for streams and pages, which are never idle and could otherwise lock out writers. */
 export const READERS_SHARE = 0.9
 
-/** How long a client may leave a response, or a part of a stream, unread. */
+/** How long a client may read nothing of a response. */
 export const STALL_MS_MAX = 30_000
-/** The broker's memory limit for stalled responses. Beyond it, the longest-stalled client is disconnected. */
-export const STALLED_BYTES_MAX = 128 * MIB
 
 export const SIGNED_URL_MS_MAX = 24 * 3_600_000

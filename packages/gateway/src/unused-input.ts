@@ -3,6 +3,7 @@ import type { Clock } from '@streambus/base'
 import { isEmptyBody } from '@streambus/base/route-input'
 import type { IncomingMessage } from './host.ts'
 import { quoted } from './http-error.ts'
+import type { Responder } from './responder.ts'
 import { invalid, type Route } from './routes.ts'
 
 const EMPTY_BODY_BYTES_MAX = 16
@@ -10,12 +11,14 @@ const EMPTY_BODY_BYTES_MAX = 16
 const GET_BODY_WAIT_MS = 500
 
 /** Returns a promise if it must wait for the body. Throws or rejects with HttpError. */
-export function checkBody(route: Route, request: IncomingMessage, clock: Clock): Promise<void> | null {
+export function checkBody(route: Route, responder: Responder, clock: Clock): Promise<void> | null {
+  const { request } = responder
   const { 'content-length': length = '0', 'transfer-encoding': coding } = request.headers
   // Node decodes only the chunks, so the bytes of another coding would be stored as they are.
   if (coding !== undefined && coding.toLowerCase() !== 'chunked')
     throw invalid(`Transfer-Encoding is ${quoted(coding)}: must be chunked; name a compression in Content-Encoding`)
   if (route.hasBody === true || (coding === undefined && Number(length) === 0)) return null
+  responder.allowBody()
   return receivesEmptyBody(request, clock).then(isEmpty => {
     if (isEmpty) return
     const { method, path, parameters } = route

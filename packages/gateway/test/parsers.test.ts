@@ -4,6 +4,7 @@ import { HttpError } from '../src/http-error.ts'
 import { jacksonJson } from '../src/produce/json-key.ts'
 import { itemsOf, membersOf, outlineOf } from '../src/produce/json-source.ts'
 import { type V2Format, v2Records } from '../src/produce/rest-v2.ts'
+import { jsonLines, textLines } from '../src/produce/split.ts'
 import { EARLIEST, formatPosition, parsePosition } from '../src/read/position.ts'
 
 const OPTIONS = { seed: 1, numRuns: 500 }
@@ -18,7 +19,7 @@ function resultOf<T>(steps: Generator<void, T>) {
 }
 const compacted = (source: string) => JSON.stringify(JSON.parse(source))
 const parse = (text: string, format: V2Format) =>
-  resultOf(v2Records(text, { format, partition: null, batchBytesMax: 100_000 }))
+  [...v2Records(text, { format, partition: null, batchBytesMax: 100_000 })].filter(record => record !== undefined)
 
 test('the source texts of items and members parse to their values', () => {
   const property = fc.property(fc.dictionary(fc.string(), json), indent, (object, space) => {
@@ -62,6 +63,21 @@ test.for([
 ] as const)('the JSON key %s is stored as %s', ([source, expected]) => {
   expect(String(parse(`{"records":[{"key":${source}}]}`, 'json')[0]?.key)).toBe(expected)
   expect(jacksonJson(expected)).toBe(expected)
+})
+
+test('lines end as in a regular expression, and an error has the number of its line', () => {
+  const valueOf = (value: Buffer) => String(value) as never
+  const text = fc.string({ unit: fc.constantFrom('\r', '\n', ' ', '1') })
+  const property = fc.property(text, body => {
+    const plainLines = body.split('\n').map(line => line.replace(/\r$/, ''))
+    expect([...textLines(Buffer.from(body), valueOf)]).toEqual(plainLines.filter(line => line !== ''))
+    const lines = body.split(/\r\n?|\n/)
+    const parsed = () => [...jsonLines(Buffer.from(body), 100, valueOf)].filter(line => line !== undefined)
+    const invalidIndex = lines.findIndex(line => /1 +1/.test(line))
+    if (invalidIndex >= 0) expect(parsed).toThrow(`line ${invalidIndex + 1} `)
+    else expect(parsed()).toEqual(lines.filter(line => line.trim() !== ''))
+  })
+  fc.assert(property, OPTIONS)
 })
 
 test('of a repeated or escaped name, the last value is stored', () => {

@@ -1,4 +1,3 @@
-import http from 'node:http'
 import net from 'node:net'
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import { partitionForKey } from '@streambus/protocol/records'
@@ -257,34 +256,36 @@ describe('bodies', () => {
     await post(url, compress('v'), headers)
     expect((await post(url, 'not compressed', headers)).status).toBe(400)
     expect((await post(url, compress('x'.repeat(1000)).subarray(0, -3), headers)).status).toBe(400)
+    expect((await post(url, Buffer.concat([compress('v'), Buffer.from('lost')]), headers)).status).toBe(400)
     expect(await texts()).toEqual(['v'])
+  })
+
+  test('are stored with all their zstd frames and gzip members', async () => {
+    const { url, texts } = await newTopic('--partitions 1')
+    const skippableFrame = Buffer.from('502a4d180400000000000000', 'hex')
+    const frames = [skippableFrame, zstdCompressSync('a'), skippableFrame, zstdCompressSync('b')]
+    await post(url, Buffer.concat(frames), { 'Content-Encoding': 'zstd' })
+    await post(url, Buffer.concat([gzipSync('c'), gzipSync('d')]), { 'Content-Encoding': 'gzip' })
+    expect(await texts()).toEqual(['ab', 'cd'])
   })
 
   test('are limited, whether announced, chunked or compressed', async () => {
     const { url } = await newTopic()
-    const large = Buffer.alloc(8 * 1024 * 1024 + 1)
+    const large = Buffer.alloc(16 * 1024 * 1024 + 1)
     const alive = { Connection: 'keep-alive' }
     expect((await post(url, large, alive)).status).toBe(413)
     expect((await post(url, large, { ...alive, 'Transfer-Encoding': 'chunked' })).status).toBe(413)
     expect((await post(url, gzipSync(large), { 'Content-Encoding': 'gzip' })).status).toBe(413)
-    expect((await post(url, '1\n'.repeat(50_001), NDJSON)).status).toBe(413)
+    expect((await post(url, '1\n'.repeat(200_001), NDJSON)).status).toBe(413)
     expect((await post(`${url}?key=${'k'.repeat(4000)}`, '1\n'.repeat(20_000), NDJSON)).status).toBe(413)
-    expect((await post(`${url}?${'header=a:&'.repeat(1500)}`, '1\n'.repeat(1000), NDJSON)).status).toBe(413)
+    const longHeaders = `header=a:${'h'.repeat(100)}&`.repeat(100)
+    expect((await post(`${url}?${longHeaders}`, '1\n'.repeat(5000), NDJSON)).status).toBe(413)
   })
 
-  test('in flight share a memory limit, which aborted uploads release', async () => {
+  test('may be a default batch of Vector', async () => {
     const { url } = await newTopic()
-    const body = Buffer.alloc(8 * 1024 * 1024)
-    const uploads: http.ClientRequest[] = []
-    // Eight bodies fill the limit exactly, so one is rejected if its end arrives during a probe. It starts again.
-    function startUpload(): void {
-      const upload = http.request(url, { method: 'POST', agent: false }, startUpload).on('error', () => {})
-      uploads.push(upload)
-      upload.write(body)
-    }
-    for (let count = 0; count < 8; count++) startUpload()
-    await expect.poll(() => post(url, 'v')).toMatchObject({ status: 429, headers: { 'retry-after': '1' } })
-    for (const upload of uploads) upload.destroy()
-    await expect.poll(async () => (await post(url, 'v')).status).toBe(200)
+    const line = `"${'x'.repeat(9997)}"\n`
+    const { status, body } = await post(url, gzipSync(line.repeat(1000)), { ...NDJSON, 'Content-Encoding': 'gzip' })
+    expect([status, body.records.length, body.records.at(-1).offset]).toEqual([200, 1000, 999])
   })
 })

@@ -1,64 +1,9 @@
 // Readers on a fake broker, whose clock and reads the tests control.
 import { once } from 'node:events'
-import http from 'node:http'
-import net, { type AddressInfo } from 'node:net'
-import { Gateway, type GatewayHost } from '@streambus/gateway'
-import { RecordBatchBuilder } from '@streambus/protocol/records'
-import { ManualClock } from '@streambus/testkit'
-import { expect, onTestFinished, test } from 'vitest'
+import net from 'node:net'
+import { expect, test } from 'vitest'
+import { fakeBroker } from './fake-broker.ts'
 import { get, stream, valuesOf } from './http.ts'
-
-async function fakeBroker() {
-  const clock = new ManualClock()
-  const batches: Buffer[] = []
-  const counts = { reads: 0, readers: 0, disconnected: 0 }
-  let appended = Promise.withResolvers<void>()
-  const leader = { epoch: 0 }
-  const state = () => ({
-    topicId: 'id',
-    leaderEpoch: leader.epoch,
-    logStartOffset: 0,
-    lastStableOffset: batches.length
-  })
-  const host = {
-    clock: { after: clock.after.bind(clock), monotonicMs: () => clock.monotonicMs(), wallMs: () => clock.wallMs() },
-    partitions: {
-      async read({ fromOffset }: { fromOffset: number }) {
-        counts.reads++
-        return { ...state(), batches: batches[fromOffset], nextOffset: fromOffset + 1, uncommitted: [] }
-      },
-      async follow({ places, waitMs }: { places: { offset: number }[]; waitMs: number }) {
-        if (waitMs > 0 && places[0]!.offset >= batches.length) await appended.promise
-        return [state()]
-      }
-    },
-    reporter: {
-      responded() {},
-      transferred() {},
-      readersChanged: (count: number) => (counts.readers = count),
-      slowReaderDisconnected: () => counts.disconnected++,
-      failed: (error: unknown) => expect.unreachable(String(error))
-    },
-    ownHosts: [],
-    unavailableReason: () => null,
-    isIsolated: () => false,
-    isLoginRequired: () => false,
-    topic: (name: string) => ({ name, id: 'id', partitionCount: name === 'wide' ? 257 : 1 }),
-    logIn: () => ({ principal: '', host: '', expiresMs: null }),
-    call: () => ({ isAllowed: () => true, isStillAllowed: () => true, charge: () => 0, sent() {}, end() {} })
-  }
-  const gateway = new Gateway(host as unknown as GatewayHost, { needsTls: false, connectionsMax: 112 })
-  const server = http.createServer((request, response) => void gateway.handle(request, response))
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => server.close().closeAllConnections())
-  function append(value: string, key = 'k') {
-    const record = { key: Buffer.from(key), value: Buffer.from(value), timestamp: 0 }
-    batches.push(new RecordBatchBuilder().append(record).build({ baseOffset: batches.length, codec: 'zstd' }))
-    appended.resolve()
-    appended = Promise.withResolvers()
-  }
-  return { clock, counts, leader, append, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/topics/t` }
-}
 
 test('the readers of one tail share one read', async () => {
   const { url, counts, append } = await fakeBroker()

@@ -244,11 +244,13 @@ test('a secure broker requires TLS and a login', async () => {
 
 test('clients that do not read are disconnected once they hold too much memory', async () => {
   const topics = { t: { config: { 'max.message.bytes': 9_000_000 } } }
-  await using broker = await startBroker({ memory: true, config: GATEWAY, topics })
+  await using broker = await startBroker({ memory: true, config: { ...GATEWAY, 'output.bytes.max': 2_000_000 }, topics })
   const url = `${broker.httpUrl}/topics/t`
   await post(url, 'x'.repeat(8_000_000))
-  const responses = []
-  for (let count = 0; count < 18; count++) responses.push((await open('GET', url)).on('error', () => {}))
-  expect(await broker.registry.metrics()).toMatch(/^streambus_gateway_slow_readers_total 2$/m)
-  for (const response of responses) response.destroy()
+  await post(url, 'small')
+  const unread = (await open('GET', url)).on('error', () => {})
+  expect(valuesOf(await get(`${url}/partitions/0?from=1&wait_ms=20000`))).toEqual(['small'])
+  const metrics = await broker.registry.metrics()
+  expect(metrics.match(/^streambus_gateway_slow_readers_total .*/m)?.[0]).toBe('streambus_gateway_slow_readers_total 1')
+  unread.destroy()
 })

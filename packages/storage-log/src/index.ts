@@ -38,6 +38,7 @@ export {
   AppendError,
   type AppendErrorName,
   isDiskFull,
+  isOutOfDescriptors,
   isResourceExhausted,
   isTransient,
   isUnreadable,

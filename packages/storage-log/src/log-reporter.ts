@@ -61,6 +61,8 @@ export interface LogReporter {
   overlapFound?(): void
   /** An append was rejected because the disk is full. Reads still work. */
   diskFull(path: string): void
+  /** An append was rejected because the process has no file descriptor for a new file. */
+  outOfDescriptors?(error: Error): void
 }
 
 export const SILENT_LOG_REPORTER: LogReporter = {

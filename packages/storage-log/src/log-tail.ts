@@ -9,7 +9,7 @@ import {
 } from '@streambus/protocol/records'
 import { BackgroundSwap } from './compaction/background-swap.ts'
 import type { LogConfig } from './config.ts'
-import { AppendError, isDiskFull, isResourceExhausted, isTransient } from './errors.ts'
+import { AppendError, isDiskFull, isOutOfDescriptors, isResourceExhausted, isTransient } from './errors.ts'
 import { Flusher, UnsyncedWrites } from './flush/flusher.ts'
 import { fillerFor, restOfFiller, runEnd } from './leader-batches.ts'
 import type { LogLayout } from './log-layout.ts'
@@ -348,7 +348,8 @@ export class LogTail {
   }
 
   #storageError(error: DiskError): AppendError {
-    if (isResourceExhausted(error)) this.#reporter.diskFull(error.path)
+    if (isOutOfDescriptors(error)) this.#reporter.outOfDescriptors?.(error)
+    else if (isResourceExhausted(error)) this.#reporter.diskFull(error.path)
     const hint = isResourceExhausted(error) ? '; free space (or descriptors) and retry' : ''
     return new AppendError('KAFKA_STORAGE_ERROR', `${error.message}${hint}`, error)
   }

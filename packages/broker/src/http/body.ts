@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import type { MemoryBudget } from '@streambus/base/budget'
 import { inputProblem } from '@streambus/base/route-input'
 import { nextTurn } from '@streambus/base/timers'
 import { type AdminResponse, failure, type Route } from './route.ts'
@@ -11,19 +12,27 @@ const COMPRESSION = /\b(gzip|deflate|br|zstd|compress)\b/i
 
 export type Body = { readonly value: unknown } | { readonly error: AdminResponse }
 
-/** Reads the body of any request of the admin port. `errors` has the API's error format. Rejects on a disconnect. */
+interface BodyOptions {
+  /** Builds an error response in the API's format. */
+  readonly failure: typeof failure
+  /** For an API that takes more than the usual size. */
+  readonly budget?: MemoryBudget
+}
+
+/** Reads the body of any request of the admin port. Rejects on a disconnect. */
 export async function readText(
   request: IncomingMessage,
   bytesMax: number,
-  errors: { readonly failure: typeof failure } = { failure }
+  api: BodyOptions = { failure }
 ): Promise<string | AdminResponse> {
   const { 'content-length': length = 0, 'content-encoding': encoding, 'transfer-encoding': coding } = request.headers
   if (coding === undefined && Number(length) === 0) return ''
-  const bytes = await readLimited(request, bytesMax)
-  if (bytes === null)
-    return errors.failure(413, 'body_too_large', `the request body exceeds the limit of ${bytesMax} bytes`)
+  const bytes = await readLimited(request, bytesMax, api.budget)
+  if (bytes === 'no memory') return api.failure(503, 'too_many_requests', 'other requests use all memory; try again')
+  if (bytes === 'too large')
+    return api.failure(413, 'body_too_large', `the request body exceeds the limit of ${bytesMax} bytes`)
   if (bytes.length > 0 && COMPRESSION.test(`${encoding} ${coding}`))
-    return errors.failure(415, 'unsupported_media_type', 'send the body without compression')
+    return api.failure(415, 'unsupported_media_type', 'send the body without compression')
   return bytes.toString('utf8')
 }
 
@@ -54,23 +63,30 @@ const INPUT_ERRORS: Required<NonNullable<Route['inputErrors']>> = {
   body: message => failure(400, 'unexpected_body', message)
 }
 
-/** Resolves with null as soon as the body exceeds the limit. Rejects if the client disconnects. */
-function readLimited(request: IncomingMessage, bytesMax: number): Promise<Buffer | null> {
-  const { promise, resolve, reject } = Promise.withResolvers<Buffer | null>()
+type Received = Buffer | 'too large' | 'no memory'
+
+/** Bytes beyond the usual size are charged while the body arrives. Rejects if the client disconnects. */
+function readLimited(request: IncomingMessage, bytesMax: number, budget?: MemoryBudget): Promise<Received> {
+  const { promise, resolve, reject } = Promise.withResolvers<Received>()
   const chunks: Buffer[] = []
-  let bytes = 0
-  request.on('data', (chunk: Buffer) => {
+  let [bytes, chargedBytes] = [0, 0]
+  const stop = (reason: Received): void => {
+    request.off('data', onData).pause()
+    resolve(reason)
+  }
+  const onData = (chunk: Buffer): void => {
     bytes += chunk.length
-    if (bytes <= bytesMax) {
-      chunks.push(chunk)
-      return
+    if (bytes > bytesMax) return stop('too large')
+    if (bytes > BODY_BYTES_MAX) {
+      if (budget?.tryTake(chunk.length, chargedBytes) === false) return stop('no memory')
+      chargedBytes += chunk.length
     }
-    request.pause()
-    resolve(null)
-  })
+    chunks.push(chunk)
+  }
+  if (request.destroyed) reject(request.errored)
+  request.on('data', onData).once('error', reject)
   request.once('end', () => resolve(Buffer.concat(chunks)))
-  request.once('error', reject)
-  return promise
+  return promise.finally(() => budget?.release(chargedBytes))
 }
 
 /** The time limit for sending a streamed response, whose source may use much memory until the response ends. */

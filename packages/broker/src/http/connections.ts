@@ -1,17 +1,33 @@
 // Limits the connections to an HTTP port by closing the one that has been idle longest.
 import type { Socket } from 'node:net'
+import type { BudgetedPort, ConnectionBudget } from '@streambus/base/budget'
 
 /**
  * The connections of an HTTP port, in LRU order. A new connection evicts an idle one. Otherwise a client with many
  * idle connections could make liveness probes fail, and so get the broker restarted.
  */
-export class AdminConnections {
+export class AdminConnections implements BudgetedPort {
   readonly #connectionsMax: number
+  readonly #budget: ConnectionBudget
+  readonly #reservedCount: number
   /** The number of requests in flight on each connection. */
   readonly #inFlightBySocket = new Map<Socket, number>()
 
-  constructor(max: number) {
+  /** The first `reservedCount` connections need no room in the budget. */
+  constructor(max: number, budget: ConnectionBudget, reservedCount: number) {
     this.#connectionsMax = max
+    this.#budget = budget
+    this.#reservedCount = reservedCount
+    budget.add(this)
+  }
+
+  get chargedCount(): number {
+    return Math.max(0, this.count - this.#reservedCount)
+  }
+
+  /** Its limit, or fewer if other ports have taken the file descriptors. */
+  get countMax(): number {
+    return Math.min(this.#connectionsMax, this.#reservedCount + this.chargedCount + this.#budget.freeCount)
   }
 
   get count(): number {
@@ -20,15 +36,11 @@ export class AdminConnections {
 
   /** Returns true if the limit closed a connection: the longest idle one, or the new one if none is idle. */
   add(socket: Socket): boolean {
-    const isFull = this.#inFlightBySocket.size >= this.#connectionsMax
-    if (isFull) {
-      const idleSocket = this.#oldestIdle()
-      if (idleSocket === null) {
-        socket.destroy()
-        return true
-      }
-      this.#inFlightBySocket.delete(idleSocket)
-      idleSocket.destroy()
+    const { count } = this
+    const isFull = count >= this.#connectionsMax || (count >= this.#reservedCount && !this.#budget.makeRoom())
+    if (isFull && !this.closeOldestIdle()) {
+      socket.destroy()
+      return true
     }
     this.#inFlightBySocket.set(socket, 0)
     socket.once('close', () => this.#inFlightBySocket.delete(socket))
@@ -61,8 +73,13 @@ export class AdminConnections {
     for (const [socket, inFlightCount] of this.#inFlightBySocket) if (inFlightCount === 0) socket.destroySoon()
   }
 
-  #oldestIdle(): Socket | null {
-    for (const [socket, inFlightCount] of this.#inFlightBySocket) if (inFlightCount === 0) return socket
-    return null
+  closeOldestIdle(): boolean {
+    for (const [socket, inFlightCount] of this.#inFlightBySocket) {
+      if (inFlightCount > 0) continue
+      this.#inFlightBySocket.delete(socket)
+      socket.destroy()
+      return true
+    }
+    return false
   }
 }

@@ -1,5 +1,6 @@
 // Mounts an API with its own paths, methods and errors on the admin port: the schema registry or the console.
 import type { IncomingMessage } from 'node:http'
+import type { MemoryBudget } from '@streambus/base/budget'
 import type { ConsoleRequest } from '@streambus/console'
 import type { Caller } from '../observability/audit/audit-events.ts'
 import type { HttpAccess } from '../security/acl/http-access.ts'
@@ -40,7 +41,7 @@ type ResolvedField = 'path' | 'query' | 'signal' | 'caller' | 'principal' | 'isA
 export async function handleMounted(
   api: MountedApi,
   { request, ...resolvedFields }: Pick<MountedRequest, ResolvedField> & { readonly request: IncomingMessage },
-  tokens: TokenCheck,
+  { tokens, budget }: { readonly tokens: TokenCheck; readonly budget: MemoryBudget },
   onReceived: () => void
 ): Promise<AdminResponse> {
   const method = request.method ?? ''
@@ -60,7 +61,8 @@ export async function handleMounted(
     return api.errorResponse(415, 'HTTP 415 Unsupported Media Type: send Content-Type: application/json')
   }
   const body = await readText(request, api.bodyBytesMax, {
-    failure: (status, _code, message) => api.errorResponse(status, message)
+    failure: (status, _code, message) => api.errorResponse(status, message),
+    budget
   })
   if (typeof body !== 'string') return body
   onReceived()

@@ -2,6 +2,7 @@
 import type { RequestListener, Server } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Prng } from '@streambus/base'
+import type { ClientBudget } from '@streambus/base/budget'
 import { listen } from '@streambus/base/listen'
 import { clientText } from '../observability/logs/log.ts'
 import type { Telemetry } from '../observability/telemetry.ts'
@@ -12,6 +13,8 @@ import { TlsDetectingAcceptor, type TlsHandshaker } from './tls-detecting-accept
 export const PORT_LIMITS = {
   /** At this limit, the longest idle connection is closed. */
   connections: 256,
+  /** These do not count towards the budget of all ports, so that probes connect however many clients there are. */
+  reservedConnections: 8,
   headerBytes: 16 * 1024,
   headersMs: 10_000,
   requestMs: 30_000,
@@ -36,6 +39,9 @@ export interface HttpPortOptions extends Telemetry {
   /** Where Kafka clients should connect instead, for the log: `host:port`. */
   readonly kafkaAddress: () => string
   readonly limits: Readonly<typeof PORT_LIMITS>
+  readonly clientBudget: ClientBudget
+  /** Whether the handler responds to `Expect: 100-continue` itself. Default: Node sends the 100 at once. */
+  readonly handlesContinue?: boolean
   /** Default: no limit. */
   readonly connectionsPerIpMax?: number
 }
@@ -64,9 +70,9 @@ export class HttpPort {
   readonly #acceptor: TlsDetectingAcceptor | null
 
   constructor(options: HttpPortOptions, onRequest: RequestListener) {
-    const { limits, metrics } = options
+    const { limits, metrics, clientBudget } = options
     this.#options = options
-    this.connections = new AdminConnections(limits.connections)
+    this.connections = new AdminConnections(limits.connections, clientBudget.connections, limits.reservedConnections)
     // An import would evaluate every export of node:http, including WebSocket, which loads undici (25 ms and 11 MB
     // instead of 3 ms and 4 MB, on Node 24).
     const { createServer } = process.getBuiltinModule('node:http')
@@ -80,6 +86,7 @@ export class HttpPort {
       },
       onRequest
     )
+    if (options.handlesContinue === true) this.#server.on('checkContinue', onRequest)
     this.#server.timeout = limits.idleMs
     this.#acceptor = this.#createAcceptor(options)
     const rejectedConnections = metrics.cells.httpRateLimited.child('connections')
@@ -143,7 +150,7 @@ export class HttpPort {
 
   #reportFull(): void {
     const { log, repeated } = this.#options
-    const message = `${this.#options.title}: more than ${this.#options.limits.connections} connections; closing the longest idle`
+    const message = `${this.#options.title}: more than ${this.connections.countMax} connections; closing the longest idle`
     const fields = { event: 'admin_connections_full' }
     repeated.remind('admin-connections', { log, level: 'warn', message, fields })
   }

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CLUSTER_NAME, type RequestOrigin } from '@streambus/admin/acl'
 import { AssertionError, type Prng } from '@streambus/base'
+import { type ClientBudget, RESPONSE_BYTES_MIN } from '@streambus/base/budget'
 import type { Counter } from '@streambus/metrics'
 import type { AuditEvents, AuditedRequest, Caller } from '../observability/audit/audit-events.ts'
 import { clientText } from '../observability/logs/log.ts'
@@ -40,6 +41,7 @@ export interface AdminServerOptions extends Telemetry {
   /** The server's name in log messages. Default: "admin port". */
   readonly title?: string
   readonly prng: Prng
+  readonly clientBudget: ClientBudget
   /** The audit log, if one is configured. */
   readonly audit?: AuditEvents | null
   readonly tokens: Tokens
@@ -127,9 +129,34 @@ export class AdminServer {
     this.#audit(exchange, target, result)
     const closesConnection = !this.#port.isListening
     const bodyBytes = await send({ request, response, correlationId: id, closesConnection }, result)
+    this.#chargeUnsent(response)
     if (exchange.isBeingHandled) this.#port.connections.requestEnded(request.socket)
     this.#addInFlight(-1)
     this.#report(exchange, target, { ...result, bodyBytes })
+  }
+
+  /** Counts what the socket has not taken towards the response memory, which disconnects the slowest reader. */
+  #chargeUnsent(response: ServerResponse): void {
+    const { clientBudget, clock } = this.#options
+    const { socket } = response.req
+    const bytes = response.writableLength
+    if (bytes < RESPONSE_BYTES_MIN || socket.destroyed) return
+    const release = (): void => {
+      response.off('finish', release)
+      socket.off('close', release)
+      clientBudget.responses.release(bytes)
+      clientBudget.responses.markUnblocked(holder)
+    }
+    const holder = {
+      evict(): void {
+        release()
+        socket.destroy()
+      }
+    }
+    response.on('finish', release)
+    socket.setMaxListeners(0).on('close', release)
+    clientBudget.responses.take(bytes)
+    clientBudget.responses.markBlocked(holder, clock.monotonicMs())
   }
 
   /** The gauge is shared by all HTTP servers of the broker. */
@@ -190,7 +217,7 @@ export class AdminServer {
       return handleMounted(
         target.api,
         { request, path, query, ...identity, signal: closeSignal(response) },
-        permissions,
+        { tokens: permissions, budget: this.#options.clientBudget.requests },
         () => this.#startHandling(exchange)
       )
     }

@@ -1,16 +1,15 @@
 // One client connection: reads requests, sends responses in order, and pauses reading when necessary.
 import type net from 'node:net'
 import { type BufferPool, type Clock, microtask, type Timer } from '@streambus/base'
+import type { MemoryBudget, ResponseMemoryLimit } from '@streambus/base/budget'
 import type { Session } from '../security/session.ts'
 import { type Acceptor, adopt } from './acceptor.ts'
 import type { ConnectionReporter } from './connection-reporter.ts'
 import type { ConnectionScheduler } from './connection-scheduler.ts'
 import { FrameReader } from './frame-reader.ts'
-import type { MemoryBudget } from './memory-budget.ts'
 import { Outbox, type OutboxOwner } from './outbox.ts'
 import type { ExecuteRequest, NetworkErrorReason, NormalCloseReason, RequestIdentity } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
-import type { ResponseMemoryLimit } from './response-memory-limit.ts'
 
 /** The `detail` of a connection that the client closed. */
 export const CLOSED_BY_PEER = 'closed by the peer'

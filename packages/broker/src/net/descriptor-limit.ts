@@ -1,7 +1,7 @@
 // Calculates how many client connections and segment files fit within the limit on open files.
 import fs from 'node:fs'
 
-/** Descriptors that client sockets never get: for segments, the admin port, internal pipes and reloaded files. */
+/** Descriptors that client sockets never get: for segments, other brokers, probes and the process's own files. */
 const RESERVED_MIN = 64
 const RESERVED_SHARE = 0.25
 /** A larger cache of open files would not help, because reopening a file takes a few microseconds. */
@@ -27,14 +27,15 @@ export function connectionsThatFit(configuredMax: number, filesMax: number | nul
 }
 
 /**
- * How many segment files may be open: the reserved descriptors, minus some for startup, shutdown and admin port, plus
- * most of those that `connectionsMax` client sockets leave unused.
+ * How many segment files may be open: the reserved descriptors, minus some for their other uses, plus most of those
+ * that `connectionsMax` client sockets leave unused.
  */
 export function segmentFilesThatFit(filesMax: number | null, connectionsMax: number): number {
   if (filesMax === null) return SEGMENT_FILES_MAX
   const reserved = reservedDescriptors(filesMax)
   const unused = Math.max(0, filesMax - reserved - connectionsMax)
-  return Math.min(SEGMENT_FILES_MAX, reserved - RESERVED_MIN / 2 + Math.floor(unused * (1 - RESERVED_SHARE)))
+  const reservedForSegments = Math.max(reserved / 2, reserved - RESERVED_MIN)
+  return Math.min(SEGMENT_FILES_MAX, Math.floor(reservedForSegments) + Math.floor(unused * (1 - RESERVED_SHARE)))
 }
 
 function reservedDescriptors(filesMax: number): number {

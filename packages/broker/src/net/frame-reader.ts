@@ -1,7 +1,7 @@
 // Splits the bytes from a client socket into request frames, with as little copying as possible.
 import type { BufferPool } from '@streambus/base'
+import type { MemoryBudget } from '@streambus/base/budget'
 import { checkFrameLength } from '@streambus/protocol'
-import type { MemoryBudget } from './memory-budget.ts'
 
 const LENGTH_BYTES = 4
 /**

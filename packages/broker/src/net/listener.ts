@@ -3,6 +3,7 @@
 import net from 'node:net'
 import { hostname } from 'node:os'
 import type { Clock } from '@streambus/base'
+import type { ConnectionBudget } from '@streambus/base/budget'
 import { listen } from '@streambus/base/listen'
 import { type PeriodicTask, type PeriodicTasks, waitAtMost } from '@streambus/base/scheduling'
 import type { Authentication } from '../security/sasl/authentication.ts'
@@ -51,6 +52,8 @@ export interface ListenerOptions extends SharedConnectionOptions {
   /** Returns an id that is unique among the broker's connections. */
   readonly nextConnectionId: () => number
   readonly limits: ListenerLimits
+  /** Null if its connections use reserved file descriptors. */
+  readonly connectionBudget: ConnectionBudget | null
   readonly clock: Clock
   readonly tasks: PeriodicTasks
   readonly requestClock: RequestClock
@@ -91,6 +94,18 @@ export class Listener {
     this.#options = options
     this.#server = net.createServer({ pauseOnConnect: true, allowHalfOpen: true, noDelay: true })
     this.#server.on('connection', socket => this.#onConnection(socket))
+    options.connectionBudget?.add(this)
+  }
+
+  get chargedCount(): number {
+    return this.#connections.size
+  }
+
+  /** Its limit, or fewer if other ports have taken the file descriptors. */
+  get connectionsMax(): number {
+    const { limits, connectionBudget } = this.#options
+    const freeCount = connectionBudget?.freeCount ?? Number.POSITIVE_INFINITY
+    return Math.max(1, Math.min(limits.connectionsMax, this.#connections.size + freeCount))
   }
 
   get connectionCount(): number {
@@ -204,9 +219,9 @@ export class Listener {
     const host = socket.remoteAddress
     const { limits, reporter, log } = this.#options
     const countFromHost = this.#countByIp.get(host ?? '') ?? 0
-    const isAtLimit = this.#connections.size >= limits.connectionsMax
-    if (host === undefined || isAtLimit || countFromHost >= limits.connectionsPerIpMax) {
-      if (host !== undefined) this.#reject(host, isAtLimit ? 'connections-max' : 'connections-per-ip')
+    const reason = this.#exceededLimit(countFromHost)
+    if (host === undefined || reason !== null) {
+      if (host !== undefined && reason !== null) this.#reject(host, reason)
       socket.destroy()
       return
     }
@@ -249,6 +264,13 @@ export class Listener {
         onClosed: (connection, end) => this.#onClosed(connection, end)
       })
     )
+  }
+
+  #exceededLimit(countFromHost: number): RejectReason | null {
+    const { limits, connectionBudget } = this.#options
+    if (this.#connections.size >= limits.connectionsMax) return 'connections-max'
+    if (countFromHost >= limits.connectionsPerIpMax) return 'connections-per-ip'
+    return connectionBudget?.makeRoom() === false ? 'descriptors' : null
   }
 
   #reject(host: string, reason: RejectReason): void {

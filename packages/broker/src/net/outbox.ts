@@ -1,12 +1,12 @@
 // Sends the responses of one connection in the order of its requests.
 import type net from 'node:net'
 import { AssertionError } from '@streambus/base'
+import { type Evictable, RESPONSE_BYTES_MIN, type ResponseMemoryLimit } from '@streambus/base/budget'
 import type { MessagePart } from '@streambus/protocol'
 import { ChunkWriter } from './chunk-writer.ts'
 import type { ConnectionScheduler } from './connection-scheduler.ts'
 import type { Exchange, NetworkErrorReason, RequestIdentity, SentListener } from './pipeline/exchange.ts'
 import type { RequestClock } from './pipeline/request-clock.ts'
-import { type Evictable, RESPONSE_BYTES_MIN, type ResponseMemoryLimit } from './response-memory-limit.ts'
 
 /** With more unsent response bytes than this, the connection stops reading requests. */
 const BACKPRESSURE_BYTES = 256 * 1024

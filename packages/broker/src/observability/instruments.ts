@@ -1,5 +1,6 @@
 // Creates the subsystems' reporters: the callbacks through which they report events to the metrics.
 import type { BufferPool, Clock } from '@streambus/base'
+import type { ClientBudget } from '@streambus/base/budget'
 import type { PeriodicTasks } from '@streambus/base/scheduling'
 import { type BrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import { type LogReporter, type OpenFiles, SILENT_LOG_REPORTER } from '@streambus/storage-log'
@@ -37,6 +38,7 @@ export interface InstrumentOptions {
   readonly pool: BufferPool
   readonly fetchPool: BufferPool
   readonly openFiles: OpenFiles
+  readonly clientBudget: ClientBudget
   readonly image: ClientAccountingOptions['image']
   readonly isClientPeer?: (brokerId: number) => boolean
   readonly waitingLeaders: ClientAccountingOptions['waitingLeaders']
@@ -98,7 +100,9 @@ export function connectInstruments(options: InstrumentOptions): Instruments {
   bindReplicas(metrics, view)
   bindBalance(metrics, () => view.balance?.(settings()) ?? null)
   bindLogState(metrics, { logs: () => view.logs(), openFiles: () => openFiles.count }, clock)
-  bindLimits(metrics, { settings, pools: [pool, fetchPool] })
+  const { requests, responses } = options.clientBudget
+  const memoryLimits = { 'queued.max.request.bytes': requests.bytesMax, 'output.bytes.max': responses.bytesMax }
+  bindLimits(metrics, { settings: () => ({ ...settings(), ...memoryLimits }), pools: [pool, fetchPool] })
   bindSockets(metrics, { listeners, inputBytes: () => pool.takenBytes })
   const clients = new ClientAccounting({ ...options, brokerId: view.brokerId })
   return {

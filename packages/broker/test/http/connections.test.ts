@@ -1,5 +1,6 @@
 import { EventEmitter, once } from 'node:events'
 import net from 'node:net'
+import { ConnectionBudget } from '@streambus/base/budget'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AdminConnections } from '../../src/http/connections.ts'
@@ -22,6 +23,23 @@ class FakeSocket extends EventEmitter {
 type Step = { readonly kind: 'add' } | { readonly kind: 'began' | 'ended' | 'closed'; readonly at: number }
 
 describe('AdminConnections', () => {
+  it('shares a budget with other ports, whose idle connections it replaces, and keeps its reserve', () => {
+    const budget = new ConnectionBudget(3)
+    const [admin, gateway] = [new AdminConnections(10, budget, 1), new AdminConnections(10, budget, 0)]
+    const sockets = Array.from({ length: 7 }, (_, id) => new FakeSocket(id))
+    const add = (port: AdminConnections, id: number, isBusy: boolean) => {
+      port.add(sockets[id] as unknown as net.Socket)
+      if (isBusy) port.requestStarted(sockets[id] as unknown as net.Socket)
+    }
+    for (const id of [0, 1, 2]) add(gateway, id, id !== 1)
+    add(admin, 3, false)
+    add(gateway, 4, true)
+    add(gateway, 5, true)
+    expect([budget.makeRoom(), gateway.countMax, admin.countMax]).toEqual([false, 3, 1])
+    add(admin, 6, false)
+    expect(sockets.filter(({ isDestroyed }) => isDestroyed).map(({ id }) => id)).toEqual([1, 3, 5])
+  })
+
   it('evicts the least recently used idle connection, or else the new one, like a reference model', () => {
     const at = fc.nat({ max: 5 })
     const step: fc.Arbitrary<Step> = fc.oneof(
@@ -30,7 +48,7 @@ describe('AdminConnections', () => {
     )
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), fc.integer({ min: 1, max: 4 }), (steps, max) => {
-        const connections = new AdminConnections(max)
+        const connections = new AdminConnections(max, new ConnectionBudget(100), 0)
         let model: { socket: FakeSocket; busy: number }[] = []
         const all: FakeSocket[] = []
         for (const each of steps) {

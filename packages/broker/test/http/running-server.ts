@@ -1,5 +1,6 @@
 // Starts an admin server on a free port, for tests.
 
+import { type ClientBudget, createClientBudget } from '@streambus/base/budget'
 import { nodeClock, nodePrng } from '@streambus/base/node'
 import { NO_EVENTS } from '@streambus/diagnosis/history'
 import { type BrokerMetrics, createBrokerMetrics } from '@streambus/metrics'
@@ -7,6 +8,7 @@ import { MemoryDisk } from '@streambus/testkit'
 import { ADMIN_TOKEN } from '../../src/config/settings/admin.ts'
 import { DiskProbe } from '../../src/http/disk-probe.ts'
 import { createHealth } from '../../src/http/health-checks.ts'
+import type { MountedApi } from '../../src/http/mounted.ts'
 import { type AdminResponse, json, type Route } from '../../src/http/route.ts'
 import { adminRoutes } from '../../src/http/routes/index.ts'
 import { type AdminLimits, AdminServer, type AdminTls } from '../../src/http/server.ts'
@@ -42,8 +44,16 @@ export async function startServer(
   {
     metrics = createBrokerMetrics(),
     limits = {},
-    tls = null
-  }: { metrics?: BrokerMetrics; limits?: Partial<AdminLimits>; tls?: AdminTls | null } = {}
+    tls = null,
+    clientBudget = createClientBudget(),
+    mounted = []
+  }: {
+    metrics?: BrokerMetrics
+    limits?: Partial<AdminLimits>
+    tls?: AdminTls | null
+    clientBudget?: ClientBudget
+    mounted?: MountedApi[]
+  } = {}
 ): Promise<RunningServer> {
   const view = new FakeBrokerView()
   const clock = new ManualClock()
@@ -66,6 +76,8 @@ export async function startServer(
   const server = new AdminServer({
     host: '127.0.0.1',
     port: 0,
+    clientBudget,
+    mounted,
     routes: [
       ...adminRoutes({
         view,

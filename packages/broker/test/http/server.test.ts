@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import net from 'node:net'
+import { createClientBudget } from '@streambus/base/budget'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ADMIN_TOKEN } from '../../src/config/settings/admin.ts'
 import { send } from '../../src/http/body.ts'
@@ -429,6 +430,7 @@ describe('stop', () => {
         onProblem() {}
       }),
       log: SILENT_LOG,
+      clientBudget: createClientBudget(),
       repeated: new RepeatedLines(nodeClock)
     }
     const second = new AdminServer({ ...options, ...shared })

@@ -1,8 +1,8 @@
 import { BufferPool } from '@streambus/base'
+import { MemoryBudget } from '@streambus/base/budget'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FrameReader } from '../../src/net/frame-reader.ts'
-import { MemoryBudget } from '../../src/net/memory-budget.ts'
 
 const FREE_BYTES = 64 * 1024
 

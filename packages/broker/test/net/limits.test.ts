@@ -1,14 +1,13 @@
 // The documented limits on connections, at their boundaries.
 import { once } from 'node:events'
+import { ConnectionBudget, MemoryBudget, ResponseMemoryLimit } from '@streambus/base/budget'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test, vi } from 'vitest'
 import { type Acceptor, adopt } from '../../src/net/acceptor.ts'
 import { ConnectionScheduler } from '../../src/net/connection-scheduler.ts'
 import { connectionsThatFit, segmentFilesThatFit } from '../../src/net/descriptor-limit.ts'
-import { MemoryBudget } from '../../src/net/memory-budget.ts'
 import type { Exchange, ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
-import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { Authentication } from '../../src/security/sasl/authentication.ts'
 import { connect, frame, listen, until } from './listening.ts'
 
@@ -58,10 +57,21 @@ test('connections take three quarters of the open files, and leave at least 64',
   expect(fitting).toEqual([10_000, 10_000, 9_999, 192, 191])
 })
 
+test('listeners share the descriptors, and report what is left for them', async () => {
+  const connectionBudget = new ConnectionBudget(2)
+  const start = () => listen(echo, {}, undefined, { connectionBudget })
+  const [first, second] = [await start(), await start()]
+  for (const { port } of [first, second]) await connect(port)
+  await expect.poll(() => connectionBudget.freeCount).toBe(0)
+  await once((await connect(first.port)).socket, 'close')
+  expect(first.counts.get('rejected descriptors')).toBe(1)
+  expect([first.listener.connectionCount, first.listener.connectionsMax]).toEqual([1, 1])
+})
+
 test('segment files get most of the descriptors that connections cannot use', () => {
   const fitting = [1_024, 13_334, 20_000, 65_536].map(filesMax => segmentFilesThatFit(filesMax, 10_000))
-  expect(fitting).toEqual([224, 3_302, 8_718, 16_384])
-  expect(segmentFilesThatFit(20_000, 20_000)).toBe(4_968)
+  expect(fitting).toEqual([192, 3_270, 8_686, 16_384])
+  expect(segmentFilesThatFit(20_000, 20_000)).toBe(4_936)
 })
 
 test('a third of the stall time applies while other connections wait for memory', async () => {

@@ -2,16 +2,15 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { BufferPool } from '@streambus/base'
+import { MemoryBudget, ResponseMemoryLimit } from '@streambus/base/budget'
 import { nodeClock } from '@streambus/base/node'
 import { Framer } from '@streambus/protocol'
 import { afterEach } from 'vitest'
 import type { ConnectionReporter } from '../../src/net/connection-reporter.ts'
 import { ConnectionScheduler } from '../../src/net/connection-scheduler.ts'
 import { Listener, type ListenerLimits, type ListenerOptions } from '../../src/net/listener.ts'
-import { MemoryBudget } from '../../src/net/memory-budget.ts'
 import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
-import { ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { strictTasks } from '../strict-tasks.ts'
 
 const LIMITS: ListenerLimits = {
@@ -78,6 +77,7 @@ export async function listen(
     pool: new BufferPool(1 << 22),
     budget: new MemoryBudget(1 << 26),
     responseMemory,
+    connectionBudget: null,
     scheduler: new ConnectionScheduler(),
     log: {
       opened() {},

@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import type { ByteSource } from '@streambus/base'
+import { type Evictable, ResponseMemoryLimit } from '@streambus/base/budget'
 import { expect, test } from 'vitest'
 import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { RequestClock } from '../../src/net/pipeline/request-clock.ts'
-import { type Evictable, ResponseMemoryLimit } from '../../src/net/response-memory-limit.ts'
 import { connect, frame, listen, RESPONSE_BYTES_MAX, until } from './listening.ts'
 
 const CHUNK_BYTES = 64 * 1024

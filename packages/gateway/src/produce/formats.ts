@@ -4,17 +4,17 @@ import { HttpError, quoted } from '../http-error.ts'
 import { invalid } from '../routes.ts'
 import type { TopicRequest } from '../topic-request.ts'
 import { type EventMapping, eventMappingOf, itemTypeOf, JSON_BATCH_TYPE } from './cloud-events.ts'
-import { checkCount, type Header, invalidRecords, type NewRecord, recordTooLarge, textOf } from './new-record.ts'
+import { type Header, invalidRecords, type Records, textOf } from './new-record.ts'
 import { keptHeadersOf } from './request-headers.ts'
 import { type V2Format, v2Records } from './rest-v2.ts'
-import { arrayItems, type RecordOf, textLines } from './split.ts'
+import { arrayItems, jsonLines, type RecordOf, textLines } from './split.ts'
 
 const JSON_LINES_TYPE = /^application\/(x-)?(ndjson|jsonl|jsonlines|json-lines)$/
 /** Version 1 has the same bodies. Without a format, the records are binary. */
 const V2_TYPE = /^application\/vnd\.kafka(?:\.(json|binary|text))?(?:\.v[12])?\+json$/
 
-/** Returns the records, or the steps that parse them. */
-export type Parse = (body: Buffer) => NewRecord[] | Generator<void, NewRecord[]>
+/** Parses the records one by one. */
+export type Parse = (body: Buffer) => Records
 
 /** Checks everything but the body, and returns the function that parses the body. Both throw HttpError. */
 export function parserOf(topicRequest: TopicRequest): Parse {
@@ -40,7 +40,7 @@ export function parserOf(topicRequest: TopicRequest): Parse {
   if (isWhole || event?.isBinary) return body => [recordOf(body)]
   if (split === 'lines') return body => textLines(body, recordOf)
   if (split === 'array' || type === JSON_BATCH_TYPE) return body => arrayItems(body, batchBytesMax, recordOf)
-  if (JSON_LINES_TYPE.test(type)) return body => jsonLines(textOf(body), batchBytesMax, recordOf)
+  if (JSON_LINES_TYPE.test(type)) return body => jsonLines(body, batchBytesMax, recordOf)
   return body => [recordOf(body)]
 }
 
@@ -72,27 +72,4 @@ function delayOf({ query, topic: { name, retentionMs } }: TopicRequest): number 
   throw invalidRecords(
     `topic ${name} would delete the job before it is due; raise its retention.ms from ${retentionMs}`
   )
-}
-
-/** Each line is checked, because `curl -d @FILE` removes the line breaks and would store one record. */
-function* jsonLines(
-  text: string,
-  batchBytesMax: number,
-  recordOf: (value: Buffer) => NewRecord
-): Generator<void, NewRecord[]> {
-  const records: NewRecord[] = []
-  const lineAt = (index: number): string => `line ${text.slice(0, index).split(/\r\n?|\n/).length}`
-  for (const { 0: line, index } of text.matchAll(/[^\r\n]+/g)) {
-    yield
-    if (line.trim() === '') continue
-    if (line.length > batchBytesMax) throw recordTooLarge(lineAt(index))
-    checkCount(records.push(recordOf(Buffer.from(line))))
-    try {
-      JSON.parse(line)
-    } catch (error) {
-      const hint = records.length === 1 ? '; with curl, send a file with --data-binary' : ''
-      throw invalidRecords(`${lineAt(index)} is not one JSON value: ${(error as Error).message}${hint}`)
-    }
-  }
-  return records
 }

@@ -1,4 +1,5 @@
 // Finds the source text of JSON values. Parsing and serializing them would round large numbers.
+import { checkCount } from './new-record.ts'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
@@ -9,7 +10,8 @@ const CHARACTERS_PER_STEP = 64 * 1024
 
 /**
  * Splits a text, which need not be valid, so that it can be parsed in small pieces: each array or object at `depth`
- * is moved into `sources`, and replaced by `[INDEX]`. Throws SyntaxError if the text is nested too deeply.
+ * is moved into `sources`, and replaced by `[INDEX]`. Throws SyntaxError if the text is nested too deeply,
+ * and HttpError if it has more of them than a request may have records.
  */
 export function* outlineOf(text: string, depth: number): Generator<void, { outline: string; sources: string[] }> {
   const sources: string[] = []
@@ -25,6 +27,7 @@ export function* outlineOf(text: string, depth: number): Generator<void, { outli
       start = at
     } else if ((character === '}' || character === ']') && level-- === depth) {
       outline += `[${sources.push(text.slice(start, at + 1)) - 1}]`
+      checkCount(sources.length)
       start = at + 1
     }
     if (at < pauseAt) continue

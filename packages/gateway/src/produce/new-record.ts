@@ -20,6 +20,9 @@ export interface NewRecord {
   readonly partition: number | null
 }
 
+/** A long step of parsing that has no record yet yields nothing, so that other work can run. */
+export type Records = Iterable<NewRecord | void>
+
 export function invalidRecords(message: string): HttpError {
   return new HttpError('invalid_records', message)
 }

@@ -1,22 +1,11 @@
 // Writes to one partition in order, one batch at a time. Requests that arrive meanwhile share the next batch.
 import { afterTurn } from '@streambus/base/scheduling'
-import { RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
 import type { Failure, GatewayHost, PartitionName } from '../host.ts'
 import { HttpError, writeError } from '../http-error.ts'
+import { batchOf, type Part } from './parts.ts'
 
 /** Larger batches would only delay their first request. */
 const SHARED_BATCH_BYTES_MAX = 1024 * 1024
-
-/** Records of one request that are stored together or not at all. */
-export interface Part {
-  readonly records: readonly RecordInput[]
-  /** An upper bound of the records' size in a batch. */
-  readonly bytes: number
-  /** The most record bytes that a batch of the topic may have. */
-  readonly batchBytesMax: number
-  /** The idempotency key in the first record's headers. */
-  readonly id: string | null
-}
 
 export interface StoredPart {
   readonly baseOffset: number
@@ -26,18 +15,6 @@ export interface StoredPart {
 interface WaitingPart {
   readonly part: Part
   readonly settle: (result: StoredPart | HttpError) => void
-}
-
-/** A new builder costs more than a small batch, and a reused one keeps the memory of its largest batch. */
-const SMALL_BATCH_BYTES = 128 * 1024
-const smallBatchBuilder = new RecordBatchBuilder()
-
-export function batchOf(parts: readonly Part[]): Buffer {
-  const isSmall = parts.reduce((sum, { bytes }) => sum + bytes, 0) <= SMALL_BATCH_BYTES
-  const builder = isSmall ? smallBatchBuilder : new RecordBatchBuilder()
-  builder.reset()
-  for (const { records } of parts) for (const record of records) builder.append(record)
-  return builder.build()
 }
 
 /** Either all parts of a queue have an id, or none has, because only a batch with ids can be retried safely. */
@@ -72,11 +49,11 @@ export class PartitionQueue {
 
   /** A batch ends before a repeated id, so that the leader finds the original. */
   #takeBatch(): WaitingPart[] {
-    const ids = new Set<string | null>()
+    const ids = new Set<string>()
     let bytes = 0
-    const end = this.#waiting.findIndex(({ part: { id, batchBytesMax, bytes: partBytes } }, index) => {
-      bytes += partBytes
-      const isRepeat = id !== null && ids.size === ids.add(id).size
+    const end = this.#waiting.findIndex(({ part: { records, mark, batchBytesMax, bytes: partBytes } }, index) => {
+      bytes += records === null ? Number.POSITIVE_INFINITY : partBytes
+      const isRepeat = mark !== null && ids.size === ids.add(mark.id).size
       return index > 0 && (isRepeat || bytes > Math.min(batchBytesMax, SHARED_BATCH_BYTES_MAX))
     })
     return this.#waiting.splice(0, end < 0 ? this.#waiting.length : end)
@@ -84,8 +61,9 @@ export class PartitionQueue {
 
   async #send(parts: readonly WaitingPart[]): Promise<void> {
     const { partitions } = this.#host
-    const request = { ...this.#name, batch: batchOf(parts.map(({ part }) => part)) }
-    const outcome = await (parts[0]?.part.id === null ? partitions.append(request) : partitions.appendOnce(request))
+    const { batch, mark } = (parts[0] as WaitingPart).part
+    const request = { ...this.#name, batch: parts.length === 1 ? batch : batchOf(parts.map(({ part }) => part)) }
+    const outcome = await (mark === null ? partitions.append(request) : partitions.appendOnce(request))
     if (outcome instanceof Error) return this.#fail(parts, outcome)
     const { baseOffset, duplicates } = typeof outcome === 'number' ? { baseOffset: outcome, duplicates: [] } : outcome
     const originals = new Map(duplicates.map(({ batchIndex, offset }) => [batchIndex, offset]))
@@ -96,7 +74,7 @@ export class PartitionQueue {
       if (originalOffset !== undefined) waiting.settle({ baseOffset: originalOffset, isDuplicate: true })
       else if (originals.size > 0) unsentParts.push(waiting)
       else waiting.settle({ baseOffset: baseOffset + batchIndex, isDuplicate: false })
-      batchIndex += waiting.part.records.length
+      batchIndex += waiting.part.recordCount
     }
     if (unsentParts.length > 0) await this.#send(unsentParts)
   }

@@ -1,21 +1,16 @@
 // Handles a POST of records. The status is 200 only if every record is committed.
+import type { MemoryBudget } from '@streambus/base/budget'
 import { slicedResultOrSync } from '@streambus/base/scheduling'
 import type { GatewayHost, Topic } from '../host.ts'
 import { HttpError } from '../http-error.ts'
-import { BODIES_BYTES_MAX, BODY_BYTES_MAX } from '../limits.ts'
-import { invalid } from '../routes.ts'
 import type { TopicRequest } from '../topic-request.ts'
-import { BodyMemory, Reservation, readBody } from './body.ts'
+import { Admission, overloaded, Reservation } from './admission.ts'
+import { codecOf, decompressed, receiveBody } from './body.ts'
 import { parserOf } from './formats.ts'
-import { idempotencyKeyOf, requestDigestOf } from './idempotency.ts'
-import { invalidRecords, type NewRecord } from './new-record.ts'
-import { type RecordResult, SLICE_MS, sizeOf, Writer } from './writer.ts'
+import { idempotencyKeyOf } from './idempotency.ts'
+import { type SplitRequest, split } from './parts.ts'
+import { type RecordResult, SLICE_MS, Writer } from './writer.ts'
 
-/** The approximate size of the objects that a record needs until its response. */
-const RECORD_MEMORY_BYTES = 400
-const HEADER_MEMORY_BYTES = 50
-/** The size limit of one request's records. Each record of a batch repeats the key and the headers of the URL. */
-const RECORDS_BYTES_MAX = BODIES_BYTES_MAX - 2 * BODY_BYTES_MAX
 /** Such a body has too few records to need a turn of its own. */
 const SMALL_BODY_BYTES = 4096
 const V2_PERMANENT_ERROR = 50002
@@ -25,89 +20,83 @@ const OTHER_RECORD_FAILED = 'not stored, because another record of the request h
 export class ProduceRoute {
   readonly #host: GatewayHost
   readonly #writer: Writer
-  readonly #memory: BodyMemory
+  readonly #admission: Admission
 
-  constructor(host: GatewayHost) {
+  constructor(host: GatewayHost, budget: MemoryBudget) {
     this.#host = host
     this.#writer = new Writer(host)
-    this.#memory = new BodyMemory(host.clock)
+    this.#admission = new Admission(budget, host.clock)
   }
 
   /** Rejects with HttpError. */
   async handle(request: TopicRequest): Promise<void> {
-    const { responder, query } = request
-    const asyncText = query.text('async') ?? 'false'
-    if (asyncText !== 'true' && asyncText !== 'false') throw invalid('async must be true or false')
-    const reservation = new Reservation(this.#memory)
-    let results: readonly RecordResult[]
+    const { responder, query, call, topic } = request
+    const isAsync = query.choice('async') === 'true'
+    const reservation = new Reservation(this.#admission)
+    let results: Iterable<RecordResult>
     try {
-      results = await this.#write(request, reservation)
+      results = await this.#writer.write(call, topic.name, await this.#readRecords(request, reservation))
     } finally {
       reservation.release()
     }
-    const fields = responder.isV2
-      ? { offsets: results.map(v2Result), key_schema_id: null, value_schema_id: null }
-      : { records: results.map(ownResult) }
-    const failed =
-      results.find(({ error }) => error?.code === 'uncertain') ?? results.find(({ error }) => error !== null)
-    if (failed?.error) throw requestError(failed.error, results, fields)
-    if (asyncText === 'true') responder.send(204, '')
+    const { fields, error } = summaryOf(results, responder.isV2)
+    if (error !== null) throw error
+    if (isAsync) responder.send(204, '')
     else responder.json(200, fields)
   }
 
-  async #write(request: TopicRequest, reservation: Reservation): Promise<readonly RecordResult[]> {
+  async #readRecords(request: TopicRequest, reservation: Reservation): Promise<SplitRequest> {
     const { responder, call } = request
     const { clock } = this.#host
     const parse = parserOf(request)
-    const key = idempotencyKeyOf(request)
-    const body = await readBody(responder.request, reservation)
-    const parseAndReserve = async (): Promise<readonly NewRecord[]> => {
-      const startedMs = clock.monotonicMs()
-      let bytes = body.length
-      try {
-        const parsed = parse(body)
-        const records = Array.isArray(parsed) ? parsed : await slicedResultOrSync(clock, parsed, SLICE_MS)
-        bytes = reserve(reservation, records)
-        return records
-      } finally {
-        call.charge(bytes, clock.monotonicMs() - startedMs)
-      }
-    }
-    const records = await (body.length <= SMALL_BODY_BYTES ? parseAndReserve() : this.#memory.expand(parseAndReserve))
-    // The window of an idempotency key starts at its record's timestamp.
-    if (key !== null && records.some(({ timestamp }) => timestamp !== null))
-      throw invalidRecords('a request with an Idempotency-Key cannot set timestamps; put the time into a header')
-    const idempotency = key === null ? null : { key, requestDigest: requestDigestOf(body, records[0]) }
+    const idempotencyKey = idempotencyKeyOf(request)
+    const codec = codecOf(responder.request)
+    let body = await receiveBody(responder, codec, reservation)
     // The topic may have changed while the body arrived.
     const topic = this.#host.topic(request.topic.name) ?? request.topic
-    checkPartitions(topic, records)
-    return await this.#writer.write({ call, topic, records, idempotency })
+    const isPlaced = request.partition !== null || request.query.text('key') !== null
+    const hashed =
+      idempotencyKey === null || isPlaced ? null : await this.#writer.hashedPartition(topic, idempotencyKey)
+    const isSmall = codec === 'none' && body.length <= SMALL_BODY_BYTES
+    if (!isSmall) await reservation.takeTurn()
+    if (codec !== 'none') body = await decompressed(body, codec)
+    const startedMs = clock.monotonicMs()
+    let { length: bytes } = body
+    try {
+      const keylessPartition = (): number => this.#keylessPartition(topic, hashed)
+      const steps = split(parse(body), { topic, body, idempotencyKey, keylessPartition, nowMs: clock.wallMs() })
+      const records = await slicedResultOrSync(clock, steps, SLICE_MS)
+      if (reservation.fits(records.memoryBytes)) reservation.endTurn()
+      else if (isSmall) throw overloaded()
+      // A request that does not fit keeps the turn until it is stored, so that only one exceeds the limit.
+      reservation.resize(records.memoryBytes)
+      bytes = records.bytes
+      return records
+    } finally {
+      call.charge(bytes, clock.monotonicMs() - startedMs)
+    }
+  }
+
+  #keylessPartition(topic: Topic, hashed: number | HttpError | null): number {
+    if (hashed instanceof HttpError) throw hashed
+    return hashed ?? this.#writer.stickyPartition(topic)
   }
 }
 
-/** Reserves the records' memory, and returns their size in a batch. */
-function reserve(reservation: Reservation, records: readonly NewRecord[]): number {
-  let [bytes, overheadBytes] = [0, 0]
-  for (const record of records) {
-    bytes += sizeOf(record)
-    overheadBytes += RECORD_MEMORY_BYTES + record.headers.length * HEADER_MEMORY_BYTES
-    if (bytes + overheadBytes > RECORDS_BYTES_MAX)
-      throw new HttpError('too_large', 'the records are too large with their keys and headers; send fewer per request')
+/** The fields of the response, and the error that decides its status. */
+function summaryOf(results: Iterable<RecordResult>, isV2: boolean): { fields: object; error: HttpError | null } {
+  const entries: object[] = []
+  let cause: HttpError | null = null
+  let storedCount = 0
+  for (const result of results) {
+    entries.push(isV2 ? v2Result(result) : ownResult(result))
+    if (result.offset !== null) storedCount++
+    if (cause === null || (result.error?.code === 'uncertain' && cause.code !== 'uncertain')) cause = result.error
   }
-  const error = reservation.add(bytes + overheadBytes)
-  if (error !== null) throw error
-  return bytes
-}
-
-function checkPartitions({ name, partitionCount }: Topic, records: readonly NewRecord[]): void {
-  if (records.some(({ partition }) => (partition ?? 0) >= partitionCount))
-    throw new HttpError('unknown_partition', `the partitions of topic ${name} are 0 to ${partitionCount - 1}`)
-}
-
-function requestError(cause: HttpError, results: readonly RecordResult[], fields: object): HttpError {
-  const storedCount = results.filter(({ offset }) => offset !== null).length
-  const summary = storedCount === 0 ? '' : `; ${storedCount} of the ${results.length} records are stored`
-  return new HttpError(cause.code, cause.message + summary, { errorName: cause.errorName, fields })
+  const fields = isV2 ? { offsets: entries, key_schema_id: null, value_schema_id: null } : { records: entries }
+  if (cause === null) return { fields, error: null }
+  const summary = storedCount === 0 ? '' : `; ${storedCount} of the ${entries.length} records are stored`
+  return { fields, error: new HttpError(cause.code, cause.message + summary, { errorName: cause.errorName, fields }) }
 }
 
 function ownResult({ partition, offset, isDuplicate, error }: RecordResult): object {

@@ -3,7 +3,7 @@ import { IDEMPOTENCY_HEADER_PREFIX } from '@streambus/protocol'
 import { quoted } from '../http-error.ts'
 import { jacksonJson } from './json-key.ts'
 import { membersOf, outlineOf } from './json-source.ts'
-import { checkCount, type Header, invalidRecords, type NewRecord, recordTooLarge } from './new-record.ts'
+import { type Header, invalidRecords, type NewRecord, type Records, recordTooLarge } from './new-record.ts'
 
 export type V2Format = 'json' | 'binary' | 'text'
 
@@ -13,7 +13,7 @@ const RECORD_FIELDS = ['key', 'value', 'partition', 'timestamp', 'headers']
 const BASE64 = /^[\w+/-]*={0,2}$/
 
 /** The length limit of the body without its records' objects, which has little more than their separators. */
-const OUTLINE_LENGTH_MAX = 2 * 1024 * 1024
+const OUTLINE_LENGTH_MAX = 4 * 1024 * 1024
 /** Escapes make a record's source longer than its bytes. */
 const SOURCE_LENGTH_FACTOR = 6
 
@@ -24,25 +24,21 @@ export interface V2Options {
   readonly batchBytesMax: number
 }
 
-/** Yields between steps. Throws HttpError. */
-export function* v2Records(text: string, options: V2Options): Generator<void, NewRecord[]> {
+/** Throws HttpError. */
+export function* v2Records(text: string, options: V2Options): Records {
   let where = 'the body'
   try {
     const { outline, sources } = yield* outlineOf(text, 3)
-    checkCount(sources.length)
     if (outline.length > OUTLINE_LENGTH_MAX) throw invalidRecords('the body must have only "records", of objects')
     const { records: items } = objectOf(JSON.parse(outline), where, ['records'])
     if (!Array.isArray(items)) throw invalidRecords('the body needs "records", an array')
-    const records: NewRecord[] = []
-    for (const item of items) {
-      where = `records[${records.length}]`
+    for (const [index, item] of items.entries()) {
+      where = `records[${index}]`
       const source = Array.isArray(item) ? (sources[item[0] as number] as string) : 'null'
       if (source.length > SOURCE_LENGTH_FACTOR * options.batchBytesMax) throw recordTooLarge(where)
-      records.push(recordOf(source, where, options))
-      yield
+      yield recordOf(source, where, options)
     }
-    if (sources.length > records.length) throw invalidRecords('the body repeats a field')
-    return records
+    if (sources.length > items.length) throw invalidRecords('the body repeats a field')
   } catch (error) {
     throw error instanceof SyntaxError ? invalidRecords(`${where} is not valid JSON: ${error.message}`) : error
   }

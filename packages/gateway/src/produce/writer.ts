@@ -1,53 +1,25 @@
-// Writes the records of one request: chooses their partitions, splits them into batches, and reports each result.
+// Stores the parts of one request, and reports the result of each record.
 import { afterTurn, timeSlicer } from '@streambus/base/scheduling'
-import { HEADER_BYTES, partitionForKey, type RecordInput } from '@streambus/protocol/records'
+import { partitionForKey } from '@streambus/protocol/records'
 import type { Call, GatewayHost, Topic } from '../host.ts'
 import { HttpError, writeError } from '../http-error.ts'
-import { BODY_BYTES_MAX } from '../limits.ts'
-import { checkOriginal, IDEMPOTENCY_HEADERS_BYTES, type Mark, markOf, withMark } from './idempotency.ts'
-import type { NewRecord } from './new-record.ts'
-import { batchOf, type Part, PartitionQueue, type StoredPart } from './partition-queue.ts'
-
-/** Upper bounds of the lengths, offset and timestamp that a batch stores for each record and header. */
-const RECORD_OVERHEAD_BYTES = 36
-const HEADER_OVERHEAD_BYTES = 10
+import { checkOriginal } from './idempotency.ts'
+import { PartitionQueue, type StoredPart } from './partition-queue.ts'
+import type { Part, SplitRequest } from './parts.ts'
 
 /** How long a large request may hold the event loop at a time. */
 export const SLICE_MS = 10
 
-export interface Write {
-  readonly call: Call
-  readonly topic: Topic
-  readonly records: readonly NewRecord[]
-  readonly idempotency: { readonly key: string; readonly requestDigest: string } | null
-}
-
 /** A record without an offset was not stored, or may be. If it has no error either, another record is the cause. */
 export interface RecordResult {
   readonly partition: number
-  offset: number | null
-  isDuplicate: boolean
-  error: HttpError | null
+  readonly offset: number | null
+  readonly isDuplicate: boolean
+  readonly error: HttpError | null
 }
 
-interface RequestPart extends Part {
-  readonly results: readonly RecordResult[]
-  readonly mark: Mark | null
-}
-
-/** The records of a part while it is being filled. */
-interface OpenPart {
-  readonly records: RecordInput[]
-  readonly results: RecordResult[]
-  bytes: number
-}
-
-export function sizeOf({ key, value, headers }: NewRecord): number {
-  let bytes = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
-  for (const header of headers)
-    bytes += HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + (header.value?.length ?? 0)
-  return bytes
-}
+/** A map has the errors of the part's invalid records, by index. A part that was not sent has no outcome. */
+type Outcomes = Map<Part, StoredPart | HttpError | Map<number, HttpError>>
 
 export class Writer {
   readonly #host: GatewayHost
@@ -60,27 +32,17 @@ export class Writer {
     this.#host = host
   }
 
-  /** Resolves with the result of each record, in order. Rejects with HttpError if nothing was sent. */
-  async write(write: Write): Promise<readonly RecordResult[]> {
-    const { topic, records, idempotency } = write
-    const isPlaced = records.every(({ key, partition }) => key !== null || partition !== null)
-    let keylessPartition = 0
-    if (!isPlaced)
-      keylessPartition =
-        idempotency === null ? this.#stickyPartition(topic) : await this.#hashed(topic, idempotency.key)
-    const results = records.map(({ key, partition }): RecordResult => {
-      partition ??= key === null ? keylessPartition : partitionForKey(key, topic.partitionCount)
-      return { partition, offset: null, isDuplicate: false, error: null }
-    })
-    const partsByPartition = split(write, results, this.#host.clock.wallMs())
-    if (records.length > 1 && !(await this.#areValid(topic, partsByPartition))) return results
-    const stores: Promise<void>[] = []
-    for (const [partition, parts] of partsByPartition) stores.push(this.#store(write, partition, parts))
-    await (stores.length === 1 ? stores[0] : Promise.all(stores))
-    return results
+  /** Resolves with the result of each record, in order. */
+  async write(call: Call, topic: string, request: SplitRequest): Promise<Iterable<RecordResult>> {
+    const outcomes: Outcomes = new Map()
+    if (request.partitions.length <= 1 || (await this.#areValid(topic, request, outcomes))) {
+      const stores = Array.from(request.parts.values(), parts => this.#store(call, topic, parts, outcomes))
+      await (stores.length === 1 ? stores[0] : Promise.all(stores))
+    }
+    return resultsOf(request, outcomes)
   }
 
-  #stickyPartition(topic: Topic): number {
+  stickyPartition(topic: Topic): number {
     const { name, partitionCount } = topic
     const sticky = this.#stickyPartitions.get(name)
     if (sticky !== undefined && sticky < partitionCount) return sticky
@@ -94,53 +56,44 @@ export class Writer {
     return partition
   }
 
-  /** A retry must reach the partition of its original, on any broker. */
-  async #hashed(topic: Topic, idempotencyKey: string): Promise<number> {
+  /** A retry must reach the partition of its original, on any broker. The error matters only for a keyless record. */
+  async hashedPartition(topic: Topic, idempotencyKey: string): Promise<number | HttpError> {
     const count = await this.#host.partitions.idPartitionCount(topic)
-    if (count instanceof Error) throw new HttpError('unavailable', count.message, { errorName: count.errorName })
+    if (count instanceof Error) return new HttpError('unavailable', count.message, { errorName: count.errorName })
     return partitionForKey(Buffer.from(idempotencyKey), count)
   }
 
   /** Validates all parts before any is stored, so that a sender can correct its request and repeat all of it. */
-  async #areValid(topic: Topic, partsByPartition: ReadonlyMap<number, readonly RequestPart[]>): Promise<boolean> {
+  async #areValid(topic: string, request: SplitRequest, outcomes: Outcomes): Promise<boolean> {
     const pause = timeSlicer(this.#host.clock, SLICE_MS)
-    for (const [partition, parts] of partsByPartition) {
-      for (const part of parts) {
-        await pause()
-        const failure = await this.#host.partitions.check(topic.name, batchOf([part]))
-        if (failure === null) continue
-        const { name, errorName, message, recordErrors } = failure
-        for (const { index, message: reason } of recordErrors.length > 0 ? recordErrors : [{ index: 0, message }]) {
-          const result = part.results[index] as RecordResult
-          result.error = writeError(partition, { name, errorName, message: reason, isUncertain: false })
-        }
-        return false
-      }
+    for (const part of [...request.parts.values()].flat()) {
+      await pause()
+      const failure = await this.#host.partitions.check(topic, part.batch)
+      if (failure === null) continue
+      const { name, errorName, message, recordErrors } = failure
+      const errors = new Map<number, HttpError>()
+      for (const { index, message: reason } of recordErrors.length > 0 ? recordErrors : [{ index: 0, message }])
+        errors.set(index, writeError(part.partition, { name, errorName, message: reason, isUncertain: false }))
+      outcomes.set(part, errors)
+      return false
     }
     return true
   }
 
   /** Stops at the first failure, so that a partition's records are never stored out of order. */
-  async #store({ call, topic }: Write, partition: number, parts: readonly RequestPart[]): Promise<void> {
+  async #store(call: Call, topic: string, parts: readonly Part[], outcomes: Outcomes): Promise<void> {
     for (const part of parts) {
-      const outcome = await this.#storePart(topic.name, partition, part)
-      if (outcome instanceof HttpError) {
-        for (const result of part.results) result.error = outcome
-        return
-      }
-      if (!outcome.isDuplicate) {
-        call.stored(partition, batchOf([part]), outcome.baseOffset)
-        this.#host.reporter.transferred('in', part.records.length)
-      }
-      for (const [index, result] of part.results.entries()) {
-        result.offset = outcome.baseOffset + index
-        result.isDuplicate = outcome.isDuplicate
-      }
+      const outcome = await this.#storePart(topic, part)
+      outcomes.set(part, outcome)
+      if (outcome instanceof HttpError) return
+      if (outcome.isDuplicate) continue
+      call.stored(part.partition, part.batch, outcome.baseOffset)
+      this.#host.reporter.transferred('in', part.recordCount)
     }
   }
 
-  #storePart(topic: string, partition: number, part: RequestPart): Promise<StoredPart | HttpError> {
-    const { mark } = part
+  #storePart(topic: string, part: Part): Promise<StoredPart | HttpError> {
+    const { partition, mark } = part
     const queueKey = `${topic}/${partition}/${mark === null}`
     let queue = this.#queues.get(queueKey)
     if (queue === undefined) {
@@ -156,33 +109,21 @@ export class Writer {
   }
 }
 
-/** Splits the records by partition, and then into parts that fit into a batch. */
-function split(
-  { topic, records, idempotency }: Write,
-  results: readonly RecordResult[],
-  nowMs: number
-): Map<number, RequestPart[]> {
-  const batchBytesMax = Math.min(topic.batchBytesMax, BODY_BYTES_MAX) - HEADER_BYTES
-  const openParts = new Map<number, OpenPart[]>()
-  for (const [index, record] of records.entries()) {
-    const result = results[index] as RecordResult
-    const bytes = sizeOf(record)
-    const parts = openParts.get(result.partition) ?? []
-    openParts.set(result.partition, parts)
-    let part = parts.at(-1)
-    if (part === undefined || part.bytes + bytes > batchBytesMax)
-      parts.push((part = { records: [], results: [], bytes: idempotency === null ? 0 : IDEMPOTENCY_HEADERS_BYTES }))
-    const { key, value, headers, timestamp } = record
-    part.records.push({ key, value, headers, timestamp: timestamp ?? nowMs })
-    part.results.push(result)
-    part.bytes += bytes
+function* resultsOf({ parts, partitions }: SplitRequest, outcomes: Outcomes): Generator<RecordResult> {
+  const resultsByPartition = new Map<number, Iterator<RecordResult>>()
+  for (const [partition, each] of parts) resultsByPartition.set(partition, resultsOfParts(each, outcomes))
+  for (const partition of partitions) yield resultsByPartition.get(partition)?.next().value as RecordResult
+}
+
+function* resultsOfParts(parts: readonly Part[], outcomes: Outcomes): Generator<RecordResult> {
+  for (const part of parts) {
+    const { partition, recordCount } = part
+    const outcome = outcomes.get(part) ?? null
+    for (let index = 0; index < recordCount; index++) {
+      const result = outcome instanceof Map ? (outcome.get(index) ?? null) : outcome
+      if (result === null || result instanceof HttpError)
+        yield { partition, offset: null, isDuplicate: false, error: result }
+      else yield { partition, offset: result.baseOffset + index, isDuplicate: result.isDuplicate, error: null }
+    }
   }
-  const close = ({ records: inputs, results: partResults, bytes }: OpenPart, partNumber: number): RequestPart => {
-    const mark = idempotency && markOf(idempotency.key, idempotency.requestDigest, partNumber, inputs.length)
-    if (mark !== null) inputs[0] = withMark(inputs[0] as RecordInput, mark)
-    return { records: inputs, results: partResults, bytes, batchBytesMax, id: mark?.id ?? null, mark }
-  }
-  const closedParts = new Map<number, RequestPart[]>()
-  for (const [partition, parts] of openParts) closedParts.set(partition, parts.map(close))
-  return closedParts
 }

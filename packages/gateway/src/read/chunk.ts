@@ -15,18 +15,21 @@ import {
 import type { Batches } from '../host.ts'
 import { HttpError } from '../http-error.ts'
 import { DECOMPRESSED_BATCH_BYTES_MAX } from '../limits.ts'
+import { SharedBytes } from '../sender.ts'
 
 /** A chunk ends with the batch that exceeds this size in memory. */
 const CHUNK_BYTES = 1024 * 1024
 /** The approximate size of a record's objects and JSON fields, besides its key and value. */
 const RECORD_OVERHEAD_BYTES = 300
+/** A shorter record is copied into each response, which is cheaper than writing it separately. */
+const SHARED_LENGTH_MIN = 4096
 const DECODE_ERRORS = [MalformedRecords, CorruptCompressedData, DecompressedTooLarge]
 const NO_RECORDS: readonly ChunkRecord[] = []
 
 export class ChunkRecord {
   readonly #partition: number
   readonly record: BatchRecord
-  #json: string | null = null
+  #json: string | SharedBytes | null = null
 
   constructor(partition: number, record: BatchRecord) {
     this.#partition = partition
@@ -34,16 +37,18 @@ export class ChunkRecord {
   }
 
   /** One line, because JSON escapes line breaks. A value therefore cannot forge an event. */
-  get json(): string {
+  get json(): string | SharedBytes {
+    if (this.#json !== null) return this.#json
     const { offset, timestamp, key, value, headers } = this.record
-    return (this.#json ??= JSON.stringify({
+    const json = JSON.stringify({
       partition: this.#partition,
       offset,
       timestamp,
       ...field('key', key),
       ...field('value', value),
       headers: headers.map(header => ({ key: header.key, ...field('value', header.value) }))
-    }))
+    })
+    return (this.#json = json.length < SHARED_LENGTH_MIN ? json : new SharedBytes(json))
   }
 }
 

@@ -57,6 +57,12 @@ export class Cursor implements FeedListener {
     return this.#due.length > 0
   }
 
+  /** Whether `take` has work that needs no read. */
+  get isCached(): boolean {
+    const track = this.#due[0]
+    return track?.feed.cached(track) !== undefined
+  }
+
   /** Whether every partition can be read. */
   get isAvailable(): boolean {
     return this.#tracks.every(track => problemOf(track) === null)
@@ -168,7 +174,9 @@ export class Cursor implements FeedListener {
 
   async #readAndTake(track: Track, accept: Accept): Promise<void> {
     try {
-      this.#takeFrom(track, await track.feed.read(track), accept)
+      const chunk = await track.feed.read(track)
+      // The readers before this one in the feed's queue may have used up the memory.
+      if (!this.#feeds.memory.isExceeded) this.#takeFrom(track, chunk, accept)
     } catch (error) {
       if (!(error instanceof HttpError) || !error.isRetriable) throw error
       track.problem = error

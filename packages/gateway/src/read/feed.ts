@@ -1,5 +1,6 @@
 // The reads of one partition that all its readers on this broker share: one wait for new records, and recent chunks.
 import type { Timer } from '@streambus/base'
+import type { ResponseMemoryLimit } from '@streambus/base/budget'
 import { afterTurn, sleep } from '@streambus/base/scheduling'
 import type { GatewayHost, LogState, Outcome, Place, Topic } from '../host.ts'
 import { HttpError, positionGone, readError } from '../http-error.ts'
@@ -10,8 +11,8 @@ import { EARLIEST } from './position.ts'
 const FOLLOW_WAIT_MS = 3000
 const RETRY_MS = 500
 const CHUNKS_PER_FEED = 8
-/** The cache limit for all feeds together. The newest chunk stays even if it is larger. */
-const CACHE_BYTES_MAX = 32 * 1024 * 1024
+/** The cache limit for all feeds, relative to the memory for responses. The newest chunk stays even if it is larger. */
+const CACHE_SHARE = 1 / 8
 /** A chunk is kept for one to two times this, so deleted records are served at most that long. */
 const CACHE_MS = 1000
 
@@ -29,14 +30,16 @@ interface Job {
 /** The feeds that have readers or cached chunks. */
 export class Feeds {
   readonly host: GatewayHost
+  readonly memory: ResponseMemoryLimit
   readonly #feeds = new Map<string, Feed>()
   /** Oldest first. */
   readonly #chunks = new Map<Chunk, { readonly feed: Feed; readonly addedMs: number }>()
   #cachedBytes = 0
   #timer: Timer | null = null
 
-  constructor(host: GatewayHost) {
+  constructor(host: GatewayHost, memory: ResponseMemoryLimit) {
     this.host = host
+    this.memory = memory
   }
 
   /** The caller must `release` the feed. */
@@ -56,7 +59,7 @@ export class Feeds {
   cache(feed: Feed, chunk: Chunk): void {
     const { clock } = this.host
     for (const [oldest] of this.#chunks) {
-      if (this.#cachedBytes + chunk.bytes <= CACHE_BYTES_MAX) break
+      if (this.#cachedBytes + chunk.bytes <= this.memory.bytesMax * CACHE_SHARE) break
       this.evict(oldest)
     }
     this.#chunks.set(chunk, { feed, addedMs: clock.monotonicMs() })

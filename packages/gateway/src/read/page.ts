@@ -16,19 +16,20 @@ export interface PageOptions {
 export async function sendPage(reader: Reader, { limit, waitMs }: PageOptions): Promise<void> {
   const { cursor, request, host } = reader
   const startedMs = host.clock.monotonicMs()
-  const records: string[] = []
-  let length = 0
-  const hasRoom = (): boolean => records.length < limit && length < PAGE_BYTES_MAX
+  const { sender } = request.responder
+  let recordCount = 0
+  const hasRoom = (): boolean => recordCount < limit && sender.hasRoom(PAGE_BYTES_MAX)
   const accept = ({ json }: ChunkRecord): boolean => {
-    records.push(json)
-    length += json.length
+    if (recordCount++ > 0) sender.add(',')
+    sender.add(json)
     return hasRoom()
   }
+  sender.add('{"records":[')
   if (waitMs > 0) cursor.follow(reader.wake)
   try {
     while (hasRoom() && !reader.isDone && reader.throttleMs <= 0) {
       const elapsedMs = host.clock.monotonicMs() - startedMs
-      const remainingMs = records.length === 0 ? waitMs - elapsedMs : 0
+      const remainingMs = recordCount === 0 ? waitMs - elapsedMs : 0
       if (remainingMs > 0) reader.checkIfDue()
       if (cursor.isDue && (elapsedMs < SCAN_MS_MAX || remainingMs > 0)) await reader.take(accept)
       else if (remainingMs > 0) await reader.wait(remainingMs)
@@ -36,13 +37,13 @@ export async function sendPage(reader: Reader, { limit, waitMs }: PageOptions): 
     }
   } catch (error) {
     // The records before the problem are valid, and the next request reports it.
-    if (!(error instanceof HttpError) || records.length === 0) throw error
+    if (!(error instanceof HttpError) || recordCount === 0) throw error
   }
   reader.checkAccess()
   const { outage } = cursor
-  if (outage !== null && records.length === 0) throw outage
+  if (outage !== null && recordCount === 0) throw outage
   const fields = JSON.stringify({ next: cursor.position, ...reader.status() })
-  const body = `{"records":[${records.join(',')}],${fields.slice(1)}\n`
-  reader.sent(records.length, body)
-  request.responder.send(200, body)
+  sender.add(`],${fields.slice(1)}\n`)
+  reader.sent(recordCount, sender.byteLength)
+  request.responder.sendCollected(200)
 }

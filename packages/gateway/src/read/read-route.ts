@@ -1,7 +1,9 @@
 // Handles a GET of records, as a page or as a stream, and keeps the list of connected readers.
 import type { Timer } from '@streambus/base'
+import type { ResponseMemoryLimit } from '@streambus/base/budget'
 import type { GatewayHost, Topic } from '../host.ts'
 import { HttpError } from '../http-error.ts'
+import { READERS_SHARE } from '../limits.ts'
 import type { TopicRequest } from '../topic-request.ts'
 import { Cursor } from './cursor.ts'
 import { Feeds } from './feed.ts'
@@ -15,15 +17,15 @@ const TICK_MS = 1000
 export class ReadRoute {
   readonly #host: GatewayHost
   readonly #feeds: Feeds
-  readonly #readersMax: number
+  readonly #connectionsMax: () => number
   readonly #readers = new Set<Reader>()
   readonly #readingSockets = new WeakSet<object>()
   #timer: Timer | null = null
 
-  constructor(host: GatewayHost, readersMax: number) {
-    this.#readersMax = readersMax
+  constructor(host: GatewayHost, memory: ResponseMemoryLimit, connectionsMax: () => number) {
+    this.#connectionsMax = connectionsMax
     this.#host = host
-    this.#feeds = new Feeds(host)
+    this.#feeds = new Feeds(host, memory)
   }
 
   /** Rejects with HttpError. */
@@ -37,8 +39,8 @@ export class ReadRoute {
     const topic = await this.#topicFor(from, request.topic)
     const reason = this.#host.unavailableReason()
     if (reason !== null) throw new HttpError('unavailable', reason)
-    if (this.#readers.size >= this.#readersMax)
-      throw new HttpError('too_many_requests', `this broker has ${this.#readersMax} readers`, { retryMs: 5000 })
+    if (this.#readers.size >= Math.floor(this.#connectionsMax() * READERS_SHARE))
+      throw new HttpError('too_many_requests', `this broker has ${this.#readers.size} readers`, { retryMs: 5000 })
     // Otherwise one connection could pipeline enough reads to lock out all other readers.
     const { socket } = responder.request
     if (this.#readingSockets.has(socket)) throw new HttpError('too_many_requests', 'this connection is already reading')

@@ -4,6 +4,9 @@ import { HttpError } from '../http-error.ts'
 import { forbidden, type TopicRequest } from '../topic-request.ts'
 import type { Accept, Cursor } from './cursor.ts'
 
+/** How often a reader checks whether the memory for responses has room again. */
+const MEMORY_RETRY_MS = 100
+
 export class Reader {
   readonly host: GatewayHost
   readonly request: TopicRequest
@@ -27,7 +30,13 @@ export class Reader {
     return this.isReleased || this.request.responder.isClosed
   }
 
-  readonly wake = (): void => this.onWake?.()
+  readonly wake = (): void => this.request.responder.output.schedule(this.#onTurn)
+  readonly #onTurn = (): void => this.onWake?.()
+
+  /** Whether `take` has records without a wait. */
+  get canTakeNow(): boolean {
+    return this.cursor.isCached && !this.request.responder.output.memory.isExceeded
+  }
 
   /** Called every second. */
   tick(): void {
@@ -81,8 +90,14 @@ export class Reader {
     return this.#throttledUntilMs === 0 ? 0 : this.#throttledUntilMs - this.host.clock.monotonicMs()
   }
 
-  /** Like `Cursor.take`. A search for a key costs the quota what a Kafka consumer would have fetched. */
+  /**
+   * Like `Cursor.take`, but only waits while unsent responses exceed their memory limit. A search for a key costs the
+   * quota what a Kafka consumer would have fetched.
+   */
   take(accept: Accept): Promise<void> | null {
+    const { memory } = this.request.responder.output
+    if (memory.isExceeded) memory.evictBlocked(this.host.clock.monotonicMs())
+    if (memory.isExceeded) return this.wait(MEMORY_RETRY_MS)
     const reading = this.cursor.take(accept)
     if (reading !== null) return reading.then(() => this.#chargeScan())
     this.#chargeScan()
@@ -96,8 +111,7 @@ export class Reader {
   }
 
   /** Counts records as sent. */
-  sent(recordCount: number, text: string): void {
-    const bytes = Buffer.byteLength(text)
+  sent(recordCount: number, bytes: number): void {
     this.request.call.sent(bytes)
     this.host.reporter.transferred('out', recordCount)
     this.#charge(bytes)

@@ -1,17 +1,16 @@
 // Streams records as Server-Sent Events. Each event's id is the position after it, so a client can resume anywhere.
 import { HttpError } from '../http-error.ts'
+import { type Sender, SLICE_BYTES_MAX } from '../sender.ts'
 import type { ChunkRecord } from './chunk.ts'
 import type { Reader } from './reader.ts'
 
-/** A write ends with the event that exceeds this length. A client that stops reading holds no more memory. */
-const WRITE_LENGTH = 64 * 1024
 /** Proxies close a connection that is silent for long, by default after 60 s. */
 const KEEP_ALIVE_MS = 15_000
 const RECONNECT_MS = 1000
 
 export class EventStream {
   readonly #reader: Reader
-  #events = ''
+  readonly #sender: Sender
   #recordCount = 0
   #sentStatus = ''
   #isSentUpToDate = false
@@ -20,6 +19,7 @@ export class EventStream {
 
   constructor(reader: Reader) {
     this.#reader = reader
+    this.#sender = reader.request.responder.sender
   }
 
   /** Resolves when the client has disconnected. Rejects with HttpError if the broker ends the stream. */
@@ -29,7 +29,7 @@ export class EventStream {
     cursor.follow(reader.wake)
     this.#keepAliveMs = host.clock.monotonicMs() + KEEP_ALIVE_MS
     // The first event has the starting position, or a client that starts at `latest` would have a gap on reconnecting.
-    this.#events = `retry: ${RECONNECT_MS}\n`
+    this.#sender.add(`retry: ${RECONNECT_MS}\n`)
     this.#addStatus()
     // An unreadable batch must get an error status when the client reconnects, or it would reconnect for ever.
     await reader.take(this.#accept)
@@ -47,25 +47,30 @@ export class EventStream {
       reader.onWake = null
       try {
         const pending = this.#sendWhatIsDue()
-        if (pending !== null) pending.then(run, onError)
+        if (pending !== null) pending.then(resume, onError)
         else if (reader.isDone) onDone()
+        else if (reader.cursor.isDue) resume()
         else reader.onWake = run
       } catch (error) {
         onError(error)
       }
     }
+    const resume = (): void => {
+      reader.onWake = run
+      reader.wake()
+    }
     run()
   }
 
-  /** Returns a promise if it must be called again after a wait. */
+  /** Writes at most once, so that readers take turns. Returns a promise if it must wait before the next call. */
   #sendWhatIsDue(): Promise<void> | null {
     const reader = this.#reader
     while (!reader.isDone) {
       if (reader.checkIfDue()) this.#onTick()
       if (!reader.cursor.isDue && !this.#isSentUpToDate) this.#addStatus()
-      const draining = this.#flush()
-      if (draining !== null || !reader.cursor.isDue) return draining
       const { throttleMs } = reader
+      const canAddMore = throttleMs <= 0 && reader.canTakeNow && this.#sender.hasRoom(SLICE_BYTES_MAX)
+      if (!canAddMore && (this.#sender.byteLength > 0 || !reader.cursor.isDue)) return this.#flush()
       if (throttleMs > 0) return reader.wait(throttleMs)
       const reading = reader.take(this.#accept)
       if (reading !== null) return reading.catch((error: unknown) => this.#failAtPosition(error))
@@ -82,9 +87,11 @@ export class EventStream {
 
   readonly #accept = ({ json }: ChunkRecord): boolean => {
     this.#sentPosition = this.#reader.cursor.position
-    this.#events += `id: ${this.#sentPosition}\ndata: ${json}\n\n`
+    this.#sender.add(`id: ${this.#sentPosition}\ndata: `)
+    this.#sender.add(json)
+    this.#sender.add('\n\n')
     this.#recordCount++
-    return this.#events.length < WRITE_LENGTH
+    return this.#sender.hasRoom(SLICE_BYTES_MAX)
   }
 
   #onTick(): void {
@@ -94,7 +101,7 @@ export class EventStream {
     if (nowMs < this.#keepAliveMs) return
     this.#keepAliveMs = nowMs + KEEP_ALIVE_MS
     if (host.isIsolated()) throw new HttpError('unavailable', 'this broker has lost contact with the controller')
-    this.#events += ':\n\n'
+    this.#sender.add(':\n\n')
     // The position also passes records that are not sent. If the client did not learn that, retention would delete it.
     if (cursor.position !== this.#sentPosition) this.#addStatus({ isForced: true })
   }
@@ -107,19 +114,18 @@ export class EventStream {
     this.#sentStatus = status
     this.#isSentUpToDate = fields.up_to_date
     this.#sentPosition = this.#reader.cursor.position
-    this.#events += `id: ${this.#sentPosition}\nevent: status\ndata: ${status}\n\n`
+    this.#sender.add(`id: ${this.#sentPosition}\nevent: status\ndata: ${status}\n\n`)
   }
 
   #flush(): Promise<void> | null {
     const reader = this.#reader
-    const events = this.#events
-    if (events === '') return null
+    const { byteLength } = this.#sender
+    if (byteLength === 0) return null
     if (this.#recordCount > 0) {
       reader.checkAccess()
-      reader.sent(this.#recordCount, events)
+      reader.sent(this.#recordCount, byteLength)
     }
-    this.#events = ''
     this.#recordCount = 0
-    return reader.request.responder.write(events)
+    return this.#sender.flush()
   }
 }

@@ -1,5 +1,5 @@
-// Decompresses large batches in chunks, so that they neither fill the memory nor block the event loop. gzip and zstd
-// run in the thread pool; lz4 and snappy run on the calling thread, one block at a time.
+// Decompresses large batches and HTTP bodies in chunks, so that they neither fill the memory nor block the event loop.
+// lz4 and snappy run on the calling thread, one block at a time, and the other codecs in the thread pool.
 import type { Transform } from 'node:stream'
 import { reportGarbage } from '@streambus/base'
 import type { CodecName } from './codec.ts'
@@ -10,12 +10,17 @@ import { asCompressionError, ZSTD_FRAMES_MAX, zlib } from './zlib.ts'
 
 const PART_BYTES = 256 * 1024
 
+/** Kafka's codecs, and the content codings that only HTTP has. */
+export type StreamCodec = CodecName | 'deflate' | 'br'
+
+const SINGLE_STREAMS = { gzip: 'createGunzip', deflate: 'createInflate', br: 'createBrotliDecompress' } as const
+
 /**
  * `bytes` must not change during the iteration. Throws like `decompress`, after yielding the chunks before the limit or
  * the corruption. For LZ4 it reads one frame of independent blocks.
  */
 export async function* decompressStream(
-  codec: CodecName,
+  codec: StreamCodec,
   bytes: Buffer,
   bytesMax: number
 ): AsyncGenerator<Buffer, void> {
@@ -29,17 +34,17 @@ export async function* decompressStream(
   }
 }
 
-function partsFrom(codec: CodecName, bytes: Buffer): Iterable<Buffer> | AsyncIterable<Buffer> {
+function partsFrom(codec: Exclude<StreamCodec, 'none'>, bytes: Buffer): Iterable<Buffer> | AsyncIterable<Buffer> {
   if (codec === 'lz4') return lz4Blocks(bytes)
   if (codec === 'snappy') return snappyBlocks(bytes)
-  return codec === 'gzip' ? gzipParts(bytes) : zstdParts(bytes)
+  return codec === 'zstd' ? zstdParts(bytes) : streamParts(codec, bytes)
 }
 
-async function* gzipParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
-  const stream = zlib().createGunzip({ chunkSize: PART_BYTES })
-  yield* partsOf('gzip', stream, bytes)
+async function* streamParts(codec: keyof typeof SINGLE_STREAMS, bytes: Buffer): AsyncGenerator<Buffer, void> {
+  const stream = zlib()[SINGLE_STREAMS[codec]]({ chunkSize: PART_BYTES })
+  yield* partsOf(codec, stream, bytes)
   if (stream.bytesWritten !== bytes.length)
-    throw new CorruptCompressedData('gzip', 'trailing bytes after the end of the stream')
+    throw new CorruptCompressedData(codec, 'trailing bytes after the end of the stream')
 }
 
 /** Uses one stream per frame, because Node's decompressor stops after the first frame. */
@@ -53,7 +58,7 @@ async function* zstdParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
   }
 }
 
-async function* partsOf(codec: CodecName, stream: Transform, bytes: Buffer): AsyncGenerator<Buffer, void> {
+async function* partsOf(codec: StreamCodec, stream: Transform, bytes: Buffer): AsyncGenerator<Buffer, void> {
   stream.end(bytes)
   try {
     for await (const part of stream) yield part as Buffer

@@ -68,7 +68,7 @@ export function asCompressionError(codec: string, error: unknown, outputBytesMax
   // Under Jest, Node's own errors are from another realm and fail `instanceof Error`.
   const code = String((error as NodeJS.ErrnoException | null)?.code)
   if (code === 'ERR_BUFFER_TOO_LARGE') return new DecompressedTooLarge(codec, outputBytesMax)
-  const isBadInput = code.startsWith('Z_') || code.startsWith('ZSTD_')
+  const isBadInput = /^(Z_|ZSTD_|ERR__ERROR_)/.test(code)
   return isBadInput ? new CorruptCompressedData(codec, (error as Error).message, error) : error
 }
 

@@ -8,6 +8,7 @@ export {
   decompress
 } from '../compression/codec.ts'
 export { CorruptCompressedData, DecompressedTooLarge } from '../compression/compression-error.ts'
+export { decompressStream, type StreamCodec } from '../compression/decompress-stream.ts'
 export { BatchRefused, UNPACKED_BYTES_MAX, UnpacksTooLarge } from '../deprecated.ts'
 export { ADDED_HEADER, DELAY_HEADER, ORIGIN_HEADER } from '../share.ts'
 export {

@@ -1,9 +1,12 @@
 // Definitions of the settings for the broker's identity, addresses and connection limits.
+import { DEFAULT_BUDGET_BYTES } from '@streambus/base/budget'
 import { boolean, int, LONG_MAX, list, long, oneOf, optional, string } from '../setting.ts'
 
 const MIB = 1024 * 1024
 
 /** A broker's identity, addresses and limits. Settings that have a Kafka equivalent use its name. */
+const FITTED_DEFAULT = "The default is at most an eighth of the machine's or container's memory."
+
 export const SERVER_SETTINGS = {
   'node.id': int({
     default: 0,
@@ -157,7 +160,7 @@ export const SERVER_SETTINGS = {
   'max.connections': int({
     default: 10_000,
     min: 1,
-    doc: 'Maximum number of client connections per listener. Lowered automatically to fit the file descriptor limit of the process.'
+    doc: 'Maximum number of client connections per listener. All ports together get at most three quarters of the file descriptor limit of the process.'
   }),
   'max.connections.per.ip': int({
     default: 10_000,
@@ -192,9 +195,9 @@ export const SERVER_SETTINGS = {
     doc: 'Maximum number of in-flight requests per connection. At the limit, the broker stops reading from the connection.'
   }),
   'queued.max.request.bytes': long({
-    default: 256 * MIB,
+    default: DEFAULT_BUDGET_BYTES,
     min: MIB,
-    doc: 'Memory limit for incoming requests across all connections. At the limit, connections wait until memory is released.'
+    doc: `Memory limit for incoming requests on all ports. At the limit, Kafka connections wait, and HTTP requests are rejected. ${FITTED_DEFAULT}`
   }),
   'fetch.max.bytes': int({
     default: 55 * MIB,
@@ -202,9 +205,9 @@ export const SERVER_SETTINGS = {
     doc: 'Maximum bytes of records in one fetch response, regardless of what the client requests.'
   }),
   'output.bytes.max': long({
-    default: 256 * MIB,
+    default: DEFAULT_BUDGET_BYTES,
     min: MIB,
-    doc: 'Memory limit for responses that clients have not read yet. At the limit, the broker disconnects the slowest reader.'
+    doc: `Memory limit for responses that clients have not read yet, on all ports. At the limit, the broker disconnects the slowest reader. ${FITTED_DEFAULT}`
   }),
   'max.incremental.fetch.session.cache.slots': int({
     default: 1000,

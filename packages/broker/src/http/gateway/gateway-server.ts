@@ -7,7 +7,6 @@ import type { Peers } from '../../cluster/peers.ts'
 import { isLoopback } from '../../config/listeners.ts'
 import type { HttpAddress } from '../../config/load.ts'
 import { SIGNING_KEYS_SETTING } from '../../config/settings/gateway.ts'
-import { connectionsThatFit, openFilesMax } from '../../net/descriptor-limit.ts'
 import { type AdminTls, type BoundHttpAddress, HttpPort, type HttpPortOptions, PORT_LIMITS } from '../port.ts'
 import { Callers, type CallOptions } from './callers.ts'
 import { type LoginOptions, Logins } from './logins.ts'
@@ -20,7 +19,7 @@ export type GatewayServerOptions = CallOptions &
   LoginOptions &
   PartitionOptions &
   ReporterOptions &
-  Pick<HttpPortOptions, 'prng' | 'kafkaAddress'> & {
+  Pick<HttpPortOptions, 'prng' | 'kafkaAddress' | 'clientBudget'> & {
     readonly address: HttpAddress
     readonly tls: AdminTls | null
     readonly version: string
@@ -38,13 +37,14 @@ export class GatewayServer {
   #isMetadataStale = false
 
   constructor(options: GatewayServerOptions) {
-    const { address, config } = options
+    const { address, config, clientBudget } = options
     this.#options = options
-    const limits = { ...PORT_LIMITS, connections: connectionsThatFit(config.values['max.connections'], openFilesMax()) }
+    const limits = { ...PORT_LIMITS, connections: config.values['max.connections'], reservedConnections: 0 }
     const portOptions = {
       ...options,
       ...address,
       limits,
+      handlesContinue: true,
       connectionsPerIpMax: config.values['max.connections.per.ip'],
       title: 'HTTP gateway',
       log: options.log.named('net')
@@ -52,7 +52,14 @@ export class GatewayServer {
     this.#port = new HttpPort(portOptions, (request, response) => this.#handle(request, response))
     this.#logins = new Logins(options)
     this.#callers = new Callers(options)
-    this.#gateway = new Gateway(this.#createHost(), { needsTls: address.isTls, connectionsMax: limits.connections })
+    const { connections } = this.#port
+    this.#gateway = new Gateway(this.#createHost(), {
+      needsTls: address.isTls,
+      clientBudget,
+      get connectionsMax() {
+        return connections.countMax
+      }
+    })
   }
 
   /** Rejects with the system's error when the address cannot be bound. */

@@ -79,7 +79,8 @@ export class ClusterPartitions implements Partitions {
     const { schemaRules } = settings
     try {
       const context = { apiVersion: produceApi.accepted.max, nowMs: clock.wallMs(), inlineBytesMax: batch.length }
-      validateBatch(batch, 0, batch.length, batchRulesOf(settings, context))
+      // Validate a copy, because validation may stamp the append time into the batch.
+      validateBatch(Buffer.from(batch), 0, batch.length, batchRulesOf(settings, context))
       if (schemaRules !== null && !schemas.checkNow(name, schemaRules, batch))
         await schemas.checkLater(name, schemaRules, batch)
       return null

@@ -1,5 +1,6 @@
 // The schema registry inside the broker: its topic, its worker threads, its REST API and its own port.
 import type { Prng } from '@streambus/base'
+import type { ClientBudget } from '@streambus/base/budget'
 import type { PeriodicTasks } from '@streambus/base/scheduling'
 import { isLoopback } from '../../config/listeners.ts'
 import type { Log } from '../../observability/logs/log.ts'
@@ -25,6 +26,7 @@ const LOOKUP_PATH = /^(\/contexts\/[^/]+)?\/(subjects\/[^/]+\/?|compatibility\/.
 
 export interface SchemaServiceOptions extends TopicLocatorOptions, Omit<HttpAccessOptions, 'running'> {
   readonly hasSchemaThread: boolean
+  readonly clientBudget: ClientBudget
   readonly refreshMirrored: RefreshSchemas
   readonly prng: Prng
   readonly tasks: PeriodicTasks

@@ -80,8 +80,19 @@ export function bindLog({ cells }: BrokerMetrics, log: Log, repeated: RepeatedLi
     diskFull(path) {
       const message = 'the disk is full: writes are rejected, reads continue; free space or shorten retention'
       repeated.remind(`disk-full ${path}`, { log, level: 'error', message, fields: { event: 'disk_full', path } })
-    }
+    },
+    outOfDescriptors: error => reportOutOfDescriptors(error, log, repeated)
   }
+}
+
+export function reportOutOfDescriptors(error: Error, log: Log, repeated: RepeatedLines): void {
+  const message = 'no file descriptor is free, so writes that need a new file fail: raise the limit on open files'
+  repeated.remind('descriptors', {
+    log,
+    level: 'error',
+    message,
+    fields: { event: 'descriptors_exhausted', err: error }
+  })
 }
 
 function bindCorruption(

@@ -6,7 +6,6 @@ import { type PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
 import { UncleanElections } from '@streambus/diagnosis'
 import { type BrokerMetrics, createBrokerMetrics, type RuntimeMonitor } from '@streambus/metrics'
 import type { Sockets } from '@streambus/raft/network'
-import { OpenFiles, TailCache } from '@streambus/storage-log'
 import type { OpenStore } from '@streambus/tiered-storage'
 import type { ClusterView } from '../../cluster-view/cluster-view.ts'
 import type { DiagnosisService } from '../../cluster-view/diagnosis/diagnosis-service.ts'
@@ -21,7 +20,6 @@ import type { DiskProbe } from '../../http/disk-probe.ts'
 import type { Health } from '../../http/health.ts'
 import type { HistoryBackend } from '../../http/history/history-store.ts'
 import type { SourceOptions } from '../../mirror/source.ts'
-import { openFilesMax, segmentFilesThatFit } from '../../net/descriptor-limit.ts'
 import type { PipelineContext } from '../../net/pipeline/context.ts'
 import type { Notifier } from '../../notify/notifier.ts'
 import type { SendHttp } from '../../notify/send-http.ts'
@@ -37,6 +35,7 @@ import { bindTaskFailures } from '../../observability/metrics/tasks.ts'
 import type { CompactionRunner } from '../../replica/log-dirs/cleaner/runner.ts'
 import type { LogChecker } from '../../replica/log-dirs/recovery/worker-threads.ts'
 import type { RpcHandlers } from '../../rpc/table.ts'
+import { createResources, type Resources } from './budget.ts'
 import { createEventHistory } from './event-history.ts'
 import { HeldFilePolicy, heldFileLogger } from './held-file-policy.ts'
 import type { RunningSubsystems } from './running.ts'
@@ -101,7 +100,10 @@ export interface BrokerState {
 type Instrumented = 'disk' | 'log' | 'metrics'
 
 /** The dependencies that all subsystems share, from the broker's construction to its shutdown. */
-export interface BrokerContext extends BrokerState, Pick<BrokerOptions, 'config' | 'clock' | 'prng' | 'onFatal'> {
+export interface BrokerContext
+  extends BrokerState,
+    Resources,
+    Pick<BrokerOptions, 'config' | 'clock' | 'prng' | 'onFatal'> {
   readonly options: Omit<BrokerOptions, Instrumented>
   readonly disk: Disk
   readonly heldFiles: HeldFilePolicy
@@ -122,7 +124,6 @@ export interface BrokerContext extends BrokerState, Pick<BrokerOptions, 'config'
   readonly pool: BufferPool
   /** Buffers for Fetch responses. */
   readonly fetchPool: BufferPool
-  readonly openFiles: OpenFiles
 }
 
 /** What observes the broker, from its construction to its shutdown. */
@@ -155,7 +156,6 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
   const waitingDisk = options.disk.withHeldFileWait?.(heldFiles.mayWait, heldFiles.onWritten) ?? options.disk
   const disk = measuredDisk(options.testHooks?.disk(waitingDisk) ?? waitingDisk, { clock, log, metrics, repeated })
   const auditTrail = new AuditTrail({ disk, clock, tasks, log, values: config.values, metrics, repeated })
-  const connectionsMax = config.values['max.connections'] * (config.listeners.length + (config.httpListener ? 1 : 0))
   return {
     options,
     config,
@@ -181,7 +181,7 @@ export function createContext(options: BrokerOptions, state: BrokerState): Broke
     audit: auditTrail.events,
     pool: new BufferPool(IDLE_BUFFER_BYTES_MAX),
     fetchPool: new BufferPool(IDLE_BUFFER_BYTES_MAX, FETCH_BUFFER_BYTES_MIN),
-    openFiles: new OpenFiles(segmentFilesThatFit(openFilesMax(), connectionsMax), new TailCache())
+    ...createResources(config)
   }
 }
 

@@ -83,6 +83,7 @@ export async function createAdminServer(
     isOpen,
     routes,
     mounted,
+    clientBudget: context.clientBudget,
     tls
   })
 }
@@ -128,6 +129,7 @@ export function createSchemaService(context: BrokerContext): SchemaService {
     kafkaAddress: context.kafkaAddress,
     version,
     hasSchemaThread,
+    clientBudget: context.clientBudget,
     refreshMirrored: async name => (await parts()?.mirrors.load())?.links.refreshSchemas(name) ?? false
   })
 }
@@ -162,6 +164,7 @@ export async function createGateway(
     kafkaAddress,
     address,
     broker,
+    clientBudget: context.clientBudget,
     version: context.options.version,
     isRunning: () => running() !== null,
     schemas: schemas.checks,

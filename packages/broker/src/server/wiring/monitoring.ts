@@ -62,6 +62,7 @@ export function createMonitoring(context: BrokerContext, observed: Observed): Mo
     pool,
     fetchPool,
     openFiles,
+    clientBudget: context.clientBudget,
     ...(isClientPeer && { isClientPeer }),
     view,
     listeners: observed.listeners,
@@ -168,8 +169,8 @@ function createLocalView(context: BrokerContext, { listeners, probe }: Observed)
     disk,
     probe,
     listeners: () =>
-      listeners().map(({ name, listener, connectionsMax, isInterBroker }) => {
-        const { isListening, connectionCount: connections, pendingCount } = listener
+      listeners().map(({ name, listener, isInterBroker }) => {
+        const { isListening, connectionCount: connections, connectionsMax, pendingCount } = listener
         const { host, port } = listener.advertised
         return { name, host, port, isListening, isInterBroker, connections, connectionsMax, pendingCount }
       })

@@ -15,10 +15,8 @@ import { handoffAcceptor } from '../../net/acceptor.ts'
 import { ConnectionScheduler } from '../../net/connection-scheduler.ts'
 import { connectionsThatFit, openFilesMax } from '../../net/descriptor-limit.ts'
 import { Listener } from '../../net/listener.ts'
-import { MemoryBudget } from '../../net/memory-budget.ts'
 import type { ExecuteRequest } from '../../net/pipeline/exchange.ts'
 import { Pipeline } from '../../net/pipeline/pipeline.ts'
-import { ResponseMemoryLimit } from '../../net/response-memory-limit.ts'
 import { tlsChangeProblem } from '../../net/tls-change-check.ts'
 import { bindConnectionLines } from '../../observability/logs/clients.ts'
 import { clientText } from '../../observability/logs/log.ts'
@@ -50,7 +48,6 @@ const INTER_BROKER_LISTENER = 'CLUSTER'
 export interface BrokerListener {
   readonly name: string
   readonly listener: Listener
-  readonly connectionsMax: number
   readonly isEncrypted: boolean
   readonly isInterBroker: boolean
   /** The listener advertises a fixed host, not the address that each client connected to. */
@@ -74,12 +71,10 @@ export function connectionsOf(listeners: readonly BrokerListener[], gateway: Gat
 
 /** Creates the client listeners and the inter-broker listener, without starting them. */
 export function createListeners(context: BrokerContext, needs: ListenersNeeds): readonly BrokerListener[] {
-  const { config, clock, log, repeated, audit, pool, tasks } = context
+  const { config, clock, log, repeated, audit, pool, tasks, clientBudget } = context
   const { instruments, execute, security } = needs
   const clusterAddress = parseAddress(needs.clusterAddress)
   const { values } = config
-  const budget = new MemoryBudget(values['queued.max.request.bytes'])
-  const responseMemory = new ResponseMemoryLimit(values['output.bytes.max'])
   const scheduler = new ConnectionScheduler(clock)
   let connectionCount = 0
   const connectionsMax = connectionsThatFit(values['max.connections'], openFilesMax())
@@ -118,8 +113,10 @@ export function createListeners(context: BrokerContext, needs: ListenersNeeds): 
       clock,
       requestClock: instruments.requestClock,
       pool,
-      budget,
-      responseMemory,
+      budget: clientBudget.requests,
+      responseMemory: clientBudget.responses,
+      // Other brokers use reserved descriptors, so that clients cannot stop replication.
+      connectionBudget: port === null ? null : clientBudget.connections,
       scheduler,
       acceptor,
       authenticate,
@@ -127,7 +124,7 @@ export function createListeners(context: BrokerContext, needs: ListenersNeeds): 
     })
     const isEncrypted = port === null ? values['cluster.ssl.ca.location'] !== '' : acceptor !== null
     const hasAdvertisedHost = port !== null && config.advertised[index]?.host !== ''
-    return { name, listener, connectionsMax, isEncrypted, isInterBroker: port === null, hasAdvertisedHost }
+    return { name, listener, isEncrypted, isInterBroker: port === null, hasAdvertisedHost }
   })
 }
 

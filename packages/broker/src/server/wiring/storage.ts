@@ -1,5 +1,5 @@
 // Creates this broker's replicas, its disk monitors, log recovery, retention and compaction.
-import type { LogConfig, LogDirectory, LogReporter } from '@streambus/storage-log'
+import { isOutOfDescriptors, type LogConfig, type LogDirectory, type LogReporter } from '@streambus/storage-log'
 import { diskLimits } from '../../config/settings/disk.ts'
 import { topicSettings } from '../../config/topic.ts'
 import { CleanupPauses } from '../../controller/cleanup-pauses.ts'
@@ -13,7 +13,8 @@ import {
   bindLog,
   bindOffline,
   bindPurgeHolds,
-  bindRetentionClock
+  bindRetentionClock,
+  reportOutOfDescriptors
 } from '../../observability/metrics/storage.ts'
 import { Housekeeping } from '../../replica/housekeeping.ts'
 import { LogCleaner } from '../../replica/log-dirs/cleaner/cleaner.ts'
@@ -193,6 +194,7 @@ function openHousekeeping(
     checkpointMs: () => settings()['log.flush.offset.checkpoint.interval.ms'],
     isStalled: directory => diskWatch.stateOf(directory).isStalled,
     onShortage: error => {
+      if (isOutOfDescriptors(error)) return reportOutOfDescriptors(error, log, repeated)
       const message = 'the disk is too full for background work, which will be retried'
       const fields = { event: 'disk_full', err: error }
       repeated.remind(`shortage ${error.path}`, { log, level: 'warn', message, fields })

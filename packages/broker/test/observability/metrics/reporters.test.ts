@@ -103,10 +103,12 @@ describe('bindPartitions and bindLog', () => {
     reporter.recovered(4_096, 0)
     reporter.recovered(4_096, 12)
     for (let count = 0; count < 3; count++) reporter.diskFull('/data/orders-0')
+    reporter.outOfDescriptors?.(new Error('EMFILE'))
     expect(lines.map(({ level, fields }) => [level, fields['event']])).toEqual([
       ['debug', 'log_recovered'],
       ['warn', 'log_recovered'],
-      ['error', 'disk_full']
+      ['error', 'disk_full'],
+      ['error', 'descriptors_exhausted']
     ])
     expect(metrics.cells.recoveryCutBytes.value).toBe(12)
     const { recoveryDuration } = metrics.cells

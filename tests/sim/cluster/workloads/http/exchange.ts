@@ -2,6 +2,8 @@
 import { EventEmitter } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
+import { StringDecoder } from 'node:string_decoder'
+import { type ClientBudget, createClientBudget } from '@streambus/base/budget'
 import type { Config } from '@streambus/broker'
 import { type Call, Gateway, type GatewayHost, type GatewayReporter } from '@streambus/gateway'
 import type { ProcessClock } from '../../../kit/process-clock.ts'
@@ -14,6 +16,8 @@ import type { SimCluster } from '../../sim-cluster.ts'
 const POLL_MS_MAX = 60
 const FULL_BUFFER_CHANCE = 0.1
 const DRAIN_MS_MAX = 300
+/** Every second broker has so little memory that it rejects writes, and makes readers wait. */
+const SMALL_BUDGET = { requestBytes: 20_000, responseBytes: 2_000 }
 
 /** ClusterPartitions only compares the broker's settings by identity, and no seed changes one that it depends on. */
 const SETTINGS = {} as Config['values']
@@ -43,7 +47,13 @@ export class Exchange {
   readonly #random: Random
   /** Null if the broker has refused the connection. */
   readonly #life: ProcessClock | null
-  readonly #socket = Object.assign(new EventEmitter(), { destroyed: false, destroy: () => this.close() })
+  readonly #socket = Object.assign(new EventEmitter(), {
+    destroyed: false,
+    destroy: () => this.close(),
+    cork() {},
+    uncork() {}
+  })
+  readonly #decoder = new StringDecoder()
   readonly #response = new EventEmitter()
   #unreadText = ''
   #isComplete = false
@@ -62,8 +72,18 @@ export class Exchange {
     life?.after(random.below(5), () => {
       const gateway = gatewayOf(cluster, machine)
       if (gateway === null) this.close()
-      else void gateway.handle(...this.#standIns(life, request))
+      else void this.#handle(gateway, this.#standIns(life, request))
     })
+  }
+
+  async #handle(hosted: HostedGateway, standIns: [IncomingMessage, ServerResponse]): Promise<void> {
+    hosted.requestCount++
+    await hosted.gateway.handle(...standIns)
+    const bytes = hosted.clientBudget.requests.usedBytes + hosted.clientBudget.responses.usedBytes
+    if (--hosted.requestCount === 0 && bytes !== 0)
+      this.#cluster.loop.fail(
+        new Violation('HTTP_FAILED', `broker ${this.brokerId} holds ${bytes} bytes for no request`)
+      )
   }
 
   /** The text that has arrived since the last call, or null if no more will. */
@@ -109,13 +129,14 @@ export class Exchange {
         this.status = status
         response.headersSent = true
       },
-      write: (text: string): boolean => {
-        this.#unreadText += text
-        if (!this.#random.chance(FULL_BUFFER_CHANCE)) return true
-        life.after(this.#random.below(DRAIN_MS_MAX), () => void this.#response.emit('drain'))
-        return false
+      write: (bytes: Buffer, onWritten?: () => void): void => {
+        this.#unreadText += this.#decoder.write(bytes)
+        if (onWritten === undefined) return
+        const isFull = this.#random.chance(FULL_BUFFER_CHANCE)
+        response.writableLength = isFull ? bytes.length : 0
+        life.after(isFull ? this.#random.below(DRAIN_MS_MAX) : 0, onWritten)
       },
-      end: (text: string): void => {
+      end: (text = ''): void => {
         this.#unreadText += text
         this.#isComplete = true
       }
@@ -124,11 +145,17 @@ export class Exchange {
   }
 }
 
+interface HostedGateway {
+  readonly gateway: Gateway
+  readonly clientBudget: ClientBudget
+  requestCount: number
+}
+
 /** By broker process. */
-const GATEWAYS = new WeakMap<ProcessClock, Gateway>()
+const GATEWAYS = new WeakMap<ProcessClock, HostedGateway>()
 
 /** Null while the broker is shutting down. */
-function gatewayOf(cluster: SimCluster, { id, life, isServing, broker, running }: Machine): Gateway | null {
+function gatewayOf(cluster: SimCluster, { id, life, isServing, broker, running }: Machine): HostedGateway | null {
   if (life === null || broker === null || running === null || !isServing) return null
   const existing = GATEWAYS.get(life)
   if (existing !== undefined) return existing
@@ -163,7 +190,8 @@ function gatewayOf(cluster: SimCluster, { id, life, isServing, broker, running }
     signingKeys: () => [],
     createSigningKey: async () => 'signed URLs are not simulated'
   }
-  const gateway = new Gateway(host, { needsTls: false })
-  GATEWAYS.set(life, gateway)
-  return gateway
+  const clientBudget = createClientBudget(id % 2 === 0 ? SMALL_BUDGET : {})
+  const hosted = { gateway: new Gateway(host, { needsTls: false, clientBudget }), clientBudget, requestCount: 0 }
+  GATEWAYS.set(life, hosted)
+  return hosted
 }

@@ -122,7 +122,7 @@ export class HttpWrites {
     if (response === null) return false
     const { status } = exchange
     const what = (): string => `${write.name} gets ${status} ${JSON.stringify(response)}`
-    holds(status === 200 || status === 503, 'REJECTED', what)
+    holds(status === 200 || status === 429 || status === 503, 'REJECTED', what)
     for (const index of write.values.keys()) {
       const result = response.records?.[index]
       const { partition = -1, offset = null } = result ?? response.offsets?.[index] ?? {}

@@ -17,22 +17,26 @@ export interface Evictable {
  * cannot be denied. Above the limit, the connection that has been blocked longest is closed.
  */
 export class ResponseMemoryLimit {
-  readonly #bytesMax: number
+  readonly bytesMax: number
   /** The connections with unsent data and the time of their last progress, oldest first. */
   readonly #blockedSinceMs = new Map<Evictable, number>()
   #usedBytes = 0
 
   constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
+    this.bytesMax = bytesMax
   }
 
   get usedBytes(): number {
     return this.#usedBytes
   }
 
+  get isExceeded(): boolean {
+    return this.#usedBytes > this.bytesMax
+  }
+
   /** The bytes that the next response may buffer. */
   get shareBytes(): number {
-    return Math.max(RESPONSE_BYTES_MIN, (this.#bytesMax - this.#usedBytes) / FREE_MEMORY_DIVISOR)
+    return Math.max(RESPONSE_BYTES_MIN, (this.bytesMax - this.#usedBytes) / FREE_MEMORY_DIVISOR)
   }
 
   take(bytes: number): void {
@@ -50,8 +54,13 @@ export class ResponseMemoryLimit {
   markBlocked(holder: Evictable, nowMs: number): void {
     this.#blockedSinceMs.delete(holder)
     this.#blockedSinceMs.set(holder, nowMs)
+    this.evictBlocked(nowMs)
+  }
+
+  /** Closes blocked connections while the memory limit is exceeded. */
+  evictBlocked(nowMs: number): void {
     for (const [connection, sinceMs] of this.#blockedSinceMs) {
-      if (this.#usedBytes <= this.#bytesMax || nowMs - sinceMs < EVICTION_GRACE_MS) return
+      if (!this.isExceeded || nowMs - sinceMs < EVICTION_GRACE_MS) return
       connection.evict()
     }
   }

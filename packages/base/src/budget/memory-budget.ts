@@ -1,18 +1,18 @@
 // Limits the memory that requests use across all connections.
-import { assert } from '@streambus/base'
+import { assert } from '../assert.ts'
 
 /**
- * The memory for incoming requests, across all connections. It is charged as data arrives, not by a frame's length
- * field. A connection that is denied memory stops reading its socket and waits.
+ * The memory for incoming requests, across all ports. A Kafka connection that is denied memory stops reading its socket
+ * and waits; an HTTP request is rejected.
  */
 export class MemoryBudget {
-  readonly #bytesMax: number
+  readonly bytesMax: number
   readonly #waiters: (() => void)[] = []
   #usedBytes = 0
 
   constructor(bytesMax: number) {
     assert(bytesMax > 0, 'a memory budget is positive')
-    this.#bytesMax = bytesMax
+    this.bytesMax = bytesMax
   }
 
   get usedBytes(): number {
@@ -28,7 +28,7 @@ export class MemoryBudget {
    * only user of the budget may exceed it, because a request larger than the budget could otherwise never complete.
    */
   tryTake(bytes: number, heldBytes = 0): boolean {
-    if (this.#usedBytes > heldBytes && this.#usedBytes + bytes > this.#bytesMax) return false
+    if (this.#usedBytes > heldBytes && this.#usedBytes + bytes > this.bytesMax) return false
     this.#usedBytes += bytes
     return true
   }
