@@ -127,14 +127,14 @@ export class Gateway {
     const host = this.#host
     let signer = verify(host.signingKeys(), scope, signature)
     // Another broker may have just created the key, or may already know the signer's new password.
-    if (signer === null || !host.canStillLogIn(signer)) {
+    if (signer === null || host.canStillLogIn?.(signer) === false) {
       await this.#awaitMetadata()
       signer = verify(host.signingKeys(), scope, signature)
     }
     let reason = 'the signature does not match the URL'
     if (signer !== null) {
       const isExpired = host.clock.wallMs() >= (signer.expiresMs ?? 0)
-      if (!isExpired && host.canStillLogIn(signer)) return signer
+      if (!isExpired && host.canStillLogIn?.(signer) !== false) return signer
       reason = isExpired ? 'the signed URL has expired' : 'the login that signed the URL is no longer valid'
     }
     host.reporter.denied(request, 'signed URL', reason)
@@ -164,7 +164,7 @@ export class Gateway {
     const problem = host.signingKeys().length === 0 ? await host.createSigningKey() : null
     const [secret] = host.signingKeys()
     if (secret === undefined) throw new HttpError('unavailable', `no signing key is stored yet: ${problem ?? 'retry'}`)
-    // A URL must not outlive the token with which it was obtained.
+    // A URL must not outlive the token or certificate with which it was obtained.
     const expiresMs = Math.min(requestedMs, identity.expiresMs ?? requestedMs)
     const url = signedUrl(scope, sign(secret, scope, { ...identity, expiresMs }))
     responder.json(200, { url, expires_at_ms: expiresMs })

@@ -143,8 +143,8 @@ export interface GatewayHost {
   isLoginRequired(): boolean
   /** Null if the login is missing or wrong, which the host has then reported. `busy` if too many wait for a check. */
   logIn(request: IncomingMessage): Identity | Promise<Identity | 'busy' | null>
-  /** False once the identity's user is deleted or has another password. Called before each write to a stream. */
-  canStillLogIn(identity: Identity): boolean
+  /** False once the identity's user is deleted or has another password. Called before each write. Default: true. */
+  canStillLogIn?(identity: Identity): boolean
   call(request: CallRequest): Call
   /** The origins of the web pages that may use the gateway. */
   allowedOrigins(): readonly string[]

@@ -51,7 +51,6 @@ export async function fakeBroker(limits: Parameters<typeof createClientBudget>[0
     ownHosts: [],
     unavailableReason: () => null,
     isIsolated: () => false,
-    canStillLogIn: () => true,
     isLoginRequired: () => false,
     topic: (name: string) => ({
       name,

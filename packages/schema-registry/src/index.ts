@@ -1,5 +1,5 @@
 // The package's API for a server that provides a `SchemaLog`.
-export { RegistryApi } from './http/api.ts'
+export { RegistryApi, registryRoutes } from './http/api.ts'
 export type {
   RegistryReporter,
   /** @deprecated Use `RegistryReporter`. */

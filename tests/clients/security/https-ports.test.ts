@@ -1,6 +1,9 @@
 // The admin port and the schema registry's port check client certificates as the Kafka listeners do.
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { rmSync, writeFileSync } from 'node:fs'
 import https from 'node:https'
+import { json } from 'node:stream/consumers'
 import type { KeyAndCertificate } from '@streambus/base/certificates'
 import { Broker } from '@streambus/broker'
 import { freePort, type StartOptions, startBroker, tempDir } from '@streambus/testkit'
@@ -45,6 +48,16 @@ test('a port without a login rejects a certificate that matches no mapping rule'
   } finally {
     await broker.stop()
   }
+})
+
+test("a signed URL of the gateway ends with its signer's certificate", async () => {
+  const config = { ...HTTPS, 'http.listener': 'https://127.0.0.1:0', 'ssl.client.auth': 'required' }
+  await using broker = await startBroker({ config, topics: ['t'] })
+  const { key, certificate: cert } = issue('app', ca, { fromMs: Date.now() - 23 * 3_600_000, days: 1 })
+  const url = `${broker.httpUrl}/topics/t/signed-urls?expires_in_ms=86400000`
+  const request = https.request(url, { method: 'POST', ca: ca.certificate, agent: false, key, cert }).end()
+  const [response] = await once(request, 'response')
+  expect(await json(response)).toMatchObject({ expires_at_ms: new X509Certificate(cert).validToDate.getTime() })
 })
 
 test('a dynamic ssl.client.auth applies as soon as a restarted broker runs', async () => {

@@ -1,11 +1,10 @@
 // Walks the route tables of the admin API, the console and the schema registry, so that it covers a new route.
 import http from 'node:http'
 import { gzipSync } from 'node:zlib'
+import { ROUTE_INPUTS } from '@streambus/console'
+import { registryRoutes } from '@streambus/schema-registry'
 import { startBroker, type TestBroker } from '@streambus/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ROUTE_INPUTS } from '../../../console/src/route-inputs.ts'
-import { registryRoutes } from '../../../schema-registry/src/http/api.ts'
-import type { RouteContext } from '../../../schema-registry/src/http/exchange.ts'
 import { OPERATIONS } from '../../src/http/openapi/operations.ts'
 import { TOKEN } from './running-server.ts'
 
@@ -30,7 +29,7 @@ const CONSOLE_CASES = Object.entries(ROUTE_INPUTS).map(([route, { query = {}, bo
   const [method = '', name = ''] = route.split(' ')
   return { method, path: `/console/api/${name}`, parameters: Object.keys(query), hasBody: body !== undefined }
 })
-const REGISTRY_CASES = registryRoutes({} as RouteContext)
+const REGISTRY_CASES = registryRoutes({} as never)
   // On the admin port, `/` belongs to the admin API.
   .filter(({ path }) => path !== '/')
   .map(({ method, path, isLookup, parameters, body }): Case => {

@@ -61,8 +61,8 @@ export class Reader {
   checkAccess(): void {
     const { call, identity, topic } = this.request
     if (identity.expiresMs !== null && this.host.clock.wallMs() >= identity.expiresMs)
-      throw new HttpError('unauthorized', 'the token or signed URL has expired')
-    if (!this.host.canStillLogIn(identity))
+      throw new HttpError('unauthorized', 'the token, certificate or signed URL has expired')
+    if (this.host.canStillLogIn?.(identity) === false)
       throw new HttpError('unauthorized', 'the user has been deleted, or its password has changed')
     if (!call.isStillAllowed()) throw forbidden('READ', topic.name)
   }

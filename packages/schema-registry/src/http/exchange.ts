@@ -1,11 +1,10 @@
 // Registry requests, responses and the route interface, independent of the HTTP server.
-import type { Shape } from '@streambus/base/route-input'
 import { errors, RegistryError } from '../errors.ts'
 import type { Registry } from '../registry/registry.ts'
 import { isObject, type Json, type JsonObject, member, numberOf, parseJson } from '../schema/json-text.ts'
 import type { RegistryState } from '../state.ts'
 import { normalizeSubject, parseSubject, relativeTo } from '../subject-name.ts'
-import type { ParameterName } from './input.ts'
+import type { DeclaredInput, ParameterName } from './input.ts'
 
 type Grant = readonly [name: string, operations: readonly string[]]
 
@@ -160,15 +159,8 @@ export interface RouteContext {
 /** A JSON value, `plain` text that is sent verbatim, or null for an empty body. */
 export type ResponseBody = Json | { readonly plain: string }
 
-export interface RegistryRoute {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+export interface RegistryRoute extends DeclaredInput {
   /** The path pattern, in which `:name` matches one segment. */
   readonly path: string
-  /** A POST that changes nothing. */
-  readonly isLookup?: true
-  /** The query parameters of a change. Default: none. */
-  readonly parameters?: readonly ParameterName[]
-  /** Default: the route takes no body. */
-  readonly body?: Shape
   readonly handle: (call: RouteRequest) => Promise<ResponseBody>
 }

@@ -6,10 +6,10 @@ import {
   type Parameter,
   REPEATABLE,
   type RouteInput,
+  type Shape,
   TEXT
 } from '@streambus/base/route-input'
 import { RegistryError } from '../errors.ts'
-import type { RegistryRequest, RegistryRoute } from './exchange.ts'
 
 /** Clients that format their own URLs write an absent option in their language's spelling. */
 const UNSET = /^(|false|none|null|undefined)$/i
@@ -46,6 +46,17 @@ const PARAMETERS = {
 } as const satisfies Record<string, Parameter>
 
 export type ParameterName = keyof typeof PARAMETERS
+
+/** What a route declares of its input. */
+export interface DeclaredInput {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  /** A POST that changes nothing. */
+  readonly isLookup?: true
+  /** The query parameters of a change. Default: none. */
+  readonly parameters?: readonly ParameterName[]
+  /** Default: the route takes no body. */
+  readonly body?: Shape
+}
 
 /** franz-go adds its options to every request of an operation. These cannot be meant to narrow a change. */
 const SHARED_OPTIONS: readonly string[] = [
@@ -99,7 +110,10 @@ export const CONFIG_BODY: Fields = {
 }
 
 /** Throws RegistryError for input that the route does not take. */
-export function checkInput(route: RegistryRoute, request: Pick<RegistryRequest, 'query' | 'body'>): void {
+export function checkInput(
+  route: DeclaredInput,
+  request: { readonly query: URLSearchParams; readonly body: string }
+): void {
   const problem = inputProblem(inputOf(route), request)
   if (problem !== null) throw new RegistryError(400, problem.message)
 }
@@ -108,7 +122,7 @@ export function checkInput(route: RegistryRoute, request: Pick<RegistryRequest, 
  * A read tolerates any unknown parameter, as in Confluent's registry: the Python client sends some that Confluent's
  * lacks too, and new serializers add others. A change tolerates only those that ask for nothing.
  */
-function inputOf({ method, isLookup, parameters = [], body }: RegistryRoute): RouteInput {
+function inputOf({ method, isLookup, parameters = [], body }: DeclaredInput): RouteInput {
   const bodyInput = body === undefined ? {} : { body }
   if (method === 'GET' || isLookup === true) return { ...bodyInput, query: PARAMETERS, toleratesParameter: () => true }
   return {

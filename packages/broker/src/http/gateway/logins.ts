@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
+import type { TLSSocket } from 'node:tls'
 import type { Clock } from '@streambus/base'
 import type { GatewayReporter, Identity } from '@streambus/gateway'
 import { dynamicLayers } from '../../config/dynamic.ts'
@@ -43,6 +44,7 @@ export class Logins {
   /** By the hash of the address, the password id and the Authorization header. Concurrent requests share one check. */
   readonly #cache = new Map<string, Login>()
   readonly #checkingSockets = new WeakSet<Socket>()
+  readonly #expiriesMs = new WeakMap<Socket, number | null>()
   #pendingCount = 0
   #rules: { readonly settings: ConfigValues; readonly value: GatewayLoginRules } | null = null
 
@@ -77,10 +79,16 @@ export class Logins {
       )
     }
     const principal = certifiedPrincipal ?? ANONYMOUS
-    if (principal !== ANONYMOUS) return { principal, host, expiresMs: null }
+    if (principal !== ANONYMOUS) return { principal, host, expiresMs: this.#certificateExpiryMs(request.socket) }
     if (!isLoginRequired) return { principal, host, expiresMs: null, passwordId: NO_PASSWORD }
     reporter.denied(request, 'none', 'the request has no Authorization header')
     return Promise.resolve(null)
+  }
+
+  #certificateExpiryMs(socket: Socket): number | null {
+    if (!this.#expiriesMs.has(socket))
+      this.#expiriesMs.set(socket, (socket as TLSSocket).getPeerX509Certificate()?.validToDate.getTime() ?? null)
+    return this.#expiriesMs.get(socket) ?? null
   }
 
   canStillLogIn({ principal, passwordId }: Identity): boolean {
