@@ -251,6 +251,8 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'tests/clients/compat/share': 'Share groups with every real client, and request by request',
   'tests/stress/leaks': 'Memory and handles after many starts and stops',
   'tests/clients/http': 'The HTTP gateway with a browser, a load balancer and outside clients',
+  'tests/clients/http/senders':
+    'Log shippers, CloudEvents SDKs and the JSON keys of other proxies, against the gateway',
   'tests/clients/migration': 'The migration guides, with Apache Kafka and MirrorMaker 2',
   'tests/mutation/mutants': 'Mutation testing: changed safety and liveness conditions that seeds or tests must find',
   'tests/faults/disaster':

@@ -36,7 +36,7 @@ const LONG_TESTS: readonly Script[] = [
     'the migration guides: from Apache Kafka and back, with broker kills'
   ),
   script('registry', 'tests/clients/registry/main.ts', 'real schema registry clients, and generated schema pairs'),
-  script('http', 'tests/clients/http/main.ts', 'the HTTP gateway with Chromium, nginx and Schemathesis, under kills'),
+  script('http', 'tests/clients/http/main.ts', 'the HTTP gateway with Chromium, nginx and real senders, under kills'),
   script('registry-interop', 'packages/schema-registry/test/interop/main.ts', 'Avro and Protobuf reference libraries'),
   script('json-schema', 'packages/schema-registry/test/json-suite/main.ts', 'the JSON Schema Test Suite'),
   script('fuzz', 'tests/stress/fuzz/main.ts', 'malformed requests'),

@@ -36,7 +36,7 @@ jobs:
           sudo apt-get update
           sudo apt-get install -y --no-install-recommends kcat nftables prometheus prometheus-alertmanager python3-confluent-kafka \
             faketime strace xfsprogs nginx python3-venv wine wine64 debootstrap debian-archive-keyring qemu-user \
-            libc6-arm64-cross libstdc++6-arm64-cross libatomic1-arm64-cross
+            libc6-arm64-cross libstdc++6-arm64-cross libatomic1-arm64-cross syslog-ng-core syslog-ng-mod-http
           "$CONDA/bin/conda" create -y -p "$RUNNER_TEMP/tools" --override-channels -c conda-forge \
             minio-server etcd kubernetes-server kubernetes-client kubernetes-helm
           echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"

@@ -227,9 +227,10 @@ const SHARING: readonly Campaign[] = [
   {
     name: 'http',
     args: '--seed SEED --faults SIZE',
-    seconds: 240,
+    seconds: 330,
     size: [6, 10],
-    needs: ['nginx', 'python3']
+    needs: ['nginx', 'python3'],
+    optional: /the shipper/
   },
   { name: 'registry-interop', seconds: 60, needs: CLIENTS, install: installCodecs },
   { name: 'json-schema', args: '$STREAMBUS_TEST_JSON_SUITE', seconds: 5, needs: ['$STREAMBUS_TEST_JSON_SUITE'] },

@@ -1,14 +1,18 @@
-// `npm run test:long http`: the HTTP gateway with Chromium, nginx, a REST v2 client and Schemathesis.
+// `npm run test:long http`: the HTTP gateway with Chromium, nginx, real senders and Schemathesis.
 import fs from 'node:fs'
 import path from 'node:path'
 import { exitWithUsage, parseOptions } from '../../../tools/script-options.ts'
 import { Cleanup } from '../../faults/durability/cleanup.ts'
 import { runCampaign } from '../../faults/durability/run-campaign.ts'
+import { eventSources } from './event-sources.ts'
 import { ledger } from './ledger.ts'
 import { liveExample } from './live-example.ts'
 import { openapi } from './openapi.ts'
 import { origins } from './origins.ts'
 import { restV2 } from './rest-v2.ts'
+import { cloudEvents } from './senders/cloud-events.ts'
+import { jsonKeys } from './senders/json-keys.ts'
+import { shippers } from './senders/shippers.ts'
 import { IS_INSTALLED, type Stage, type Tool } from './stage.ts'
 
 interface Part {
@@ -22,14 +26,18 @@ const PARTS: readonly Part[] = [
   { name: 'ledger', needs: ['Chromium', 'nginx'], run: ledger },
   { name: 'origins', needs: ['Chromium'], run: origins },
   { name: 'example', needs: ['Chromium'], run: liveExample },
+  { name: 'event-sources', needs: ['Chromium'], run: eventSources },
   { name: 'rest-v2', needs: ['python3'], run: restV2 },
+  { name: 'json-keys', needs: ['java', 'mvn'], run: jsonKeys },
+  { name: 'cloudevents', needs: [], run: cloudEvents },
+  { name: 'shippers', needs: [], run: shippers },
   { name: 'openapi', needs: ['python3'], run: openapi }
 ]
 
 const USAGE = `usage: npm run test:long http -- [options]
 
-Needs Chromium, nginx, Python 3 and PyPI, and skips a part without its tools. Installs the Python packages once, below
-node_modules/.cache.
+Needs Chromium, nginx, Python 3, Java, Maven, Go and the log shippers, and skips a part without its tools. Installs
+libraries once, below node_modules/.cache.
 
   --only A,B    the parts to run (default: all of ${PARTS.map(({ name }) => name).join(', ')})
   --faults N    rounds in which the ledger kills or stops brokers, and restarts them (default 20)

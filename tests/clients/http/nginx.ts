@@ -5,22 +5,17 @@ import { freePort, type TestCluster } from '@streambus/testkit'
 import { eventually } from '../../../tools/wait.ts'
 import type { Cleanup } from '../../faults/durability/cleanup.ts'
 import { Program } from '../../support/program.ts'
+import { findProgram } from './stage.ts'
 
 /** The response header with the addresses of the brokers that nginx has tried. The last one has responded. */
 export const UPSTREAM_HEADER = 'x-upstream'
-
-/** Debian installs nginx in /usr/sbin, which is only on the PATH of root. */
-export function findNginx(): string | null {
-  const folders = [...(process.env['PATH'] ?? '').split(path.delimiter), '/usr/sbin']
-  return folders.map(folder => path.join(folder, 'nginx')).find(file => fs.existsSync(file)) ?? null
-}
 
 /** Resolves with the URL of nginx, which accepts plain HTTP and connects to the brokers with TLS. */
 export async function startNginx(cluster: TestCluster, prefix: string, cleanup: Cleanup): Promise<string> {
   const address = `127.0.0.1:${await freePort()}`
   fs.mkdirSync(prefix)
   fs.writeFileSync(path.join(prefix, 'nginx.conf'), configOf(cluster, address))
-  const nginx = new Program([findNginx() as string, '-p', prefix, '-c', 'nginx.conf', '-e', 'stderr'], {
+  const nginx = new Program([findProgram('nginx') as string, '-p', prefix, '-c', 'nginx.conf', '-e', 'stderr'], {
     name: 'nginx',
     cleanup,
     env: {},

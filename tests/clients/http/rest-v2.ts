@@ -1,11 +1,10 @@
 // Produces with kafka-bridge-client, a Python client of REST v2, and reads the records back.
 import assert from 'node:assert/strict'
 import path from 'node:path'
-import { SpawnedBroker } from '@streambus/testkit'
 import { runOk } from '../compat/run.ts'
 import { readPages, type StoredRecord } from './gateway-client.ts'
 import { readLogs } from './kafka-log.ts'
-import { installFromPypi, logTo, type Stage } from './stage.ts'
+import { installFromPypi, type Stage, startBroker } from './stage.ts'
 
 const TOPIC = 'rest-v2'
 const MESSAGES = Array.from({ length: 30 }, (_, id) => ({
@@ -15,12 +14,7 @@ const MESSAGES = Array.from({ length: 30 }, (_, id) => ({
 
 export async function restV2(stage: Stage): Promise<void> {
   const bin = await installFromPypi('kafka-bridge-client', '0.7.1')
-  const broker = await SpawnedBroker.start({
-    topics: { [TOPIC]: { partitions: 3 } },
-    config: { 'http.listener': '127.0.0.1:0', 'auto.create.topics.enable': false },
-    onOutput: logTo(stage, 'broker')
-  })
-  stage.cleanup.add('broker', () => broker.stop())
+  const broker = await startBroker(stage, { [TOPIC]: { partitions: 3 } })
   const script = path.join(import.meta.dirname, 'rest_v2_producer.py')
   await runOk(path.join(bin, 'python'), [script, broker.httpUrl, TOPIC], { input: JSON.stringify(MESSAGES) })
 

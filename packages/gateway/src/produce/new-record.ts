@@ -6,7 +6,7 @@ import { RECORDS_MAX } from '../limits.ts'
 export interface Header {
   readonly key: string
   readonly value: Buffer | null
-  /** A webhook's sender signs each attempt anew, or numbers it. */
+  /** Each attempt of a webhook can have a new signature or number. */
   readonly mayDifferInRetry?: boolean
 }
 
