@@ -80,6 +80,11 @@ test('lines end as in a regular expression, and an error has the number of its l
   fc.assert(property, OPTIONS)
 })
 
+test('a JSON key that would take long to serialize is stored as it is', () => {
+  const source = `[${'1e2,'.repeat(20_000)}1]`
+  expect(parse(`{"records":[{"key":${source}}]}`, 'json')[0]?.key).toHaveLength(source.length)
+})
+
 test('of a repeated or escaped name, the last value is stored', () => {
   const body = '{"records":1,"rec\\u006frds":[{"value":1,"v\\u0061lue" : 2.50}]}'
   expect(parse(body, 'json').map(({ value }) => String(value))).toEqual(['2.50'])

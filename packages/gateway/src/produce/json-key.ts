@@ -2,6 +2,9 @@
 // Both parse the key and write it again with the defaults of Jackson 2.
 import { stringEnd } from './json-source.ts'
 
+/** A longer key is left as it is, because serializing it would block the event loop for up to seconds. */
+const SOURCE_LENGTH_MAX = 64 * 1024
+
 const SEPARATORS = /[\s,:]*/y
 const LITERAL = /[^\s,\]}]+/y
 /** Also matches an escaped backslash, so that a "u" after it is left alone. */
@@ -9,6 +12,7 @@ const ESCAPE_OR_SURROGATE = /\\\\|\\u([\da-f]{4})|([\ud800-\udfff])/g
 
 /** `source` must be valid JSON. */
 export function jacksonJson(source: string): string {
+  if (source.length > SOURCE_LENGTH_MAX) return source
   let at = 0
   const take = (pattern: RegExp): string => {
     pattern.lastIndex = at
