@@ -244,7 +244,11 @@ test('a secure broker requires TLS and a login', async () => {
 
 test('clients that do not read are disconnected once they hold too much memory', async () => {
   const topics = { t: { config: { 'max.message.bytes': 9_000_000 } } }
-  await using broker = await startBroker({ memory: true, config: { ...GATEWAY, 'output.bytes.max': 2_000_000 }, topics })
+  await using broker = await startBroker({
+    memory: true,
+    config: { ...GATEWAY, 'output.bytes.max': 2_000_000 },
+    topics
+  })
   const url = `${broker.httpUrl}/topics/t`
   await post(url, 'x'.repeat(8_000_000))
   await post(url, 'small')
