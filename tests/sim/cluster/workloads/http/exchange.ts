@@ -86,14 +86,14 @@ export class Exchange {
       )
   }
 
-  /** The text that has arrived since the last call, or null if no more will. */
+  /** The whole events or the whole body that have arrived since the last call, or null if no more will. */
   async read(): Promise<string | null> {
     await this.#cluster.sleep(this.#random.between(1, POLL_MS_MAX))
     if (this.#isClosed || this.#life?.isOver !== false) return null
     // A broker in a blocking fsync is ahead of the simulation's time, so its response has not left yet.
     if (this.#life.blockedMs > 0) return ''
-    const text = this.#unreadText
-    this.#unreadText = ''
+    const text = this.#isComplete ? this.#unreadText : (/^.*\n\n/s.exec(this.#unreadText)?.[0] ?? '')
+    this.#unreadText = this.#unreadText.slice(text.length)
     return text === '' && this.#isComplete ? null : text
   }
 
