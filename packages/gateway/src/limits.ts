@@ -6,6 +6,10 @@ const MIB = 1024 * 1024
 export const BODY_BYTES_MAX = 16 * MIB
 /** Such a batch has this many records of 50 bytes. */
 export const RECORDS_MAX = 200_000
+/** An encoder may end a frame at each flush. Each frame needs a new decoder. */
+export const ZSTD_FRAMES_MAX = 1000
+/** The size limit of one request's records, each of which repeats the key and the headers of the URL. */
+export const RECORDS_BYTES_MAX = 48 * MIB
 /** The port's time limit for a whole request. */
 export const UPLOAD_MS_MAX = 30_000
 export const IDEMPOTENCY_KEY_LENGTH_MAX = 256

@@ -27,6 +27,7 @@ export class Responder {
   /** Whether the body is in one of Confluent's formats, whose clients expect Confluent's responses. */
   readonly isV2: boolean
   #sender: Sender | null = null
+  #isBodyAllowed = false
   #sending: Promise<void> | null = null
 
   constructor(request: IncomingMessage, response: ServerResponse, output: Output) {
@@ -54,6 +55,7 @@ export class Responder {
   allowBody(): void {
     const { headers, httpVersion } = this.request
     if (headers.expect !== undefined && httpVersion === '1.1') this.response.writeContinue()
+    this.#isBodyAllowed = true
   }
 
   json(status: number, body: object, headers?: Readonly<Record<string, string>>): void {
@@ -62,11 +64,20 @@ export class Responder {
 
   send(status: number, json: string, headers?: Readonly<Record<string, string>>): void {
     if (json.length <= SMALL_RESPONSE_LENGTH) {
-      if (this.#writeHead(status, Buffer.byteLength(json), headers)) this.response.end(json)
+      if (this.#writeHead(status, Buffer.byteLength(json), headers)) this.#end(json)
       return
     }
     this.sender.add(json)
     this.sendCollected(status, headers)
+  }
+
+  /** Closing a connection while its body arrives would reset it, and most clients would miss the response. */
+  #end(json: string): void {
+    const { request, response } = this
+    const isBodyArriving = !request.complete && (this.#isBodyAllowed || request.headers.expect === undefined)
+    if (!isBodyArriving || response.shouldKeepAlive) return void response.end(json)
+    response.write(json)
+    request.once('end', () => response.end())
   }
 
   /** Sends what the sender has collected as the body. */
@@ -87,7 +98,7 @@ export class Responder {
       fields['Content-Length'] = String(bodyBytes)
     }
     response.writeHead(status, fields)
-    // Discard an unread body. Closing the connection instead would reset it, and most clients would miss the response.
+    // Discard an unread body.
     if (!request.complete) request.resume()
     return true
   }

@@ -7,7 +7,7 @@ import { STALL_MS_MAX } from './limits.ts'
 
 export const SLICE_BYTES_MAX = 64 * 1024
 /** A write of this size is not charged, as long as its connection has no other. */
-const SLICE_BYTES_MIN = 4 * 1024
+export const SLICE_BYTES_MIN = 4 * 1024
 /** A response may have at most the free memory divided by this in bytes of its own. */
 const FREE_MEMORY_DIVISOR = 64
 /** About 5 ms of socket writes. */
@@ -28,6 +28,8 @@ export class Output {
   readonly clock: Clock
   readonly memory: ResponseMemoryLimit
   readonly reporter: GatewayHost['reporter']
+  /** The readers that wait for memory, as the functions that wake them, longest waiting first. */
+  readonly waiters = new Set<() => void>()
   readonly #steps = new Set<() => void>()
   #isScheduled = false
 
@@ -41,6 +43,13 @@ export class Output {
   shareBytes(bytesMax: number): number {
     const freeBytes = this.memory.bytesMax / 2 - this.memory.usedBytes
     return Math.max(SLICE_BYTES_MIN, Math.min(bytesMax, Math.floor(freeBytes / FREE_MEMORY_DIVISOR)))
+  }
+
+  /** Offers released memory to the next waiting reader, before the one that has released it can take it again. */
+  released(): void {
+    if (this.waiters.size === 0 || this.memory.isExceeded) return
+    const [wake] = this.waiters
+    if (wake !== undefined && this.waiters.delete(wake)) wake()
   }
 
   /** Runs `step` soon, in turn with those of other responses. Thousands at once would delay writers and probes. */
@@ -134,6 +143,7 @@ export class Sender implements Evictable {
     this.#text = ''
     this.byteLength = this.#index = this.#position = 0
     this.#setOwnBytes(0)
+    this.#output.released()
     if (this.#onFlushed === null) return
     this.#unblock()
     this.#response.req.socket.off('close', this.discard)

@@ -1,6 +1,7 @@
 // The gateway within the broker's memory for requests and for responses.
 import { once } from 'node:events'
 import http from 'node:http'
+import net from 'node:net'
 import { gzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { fakeBroker } from './fake-broker.ts'
@@ -9,8 +10,8 @@ import { get, NDJSON, post, stream, valuesOf } from './http.ts'
 const KB = 1000
 
 /** Announces a body, and resolves with `continue` or the status that rejects it. */
-async function announce(url: string, bytes: number) {
-  const headers = { 'Content-Length': bytes, Expect: '100-continue' }
+async function announce(url: string, bytes: number, moreHeaders = {}) {
+  const headers = { 'Content-Length': bytes, Expect: '100-continue', ...moreHeaders }
   const request = http.request(url, { method: 'POST', agent: false, headers }).on('error', () => {})
   const status = new Promise(resolve => request.on('response', response => resolve(response.resume().statusCode)))
   const answer = await Promise.race([once(request, 'continue').then(() => 'continue'), status])
@@ -37,6 +38,43 @@ test('an upload that would time out gives its memory to the next request', async
   expect((await announce(url, 300 * KB)).answer).toBe('continue')
   steady.request.end(Buffer.alloc(270 * KB))
   expect(await Promise.all([silent.status, steady.status])).toEqual([429, 200])
+})
+
+test('a stalled body of unknown length gives its memory to the next request too', async () => {
+  const { url, clock, requests } = await fakeBroker({ requestBytes: 1000 * KB })
+  const upload = http.request(url, { method: 'POST', agent: false }).on('error', () => {})
+  upload.write(Buffer.alloc(750 * KB))
+  await expect.poll(() => requests.usedBytes).toBe(750 * KB)
+  clock.advance(3000)
+  expect((await post(url, 'v')).status).toBe(200)
+})
+
+test('an admitted body leaves a quarter of the memory to Kafka clients, and is charged as it is sent', async () => {
+  const { url, requests } = await fakeBroker({ requestBytes: 1000 * KB })
+  expect((await announce(url, 400 * KB, { 'Content-Encoding': 'gzip' })).answer).toBe('continue')
+  expect([(await announce(url, 400 * KB)).answer, requests.usedBytes]).toEqual([429, 400 * KB])
+})
+
+test('a rejected client that closes its connections can finish sending, and then reads the response', async () => {
+  const { url, requests } = await fakeBroker({ requestBytes: 1000 * KB })
+  requests.take(900 * KB)
+  const socket = net.connect(Number(new URL(url).port), '127.0.0.1')
+  socket.write(`POST /topics/t HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: ${8000 * KB}\r\n\r\n`)
+  await once(socket, 'readable')
+  expect(await new Promise(resolve => socket.write(Buffer.alloc(8000 * KB), resolve))).toBeFalsy()
+  expect(String(Buffer.concat(await socket.toArray()))).toMatch(/^HTTP.1.1 429/)
+})
+
+test('released memory goes to the reader that has waited longest', async () => {
+  const { url, append, responses } = await fakeBroker({ responseBytes: 500 * KB })
+  const live = await stream(url)
+  responses.take(600 * KB)
+  append('v')
+  await get(`${url}/partitions/0?from=1`)
+  expect(live.values()).toEqual([])
+  responses.release(600 * KB)
+  await get(`${url}/partitions/0?from=1`)
+  await live.until(1)
 })
 
 test('bodies that expand beyond the budget are all stored, one at a time', async () => {

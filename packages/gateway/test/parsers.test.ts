@@ -93,6 +93,7 @@ test('of a repeated or escaped name, the last value is stored', () => {
 test.for([
   [`{"records":[{"value":${'['.repeat(2000)}${']'.repeat(2000)}}]}`, 'levels'],
   [`{"records":[{"value":[${'0,'.repeat(400_000)}0]}]}`, 'max.message.bytes'],
+  [`{"records":[{"value":[${'{},'.repeat(40_000)}0]}]}`, 'max.message.bytes'],
   ['{"records":[{"value":"a}]}', 'not closed'],
   ['{"records":[{"value":1},,{"value":2}]}', 'not valid JSON'],
   ['{"records":[{"value":1]]}', 'records[0] is not valid JSON'],

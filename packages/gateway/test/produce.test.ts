@@ -263,7 +263,7 @@ describe('bodies', () => {
   test('are stored with all their zstd frames and gzip members', async () => {
     const { url, texts } = await newTopic('--partitions 1')
     const skippableFrame = Buffer.from('502a4d180400000000000000', 'hex')
-    const frames = [skippableFrame, zstdCompressSync('a'), skippableFrame, zstdCompressSync('b')]
+    const frames = [...Array(70).fill(skippableFrame), zstdCompressSync('a'), skippableFrame, zstdCompressSync('b')]
     await post(url, Buffer.concat(frames), { 'Content-Encoding': 'zstd' })
     await post(url, Buffer.concat([gzipSync('c'), gzipSync('d')]), { 'Content-Encoding': 'gzip' })
     expect(await texts()).toEqual(['ab', 'cd'])

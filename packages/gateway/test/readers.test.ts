@@ -28,6 +28,16 @@ test('a connection has one reader, however many reads it pipelines', async () =>
   await expect.poll(() => counts.readers).toBe(0)
 })
 
+test("an event's id follows its data, because some clients adopt it before the event is complete", async () => {
+  const { url, append } = await fakeBroker()
+  const events = await stream(url)
+  let text = ''
+  events.response.on('data', part => (text += part))
+  append('v')
+  await events.until(1)
+  expect(text).toMatch(/^data: .*"v".*\nid: id.all.1-1\n\n/m)
+})
+
 test('an idle stream gets a comment every 15 s, and its position after records of other keys', async () => {
   const { url, clock, counts, append } = await fakeBroker()
   const events = await stream(`${url}?key=mine`)

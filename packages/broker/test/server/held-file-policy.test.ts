@@ -14,7 +14,11 @@ function newPolicy(): { policy: HeldFilePolicy; clock: ManualClock; blockedMs: (
   /** How long one operation on a held file blocks. */
   const blockedMs = (): number => {
     let totalMs = 0
-    expect(() => retryWhileHeld(fail, policy.mayWait, ms => (totalMs += ms))).toThrow(HELD)
+    const sleep = (ms: number): void => {
+      totalMs += ms
+      clock.advance(ms)
+    }
+    expect(() => retryWhileHeld(fail, policy.mayWait, sleep)).toThrow(HELD)
     return totalMs
   }
   return { policy, clock, blockedMs }
@@ -33,6 +37,21 @@ test("it outlasts a scanner's hold on a new file, but does not block again and a
   expect([blockedAfterWriteMs(), blockedAfterWriteMs()]).toEqual([1_023, 15])
   clock.advance(10_000)
   expect([blockedMs(), blockedAfterWriteMs()]).toEqual([15, 1_023])
+})
+
+test('a scanner that holds every file for almost a second blocks it for at most half of the time', () => {
+  const { policy, clock } = newPolicy()
+  let totalMs = 0
+  for (let file = 0; file < 100; file++) {
+    policy.onWritten(HELD.path)
+    for (let waitedMs = 0; waitedMs < 900 && policy.mayWait(HELD, 100, waitedMs); waitedMs += 100) {
+      clock.advance(100)
+      totalMs += 100
+    }
+    clock.advance(100)
+  }
+  expect(totalMs).toBeGreaterThan(9_000)
+  expect(totalMs).toBeLessThan(12_000)
 })
 
 test('all operations of a startup or shutdown share its allowance', () => {

@@ -11,9 +11,9 @@ const LARGE_BODIES_SHARE = 0.5
 const GATEWAY_SHARE = 0.75
 const UPLOAD_GRACE_MS = 1000
 
-/** An admitted body that has not arrived yet. */
+/** A large body that has not arrived yet. */
 export interface Upload {
-  /** From 0 to 1. */
+  /** From 0 to 1. A body of unknown length is assumed to have the maximum. */
   readonly progress: number
   abort(error: HttpError): void
 }
@@ -35,12 +35,16 @@ export class Admission {
     return !isContended && usedBytes + addedBytes <= bytesMax * share
   }
 
-  /** Reserves memory for a body before it is read. Throws HttpError. */
-  admit(reservation: Reservation, bytes: number, upload: Upload): void {
-    if (!this.isBelow(LARGE_BODIES_SHARE)) this.#abortSlowUploads()
-    if (!this.isBelow(LARGE_BODIES_SHARE)) throw overloaded()
-    reservation.resize(bytes)
-    this.#uploads.set(reservation, { upload, startedMs: this.#clock.monotonicMs() })
+  /** Reserves memory for a large body before it is read. Throws HttpError. */
+  admit(reservation: Reservation, bytes: number): void {
+    if (!this.isBelow(LARGE_BODIES_SHARE)) this.abortSlowUploads(reservation)
+    if (!this.isBelow(LARGE_BODIES_SHARE) || !reservation.tryResize(bytes)) throw overloaded()
+  }
+
+  /** From now on, the upload must keep up the pace at which it ends in time. */
+  watch(reservation: Reservation, upload: Upload): void {
+    if (!this.#uploads.has(reservation))
+      this.#uploads.set(reservation, { upload, startedMs: this.#clock.monotonicMs() })
   }
 
   uploadEnded(reservation: Reservation): void {
@@ -48,10 +52,10 @@ export class Admission {
   }
 
   /** Otherwise a client could hold the memory by announcing a body. Only uploads that would time out are aborted. */
-  #abortSlowUploads(): void {
+  abortSlowUploads(claimant: Reservation): void {
     const nowMs = this.#clock.monotonicMs()
     for (const [reservation, { upload, startedMs }] of this.#uploads) {
-      if (upload.progress >= (nowMs - startedMs - UPLOAD_GRACE_MS) / UPLOAD_MS_MAX) continue
+      if (reservation === claimant || upload.progress >= (nowMs - startedMs - UPLOAD_GRACE_MS) / UPLOAD_MS_MAX) continue
       reservation.resize(0)
       upload.abort(
         new HttpError('too_many_requests', 'the body arrives too slowly, and other requests need its memory')
@@ -85,8 +89,16 @@ export class Reservation {
     return this.#bytes
   }
 
-  /** Whether it may have this size. The only request in memory may have any, or a small budget would never take it. */
-  fits(bytes: number): boolean {
+  /** Returns false if the size does not fit, even without the uploads that are too slow. */
+  tryResize(bytes: number): boolean {
+    if (!this.#fits(bytes)) this.admission.abortSlowUploads(this)
+    if (!this.#fits(bytes)) return false
+    this.resize(bytes)
+    return true
+  }
+
+  /** The only request in memory may have any size, or a small budget would never take it. */
+  #fits(bytes: number): boolean {
     const { admission } = this
     if (bytes <= this.#bytes || admission.budget.usedBytes === this.#bytes) return true
     return admission.isBelow(GATEWAY_SHARE, bytes - this.#bytes)

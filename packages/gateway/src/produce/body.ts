@@ -7,7 +7,7 @@ import {
 } from '@streambus/protocol/records'
 import type { IncomingMessage } from '../host.ts'
 import { HttpError, quoted } from '../http-error.ts'
-import { BODY_BYTES_MAX, RECORDS_MAX } from '../limits.ts'
+import { BODY_BYTES_MAX, RECORDS_MAX, ZSTD_FRAMES_MAX } from '../limits.ts'
 import type { Responder } from '../responder.ts'
 import { invalid } from '../routes.ts'
 import { overloaded, type Reservation, type Upload } from './admission.ts'
@@ -24,7 +24,7 @@ const CODECS: ReadonlyMap<string, StreamCodec> = new Map<string, StreamCodec>([
 
 /** A smaller body, or one of unknown length, is charged as it arrives. */
 const ADMITTED_BYTES_MIN = 64 * 1024
-/** A compressed body is charged for the size that logs typically expand to, which also limits how many wait. */
+/** Once a compressed body has arrived, it is charged for the size that logs expand to, which limits how many wait. */
 const ASSUMED_COMPRESSION_RATIO = 16
 /** Each piece in which a body arrives is an object. A sender may write every record separately. */
 const CHUNK_BYTES_MIN = 150
@@ -43,8 +43,7 @@ export function codecOf({ headers }: IncomingMessage): StreamCodec {
 export function receiveBody(responder: Responder, codec: StreamCodec, reservation: Reservation): Promise<Buffer> {
   const { request } = responder
   const length = Number(request.headers['content-length'] ?? 0)
-  const expectedBytes = (bytes: number): number =>
-    codec === 'none' ? bytes : Math.min(BODY_BYTES_MAX, bytes * ASSUMED_COMPRESSION_RATIO)
+  const { admission } = reservation
   return new Promise((resolve, reject) => {
     if (length > BODY_BYTES_MAX) throw tooLarge('the body')
     if (request.destroyed) throw closedEarly()
@@ -56,21 +55,23 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
       if (body === null) chunks.push(chunk)
       else chunk.copy(body, size)
       size += chunk.length
-      const bytes = Math.max(reservation.bytes, expectedBytes(size), chunks.length * CHUNK_BYTES_MIN)
+      const bytes = Math.max(reservation.bytes, size, chunks.length * CHUNK_BYTES_MIN)
       if (size > BODY_BYTES_MAX) upload.abort(tooLarge('the body'))
       else if (chunks.length > CHUNKS_MAX) upload.abort(tooLarge('with its many chunks, the body'))
-      else if (reservation.fits(bytes)) reservation.resize(bytes)
-      else upload.abort(overloaded())
-      upload.progress = size / length
+      else if (!reservation.tryResize(bytes)) upload.abort(overloaded())
+      else if (bytes >= ADMITTED_BYTES_MIN) admission.watch(reservation, upload)
+      upload.progress = size / (length || BODY_BYTES_MAX)
     }
     const onEnd = (): void => {
+      const expandedBytes = Math.min(BODY_BYTES_MAX, size * ASSUMED_COMPRESSION_RATIO)
+      if (codec !== 'none' && !reservation.tryResize(expandedBytes)) return upload.abort(overloaded())
       resolve(body ?? (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)))
       release()
     }
     const onClose = (): void => upload.abort(closedEarly())
     const release = (): void => {
       request.off('data', onData).off('end', onEnd).off('close', onClose)
-      reservation.admission.uploadEnded(reservation)
+      admission.uploadEnded(reservation)
     }
     const upload = {
       progress: 0,
@@ -79,8 +80,9 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
         release()
       }
     } satisfies Upload
-    if (expectedBytes(length) >= ADMITTED_BYTES_MIN) {
-      reservation.admission.admit(reservation, expectedBytes(length), upload)
+    if (length >= ADMITTED_BYTES_MIN) {
+      admission.admit(reservation, length)
+      admission.watch(reservation, upload)
       body = Buffer.allocUnsafe(length)
     }
     responder.allowBody()
@@ -92,7 +94,7 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
 export async function decompressed(bytes: Buffer, codec: StreamCodec): Promise<Buffer> {
   const chunks: Buffer[] = []
   try {
-    for await (const chunk of decompressStream(codec, bytes, BODY_BYTES_MAX)) chunks.push(chunk)
+    for await (const chunk of decompressStream(codec, bytes, BODY_BYTES_MAX, ZSTD_FRAMES_MAX)) chunks.push(chunk)
     return Buffer.concat(chunks)
   } catch (error) {
     if (error instanceof DecompressedTooLarge) throw tooLarge('the decompressed body')

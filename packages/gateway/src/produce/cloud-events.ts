@@ -27,7 +27,7 @@ export function eventMappingOf(request: IncomingMessage, type: string, batchByte
     return request.headers['ce-specversion'] === undefined ? null : binaryMapping(request)
   const parameters = /;.*/s.exec(request.headers['content-type'] ?? '')?.[0] ?? ''
   // The body has all attributes. Python's SDK would take a record with copies in ce_* headers for binary mode.
-  const headers = [{ key: 'content-type', value: Buffer.from(type + parameters, 'latin1') }]
+  const headers = [{ key: 'content-type', value: Buffer.from(type + parameters, 'latin1'), mayDifferInRetry: true }]
   const fieldsOf: EventMapping['fieldsOf'] = (value, where) => ({
     key: type === JSON_EVENT_TYPE ? partitionKeyOf(parsedJson(textOf(value), where, batchBytesMax), where) : null,
     value

@@ -70,6 +70,13 @@ export function* itemsOf(source: string): Generator<string> {
   if (last !== '' || start > 1) yield last
 }
 
+/** The length of a text, which need not be valid, without its strings. The time to parse it depends mostly on that. */
+export function lengthOutsideStrings(source: string): number {
+  let length = 0
+  for (let at = 0; at < source.length; length++) at = source.charCodeAt(at) === QUOTE ? stringEnd(source, at) : at + 1
+  return length
+}
+
 /** The index after the string that begins at `start`. */
 export function stringEnd(source: string, start: number): number {
   let at = start + 1

@@ -6,7 +6,7 @@ import { RECORDS_MAX } from '../limits.ts'
 export interface Header {
   readonly key: string
   readonly value: Buffer | null
-  /** Each attempt of a webhook can have a new signature or number. */
+  /** Such as a webhook's signature, or a header that an earlier release did not store. */
   readonly mayDifferInRetry?: boolean
 }
 

@@ -3,6 +3,7 @@
 import { HEADER_BYTES, partitionForKey, RecordBatchBuilder, type RecordInput } from '@streambus/protocol/records'
 import type { Topic } from '../host.ts'
 import { HttpError } from '../http-error.ts'
+import { RECORDS_BYTES_MAX } from '../limits.ts'
 import { IDEMPOTENCY_HEADERS_BYTES, type Mark, markOf, requestDigestOf, withMark } from './idempotency.ts'
 import { checkCount, invalidRecords, type NewRecord, type Records } from './new-record.ts'
 
@@ -13,8 +14,6 @@ const HEADER_OVERHEAD_BYTES = 10
 const RECORD_MEMORY_BYTES = 400
 const HEADER_MEMORY_BYTES = 50
 const PART_MEMORY_BYTES = 500
-/** The memory limit of one request's records, each of which repeats the key and the headers of the URL. */
-const MEMORY_BYTES_MAX = 48 * 1024 * 1024
 /** A retry must be split like its original, also by another release, so this must not change. */
 const BATCH_BYTES_MAX = 8 * 1024 * 1024
 /** The parts of a larger request do not share their batches with other requests. */
@@ -123,7 +122,7 @@ class Splitter implements SplitRequest {
     part.memoryBytes += memoryBytes
     this.bytes += bytes
     this.memoryBytes += memoryBytes
-    if (this.memoryBytes > MEMORY_BYTES_MAX)
+    if (this.bytes > RECORDS_BYTES_MAX)
       throw new HttpError('too_large', 'the records are too large with their keys and headers; send fewer per request')
   }
 

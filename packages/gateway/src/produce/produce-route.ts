@@ -13,6 +13,8 @@ import { type RecordResult, SLICE_MS, Writer } from './writer.ts'
 
 /** Such a body has too few records to need a turn of its own. */
 const SMALL_BODY_BYTES = 4096
+/** Each record repeats the key and the headers of the URL, so the product of both lengths must be small too. */
+const SMALL_LENGTH_PRODUCT = 1024 * 1024
 const V2_PERMANENT_ERROR = 50002
 const V2_RETRIABLE_ERROR = 50003
 const OTHER_RECORD_FAILED = 'not stored, because another record of the request has failed'
@@ -57,7 +59,8 @@ export class ProduceRoute {
     const isPlaced = request.partition !== null || request.query.text('key') !== null
     const hashed =
       idempotencyKey === null || isPlaced ? null : await this.#writer.hashedPartition(topic, idempotencyKey)
-    const isSmall = codec === 'none' && body.length <= SMALL_BODY_BYTES
+    const smallBytesMax = Math.min(SMALL_BODY_BYTES, SMALL_LENGTH_PRODUCT / (responder.request.url?.length ?? 1))
+    const isSmall = codec === 'none' && body.length <= smallBytesMax
     if (!isSmall) await reservation.takeTurn()
     if (codec !== 'none') body = await decompressed(body, codec)
     const startedMs = clock.monotonicMs()
@@ -66,7 +69,7 @@ export class ProduceRoute {
       const keylessPartition = (): number => this.#keylessPartition(topic, hashed)
       const steps = split(parse(body), { topic, body, idempotencyKey, keylessPartition, nowMs: clock.wallMs() })
       const records = await slicedResultOrSync(clock, steps, SLICE_MS)
-      if (reservation.fits(records.memoryBytes)) reservation.endTurn()
+      if (reservation.tryResize(records.memoryBytes)) reservation.endTurn()
       else if (isSmall) throw overloaded()
       // A request that does not fit keeps the turn until it is stored, so that only one exceeds the limit.
       reservation.resize(records.memoryBytes)

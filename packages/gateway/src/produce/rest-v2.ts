@@ -2,7 +2,7 @@
 import { IDEMPOTENCY_HEADER_PREFIX } from '@streambus/protocol'
 import { quoted } from '../http-error.ts'
 import { jacksonJson } from './json-key.ts'
-import { membersOf, outlineOf } from './json-source.ts'
+import { lengthOutsideStrings, membersOf, outlineOf } from './json-source.ts'
 import { type Header, invalidRecords, type NewRecord, type Records, recordTooLarge } from './new-record.ts'
 
 export type V2Format = 'json' | 'binary' | 'text'
@@ -14,7 +14,7 @@ const BASE64 = /^[\w+/-]*={0,2}$/
 
 /** The length limit of the body without its records' objects, which has little more than their separators. */
 const OUTLINE_LENGTH_MAX = 4 * 1024 * 1024
-/** Escapes make a record's source longer than its bytes. */
+/** Escapes make a record's strings longer than its bytes. */
 const SOURCE_LENGTH_FACTOR = 6
 
 export interface V2Options {
@@ -35,13 +35,18 @@ export function* v2Records(text: string, options: V2Options): Records {
     for (const [index, item] of items.entries()) {
       where = `records[${index}]`
       const source = Array.isArray(item) ? (sources[item[0] as number] as string) : 'null'
-      if (source.length > SOURCE_LENGTH_FACTOR * options.batchBytesMax) throw recordTooLarge(where)
+      if (isTooLarge(source, options.batchBytesMax)) throw recordTooLarge(where)
       yield recordOf(source, where, options)
     }
     if (sources.length > items.length) throw invalidRecords('the body repeats a field')
   } catch (error) {
     throw error instanceof SyntaxError ? invalidRecords(`${where} is not valid JSON: ${error.message}`) : error
   }
+}
+
+function isTooLarge(source: string, batchBytesMax: number): boolean {
+  if (source.length <= batchBytesMax) return false
+  return source.length > SOURCE_LENGTH_FACTOR * batchBytesMax || lengthOutsideStrings(source) > batchBytesMax
 }
 
 function recordOf(source: string, where: string, { format, partition: pathPartition }: V2Options): NewRecord {

@@ -4,6 +4,7 @@ import type { LogState, Outcome, Place, Topic } from '../host.ts'
 import { HttpError, positionGone, quoted } from '../http-error.ts'
 import { READ_PARTITIONS_MAX } from '../limits.ts'
 import { invalid } from '../routes.ts'
+import { SLICE_BYTES_MIN } from '../sender.ts'
 import type { Chunk, ChunkRecord } from './chunk.ts'
 import { checkNotDeleted, type Feed, type FeedListener, type Feeds } from './feed.ts'
 import { belongsTo, EARLIEST, formatPosition, parsePosition } from './position.ts'
@@ -176,7 +177,7 @@ export class Cursor implements FeedListener {
     try {
       const chunk = await track.feed.read(track)
       // The readers before this one in the feed's queue may have used up the memory.
-      if (!this.#feeds.memory.isExceeded) this.#takeFrom(track, chunk, accept)
+      if (!this.#feeds.memory.isExceeded || (chunk?.bytes ?? 0) <= SLICE_BYTES_MIN) this.#takeFrom(track, chunk, accept)
     } catch (error) {
       if (!(error instanceof HttpError) || !error.isRetriable) throw error
       track.problem = error

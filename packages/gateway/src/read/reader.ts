@@ -95,9 +95,13 @@ export class Reader {
    * quota what a Kafka consumer would have fetched.
    */
   take(accept: Accept): Promise<void> | null {
-    const { memory } = this.request.responder.output
+    const { memory, waiters } = this.request.responder.output
     if (memory.isExceeded) memory.evictBlocked(this.host.clock.monotonicMs())
-    if (memory.isExceeded) return this.wait(MEMORY_RETRY_MS)
+    if (memory.isExceeded) {
+      waiters.add(this.wake)
+      return this.wait(MEMORY_RETRY_MS)
+    }
+    waiters.delete(this.wake)
     const reading = this.cursor.take(accept)
     if (reading !== null) return reading.then(() => this.#chargeScan())
     this.#chargeScan()
@@ -124,6 +128,7 @@ export class Reader {
 
   close(): void {
     this.request.responder.request.socket.off('close', this.wake)
+    this.request.responder.output.waiters.delete(this.wake)
     this.cursor.close()
   }
 }

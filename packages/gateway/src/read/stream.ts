@@ -87,9 +87,10 @@ export class EventStream {
 
   readonly #accept = ({ json }: ChunkRecord): boolean => {
     this.#sentPosition = this.#reader.cursor.position
-    this.#sender.add(`id: ${this.#sentPosition}\ndata: `)
+    // The id is last, because some clients adopt it at once, and would skip an event in which the connection breaks.
+    this.#sender.add('data: ')
     this.#sender.add(json)
-    this.#sender.add('\n\n')
+    this.#sender.add(`\nid: ${this.#sentPosition}\n\n`)
     this.#recordCount++
     return this.#sender.hasRoom(SLICE_BYTES_MAX)
   }

@@ -6,7 +6,7 @@ import type { CodecName } from './codec.ts'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
 import { lz4Blocks } from './lz4.ts'
 import { snappyBlocks } from './snappy.ts'
-import { asCompressionError, ZSTD_FRAMES_MAX, zlib } from './zlib.ts'
+import { asCompressionError, ZSTD_FRAMES_MAX, zlib, zstdFrames } from './zlib.ts'
 
 const PART_BYTES = 256 * 1024
 
@@ -22,11 +22,13 @@ const SINGLE_STREAMS = { gzip: 'createGunzip', deflate: 'createInflate', br: 'cr
 export async function* decompressStream(
   codec: StreamCodec,
   bytes: Buffer,
-  bytesMax: number
+  bytesMax: number,
+  zstdFramesMax = ZSTD_FRAMES_MAX
 ): AsyncGenerator<Buffer, void> {
   if (codec === 'none') return yield bytes
   let bytesLeft = bytesMax
-  for await (const part of partsFrom(codec, bytes)) {
+  const parts = codec === 'zstd' ? zstdParts(zstdFrames(bytes, zstdFramesMax)) : partsFrom(codec, bytes)
+  for await (const part of parts) {
     reportGarbage(part.length)
     bytesLeft -= part.length
     if (bytesLeft < 0) throw new DecompressedTooLarge(codec, bytesMax)
@@ -34,10 +36,13 @@ export async function* decompressStream(
   }
 }
 
-function partsFrom(codec: Exclude<StreamCodec, 'none'>, bytes: Buffer): Iterable<Buffer> | AsyncIterable<Buffer> {
+function partsFrom(
+  codec: Exclude<StreamCodec, 'none' | 'zstd'>,
+  bytes: Buffer
+): Iterable<Buffer> | AsyncIterable<Buffer> {
   if (codec === 'lz4') return lz4Blocks(bytes)
   if (codec === 'snappy') return snappyBlocks(bytes)
-  return codec === 'zstd' ? zstdParts(bytes) : streamParts(codec, bytes)
+  return streamParts(codec, bytes)
 }
 
 async function* streamParts(codec: keyof typeof SINGLE_STREAMS, bytes: Buffer): AsyncGenerator<Buffer, void> {
@@ -47,15 +52,8 @@ async function* streamParts(codec: keyof typeof SINGLE_STREAMS, bytes: Buffer): 
     throw new CorruptCompressedData(codec, 'trailing bytes after the end of the stream')
 }
 
-/** Uses one stream per frame, because Node's decompressor stops after the first frame. */
-async function* zstdParts(bytes: Buffer): AsyncGenerator<Buffer, void> {
-  let position = 0
-  for (let frames = 0; position < bytes.length; frames++) {
-    if (frames === ZSTD_FRAMES_MAX) throw new CorruptCompressedData('zstd', `more than ${ZSTD_FRAMES_MAX} frames`)
-    const stream = zlib().createZstdDecompress({ chunkSize: PART_BYTES })
-    yield* partsOf('zstd', stream, bytes.subarray(position))
-    position += stream.bytesWritten
-  }
+async function* zstdParts(frames: Iterable<Buffer>): AsyncGenerator<Buffer, void> {
+  for (const frame of frames) yield* partsOf('zstd', zlib().createZstdDecompress({ chunkSize: PART_BYTES }), frame)
 }
 
 async function* partsOf(codec: StreamCodec, stream: Transform, bytes: Buffer): AsyncGenerator<Buffer, void> {

@@ -1,5 +1,4 @@
-// Estimates the decompressed size of gzip and zstd data from its framing. The estimates only size buffers, so invalid
-// data may give any result.
+// Reads sizes from the framing of gzip and zstd data. An expected size only sizes a buffer, so it may be wrong.
 
 const DEFLATE_RATIO_MAX = 1032
 
@@ -9,25 +8,43 @@ export function expectedGzipBytes(bytes: Buffer): number {
 }
 
 const ZSTD_MAGIC = 0xfd2fb528
+const SKIPPABLE_MAGIC = 0x184d2a50
+const SKIPPABLE_HEADER_BYTES = 8
+const CHECKSUM_FLAG = 0x04
+const CHECKSUM_BYTES = 4
 const ZSTD_BLOCK_BYTES_MAX = 128 * 1024
 const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 const COMPRESSED_BLOCK = 2
 
-/** An upper bound for the first frame (RFC 8878), from its block headers. Java clients declare no content size. */
-export function expectedZstdBytes(bytes: Buffer): number {
-  if (bytes.length < 5 || bytes.readUInt32LE(0) !== ZSTD_MAGIC) return 0
-  let position = frameHeaderBytes(bytes[4] as number)
-  let totalBytes = 0
-  for (let isLast = false; !isLast && position + BLOCK_HEADER_BYTES <= bytes.length; ) {
+export interface ZstdFrame {
+  /** Beyond the end of the data if the frame is truncated. */
+  readonly sizeBytes: number
+  /** An upper bound of its decompressed size. Java clients declare no content size. */
+  readonly expectedBytes: number
+}
+
+/** Reads the headers of the first frame and of its blocks (RFC 8878). Data that is no frame has the size 0. */
+export function firstZstdFrame(bytes: Buffer): ZstdFrame {
+  const truncated = { sizeBytes: Number.POSITIVE_INFINITY, expectedBytes: 0 }
+  if (bytes.length < SKIPPABLE_HEADER_BYTES) return truncated
+  const magic = bytes.readUInt32LE(0)
+  if (magic >>> 4 === SKIPPABLE_MAGIC >>> 4)
+    return { sizeBytes: SKIPPABLE_HEADER_BYTES + bytes.readUInt32LE(4), expectedBytes: 0 }
+  if (magic !== ZSTD_MAGIC) return { sizeBytes: 0, expectedBytes: 0 }
+  const descriptor = bytes[4] as number
+  let position = frameHeaderBytes(descriptor)
+  let expectedBytes = 0
+  for (let isLast = false; !isLast; ) {
+    if (position + BLOCK_HEADER_BYTES > bytes.length) return truncated
     const header = bytes.readUIntLE(position, BLOCK_HEADER_BYTES)
     const type = (header >>> 1) & 3
     const size = header >>> 3
     isLast = (header & 1) === 1
-    totalBytes += type === COMPRESSED_BLOCK ? ZSTD_BLOCK_BYTES_MAX : size
+    expectedBytes += type === COMPRESSED_BLOCK ? ZSTD_BLOCK_BYTES_MAX : size
     position += BLOCK_HEADER_BYTES + (type === RLE_BLOCK ? 1 : size)
   }
-  return totalBytes
+  return { sizeBytes: position + (descriptor & CHECKSUM_FLAG ? CHECKSUM_BYTES : 0), expectedBytes }
 }
 
 /** The magic number, the descriptor and the optional fields that the descriptor announces. */

@@ -1,7 +1,7 @@
 // Compresses and decompresses gzip and zstd through node:zlib.
 import type * as zlibModule from 'node:zlib'
 import { CorruptCompressedData, DecompressedTooLarge } from './compression-error.ts'
-import { expectedGzipBytes, expectedZstdBytes } from './expected-size.ts'
+import { expectedGzipBytes, firstZstdFrame } from './expected-size.ts'
 import { capacityFor } from './output-buffer.ts'
 
 type Zlib = typeof zlibModule
@@ -79,30 +79,36 @@ export function zstdCompress(bytes: Buffer): Buffer {
   return zlib().zstdCompressSync(bytes)
 }
 
+/**
+ * Splits zstd data into its frames, and throws CorruptCompressedData unless all are complete. Node stops after the
+ * first frame and ignores what follows, and Node 22 does not notice a truncated one.
+ */
+export function* zstdFrames(bytes: Buffer, framesMax = ZSTD_FRAMES_MAX): Generator<Buffer, void> {
+  for (let position = 0, count = 0; count === 0 || position < bytes.length; count++) {
+    if (count === framesMax) throw new CorruptCompressedData('zstd', `more than ${framesMax} frames`)
+    const { sizeBytes } = firstZstdFrame(bytes.subarray(position))
+    if (sizeBytes === 0) throw new CorruptCompressedData('zstd', 'bytes that are not a frame')
+    if (position + sizeBytes > bytes.length) throw new CorruptCompressedData('zstd', 'unexpected end of file')
+    yield bytes.subarray(position, (position += sizeBytes))
+  }
+}
+
 /** Decompresses one or more zstd frames (RFC 8878), and rejects trailing bytes. */
 export function zstdDecompress(bytes: Buffer, outputBytesMax: number): Buffer {
-  const frames: Buffer[] = []
+  const outputs: Buffer[] = []
   let outputBytes = 0
-  let position = 0
-  // Node stops after the first frame and ignores what follows, frames and garbage alike.
-  do {
-    if (frames.length === ZSTD_FRAMES_MAX)
-      throw new CorruptCompressedData('zstd', `more than ${ZSTD_FRAMES_MAX} frames`)
-    const { buffer, engine } =
-      position === 0
-        ? decompressFirstFrame(bytes, outputBytesMax)
-        : decompressFrame(bytes.subarray(position), outputBytesMax)
-    position += engine.bytesWritten
-    outputBytes += buffer.length
+  for (const frame of zstdFrames(bytes)) {
+    const output = (outputs.length === 0 ? decompressFirstFrame : decompressFrame)(frame, outputBytesMax)
+    outputBytes += output.length
     if (outputBytes > outputBytesMax) throw new DecompressedTooLarge('zstd', outputBytesMax)
-    frames.push(buffer)
-  } while (position < bytes.length)
-  return frames.length === 1 ? (frames[0] as Buffer) : Buffer.concat(frames, outputBytes)
+    outputs.push(output)
+  }
+  return outputs.length === 1 ? (outputs[0] as Buffer) : Buffer.concat(outputs, outputBytes)
 }
 
 /** The expected size is far too high if the producer has flushed after each record, so a high ratio is verified. */
-function decompressFirstFrame(bytes: Buffer, outputBytesMax: number): ZlibResult {
-  const expectedBytes = expectedZstdBytes(bytes)
+function decompressFirstFrame(bytes: Buffer, outputBytesMax: number): Buffer {
+  const { expectedBytes } = firstZstdFrame(bytes)
   if (expectedBytes > bytes.length * TRUSTED_RATIO_MAX && outputBytesMax > CHUNK_BYTES_MAX) {
     try {
       return decompressFrame(bytes, CHUNK_BYTES_MAX)
@@ -113,13 +119,12 @@ function decompressFirstFrame(bytes: Buffer, outputBytesMax: number): ZlibResult
   return decompressFrame(bytes, outputBytesMax, expectedBytes)
 }
 
-function decompressFrame(bytes: Buffer, outputBytesMax: number, expectedBytes = 0): ZlibResult {
+function decompressFrame(bytes: Buffer, outputBytesMax: number, expectedBytes = 0): Buffer {
   try {
     return zlib().zstdDecompressSync(bytes, {
       maxOutputLength: Math.max(outputBytesMax, 1),
-      chunkSize: outputChunkBytes(bytes.length, expectedBytes, outputBytesMax),
-      info: true
-    }) as unknown as ZlibResult
+      chunkSize: outputChunkBytes(bytes.length, expectedBytes, outputBytesMax)
+    })
   } catch (error) {
     throw asCompressionError('zstd', error, outputBytesMax)
   }

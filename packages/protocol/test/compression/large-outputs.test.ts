@@ -2,12 +2,15 @@ import { buffer } from 'node:stream/consumers'
 import { createZstdCompress } from 'node:zlib'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { expectedGzipBytes, expectedZstdBytes } from '../../src/compression/expected-size.ts'
+import { expectedGzipBytes, firstZstdFrame } from '../../src/compression/expected-size.ts'
 import { lz4Decompress } from '../../src/compression/lz4.ts'
 import { javascriptLz4 } from '../../src/compression/lz4-block.ts'
 import { nativeSnappy } from '../../src/compression/snappy.ts'
+import { zstdFrames } from '../../src/compression/zlib.ts'
 import { CorruptCompressedData, compress, DecompressedTooLarge, decompress } from '../../src/records/index.ts'
 import { anyInput, largeInput } from './inputs.ts'
+
+const expectedZstdBytes = (bytes: Buffer) => firstZstdFrame(bytes).expectedBytes
 
 const SIZE = 34_000_000
 const INPUT = (): Buffer => Buffer.alloc(SIZE, largeInput(1000))
@@ -70,4 +73,18 @@ test('zstd frames of many small blocks get no large buffer', async () => {
   const bytes = await frame
   expect(expectedZstdBytes(bytes)).toBeGreaterThan(8 * 1024 * 1024)
   expect(decompress('zstd', bytes, 2 ** 30).buffer.byteLength).toBeLessThan(1024 * 1024)
+})
+
+test('zstd data is complete only at the end of a frame, whatever Node reports', () => {
+  const { zstdCompressSync, constants } = process.getBuiltinModule('node:zlib')
+  const frames = [
+    Buffer.from('5a2a4d180100000007', 'hex'),
+    zstdCompressSync('a'.repeat(300_000), { params: { [constants.ZSTD_c_checksumFlag]: 1 } }),
+    zstdCompressSync('some text')
+  ]
+  const bytes = Buffer.concat(frames)
+  const ends = frames.map((_, index) => Buffer.concat(frames.slice(0, index + 1)).length)
+  expect([...zstdFrames(bytes)]).toEqual(frames)
+  for (let length = 0; length < bytes.length; length++)
+    if (!ends.includes(length)) expect(() => [...zstdFrames(bytes.subarray(0, length))]).toThrow('unexpected end')
 })

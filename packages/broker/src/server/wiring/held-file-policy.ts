@@ -14,6 +14,8 @@ const WAIT_MS_PER_SECOND_MAX = 50
  * would write its temporary file again and never succeed, and each compaction would take its replica offline.
  */
 const SCAN_MS_MAX = 1_000
+/** All these waits together take at most this share of the time, and at most SCAN_MS_MAX in a row. */
+const SCAN_SHARE = 0.5
 /** After a file has outlasted that wait, the short limits apply for this long. */
 const SCAN_WAIT_PAUSE_MS = 10_000
 
@@ -39,6 +41,8 @@ export class HeldFilePolicy {
   #secondStartMs = Number.NEGATIVE_INFINITY
   #waitedMsInSecond = 0
   #scanWaitFromMs = Number.NEGATIVE_INFINITY
+  /** When the waits for a scanner so far would be within their share of the time. */
+  #scansPaidMs = Number.NEGATIVE_INFINITY
   /** When each recently written file was created or closed, oldest first. */
   readonly #writtenMs = new Map<string, number>()
 
@@ -63,7 +67,7 @@ export class HeldFilePolicy {
 
   readonly mayWait: HeldFileWait = (error, delayMs, waitedMs) => {
     if (waitedMs + delayMs <= OPERATION_WAIT_MS_MAX && this.#spendInSecond(delayMs)) return true
-    if (this.#mayBeScanned(error, waitedMs)) return true
+    if (this.#mayBeScanned(error, waitedMs) && this.#spendOnScan(delayMs)) return true
     this.#options.onDelayed(error)
     if (delayMs > this.#allowanceMs) return false
     this.#allowanceMs -= delayMs
@@ -77,6 +81,13 @@ export class HeldFilePolicy {
     if (code !== 'EBUSY' || !isNew || nowMs < this.#scanWaitFromMs) return false
     if (waitedMs >= SCAN_MS_MAX) this.#scanWaitFromMs = nowMs + SCAN_WAIT_PAUSE_MS
     return waitedMs < SCAN_MS_MAX
+  }
+
+  #spendOnScan(delayMs: number): boolean {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (this.#scansPaidMs - nowMs > SCAN_MS_MAX) return false
+    this.#scansPaidMs = Math.max(this.#scansPaidMs, nowMs) + delayMs / SCAN_SHARE
+    return true
   }
 
   #spendInSecond(delayMs: number): boolean {
