@@ -12,6 +12,7 @@ export const SLICE_BYTES_MIN = 4 * 1024
 const FREE_MEMORY_DIVISOR = 64
 /** About 5 ms of socket writes. */
 const STEPS_PER_TURN = 256
+const WOKEN_WAITERS_MAX = 64
 
 /** Bytes that many responses may send. They are in memory once, and are charged once. */
 export class SharedBytes {
@@ -45,11 +46,15 @@ export class Output {
     return Math.max(SLICE_BYTES_MIN, Math.min(bytesMax, Math.floor(freeBytes / FREE_MEMORY_DIVISOR)))
   }
 
-  /** Offers released memory to the next waiting reader, before the one that has released it can take it again. */
-  released(): void {
+  /** Whether a reader must queue for memory. Otherwise the one that has just released some would take it again. */
+  get isContended(): boolean {
+    return this.memory.isExceeded || this.waiters.size > 0
+  }
+
+  /** Call when memory is released, or a reader has left the queue. */
+  wakeWaiters(): void {
     if (this.waiters.size === 0 || this.memory.isExceeded) return
-    const [wake] = this.waiters
-    if (wake !== undefined && this.waiters.delete(wake)) wake()
+    for (const wake of this.waiters.values().take(WOKEN_WAITERS_MAX)) wake()
   }
 
   /** Runs `step` soon, in turn with those of other responses. Thousands at once would delay writers and probes. */
@@ -143,7 +148,7 @@ export class Sender implements Evictable {
     this.#text = ''
     this.byteLength = this.#index = this.#position = 0
     this.#setOwnBytes(0)
-    this.#output.released()
+    this.#output.wakeWaiters()
     if (this.#onFlushed === null) return
     this.#unblock()
     this.#response.req.socket.off('close', this.discard)

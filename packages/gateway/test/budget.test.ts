@@ -66,15 +66,17 @@ test('a rejected client that closes its connections can finish sending, and then
 })
 
 test('released memory goes to the reader that has waited longest', async () => {
-  const { url, append, responses } = await fakeBroker({ responseBytes: 500 * KB })
-  const live = await stream(url)
-  responses.take(600 * KB)
+  const { url, clock, append, counts, responses } = await fakeBroker({ responseBytes: 500 * KB })
   append('v')
-  await get(`${url}/partitions/0?from=1`)
-  expect(live.values()).toEqual([])
+  responses.take(600 * KB)
+  const first = get(url)
+  await expect.poll(() => counts.readers).toBe(1)
   responses.release(600 * KB)
-  await get(`${url}/partitions/0?from=1`)
-  await live.until(1)
+  const second = get(url)
+  await expect.poll(() => counts.readers).toBe(2)
+  expect(counts.reads).toBe(0)
+  clock.advance(500)
+  expect((await Promise.all([first, second])).map(valuesOf)).toEqual([['v'], ['v']])
 })
 
 test('bodies that expand beyond the budget are all stored, one at a time', async () => {
@@ -131,7 +133,6 @@ test('above the limit, a reader waits until a client that does not read is disco
   await expect.poll(() => counts.readers).toBe(2)
   await expect.poll(() => (clock.advance(1000), counts.disconnected), { interval: 20 }).toBe(1)
   expect(clock.monotonicMs()).toBeLessThan(30_000)
-  clock.advance(100)
   expect(valuesOf(await page)).toEqual(['small'])
   expect(responses.usedBytes).toBe(0)
 })

@@ -16,7 +16,7 @@ export interface PageOptions {
 export async function sendPage(reader: Reader, { limit, waitMs }: PageOptions): Promise<void> {
   const { cursor, request, host } = reader
   const startedMs = host.clock.monotonicMs()
-  const { sender } = request.responder
+  const { sender, output } = request.responder
   let recordCount = 0
   const hasRoom = (): boolean => recordCount < limit && sender.hasRoom(PAGE_BYTES_MAX)
   const accept = ({ json }: ChunkRecord): boolean => {
@@ -31,6 +31,8 @@ export async function sendPage(reader: Reader, { limit, waitMs }: PageOptions): 
       const elapsedMs = host.clock.monotonicMs() - startedMs
       const remainingMs = recordCount === 0 ? waitMs - elapsedMs : 0
       if (remainingMs > 0) reader.checkIfDue()
+      // A page must not wait for memory while it holds some.
+      if (recordCount > 0 && output.isContended) break
       if (cursor.isDue && (elapsedMs < SCAN_MS_MAX || remainingMs > 0)) await reader.take(accept)
       else if (remainingMs > 0) await reader.wait(remainingMs)
       else break

@@ -4,8 +4,10 @@ import { HttpError } from '../http-error.ts'
 import { forbidden, type TopicRequest } from '../topic-request.ts'
 import type { Accept, Cursor } from './cursor.ts'
 
-/** How often a reader checks whether the memory for responses has room again. */
-const MEMORY_RETRY_MS = 100
+/** How often a reader that waits for memory looks for a client to disconnect. */
+const MEMORY_RETRY_MS = 500
+/** After this wait, a page ends, and a stream sends its keep-alive comment before it queues again. */
+const MEMORY_WAIT_MS_MAX = 15_000
 
 export class Reader {
   readonly host: GatewayHost
@@ -35,7 +37,7 @@ export class Reader {
 
   /** Whether `take` has records without a wait. */
   get canTakeNow(): boolean {
-    return this.cursor.isCached && !this.request.responder.output.memory.isExceeded
+    return this.cursor.isCached && !this.request.responder.output.isContended
   }
 
   /** Called every second. */
@@ -90,18 +92,31 @@ export class Reader {
     return this.#throttledUntilMs === 0 ? 0 : this.#throttledUntilMs - this.host.clock.monotonicMs()
   }
 
-  /**
-   * Like `Cursor.take`, but only waits while unsent responses exceed their memory limit. A search for a key costs the
-   * quota what a Kafka consumer would have fetched.
-   */
+  /** Like `Cursor.take`, but may first wait for memory, and takes nothing if that lasts too long. */
   take(accept: Accept): Promise<void> | null {
-    const { memory, waiters } = this.request.responder.output
-    if (memory.isExceeded) memory.evictBlocked(this.host.clock.monotonicMs())
-    if (memory.isExceeded) {
-      waiters.add(this.wake)
-      return this.wait(MEMORY_RETRY_MS)
+    return this.request.responder.output.isContended ? this.#takeInTurn(accept) : this.#takeNow(accept)
+  }
+
+  async #takeInTurn(accept: Accept): Promise<void> {
+    const { output } = this.request.responder
+    const { memory, waiters, clock } = output
+    const deadlineMs = clock.monotonicMs() + MEMORY_WAIT_MS_MAX
+    waiters.add(this.wake)
+    try {
+      while (!this.isDone && clock.monotonicMs() < deadlineMs) {
+        memory.evictBlocked(clock.monotonicMs())
+        const [first] = waiters
+        if (first === this.wake && !memory.isExceeded) return this.#takeNow(accept) ?? undefined
+        await this.wait(MEMORY_RETRY_MS)
+      }
+    } finally {
+      waiters.delete(this.wake)
+      output.wakeWaiters()
     }
-    waiters.delete(this.wake)
+  }
+
+  /** A search for a key costs the quota what a Kafka consumer would have fetched. */
+  #takeNow(accept: Accept): Promise<void> | null {
     const reading = this.cursor.take(accept)
     if (reading !== null) return reading.then(() => this.#chargeScan())
     this.#chargeScan()
@@ -128,7 +143,6 @@ export class Reader {
 
   close(): void {
     this.request.responder.request.socket.off('close', this.wake)
-    this.request.responder.output.waiters.delete(this.wake)
     this.cursor.close()
   }
 }
