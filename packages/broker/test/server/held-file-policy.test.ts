@@ -39,19 +39,15 @@ test("it outlasts a scanner's hold on a new file, but does not block again and a
   expect([blockedMs(), blockedAfterWriteMs()]).toEqual([15, 1_023])
 })
 
-test('a scanner that holds every file for almost a second blocks it for at most half of the time', () => {
+test('a scanner that holds every file for almost a second soon gets only short waits', () => {
   const { policy, clock } = newPolicy()
-  let totalMs = 0
-  for (let file = 0; file < 100; file++) {
+  const waitsMs = Array.from({ length: 10 }, () => {
     policy.onWritten(HELD.path)
-    for (let waitedMs = 0; waitedMs < 900 && policy.mayWait(HELD, 100, waitedMs); waitedMs += 100) {
-      clock.advance(100)
-      totalMs += 100
-    }
-    clock.advance(100)
-  }
-  expect(totalMs).toBeGreaterThan(9_000)
-  expect(totalMs).toBeLessThan(12_000)
+    let waitedMs = 0
+    for (; waitedMs < 900 && policy.mayWait(HELD, 100, waitedMs); waitedMs += 100) clock.advance(100)
+    return waitedMs
+  })
+  expect([waitsMs[0], Math.max(...waitsMs.slice(2))]).toEqual([900, 200])
 })
 
 test('all operations of a startup or shutdown share its allowance', () => {

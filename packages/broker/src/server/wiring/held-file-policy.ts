@@ -14,7 +14,8 @@ const WAIT_MS_PER_SECOND_MAX = 50
  * would write its temporary file again and never succeed, and each compaction would take its replica offline.
  */
 const SCAN_MS_MAX = 1_000
-/** All these waits together take at most this share of the time, and at most SCAN_MS_MAX in a row. */
+/** Beyond this time per file, all these waits take at most a share of the time, and SCAN_MS_MAX in a row. */
+const USUAL_SCAN_MS = 100
 const SCAN_SHARE = 0.5
 /** After a file has outlasted that wait, the short limits apply for this long. */
 const SCAN_WAIT_PAUSE_MS = 10_000
@@ -67,7 +68,7 @@ export class HeldFilePolicy {
 
   readonly mayWait: HeldFileWait = (error, delayMs, waitedMs) => {
     if (waitedMs + delayMs <= OPERATION_WAIT_MS_MAX && this.#spendInSecond(delayMs)) return true
-    if (this.#mayBeScanned(error, waitedMs) && this.#spendOnScan(delayMs)) return true
+    if (this.#mayBeScanned(error, waitedMs) && (waitedMs < USUAL_SCAN_MS || this.#spendOnScan(delayMs))) return true
     this.#options.onDelayed(error)
     if (delayMs > this.#allowanceMs) return false
     this.#allowanceMs -= delayMs
