@@ -20,7 +20,7 @@ readers, so the time includes its own reads.
 POSTs: each keep-alive connection sends one record per request, and waits for the response. The passes alternate
 between the servers, and each verifies the number of stored records.
 
-Overload, with --overload instead of the above: while the readers get a record every second, one to three senders of
+Overload, with --overload instead of the above: while the readers get a record every second, two to eight senders of
 JSON lines find the best rate. Then twice that rate is offered, and then again while all readers get one large record.
 
   --overload BYTES  the size of a batch, such as 10000000

@@ -14,7 +14,8 @@ import type { GatewayServer } from './servers.ts'
 const LOGS = 'logs'
 const KAFKA_TOPIC = 'kafka'
 const LINE_BYTES = 400
-const BEST_RATE_SENDERS = [1, 2, 3]
+const BEST_RATE_SENDERS = [2, 4, 8]
+const RETRY_MS = 500
 const PROBE_MS = 200
 const LIVE_RECORD_MS = 1000
 const LARGE_RECORD_BYTES = 900_000
@@ -108,7 +109,7 @@ class Senders {
     return this.#phase((post, isOver) =>
       Promise.all(
         Array.from({ length: senderCount }, async () => {
-          while (!isOver()) await post()
+          while (!isOver()) if (!(await post())) await sleep(RETRY_MS)
         })
       )
     )
@@ -118,7 +119,7 @@ class Senders {
   openLoop(perSecond: number): Promise<number> {
     this.rejectionsMs.length = 0
     return this.#phase(async (post, isOver) => {
-      const posts: Promise<void>[] = []
+      const posts: Promise<boolean>[] = []
       for (const startMs = performance.now(); !isOver(); ) {
         posts.push(post())
         await sleep(Math.max(0, startMs + (posts.length * 1000) / perSecond - performance.now()))
@@ -127,15 +128,16 @@ class Senders {
     })
   }
 
-  async #phase(send: (post: () => Promise<void>, isOver: () => boolean) => Promise<unknown>): Promise<number> {
+  async #phase(send: (post: () => Promise<boolean>, isOver: () => boolean) => Promise<unknown>): Promise<number> {
     const startMs = performance.now()
     let storedCount = 0
-    const post = async (): Promise<void> => {
+    const post = async (): Promise<boolean> => {
       const sentMs = performance.now()
       const status = await this.#post()
       if (status === 200) storedCount++
       else if (status === 429) this.rejectionsMs.push(performance.now() - sentMs)
       else throw new Error(`a batch has got status ${status}`)
+      return status === 200
     }
     await send(post, () => performance.now() - startMs > this.#phaseMs)
     return (storedCount * 1000) / (performance.now() - startMs)

@@ -25,7 +25,7 @@ export {
 } from './disk.ts'
 export { durationAmbiguity, durationOf } from './duration-text.ts'
 export { directoryFsync, type Fsync, type FsyncWork, fileFsync, fsyncOf, runBlocking } from './fsync-work.ts'
-export { reportGarbage } from './garbage.ts'
+export { freeBuffer, reportGarbage } from './garbage.ts'
 export {
   discardFile,
   retryWhileHeld,

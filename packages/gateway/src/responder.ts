@@ -1,4 +1,5 @@
 // Writes the response of one request: a JSON document, an event stream or an error.
+import { freeBuffer } from '@streambus/base'
 import type { IncomingMessage, ServerResponse } from './host.ts'
 import type { HttpError } from './http-error.ts'
 import { type Output, Sender } from './sender.ts'
@@ -99,7 +100,7 @@ export class Responder {
     }
     response.writeHead(status, fields)
     // Discard an unread body.
-    if (!request.complete) request.resume()
+    if (!request.complete) request.on('data', freeBuffer).resume()
     return true
   }
 

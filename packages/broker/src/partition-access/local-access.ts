@@ -1,5 +1,5 @@
 // The PartitionReader and PartitionWriter for the partitions that this broker leads.
-import { DiskError } from '@streambus/base'
+import { DiskError, freeBuffer } from '@streambus/base'
 import { errorByCode } from '@streambus/protocol'
 import { isTransactional, readProducerId, walkBatches } from '@streambus/protocol/records'
 import { isUnreadable } from '@streambus/storage-log'
@@ -258,8 +258,10 @@ export class LocalWriter implements PartitionWriter {
 
   async append({ topic, partition, batch }: AppendRequest): Promise<number> {
     // An append modifies the batch header in place, and a retry needs the original.
-    const producing = this.#options.produce(topic, partition, Buffer.from(batch), APPEND_COMMIT_WAIT_MS)
-    return (await successOf(producing)).baseOffset
+    const copy = Buffer.from(batch)
+    const { baseOffset } = await successOf(this.#options.produce(topic, partition, copy, APPEND_COMMIT_WAIT_MS))
+    freeBuffer(copy)
+    return baseOffset
   }
 
   async appendOnce(request: AppendRequest): Promise<AppendedOnce> {

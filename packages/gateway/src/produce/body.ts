@@ -1,4 +1,6 @@
 // Receives and decompresses a request body.
+
+import { freeBuffer } from '@streambus/base'
 import {
   CorruptCompressedData,
   DecompressedTooLarge,
@@ -55,6 +57,7 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
       if (body === null) chunks.push(chunk)
       else chunk.copy(body, size)
       size += chunk.length
+      if (body !== null) freeBuffer(chunk)
       const bytes = Math.max(reservation.bytes, size, chunks.length * CHUNK_BYTES_MIN)
       if (size > BODY_BYTES_MAX) upload.abort(tooLarge('the body'))
       else if (chunks.length > CHUNKS_MAX) upload.abort(tooLarge('with its many chunks, the body'))
@@ -65,7 +68,7 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
     const onEnd = (): void => {
       const expandedBytes = Math.min(BODY_BYTES_MAX, size * ASSUMED_COMPRESSION_RATIO)
       if (codec !== 'none' && !reservation.tryResize(expandedBytes)) return upload.abort(overloaded())
-      resolve(body ?? (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)))
+      resolve(body ?? joined(chunks))
       release()
     }
     const onClose = (): void => upload.abort(closedEarly())
@@ -76,6 +79,7 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
     const upload = {
       progress: 0,
       abort(error: HttpError): void {
+        for (const bytes of body === null ? chunks : [body]) freeBuffer(bytes)
         reject(error)
         release()
       }
@@ -90,17 +94,25 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
   })
 }
 
-/** Rejects with HttpError. */
+/** Frees `bytes`. Rejects with HttpError. */
 export async function decompressed(bytes: Buffer, codec: StreamCodec): Promise<Buffer> {
   const chunks: Buffer[] = []
   try {
     for await (const chunk of decompressStream(codec, bytes, BODY_BYTES_MAX, ZSTD_FRAMES_MAX)) chunks.push(chunk)
-    return Buffer.concat(chunks)
+    freeBuffer(bytes)
+    return joined(chunks)
   } catch (error) {
     if (error instanceof DecompressedTooLarge) throw tooLarge('the decompressed body')
     if (!(error instanceof CorruptCompressedData)) throw error
     throw invalid(`the body does not match its Content-Encoding: ${error.message}`)
   }
+}
+
+function joined(chunks: readonly Buffer[]): Buffer {
+  if (chunks.length === 1) return chunks[0] as Buffer
+  const bytes = Buffer.concat(chunks)
+  chunks.forEach(freeBuffer)
+  return bytes
 }
 
 function closedEarly(): HttpError {

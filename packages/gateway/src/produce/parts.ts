@@ -42,6 +42,8 @@ export interface SplitRequest {
   /** An upper bound of the size of all records. */
   readonly bytes: number
   readonly memoryBytes: number
+  /** Whether a part still has its records, which may be views of the body. */
+  readonly refersToBody: boolean
 }
 
 export interface SplitOptions {
@@ -83,8 +85,8 @@ export function* split(records: Records, options: SplitOptions): Generator<void,
     splitter.close(partition)
     if (stepCount > 1) yield
   }
-  const { parts, partitions, bytes, memoryBytes } = splitter
-  return { parts, partitions, bytes, memoryBytes }
+  const { parts, partitions, bytes, memoryBytes, refersToBody } = splitter
+  return { parts, partitions, bytes, memoryBytes, refersToBody }
 }
 
 class Splitter implements SplitRequest {
@@ -92,6 +94,7 @@ class Splitter implements SplitRequest {
   readonly partitions: number[] = []
   bytes = 0
   memoryBytes = 0
+  refersToBody = false
   readonly #options: SplitOptions
   readonly #batchBytesMax: number
   readonly #openParts = new Map<number, OpenPart>()
@@ -159,6 +162,7 @@ class Splitter implements SplitRequest {
     if (mark !== null) records[0] = withMark(records[0] as RecordInput, mark)
     const batch = batchOf([openPart])
     const isSharing = this.bytes <= SHARING_BYTES_MAX
+    this.refersToBody ||= isSharing
     this.memoryBytes += PART_MEMORY_BYTES + batch.length - (isSharing ? 0 : openPart.memoryBytes)
     const [recordCount, batchBytesMax] = [records.length, this.#batchBytesMax]
     parts.push({ partition, recordCount, batch, records: isSharing ? records : null, bytes, batchBytesMax, mark })

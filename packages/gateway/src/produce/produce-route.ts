@@ -1,4 +1,6 @@
 // Handles a POST of records. The status is 200 only if every record is committed.
+
+import { freeBuffer } from '@streambus/base'
 import type { MemoryBudget } from '@streambus/base/budget'
 import { slicedResultOrSync } from '@streambus/base/scheduling'
 import type { GatewayHost, Topic } from '../host.ts'
@@ -74,6 +76,7 @@ export class ProduceRoute {
       // A request that does not fit keeps the turn until it is stored, so that only one exceeds the limit.
       reservation.resize(records.memoryBytes)
       bytes = records.bytes
+      if (!records.refersToBody) freeBuffer(body)
       return records
     } finally {
       call.charge(bytes, clock.monotonicMs() - startedMs)

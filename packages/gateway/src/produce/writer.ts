@@ -1,4 +1,6 @@
 // Stores the parts of one request, and reports the result of each record.
+
+import { freeBuffer } from '@streambus/base'
 import { afterTurn, timeSlicer } from '@streambus/base/scheduling'
 import { partitionForKey } from '@streambus/protocol/records'
 import type { Call, GatewayHost, Topic } from '../host.ts'
@@ -89,6 +91,7 @@ export class Writer {
       if (outcome.isDuplicate) continue
       call.stored(part.partition, part.batch, outcome.baseOffset)
       this.#host.reporter.transferred('in', part.recordCount)
+      freeBuffer(part.batch)
     }
   }
 

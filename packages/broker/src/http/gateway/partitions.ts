@@ -79,8 +79,9 @@ export class ClusterPartitions implements Partitions {
     const { schemaRules } = settings
     try {
       const context = { apiVersion: produceApi.accepted.max, nowMs: clock.wallMs(), inlineBytesMax: batch.length }
-      // Validate a copy, because validation may stamp the append time into the batch.
-      validateBatch(Buffer.from(batch), 0, batch.length, batchRulesOf(settings, context))
+      const rules = batchRulesOf(settings, context)
+      // Validation would stamp the append time into the caller's batch.
+      validateBatch(rules.timestampType === 'LogAppendTime' ? Buffer.from(batch) : batch, 0, batch.length, rules)
       if (schemaRules !== null && !schemas.checkNow(name, schemaRules, batch))
         await schemas.checkLater(name, schemaRules, batch)
       return null
