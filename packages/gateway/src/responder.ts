@@ -68,6 +68,7 @@ export class Responder {
       if (this.#writeHead(status, Buffer.byteLength(json), headers)) this.#end(json)
       return
     }
+    this.sender.takesTurns = false
     this.sender.add(json)
     this.sendCollected(status, headers)
   }

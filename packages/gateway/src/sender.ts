@@ -94,6 +94,8 @@ export class Sender implements Evictable {
   #index = 0
   #position = 0
   #hasWritten = false
+  /** A response to a write is one slice. In turn with thousands of readers, it would hold its memory for too long. */
+  takesTurns = true
   #onFlushed: (() => void) | null = null
   #stallTimer: Timer | null = null
 
@@ -166,7 +168,7 @@ export class Sender implements Evictable {
     const [output, response] = [this.#output, this.#response]
     const { socket } = response.req
     if (this.#onFlushed === null || socket.destroyed || this.#pieces.length === 0) return this.discard()
-    const sliceBytes = output.shareBytes(SLICE_BYTES_MAX)
+    const sliceBytes = this.takesTurns ? output.shareBytes(SLICE_BYTES_MAX) : this.byteLength
     socket.cork()
     for (let room = sliceBytes; room > 0; ) {
       const { bytes } = this.#pieces[this.#index] as SharedBytes
