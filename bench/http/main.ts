@@ -21,7 +21,7 @@ POSTs: each keep-alive connection sends one record per request, and waits for th
 between the servers, and each verifies the number of stored records.
 
 Overload, with --overload instead of the above: while the readers get a record every second, two to eight senders of
-JSON lines find the best rate. Then twice that rate is offered, and then again while all readers get one large record.
+JSON lines find the best rate. That rate and twice that rate then alternate. At last, all readers get one large record.
 
   --overload BYTES  the size of a batch, such as 10000000
   --launcher WORDS  starts its broker, such as "systemd-run --scope --quiet -p MemoryMax=512M"
@@ -31,7 +31,7 @@ JSON lines find the best rate. Then twice that rate is offered, and then again w
   --connections N   connections that send POSTs, default ${FULL.connections}
   --repeats N       passes of ${FULL.passMs / 1000} s per kind of POST, after a warm-up, default ${FULL.repeats}`
 
-const OVERLOAD_PHASE_MS = 20_000
+const OVERLOAD_PHASE_MS = 6000
 
 interface Options extends Load {
   readonly batchBytes: number | null

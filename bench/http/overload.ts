@@ -15,6 +15,7 @@ const LOGS = 'logs'
 const KAFKA_TOPIC = 'kafka'
 const LINE_BYTES = 400
 const BEST_RATE_SENDERS = [2, 4, 8]
+const ROUNDS = 6
 const RETRY_MS = 500
 const PROBE_MS = 200
 const LIVE_RECORD_MS = 1000
@@ -34,19 +35,19 @@ export async function measureOverload({ broker, port }: GatewayServer, load: Ove
   using readers = new Readers(port)
   await readers.add(load.readers)
   const senders = new Senders(port, load)
-  const observed = (work: Promise<number>) => observe(broker, readers, work)
-  let best = 0
-  for (const count of BEST_RATE_SENDERS) best = Math.max(best, (await observed(senders.closedLoop(count))).rate)
-  const { rate, latencies } = await observed(senders.openLoop(2 * best))
-  const rejections = senders.rejectionsMs.splice(0)
-  const [largeDeliveriesMs] = await Promise.all([readers.deliverRecord(LARGE_RECORD_BYTES), senders.openLoop(2 * best)])
+  const { result, latencies } = await observe(broker, readers, compareRates(senders))
+  const [best, rate] = [mean(result.best), mean(result.overloaded)]
+  const rejections = [...senders.rejectionsMs]
+  const delivering = readers.deliverRecord(LARGE_RECORD_BYTES)
+  const [largeDeliveriesMs] = await Promise.all([delivering, senders.openLoop(2 * best, 2 * load.phaseMs)])
   const megabytes = (batches: number): string => `${((batches * load.batchBytes) / 1e6).toFixed(1)} MB/s`
   const times = (name: string, samples: number[]): string =>
     `${name}: p50 ${quantile(samples, 0.5).toFixed(0)} ms, max ${quantile(samples, 1).toFixed(0)} ms, of ${samples.length}`
   const verdict = rate / best >= RATE_SHARE_MIN ? 'met' : 'MISSED'
   return [
-    `best rate: ${megabytes(best)}`,
+    `best rate: ${megabytes(best)}; by round: ${result.best.map(megabytes).join(', ')}`,
     `with twice that offered: ${megabytes(rate)}, or ${(rate / best).toFixed(2)} (at least ${RATE_SHARE_MIN}: ${verdict})`,
+    `by round: ${result.overloaded.map(megabytes).join(', ')}`,
     times('rejected batches', rejections),
     ...Object.entries(latencies).map(([name, samples]) => times(name, samples)),
     times(`deliveries of a record of ${LARGE_RECORD_BYTES} bytes`, largeDeliveriesMs),
@@ -54,8 +55,27 @@ export async function measureOverload({ broker, port }: GatewayServer, load: Ove
   ]
 }
 
+const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length
+
+/** Alternates between the best number of senders and twice their rate, because the speed of a machine drifts. */
+async function compareRates(senders: Senders): Promise<{ best: number[]; overloaded: number[] }> {
+  const rates: number[] = []
+  for (const count of BEST_RATE_SENDERS) rates.push(await senders.closedLoop(count))
+  const senderCount = BEST_RATE_SENDERS[rates.indexOf(Math.max(...rates))] as number
+  const [best, overloaded]: [number[], number[]] = [[], []]
+  for (let round = 0; round < ROUNDS; round++) {
+    best.push(await senders.closedLoop(senderCount))
+    overloaded.push(await senders.openLoop(2 * mean(best)))
+  }
+  return { best, overloaded }
+}
+
 /** While `work` runs, the readers get a record every second, and a probe and a Kafka producer send requests. */
-async function observe(broker: BrokerProcess, readers: Readers, work: Promise<number>) {
+async function observe<T>(
+  broker: BrokerProcess,
+  readers: Readers,
+  work: Promise<T>
+): Promise<{ result: T; latencies: Record<string, number[]> }> {
   let isDone = false
   const repeat = async (intervalMs: number, run: () => Promise<number[] | void>): Promise<number[]> => {
     const samples: number[][] = []
@@ -69,14 +89,14 @@ async function observe(broker: BrokerProcess, readers: Readers, work: Promise<nu
   const kafka = await Caller.connect(broker.address)
   const batch = new RecordBatchBuilder().append({ value: Buffer.alloc(100), timestamp: Date.now() }).build()
   const frame = produceFrame({ topic: KAFKA_TOPIC, partition: 0, acks: -1, batch })
-  const [rate, probes, produces, deliveries] = await Promise.all([
+  const [result, probes, produces, deliveries] = await Promise.all([
     work.finally(() => (isDone = true)),
     repeat(PROBE_MS, async () => void (await adminText(broker, '/health/live'))),
     repeat(PROBE_MS, async () => checkProduceResponse(KAFKA_TOPIC, await kafka.call([frame]))),
     repeat(LIVE_RECORD_MS, () => readers.deliverRecord())
   ])
   await kafka.close()
-  return { rate, latencies: { 'liveness probes': probes, 'Kafka produce requests': produces, deliveries } }
+  return { result, latencies: { 'liveness probes': probes, 'Kafka produce requests': produces, deliveries } }
 }
 
 async function adminText({ adminAddress: { host, port } }: BrokerProcess, path: string): Promise<string> {
@@ -106,7 +126,7 @@ class Senders {
 
   /** Each sender waits for its response. */
   closedLoop(senderCount: number): Promise<number> {
-    return this.#phase((post, isOver) =>
+    return this.#phase(this.#phaseMs, (post, isOver) =>
       Promise.all(
         Array.from({ length: senderCount }, async () => {
           while (!isOver()) if (!(await post())) await sleep(RETRY_MS)
@@ -116,9 +136,8 @@ class Senders {
   }
 
   /** Offers batches at a fixed rate, whatever the responses are. */
-  openLoop(perSecond: number): Promise<number> {
-    this.rejectionsMs.length = 0
-    return this.#phase(async (post, isOver) => {
+  openLoop(perSecond: number, durationMs = this.#phaseMs): Promise<number> {
+    return this.#phase(durationMs, async (post, isOver) => {
       const posts: Promise<boolean>[] = []
       for (const startMs = performance.now(); !isOver(); ) {
         posts.push(post())
@@ -128,7 +147,10 @@ class Senders {
     })
   }
 
-  async #phase(send: (post: () => Promise<boolean>, isOver: () => boolean) => Promise<unknown>): Promise<number> {
+  async #phase(
+    durationMs: number,
+    send: (post: () => Promise<boolean>, isOver: () => boolean) => Promise<unknown>
+  ): Promise<number> {
     const startMs = performance.now()
     let storedCount = 0
     const post = async (): Promise<boolean> => {
@@ -139,7 +161,7 @@ class Senders {
       else throw new Error(`a batch has got status ${status}`)
       return status === 200
     }
-    await send(post, () => performance.now() - startMs > this.#phaseMs)
+    await send(post, () => performance.now() - startMs > durationMs)
     return (storedCount * 1000) / (performance.now() - startMs)
   }
 

@@ -54,7 +54,11 @@ export class Output {
   /** Call when memory is released, or a reader has left the queue. */
   wakeWaiters(): void {
     if (this.waiters.size === 0 || this.memory.isExceeded) return
-    for (const wake of this.waiters.values().take(WOKEN_WAITERS_MAX)) wake()
+    let count = 0
+    for (const wake of this.waiters) {
+      wake()
+      if (++count === WOKEN_WAITERS_MAX) break
+    }
   }
 
   /** Runs `step` soon, in turn with those of other responses. Thousands at once would delay writers and probes. */
