@@ -72,7 +72,7 @@ export class BrokerProcess {
     }
     const startMs = performance.now()
     const { launcher = [], nodeArguments = [], main = MAIN } = options
-    const [command = '', ...words] = [...launcher, process.execPath, ...nodeArguments, main, 'start']
+    const [command, ...words] = [...launcher, process.execPath, ...nodeArguments, main, 'start']
     const child = spawn(command, words, { env, stdio: ['ignore', 'pipe', 'pipe'] })
     let output = ''
     const note = (chunk: Buffer): void => {
