@@ -34,17 +34,18 @@ export class AdminConnections implements BudgetedPort {
     return this.#inFlightBySocket.size
   }
 
-  /** Returns true if the limit closed a connection: the longest idle one, or the new one if none is idle. */
+  /** Returns true if a limit closed a connection: the longest idle one, or the new one if none is idle. */
   add(socket: Socket): boolean {
     const { count } = this
-    const isFull = count >= this.#connectionsMax || (count >= this.#reservedCount && !this.#budget.makeRoom())
+    const isBudgetFull = count >= this.#reservedCount && this.#budget.freeCount <= 0
+    const isFull = count >= this.#connectionsMax || (isBudgetFull && !this.#budget.makeRoom())
     if (isFull && !this.closeOldestIdle()) {
       socket.destroy()
       return true
     }
     this.#inFlightBySocket.set(socket, 0)
     socket.once('close', () => this.#inFlightBySocket.delete(socket))
-    return isFull
+    return isFull || isBudgetFull
   }
 
   /** Replaces `tcpSocket` with the TLS socket that wraps it. */

@@ -27,8 +27,9 @@ describe('AdminConnections', () => {
     const budget = new ConnectionBudget(3)
     const [admin, gateway] = [new AdminConnections(10, budget, 1), new AdminConnections(10, budget, 0)]
     const sockets = Array.from({ length: 7 }, (_, id) => new FakeSocket(id))
+    const reportedIds: number[] = []
     const add = (port: AdminConnections, id: number, isBusy: boolean) => {
-      port.add(sockets[id] as unknown as net.Socket)
+      if (port.add(sockets[id] as unknown as net.Socket)) reportedIds.push(id)
       if (isBusy) port.requestStarted(sockets[id] as unknown as net.Socket)
     }
     for (const id of [0, 1, 2]) add(gateway, id, id !== 1)
@@ -38,6 +39,7 @@ describe('AdminConnections', () => {
     expect([budget.makeRoom(), gateway.countMax, admin.countMax]).toEqual([false, 3, 1])
     add(admin, 6, false)
     expect(sockets.filter(({ isDestroyed }) => isDestroyed).map(({ id }) => id)).toEqual([1, 3, 5])
+    expect(reportedIds).toEqual([4, 5, 6])
   })
 
   it('evicts the least recently used idle connection, or else the new one, like a reference model', () => {
