@@ -98,7 +98,7 @@ export class Sender implements Evictable {
   #index = 0
   #position = 0
   #hasWritten = false
-  /** A response to a write is one slice. In turn with thousands of readers, it would hold its memory for too long. */
+  /** False sends the body in one write. Behind thousands of readers, a POST's response would wait too long. */
   takesTurns = true
   #onFlushed: (() => void) | null = null
   #stallTimer: Timer | null = null

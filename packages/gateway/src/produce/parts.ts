@@ -79,12 +79,14 @@ export function* split(records: Records, options: SplitOptions): Generator<void,
   let stepCount = 0
   for (const record of records) {
     if (record !== undefined) splitter.add(record)
+    // A single record needs no step, and so no reading of the clock.
     if (stepCount++ > 0) yield
   }
   for (const partition of splitter.openPartitions()) {
     splitter.close(partition)
     if (stepCount > 1) yield
   }
+  // The splitter itself would keep the body and the records in memory.
   const { parts, partitions, bytes, memoryBytes, refersToBody } = splitter
   return { parts, partitions, bytes, memoryBytes, refersToBody }
 }

@@ -14,7 +14,7 @@ export interface Shipper {
   /** Also the name of its topic. */
   readonly name: string
   readonly program: string
-  /** Of about 230 bytes each. */
+  /** The number of lines in the input file. A line has about 230 bytes. */
   readonly lineCount: number
   readonly isBatchOneRecord?: boolean
   readonly config: (setup: Setup) => string
