@@ -15,8 +15,6 @@ export interface Run extends Shape {
   readonly bootstrap: string
   readonly topic: string
   readonly seconds: number
-  /** If set, the run stops as soon as its p99 can no longer be under this limit. */
-  readonly p99LimitMs?: number
 }
 
 /** Starts measuring, and resolves to a function that stops and returns the totals by name. */
@@ -68,15 +66,12 @@ export class LineProcess {
 
 /**
  * The processes outlive a run, so that a JVM stays warm. Each reads the command
- * `produce|consume BOOTSTRAP TOPIC PARTITIONS RATE RECORD_BYTES LEAD_IN COUNT LIMIT_MS`, and after each step prints a
+ * `produce|consume BOOTSTRAP TOPIC PARTITIONS RATE RECORD_BYTES LEAD_IN COUNT`, and after each step prints a
  * line and waits for one. The steps are: find the log end offsets (consumer only); transfer LEAD_IN records, which
  * opens the connections; transfer COUNT records; close.
  *
  * A value starts with its scheduled send time on the monotonic clock, so the latency includes the delay of a producer
  * that cannot keep the rate. The consumer's line lists each record's send time and latency, in nanoseconds.
- *
- * Unless LIMIT_MS is 0, the consumer stops when more than 1 % of COUNT records have reached that latency. The producer
- * stops when its next line arrives early.
  */
 export class Client {
   readonly name: string
@@ -88,11 +83,11 @@ export class Client {
     this.#command = command
   }
 
-  /** Throws unless every record arrives or the run exceeds `p99LimitMs`. */
+  /** Throws unless every record arrives. */
   async run(run: Run, meter: Meter): Promise<Result> {
-    const { bootstrap, topic, partitions, rate, recordBytes, seconds, p99LimitMs = 0 } = run
+    const { bootstrap, topic, partitions, rate, recordBytes, seconds } = run
     const count = rate * seconds
-    const command = [bootstrap, topic, partitions, rate, recordBytes, rate, count, p99LimitMs].join(' ')
+    const command = [bootstrap, topic, partitions, rate, recordBytes, rate, count].join(' ')
     this.#processes ??= [new LineProcess(this.#command), new LineProcess(this.#command)]
     const [producer, consumer] = this.#processes
     const timeout = setTimeout(() => void this.close(), seconds * 1000 + OVERTIME_MS_MAX)
@@ -110,8 +105,7 @@ export class Client {
       const sentAtMs = timesMs.filter((_, index) => index % 2 === 0)
       const latenciesMs = timesMs.filter((_, index) => index % 2 === 1)
       const { length } = latenciesMs
-      const isOverLimit = p99LimitMs > 0 && latenciesMs.filter(ms => ms >= p99LimitMs).length > count / 100
-      if (length !== count && !isOverLimit) throw new Error(`${length} records arrived instead of ${count}`)
+      if (length !== count) throw new Error(`${length} records arrived instead of ${count}`)
       const perRecord = Object.fromEntries(totals.map(([name, total]) => [name, total / length]))
       return { sentAtMs, latenciesMs, perRecord }
     } catch (error) {

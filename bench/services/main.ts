@@ -10,25 +10,22 @@ import {
   SLF4J
 } from '../../tests/support/client-commands.ts'
 import { count, runBench } from '../command-line.ts'
-import { BARE, KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
+import { KAFKA, markdown, STREAMBUS } from '../kafka/aims.ts'
 import { Client } from './client.ts'
 import { Passes, type Plan } from './passes.ts'
 import { type System, startFloor, startStreamBus } from './systems.ts'
-import { formatTargetVerdicts, P99_LIMIT_MS, RATES, SHAPES, shapeOf } from './targets.ts'
+import { formatTargetVerdicts, SHAPES, shapeOf } from './targets.ts'
 
-const SYSTEMS = ['streambus', 'checkouts', 'kafka', 'floor'] as const
 const CHECKPOINT_SECONDS = 60
 const HELP = `usage: npm run bench services -- [options]
 
 Sends keyed 1 KiB records at a fixed rate to three brokers (replication factor 3, idempotent, acks=all) and reads them
-with one consumer. Runs on all systems are interleaved. The floor, "bare Node", does the same I/O and nothing else;
-its producer has librdkafka's limits: one partition per request, and five requests in flight per broker.
+with one consumer. Runs on all systems are interleaved. The floor, "bare Node", does the same I/O for the same clients,
+and nothing else. A timing run is repeated up to twice if the virtual machine has stalled during it.
 Needs Linux, Python with venv for librdkafka, and Java and Maven for the Java client.
 
   --passes A,B       default timing
                        timing  end-to-end latency, the brokers' CPU per record, and their peak resident memory
-                       rate    the highest rate with p99 under ${P99_LIMIT_MS} ms: short runs bisect --rates, and
-                               long runs step down from that result until one passes
                        causes  the broker events that overlap the slowest 1 % of records, such as fsyncs and GC; one
                                long run per shape, on StreamBus only
                        counts  per record: system calls and fsyncs (perf, as root), inter-broker messages (TCP data
@@ -36,17 +33,14 @@ Needs Linux, Python with venv for librdkafka, and Java and Maven for the Java cl
                        wire    TCP bytes per 100-byte record for a Java consumer of 2,000 mostly idle partitions
   --kafka HOST:PORT  a running Apache Kafka with three brokers on this machine
   --kafka-pids A,B   its process ids, without which its costs are unknown
-  --checkout PATH    another installed checkout of StreamBus; repeatable; the targets compare with the first
+  --checkout PATH    another installed checkout of StreamBus; repeatable
   --no-floor         skips bare Node
   --shapes A,B       partitions x records per second (default ${SHAPES.join()})
   --clients A,B      default librdkafka,java
   --seconds N        of a short run, after a lead-in of one second (default 6)
   --long-seconds N   of a long run (default 65, because a broker checkpoints every ${CHECKPOINT_SECONDS} s)
-  --partitions A,B   of the rate pass (default 30,300)
-  --rates A,B        of the rate pass (default ${RATES.slice(0, 5).join()} and so on, up to ${RATES.at(-1)})
-  --confirm A,B      the systems that get long runs in the rate pass, or none (default ${SYSTEMS.join()})
   --repeats N        of the timing pass (default 3)
-  --warm-up N        seconds for each cluster, of which bare Node gets at most 16 (default 60)`
+  --warm-up N        seconds for each cluster, of which bare Node gets at most 16 (default 120)`
 
 const SOURCES = path.join(import.meta.dirname, 'clients')
 const CLIENTS: Readonly<Record<string, ClientCommand>> = {
@@ -54,7 +48,7 @@ const CLIENTS: Readonly<Record<string, ClientCommand>> = {
   java: () => javaCommand(path.join(SOURCES, 'Client.java'), [`${GROUP}:kafka-clients:4.3.1`, SLF4J])
 }
 /** The order matters, because the later passes would raise the peak memory that the first pass reports. */
-const PASSES = ['timing', 'rate', 'causes', 'counts', 'wire'] as const
+const PASSES = ['timing', 'causes', 'counts', 'wire'] as const
 
 interface Options extends Plan {
   readonly passes: readonly (typeof PASSES)[number][]
@@ -76,11 +70,8 @@ function readOptions(): Options | null {
       clients: { type: 'string', default: Object.keys(CLIENTS).join() },
       seconds: { type: 'string', default: '6' },
       'long-seconds': { type: 'string', default: '65' },
-      partitions: { type: 'string', default: '30,300' },
-      rates: { type: 'string', default: RATES.join() },
-      confirm: { type: 'string', default: SYSTEMS.join() },
       repeats: { type: 'string', default: '3' },
-      'warm-up': { type: 'string', default: '60' },
+      'warm-up': { type: 'string', default: '120' },
       help: { type: 'boolean', default: false }
     }
   })
@@ -92,8 +83,6 @@ function readOptions(): Options | null {
   if (values.kafka === undefined && pids.length > 0) throw new Error('--kafka-pids needs --kafka')
   const kafka = { name: KAFKA, pids, inspectorPorts: [], close: async () => {} }
   const checkouts = values.checkout.map(checkout => path.resolve(checkout))
-  const names = { streambus: [STREAMBUS], checkouts, kafka: [KAFKA], floor: [BARE], none: [] }
-  const partitions = ascending('partitions', values.partitions)
   return {
     passes,
     clients,
@@ -103,16 +92,9 @@ function readOptions(): Options | null {
     shapes: values.shapes.split(',').map(shapeOf),
     seconds: count('seconds', values.seconds),
     longSeconds: count('long-seconds', values['long-seconds']),
-    partitions: passes.includes('rate') ? partitions : [],
-    rates: ascending('rates', values.rates),
-    confirmed: chosen('confirm', values.confirm, [...SYSTEMS, 'none'] as const).flatMap(kind => names[kind]),
     repeats: count('repeats', values.repeats),
     warmUpSeconds: values['warm-up'] === '0' ? 0 : count('warm-up', values['warm-up'])
   }
-}
-
-function ascending(flag: string, text: string): number[] {
-  return [...new Set(text.split(',').map(each => count(flag, each)))].sort((a, b) => a - b)
 }
 
 function chosen<T extends string>(flag: string, text: string, choices: readonly T[]): T[] {
@@ -129,15 +111,10 @@ async function clientOf(name: string): Promise<Client> {
 }
 
 function report(options: Options, { figures, failures }: Passes, systems: readonly System[]): void {
-  const [baseline] = options.checkouts
   if (figures.size > 0) {
     const names = systems.map(({ name }) => name)
-    console.log(`\n${markdown(figures, names)}\n\n${formatTargetVerdicts(figures, { ...options, baseline })}`)
+    console.log(`\n${markdown(figures, names)}\n\n${formatTargetVerdicts(figures, options.clients)}`)
     if (options.kafka === null) console.log('The targets that are relative to Kafka need --kafka.')
-    if (baseline === undefined) console.log('The targets that are relative to an earlier version need --checkout.')
-  }
-  if (options.passes.includes('rate')) {
-    console.log(`A rate of 0 means under ${options.rates[0]}/s. No rate above ${options.rates.at(-1)}/s was tried.`)
   }
   if (options.longSeconds <= CHECKPOINT_SECONDS) console.log('The long runs may have missed the checkpoint.')
   if (failures > 0) console.log(`${failures} runs failed and are missing from the figures.`)

@@ -5,12 +5,12 @@ import { createTopic, deleteTopic, LATEST, listOffsets, withClient } from '@stre
 import { quantile } from '../../tools/quantile.ts'
 import { type Figures, record } from '../figures.ts'
 import { BARE, KAFKA } from '../kafka/aims.ts'
+import { countDisturbed, describeStalls, undisturbed } from '../stalls.ts'
 import { formatCauses, recordEvents } from './causes.ts'
-import { Client, type Meter, type Result, type Run, type Shape } from './client.ts'
+import type { Client, Meter, Result, Shape } from './client.ts'
 import { countingMeter, cpuMeter, peakResidentMb, wireMeter } from './meters.ts'
-import { bisect, descend, interleave, type RateSearch } from './rate-search.ts'
-import { FLOOR_CLIENT, type System } from './systems.ts'
-import { figureName, IDLE_SHAPE, P99_LIMIT_MS, PEAK_MEMORY, rateName, shapeOf } from './targets.ts'
+import type { System } from './systems.ts'
+import { figureName, IDLE_SHAPE, PEAK_MEMORY, shapeOf } from './targets.ts'
 
 export interface Plan {
   readonly shapes: readonly Shape[]
@@ -19,18 +19,12 @@ export interface Plan {
   readonly warmUpSeconds: number
   /** The length of a run that must include a checkpoint. */
   readonly longSeconds: number
-  /** The partition counts of the rate pass. */
-  readonly partitions: readonly number[]
-  /** The rates of the rate pass, in ascending order. */
-  readonly rates: readonly number[]
-  /** The names of the systems whose rates are confirmed with long runs. */
-  readonly confirmed: readonly string[]
 }
 
 type Pair = readonly [System, Client]
 
 const WARM_UP_SHAPE = shapeOf('30x2000')
-/** The baseline in floor-server.ts has little code to compile, so its warm-up is shorter. */
+/** The floor has little code to compile, so its warm-up is shorter. */
 const FLOOR_WARM_UP_SECONDS_MAX = 16
 const SETUP = { clientId: 'bench', retry: { totalMs: 120_000, pauseMs: 100, pauseMsMax: 1000 } }
 /** Followers create their replicas after the leaders respond. */
@@ -42,7 +36,6 @@ export class Passes {
   readonly #plan: Plan
   readonly #systems: readonly System[]
   readonly #clients: readonly Client[]
-  readonly #floorClient = new Client('node', FLOOR_CLIENT)
   /** Unique, because an interrupted run leaves its topics in Kafka. */
   readonly #prefix = `services-${Date.now().toString(36)}`
   readonly #topics = new Map<System, Set<string>>()
@@ -56,16 +49,16 @@ export class Passes {
 
   /** Creates all topics first, so that every shape runs beside the same idle partitions. */
   async warmUp(): Promise<void> {
-    const { shapes, partitions, warmUpSeconds } = this.#plan
-    for (const count of [...shapes.map(shape => shape.partitions), ...partitions]) {
-      for (const system of this.#systems) await this.#topicOn(system, count)
+    const { shapes, warmUpSeconds } = this.#plan
+    for (const { partitions } of shapes) {
+      for (const system of this.#systems) await this.#topicOn(system, partitions)
     }
     if (warmUpSeconds === 0) return
     for (const [system, client] of this.#pairs()) {
       const total = system.name === BARE ? Math.min(warmUpSeconds, FLOOR_WARM_UP_SECONDS_MAX) : warmUpSeconds
       const seconds = Math.ceil(total / Math.max(1, this.#clients.length))
       console.error(`warming up ${system.name} with ${client.name} for ${seconds} s`)
-      await this.#run([system, client], WARM_UP_SHAPE, cpuMeter(system), { seconds })
+      await this.#run([system, client], WARM_UP_SHAPE, cpuMeter(system), seconds)
     }
   }
 
@@ -73,7 +66,10 @@ export class Passes {
     for (const shape of this.#plan.shapes) {
       for (let repeat = 0; repeat < this.#plan.repeats; repeat++) {
         for (const pair of this.#pairs()) {
-          const { latenciesMs = [], perRecord = {} } = (await this.#run(pair, shape, cpuMeter(pair[0]))) ?? {}
+          const run = await undisturbed(() => this.#run(pair, shape, cpuMeter(pair[0])))
+          const { latenciesMs = [], perRecord = {} } = run.result ?? {}
+          countDisturbed(this.figures, pair[0].name, run)
+          console.error(`${figureName(pair[1].name, shape, pair[0].name)}: ${describeStalls(run)}`)
           this.#record(pair, shape, 'ms', { p50: quantile(latenciesMs, 0.5), p99: quantile(latenciesMs, 0.99) })
           this.#record(pair, shape, 'per record', { 'CPU µs': Number.NaN, ...perRecord })
         }
@@ -88,23 +84,12 @@ export class Passes {
     }
   }
 
-  async rate(): Promise<void> {
-    const { rates, confirmed } = this.#plan
-    for (const partitions of this.#plan.partitions) {
-      const searches = this.#pairs().map(pair => [pair, bisect(rates)] as const)
-      const confirmations = (await this.#search(searches, partitions, 'short runs'))
-        .filter(([[system], rate]) => confirmed.includes(system.name) && !Number.isNaN(rate))
-        .map(([pair, rate]) => [pair, descend(rates, rate)] as const)
-      await this.#search(confirmations, partitions, 'confirmed')
-    }
-  }
-
   /** Prints a table for each run. The probe knows only the files of StreamBus. */
   async causes(): Promise<void> {
     for (const shape of this.#plan.shapes) {
       for (const [system, client] of this.#pairs().filter(([{ name }]) => name !== KAFKA && name !== BARE)) {
         const stop = await recordEvents(system)
-        const result = await this.#run([system, client], shape, cpuMeter(system), { seconds: this.#plan.longSeconds })
+        const result = await this.#run([system, client], shape, cpuMeter(system), this.#plan.longSeconds)
         const events = await stop()
         const title = figureName(client.name, shape, system.name)
         if (result !== null) console.log(`\n${formatCauses(title, result, events)}`)
@@ -123,7 +108,7 @@ export class Passes {
 
   /** Replication does not change the consumer's traffic, so the topic has one replica. */
   async wire(): Promise<void> {
-    for (const pair of this.#pairs().filter(([, client]) => client.name === 'java')) {
+    for (const pair of this.#pairs().filter(([{ name }, client]) => name !== BARE && client.name === 'java')) {
       await this.#topicOn(pair[0], IDLE_SHAPE.partitions, 1)
       const result = await this.#run(pair, IDLE_SHAPE, wireMeter)
       this.#record(pair, IDLE_SHAPE, 'per record', { 'consumer bytes': Number.NaN, ...result?.perRecord })
@@ -133,57 +118,23 @@ export class Passes {
   /** Stops the clients and deletes the topics in Kafka. The other systems' data is discarded with them. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all([this.#floorClient, ...this.#clients].map(client => client.close()))
+    await Promise.all(this.#clients.map(client => client.close()))
     for (const [{ name, bootstrap }, topics] of this.#topics) {
       if (name !== KAFKA) continue
       for (const topic of topics) await withClient({ ...SETUP, bootstrap }, cluster => deleteTopic(cluster, topic))
     }
   }
 
-  /** Runs the searches, and records and returns their results. */
-  async #search(
-    searches: readonly (readonly [Pair, RateSearch])[],
-    partitions: number,
-    runs: 'short runs' | 'confirmed'
-  ): Promise<[Pair, number][]> {
-    const seconds = runs === 'confirmed' ? this.#plan.longSeconds : this.#plan.seconds
-    const passes = async ([system, client]: Pair, rate: number): Promise<boolean | null> => {
-      const shape = shapeOf(`${partitions}x${rate}`)
-      const result = await this.#run([system, client], shape, cpuMeter(system), { seconds, p99LimitMs: P99_LIMIT_MS })
-      if (result === null) return null
-      const p99 = quantile(result.latenciesMs, 0.99)
-      const progress = `${(result.latenciesMs.length / rate).toFixed(1)} of ${seconds} s`
-      console.error(`${figureName(client.name, shape, system.name)}: p99 ${p99.toFixed(2)} after ${progress}`)
-      return p99 < P99_LIMIT_MS
-    }
-    const results: [Pair, number][] = []
-    for await (const [pair, rate] of interleave(searches, passes)) {
-      this.#recordFigure(pair, client => rateName(client, partitions, runs), 'records/s', rate)
-      results.push([pair, rate])
-    }
-    return results
-  }
-
   #pairs(): Pair[] {
-    const brokers = this.#systems.filter(({ name }) => name !== BARE)
-    const floors = this.#systems.filter(({ name }) => name === BARE)
-    return [
-      ...this.#clients.flatMap(client => brokers.map(system => [system, client] as const)),
-      ...floors.map(system => [system, this.#floorClient] as const)
-    ]
+    return this.#clients.flatMap(client => this.#systems.map(system => [system, client] as const))
   }
 
   /** A failed run returns null and does not stop the others. */
-  async #run(
-    [system, client]: Pair,
-    shape: Shape,
-    meter: Meter,
-    limits: Pick<Run, 'seconds' | 'p99LimitMs'> = { seconds: this.#plan.seconds }
-  ): Promise<Result | null> {
+  async #run([system, client]: Pair, shape: Shape, meter: Meter, seconds = this.#plan.seconds): Promise<Result | null> {
     try {
       const topic = await this.#topicOn(system, shape.partitions)
       if (this.#isClosed) throw new Error('interrupted')
-      const result = await client.run({ ...shape, ...limits, bootstrap: system.bootstrap, topic }, meter)
+      const result = await client.run({ ...shape, seconds, bootstrap: system.bootstrap, topic }, meter)
       // Kafka does not fsync, so the kernel would write its records during the run of another system.
       if (system.name === KAFKA) execFileSync('sync')
       return result
@@ -195,15 +146,9 @@ export class Passes {
     }
   }
 
-  /** The bare Node baseline has its own client, so its results go into every client's rows. */
-  #recordFigure([system, client]: Pair, nameOf: (client: string) => string, unit: string, value: number): void {
-    const rows = client === this.#floorClient && this.#clients.length > 0 ? this.#clients : [client]
-    for (const { name } of rows) record(this.figures, { name: nameOf(name), system: system.name, unit }, value)
-  }
-
   #record([system, client]: Pair, shape: Shape, unit: string, values: Result['perRecord']): void {
     for (const [quantity, value] of Object.entries(values)) {
-      this.#recordFigure([system, client], name => figureName(name, shape, quantity), unit, value)
+      record(this.figures, { name: figureName(client.name, shape, quantity), system: system.name, unit }, value)
     }
     const line = Object.entries(values).map(([quantity, value]) => `${quantity} ${value.toFixed(2)}`)
     console.error(`${figureName(client.name, shape, system.name)}: ${line.join(', ').replaceAll('NaN', 'unknown')}`)

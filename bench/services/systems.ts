@@ -1,4 +1,4 @@
-// The clusters for the service workload: StreamBus from a checkout, a running Apache Kafka, and a bare Node baseline.
+// The clusters for the service workload: StreamBus from a checkout, a running Apache Kafka, and a bare Node reference.
 import fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { freePort } from '@streambus/testkit'
@@ -17,8 +17,6 @@ export interface System {
   readonly inspectorPorts: readonly number[]
   close(): Promise<void>
 }
-
-export const FLOOR_CLIENT = [process.execPath, fileURLToPath(new URL('./floor-client.ts', import.meta.url))]
 
 function threeFreePorts(): Promise<number[]> {
   return Promise.all([freePort(), freePort(), freePort()])
@@ -47,11 +45,11 @@ export async function startFloor(): Promise<System> {
     (port, index) => new LineProcess([process.execPath, `--inspect-port=${port}`, main, `${directory}/${index}.log`])
   )
   const ports = await Promise.all(servers.map(server => server.read()))
-  const replicationPorts = ports.map(each => each.split(':')[2])
-  await Promise.all(servers.map((server, index) => server.request(replicationPorts.toSpliced(index, 1).join(' '))))
+  await Promise.all(servers.map(server => server.request(ports.join(' '))))
+  const bootstrap = ports.map(each => `127.0.0.1:${each.split(':')[0]}`).join()
   const close = async (): Promise<void> => {
     await Promise.all(servers.map(server => server.kill()))
     fs.rmSync(directory, { recursive: true, force: true })
   }
-  return { name: BARE, bootstrap: ports.join(), pids: servers.map(({ pid }) => pid), inspectorPorts, close }
+  return { name: BARE, bootstrap, pids: servers.map(({ pid }) => pid), inspectorPorts, close }
 }

@@ -9,102 +9,27 @@ import { Client } from '../services/client.ts'
 import { cpuMeter, parseSockets, perfCounts, segmentsBetween } from '../services/meters.ts'
 import { Passes } from '../services/passes.ts'
 import { CAUSES, causesOfCall, startProbe } from '../services/probe.ts'
-import { bisect, descend, interleave, type RateSearch } from '../services/rate-search.ts'
-import { FLOOR_CLIENT, startFloor } from '../services/systems.ts'
-import { figureName, formatTargetVerdicts, RATES, rateName, shapeOf } from '../services/targets.ts'
+import { startFloor } from '../services/systems.ts'
+import { figureName, formatTargetVerdicts, shapeOf } from '../services/targets.ts'
 import { temporaryDirectory } from '../temporary-directory.ts'
 
-const COMPARISON = { clients: ['java'], rates: RATES, baseline: 'old' }
 const isLinux = process.platform === 'linux'
+const NODE_CLIENT = [process.execPath, `${import.meta.dirname}/service-client.ts`]
 
-test('the floor delivers every record', async () => {
+test('the floor delivers every record to a Kafka client', async () => {
   const floor = await startFloor()
-  const shape = shapeOf('30x200')
-  const ratePlan = { longSeconds: 1, partitions: [30], rates: [100], confirmed: [BARE] }
-  const passes = new Passes({ shapes: [shape], seconds: 1, repeats: 1, warmUpSeconds: 0, ...ratePlan }, [floor], [])
+  const shape = shapeOf('3x200')
+  const plan = { shapes: [shape], seconds: 1, longSeconds: 1, repeats: 1, warmUpSeconds: 0 }
+  const passes = new Passes(plan, [floor], [new Client('node', NODE_CLIENT)])
   try {
     await passes.timing()
-    await passes.rate()
   } finally {
     await passes.close()
     await floor.close()
   }
   expect(passes.failures).toBe(0)
   expect(passes.figures.get(`${figureName('node', shape, 'p99')}\n${BARE}`)?.samples[0]).toBeGreaterThan(0)
-  expect(passes.figures.get(`${rateName('node', 30, 'confirmed')}\n${BARE}`)?.samples).toBeOneOf([[0], [100]])
 })
-
-test('a run stops once its p99 must exceed the limit, and leaves the client usable', async () => {
-  const floor = await startFloor()
-  const client = new Client('node', FLOOR_CLIENT)
-  onTestFinished(() => client.close().then(() => floor.close()))
-  const run = { ...shapeOf('1x200'), bootstrap: floor.bootstrap, topic: '-' }
-  const stopped = await client.run({ ...run, seconds: 100, p99LimitMs: 0.001 }, cpuMeter(floor))
-  expect(stopped.latenciesMs.length).toBeGreaterThan(200)
-  expect(stopped.latenciesMs.length).toBeLessThan(20_000)
-  const { sentAtMs } = await client.run({ ...run, seconds: 1 }, cpuMeter(floor))
-  expect(sentAtMs).toHaveLength(200)
-  // A late send must not move the record's timestamp, or the latency would omit the producer's delay.
-  const lateMs = sentAtMs.map((atMs, index) => atMs - (sentAtMs[0] as number) - index * 5)
-  expect(Math.max(...lateMs)).toBeLessThan(0.001)
-})
-
-function resultOf(search: RateSearch, passes: (rate: number) => boolean): number {
-  let step = search.next()
-  while (step.done !== true) step = search.next(passes(step.value))
-  return step.value
-}
-
-test('the searches find every rate, and bisection survives a stall in each first attempt', () => {
-  for (const highest of [0, ...RATES]) {
-    const tried: number[] = []
-    const passesOnRetry = (rate: number): boolean => {
-      tried.push(rate)
-      return tried.at(-2) === rate && rate <= highest
-    }
-    expect(resultOf(bisect(RATES), passesOnRetry)).toBe(highest)
-    expect(tried).toHaveLength(8)
-    expect(resultOf(descend(RATES, 2000), rate => rate <= highest)).toBe(Math.min(highest, 2000))
-  }
-})
-
-test('searches take turns, and a run that cannot be measured makes the rate unknown', async () => {
-  const runs: string[] = []
-  const searches = ['a', 'b', 'broken'].map(key => [key, descend([1, 2], 2)] as const)
-  const results = interleave([...searches, ['slow', descend([1, 2], 0)]], async (key, rate) => {
-    runs.push(`${key} ${rate}`)
-    return key === 'broken' ? null : rate === 1
-  })
-  const found: Record<string, number> = {}
-  for await (const [key, rate] of results) found[key] = rate
-  expect(found).toEqual({ a: 1, b: 1, broken: Number.NaN, slow: 0 })
-  expect(runs).toEqual(['a 2', 'b 2', 'broken 2', 'a 1', 'b 1'])
-})
-
-test.for<[number, number, number, number, string]>([
-  [30, 4000, 2000, 32_000, 'yes'],
-  [30, 2800, 2000, 32_000, 'NO'],
-  [300, 4000, 2000, 32_000, 'NO'],
-  [300, 1000, 250, 32_000, 'yes'],
-  [300, 2000, 2000, 4000, 'yes'],
-  [300, 2000, 2000, 5600, 'NO'],
-  [30, 500, 0, 8000, 'yes'],
-  [30, 350, 0, 8000, 'unknown'],
-  [30, 16_000, 16_000, 32_000, 'unknown'],
-  [30, 32_000, 22_400, 32_000, 'unknown'],
-  [30, 4000, Number.NaN, 8000, 'yes'],
-  [30, 2800, 2000, Number.NaN, 'unknown'],
-  [30, Number.NaN, 2000, 8000, 'unknown']
-])(
-  '%d partitions: a rate of %d, against %d before and %d on bare Node, gets %s',
-  ([count, own, old, bare, verdict]) => {
-    const figures: Figures = new Map()
-    record(figures, { name: rateName('java', count, 'confirmed'), system: STREAMBUS, unit: '' }, own)
-    record(figures, { name: rateName('java', count, 'short runs'), system: 'old', unit: '' }, old)
-    record(figures, { name: rateName('java', count, 'confirmed'), system: BARE, unit: '' }, bare)
-    expect(formatTargetVerdicts(figures, COMPARISON)).toMatch(new RegExp(`\n${verdict} .* rate ratio`))
-  }
-)
 
 test('attribution separates a cause from a frequent event and from an unrelated one', () => {
   const sentAtMs = Array.from({ length: 10_000 }, (_, index) => index)
@@ -170,12 +95,14 @@ test('judges the targets as ratios, and reports what could not be measured as un
   note('1x200', 'p99', KAFKA, Number.NaN)
   for (const sample of [10, Number.NaN]) note('30x2000', 'p99', STREAMBUS, sample)
   note('30x2000', 'p99', KAFKA, 50)
+  note('30x2000', 'p99', BARE, 5)
   note('300x2000', 'p99', KAFKA, 100)
   note('300x2000', 'p99', STREAMBUS, 25)
-  expect(formatTargetVerdicts(figures, COMPARISON).split('\n').slice(1)).toEqual([
+  expect(formatTargetVerdicts(figures, ['java']).split('\n').slice(1)).toEqual([
     expect.stringMatching(/^unknown .* p99 +unknown/),
     expect.stringMatching(/^yes .* p99 +0\.2 /),
     expect.stringMatching(/^NO .* p99 +0\.25 /),
+    expect.stringMatching(/^NO .* p99 +2 .* bare Node/),
     expect.stringMatching(/^NO .* p99 ratio +2\.5 /)
   ])
   expect(markdown(figures, [KAFKA])).toContain('p99, ms | unknown |')

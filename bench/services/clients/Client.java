@@ -28,7 +28,7 @@ public class Client {
       int[] numbers = Arrays.stream(words).skip(3).mapToInt(Integer::parseInt).toArray();
       int[] phases = {numbers[3], numbers[4]};
       if (words[0].equals("produce")) produce(config, words[2], numbers[1], numbers[2], phases);
-      else consume(config, words[2], numbers[0], phases, numbers[5]);
+      else consume(config, words[2], numbers[0], phases);
     }
   }
 
@@ -45,7 +45,6 @@ public class Client {
       for (int records : phases) {
         long start = System.nanoTime();
         for (int index = 0; index < records; index++) {
-          if (index % 100 == 0 && INPUT.ready()) break;
           long due = start + index * 1_000_000_000L / rate;
           long wait = due - System.nanoTime();
           if (wait > 500_000) LockSupport.parkNanos(wait);
@@ -58,29 +57,25 @@ public class Client {
     }
   }
 
-  static void consume(Map<String, Object> config, String topic, int count, int[] phases, int limitMs)
-      throws IOException {
+  static void consume(Map<String, Object> config, String topic, int count, int[] phases) throws IOException {
     List<TopicPartition> partitions = IntStream.range(0, count).mapToObj(i -> new TopicPartition(topic, i)).toList();
     try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       consumer.assign(partitions);
       consumer.seekToEnd(partitions);
       partitions.forEach(consumer::position);
       checkpoint("ok");
-      receive(consumer, phases[0], 0);
-      receive(consumer, phases[1], limitMs * 1_000_000L);
+      for (int records : phases) receive(consumer, records);
     }
   }
 
-  static void receive(KafkaConsumer<byte[], byte[]> consumer, int records, long limit) throws IOException {
+  static void receive(KafkaConsumer<byte[], byte[]> consumer, int records) throws IOException {
     long[] times = new long[2 * records];
     int length = 0;
-    for (int late = 0; length < times.length && late <= records / 100; ) {
+    while (length < times.length) {
       for (var record : consumer.poll(Duration.ofSeconds(1))) {
         long sent = ByteBuffer.wrap(record.value()).getLong();
-        long latency = System.nanoTime() - sent;
         times[length++] = sent;
-        times[length++] = latency;
-        if (limit > 0 && latency >= limit) late++;
+        times[length++] = System.nanoTime() - sent;
       }
     }
     // The line of a long run is too large to build on the heap.

@@ -1,6 +1,5 @@
 # The librdkafka producer and consumer of the service workload. ../client.ts describes the commands.
 import os
-import select
 import struct
 import sys
 import time
@@ -15,7 +14,7 @@ def checkpoint(report="ok"):
     sys.stdin.readline()
 
 
-def produce(bootstrap, topic, _partitions, rate, record_bytes, lead_in, count, _limit_ms):
+def produce(bootstrap, topic, _partitions, rate, record_bytes, lead_in, count):
     # An overload must show as latency, not as an error of a full queue.
     unbounded = {"queue.buffering.max.messages": 0}
     producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "log_level": 3, **unbounded})
@@ -26,8 +25,6 @@ def produce(bootstrap, topic, _partitions, rate, record_bytes, lead_in, count, _
         for index in range(records):
             if index % 100 == 0:
                 producer.poll(0)
-                if select.select([sys.stdin], [], [], 0)[0]:
-                    break
             due = start + index * 1_000_000_000 // rate
             wait = due - time.monotonic_ns()
             if wait > 500_000:
@@ -37,24 +34,21 @@ def produce(bootstrap, topic, _partitions, rate, record_bytes, lead_in, count, _
         checkpoint()
 
 
-def consume(bootstrap, topic, partitions, _rate, _record_bytes, lead_in, count, limit_ms):
+def consume(bootstrap, topic, partitions, _rate, _record_bytes, lead_in, count):
     # The binding requires a group id, but the consumer never joins the group.
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "-", "enable.auto.commit": False, "log_level": 3})
     ends = [TopicPartition(topic, index, OFFSET_END) for index in range(partitions)]
     consumer.assign(consumer.offsets_for_times(ends))
     checkpoint()
-    for records, limit in ((lead_in, 0), (count, limit_ms * 1_000_000)):
+    for records in (lead_in, count):
         times = []
-        late = 0
-        while len(times) < 2 * records and late <= records // 100:
+        while len(times) < 2 * records:
             record = consumer.poll()
             if record.error():
                 print(record.error(), file=sys.stderr)
                 continue
             (sent,) = STAMP.unpack_from(record.value())
-            latency = time.monotonic_ns() - sent
-            times += (sent, latency)
-            late += 0 < limit <= latency
+            times += (sent, time.monotonic_ns() - sent)
         checkpoint(" ".join(map(str, times)))
     consumer.close()
 
