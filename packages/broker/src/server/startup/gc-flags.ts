@@ -1,5 +1,5 @@
 // Tunes V8's GC for a broker: a small young generation, collected by one thread on few cores, and a heap that stays
-// close to its live size.
+// close to its live size without being compacted.
 import { availableParallelism } from 'node:os'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
@@ -13,11 +13,25 @@ const YOUNG_BYTES_MAX = 16 * 1024 * 1024
 const HEAP_GROWTH_PERCENT = 50
 /** A full GC of a larger heap would pause the broker too long for the memory that it releases. */
 const COMPACTED_HEAP_BYTES_MAX = 40 * 1024 * 1024
+/** A smaller old generation has too little garbage to be worth a GC of V8's memory reducer. */
+const REDUCED_HEAP_BYTES_MIN = 64 * 1024 * 1024
+/** The memory reducer runs 8 s after a process has started, at the earliest. */
+const REDUCER_UNUSED_SECONDS = 7
+
+/** Adjusts a flag after each GC. `bytesOf` returns the size of one of the heap's spaces. */
+type Rule = (bytesOf: (space: string) => number) => void
 
 /** Sets the GC flags of a broker process. Explicit values in Node's options take precedence. */
 export function tuneGc(nodeOptions: string): void {
   if (availableParallelism() <= SERIAL_SCAVENGE_CORES_MAX) setFlagsFromString('--no-parallel-scavenge')
-  if (!/semi[-_]space/.test(nodeOptions)) limitYoungGeneration()
+  const rules = [
+    ...(/semi[-_]space/.test(nodeOptions) ? [] : [limitYoungGeneration()]),
+    ...(/memory[-_]reducer/.test(nodeOptions) ? [] : [reduceOnlyLargeHeaps()])
+  ]
+  new PerformanceObserver(() => {
+    const spaces = getHeapSpaceStatistics()
+    for (const rule of rules) rule(name => spaces.find(space => space.space_name === name)?.space_size ?? 0)
+  }).observe({ entryTypes: ['gc'] })
   if (!/heap[-_]growing/.test(nodeOptions)) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
 }
 
@@ -34,13 +48,27 @@ export function releaseStartupMemory(): void {
  * Caps the young generation through its growth factor, because V8 reads the maximum size only at startup. V8 shrinks
  * the young generation of an idle process, so the factor is restored whenever the size is below the cap.
  */
-function limitYoungGeneration(): void {
+function limitYoungGeneration(): Rule {
   let isCapped = false
-  new PerformanceObserver(() => {
-    const newSpace = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')
+  return bytesOf => {
     // Each growth doubles the size.
-    const isAtCap = 2 * (newSpace?.space_size ?? 0) > YOUNG_BYTES_MAX
+    const isAtCap = 2 * bytesOf('new_space') > YOUNG_BYTES_MAX
     if (isAtCap !== isCapped) setFlagsFromString(`--semi-space-growth-factor=${isAtCap ? 1 : 2}`)
     isCapped = isAtCap
-  }).observe({ entryTypes: ['gc'] })
+  }
+}
+
+/**
+ * V8's memory reducer follows a major GC with a compacting one: in the next lull, or after 100 s of load. That pauses
+ * the broker ten times as long, and discards the optimized code of the request path. The reducer is turned on once the
+ * heap has been large, and then stays on, because V8 aborts if its GC count is lowered while it runs.
+ */
+function reduceOnlyLargeHeaps(): Rule {
+  let isOff = process.uptime() < REDUCER_UNUSED_SECONDS
+  if (isOff) setFlagsFromString('--memory-reducer-gc-count=0')
+  return bytesOf => {
+    if (!isOff || bytesOf('old_space') + bytesOf('large_object_space') < REDUCED_HEAP_BYTES_MIN) return
+    setFlagsFromString('--memory-reducer-gc-count=2')
+    isOff = false
+  }
 }

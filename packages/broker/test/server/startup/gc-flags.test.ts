@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 
 const MODULE = new URL('../../../src/server/startup/gc-flags.ts', import.meta.url)
@@ -39,4 +39,39 @@ test('the young generation stays small under load, and grows again after it has 
 
 test('a Node option that sets the size of the young generation removes the cap', () => {
   expect(youngMib('--max-semi-space-size=64', ['allocate'])[0]).toBeGreaterThan(32)
+})
+
+/** The GC counts that are given to the memory reducer while the heap grows to 100 MB, shrinks, and is collected. */
+function reducerCounts(uptimeSeconds: number): string[] {
+  const program = `
+    import { syncBuiltinESMExports } from 'node:module'
+    import { setTimeout as sleep } from 'node:timers/promises'
+    import v8 from 'node:v8'
+    import { tuneGc } from '${MODULE.href}'
+    const { setFlagsFromString } = v8
+    v8.setFlagsFromString = flag => {
+      if (flag.includes('reducer')) console.log(flag)
+      setFlagsFromString(flag)
+    }
+    syncBuiltinESMExports()
+    process.uptime = () => ${uptimeSeconds}
+    tuneGc('')
+    for (const length of [1, 13_000_000, 1]) {
+      globalThis.kept = new Array(length).fill(0)
+      console.log(length)
+      gc()
+      await sleep(1)
+      for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate)
+    }`
+  const args = ['--expose-gc', '--input-type=module', '-e', program]
+  const { stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  // V8 reports a flag that it does not know.
+  expect(stderr).toBe('')
+  return stdout.trim().split('\n')
+}
+
+test('the memory reducer is off until the heap has been large, and is never turned off while it may run', () => {
+  const flag = '--memory-reducer-gc-count'
+  expect(reducerCounts(1)).toEqual([`${flag}=0`, '1', '13000000', `${flag}=2`, '1'])
+  expect(reducerCounts(8)).toEqual(['1', '13000000', '1'])
 })
