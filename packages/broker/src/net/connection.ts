@@ -217,14 +217,15 @@ export class Connection implements OutboxOwner {
     this.#lastActivityMs = this.#sliceBeganMs = this.#options.clock.refresh()
     this.#options.reporter.bytesIn(count)
     if (this.#isReadStopped) {
-      // A TLS socket delivers what it has already read, even while it is paused.
+      // A TLS socket also gets here with what it had read before it was paused.
       this.#reader.addToBacklog(count)
       return false
     }
     if (!this.#readAndFlush(() => this.#reader.advance(count))) return false
     if (!this.#mustPause()) return true
     this.#isReadStopped = true
-    return false
+    // A consumer sends nothing while its Fetch waits, so the socket is paused only when more data does arrive.
+    return this.#outbox.holdsBack && !this.#reader.hasBacklog && !this.#reader.isMidFrame
   }
 
   /** Runs one step of the frame reader, and sends the responses that are ready. Returns false if the socket closed. */

@@ -35,24 +35,40 @@ export class FetchWatchers {
   }
 }
 
-/** Fetch requests that wait for data, so that a broker can respond to them immediately at shutdown. */
+/** A fetch request's place in `DelayedFetches`. */
+export interface DelayedFetchEntry {
+  readonly complete: () => void
+  index: number
+}
+
+/**
+ * Fetch requests that wait for data, so that a broker can respond to them immediately at shutdown. They are in an array
+ * for the same reason as above: a Set would keep allocating hash tables in the old generation.
+ */
 export class DelayedFetches {
-  readonly #completionCallbacks = new Set<() => void>()
+  readonly #entries: DelayedFetchEntry[] = []
 
   get count(): number {
-    return this.#completionCallbacks.size
+    return this.#entries.length
   }
 
-  add(complete: () => void): void {
-    this.#completionCallbacks.add(complete)
+  add(complete: () => void): DelayedFetchEntry {
+    const entry = { complete, index: this.#entries.length }
+    this.#entries.push(entry)
+    return entry
   }
 
-  delete(complete: () => void): void {
-    this.#completionCallbacks.delete(complete)
+  /** Moves the last entry into the gap. */
+  delete(entry: DelayedFetchEntry | null): void {
+    if (entry === null || this.#entries[entry.index] !== entry) return
+    const last = this.#entries.pop() as DelayedFetchEntry
+    if (last === entry) return
+    last.index = entry.index
+    this.#entries[entry.index] = last
   }
 
   /** Completes every delayed fetch with the data that is available. */
   releaseAll(): void {
-    for (const complete of this.#completionCallbacks) complete()
+    for (const entry of this.#entries.slice()) if (this.#entries[entry.index] === entry) entry.complete()
   }
 }

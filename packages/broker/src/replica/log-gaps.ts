@@ -22,7 +22,8 @@ export function gapEnd(log: Log, offset: number): number {
 
 /** The base offset after the last offset gap in `batches`, for a log that ends at `endOffset`; −1 without a gap. */
 export function lastGapEnd(batches: Buffer, endOffset: number): number {
-  let [gapEndOffset, nextOffset] = [-1, endOffset]
+  let gapEndOffset = -1
+  let nextOffset = endOffset
   walkBatches(batches, position => {
     const baseOffset = readBaseOffset(batches, position)
     if (baseOffset > nextOffset) gapEndOffset = Math.max(gapEndOffset, baseOffset)

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { FetchWatchers } from '../../src/replica/fetch-watchers.ts'
+import { DelayedFetches, FetchWatchers } from '../../src/replica/fetch-watchers.ts'
 
 test('FetchWatchers behaves as a Set, also when a watcher removes itself while it is woken', () => {
   const step = fc.tuple(fc.constantFrom('add', 'delete', 'wake'), fc.nat(3))
@@ -28,6 +28,30 @@ test('FetchWatchers behaves as a Set, also when a watcher removes itself while i
         }
         expect(watchers.size).toBe(model.size)
       }
+    })
+  )
+})
+
+test('DelayedFetches completes each remaining fetch once, also when a completion removes another fetch', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(7), { maxLength: 12 }), removals => {
+      const fetches = new DelayedFetches()
+      const waiting = new Set([0, 1, 2, 3, 4, 5, 6, 7])
+      const remove = (id: number): void => {
+        fetches.delete(entries[id])
+        waiting.delete(id)
+      }
+      const entries = [...waiting].map(id =>
+        fetches.add(() => {
+          expect(waiting).toContain(id)
+          remove(id)
+          if (id === 2) remove(5)
+        })
+      )
+      for (const id of removals) remove(id)
+      expect(fetches.count).toBe(waiting.size)
+      fetches.releaseAll()
+      expect([fetches.count, waiting.size]).toEqual([0, 0])
     })
   )
 })

@@ -3,6 +3,7 @@ import type { Timer } from '@streambus/base'
 import { afterTurn } from '@streambus/base/scheduling'
 import type { ErrorName, FetchRequest, FetchResponse, Input } from '@streambus/protocol'
 import { remoteRange } from '../../replica/across-tiers.ts'
+import type { DelayedFetchEntry } from '../../replica/fetch-watchers.ts'
 import { DEBUGGING_REPLICA_ID, type ReplicaReader } from '../../replica/follower-reader.ts'
 import { RemoteMiss } from '../../replica/remote-tier.ts'
 import type { Isolation, Replica } from '../../replica/replica.ts'
@@ -36,6 +37,7 @@ export class FetchCall implements ParkedFetch {
   #readyBytes: Map<FetchPartition, number> | null = null
   #missingBytes: number
   #timer: Timer | null = null
+  #parkedEntry: DelayedFetchEntry | null = null
   #resolve: ((response: Response) => void) | null = null
 
   readonly release = (): void => this.#finish('satisfied')
@@ -62,7 +64,7 @@ export class FetchCall implements ParkedFetch {
     for (const partition of partitions) if (!this.#hasMinBytes) this.#countReadyBytes(partition)
     if (this.#hasMinBytes) return this.#respond()
     const { clock, parked } = this.#services
-    parked.add(this.release)
+    this.#parkedEntry = parked.add(this.release)
     scope.park(this)
     this.#timer = clock.after(waitMs, () => this.#finish(this.#hasMinBytes ? 'satisfied' : 'expired'))
     return new Promise(resolve => {
@@ -135,7 +137,7 @@ export class FetchCall implements ParkedFetch {
     const { context, scope } = this.#fetch
     this.#resolve = null
     this.#timer?.cancel()
-    this.#services.parked.delete(this.release)
+    this.#services.parked.delete(this.#parkedEntry)
     scope.unpark()
     context.waitResult = result
     context.unpark()

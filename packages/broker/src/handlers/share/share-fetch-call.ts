@@ -1,6 +1,7 @@
 // Acquires records for one ShareFetch request, and delays the response while none are available.
 import type { Timer } from '@streambus/base'
 import type { ShareFetchRequest } from '@streambus/protocol'
+import type { DelayedFetchEntry } from '../../replica/fetch-watchers.ts'
 import type { SharePartitionId } from '../../rpc/share-state.ts'
 import type { ShareError } from '../../share/acknowledge.ts'
 import type { Acquisition } from '../../share/dispatcher.ts'
@@ -30,6 +31,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
   /** True after an error that the client must receive immediately. */
   #mustRespondNow = false
   #timer: Timer | null = null
+  #parkedEntry: DelayedFetchEntry | null = null
   #resolve: ((results: Promise<PartitionFetchResult[]>) => void) | null = null
 
   readonly #interrupt = (): void => this.#finish('satisfied')
@@ -50,7 +52,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
     if (waitMs <= 0 || this.#mustRespondNow || this.#hasMinBytes()) this.#acquireAll()
     if (waitMs <= 0 || this.#mustRespondNow || this.#hasRecords) return Promise.all(this.#results)
     const { clock, parked } = this.#services
-    parked.add(this.#interrupt)
+    this.#parkedEntry = parked.add(this.#interrupt)
     session.interrupt = this.#interrupt
     for (const queue of this.#openPartitions.keys()) queue.wait(this)
     this.#timer = clock.after(waitMs, () => {
@@ -143,7 +145,7 @@ export class ShareFetchCall implements ShareFetchWaiter {
     const { context, session } = this.#call
     this.#resolve = null
     this.#timer?.cancel()
-    this.#services.parked.delete(this.#interrupt)
+    this.#services.parked.delete(this.#parkedEntry)
     session.interrupt = null
     for (const queue of this.#openPartitions.keys()) this.#stopWaitingOn(queue)
     context.waitResult = result

@@ -200,10 +200,11 @@ export class FollowerFetchState {
     this.#isMatched = true
     if (!this.#canContinue(response.compaction.purgedOffset)) return this.#resync(response)
     const { records } = response
-    if (records !== null && this.#shouldRefetchGap(records, response.highWatermark)) return 'fetch'
-    if (records !== null && replica.truncateInsideBatch(records)) return 'fetch'
+    const hasRecords = records !== null && records.length > 0
+    if (hasRecords && this.#shouldRefetchGap(records, response.highWatermark)) return 'fetch'
+    if (hasRecords && replica.truncateInsideBatch(records)) return 'fetch'
     if (isFaultAt('a follower cannot apply a response')) return 'later'
-    const step = records === null || records.length === 0 ? 'wait' : this.#append(records)
+    const step = hasRecords ? this.#append(records) : 'wait'
     replica.updateHighWatermark(response.highWatermark)
     replica.recordReplicatedOffset(response.compaction.purgeLimit)
     // Fetch again if the log start has moved, because DeleteRecords waits until a fetch reports the new log start.
