@@ -22,6 +22,11 @@ const OVERFLOW_FACTOR = 2
  * A log with more unsynced bytes than this fsyncs its own segment, which is cheaper than copying them to the journal.
  */
 const ENTRY_BYTES_MAX = 32 * 1024
+/**
+ * A segment with this many unsynced bytes is fsynced before the rotation, because the journal's fsyncs wait while the
+ * disk writes them. It is twice a log's share of a generation, so that evenly loaded logs need no extra fsync.
+ */
+const SEGMENT_BYTES_MAX = 2 * GENERATION_BYTES_PER_LOG
 const FRAME_BYTES_MAX = 1024 * 1024
 /** How long the logs fsync their own segments after the journal has needed a held file. Each attempt can block. */
 const HELD_FILE_PAUSE_MS = 1_000
@@ -52,6 +57,7 @@ export class Journal {
   #logsMax = Number.POSITIVE_INFINITY
   #generationBytesMax = GENERATION_BYTES_MAX
   #isBegun = false
+  #isSyncingEarly = false
   #pauseTimer: Timer | null = null
 
   /** `onBegin` is called before the first frame is written. */
@@ -244,6 +250,12 @@ export class Journal {
       this.#write()
       for (const log of logs) log.notifyListeners()
     })
+    this.#syncBusySegment(logs)
+  }
+
+  #syncBusySegment(logs: readonly JournaledLog[]): void {
+    const busyLog = this.#isSyncingEarly ? undefined : logs.find(hasBusySegment)
+    if (busyLog !== undefined) this.#isSyncingEarly = busyLog.flushSegment(() => (this.#isSyncingEarly = false))
   }
 
   /** Extends each queued entry by its log's newer writes. A log that exceeds the entry limit fsyncs its own segment. */
@@ -301,6 +313,10 @@ export class Journal {
     for (const log of logs) log.syncFile()
     this.#write()
   }
+}
+
+function hasBusySegment({ segment }: JournaledLog): boolean {
+  return segment.bytesSinceSync >= SEGMENT_BYTES_MAX
 }
 
 function fitsEntry({ fromBytes, untilBytes }: JournaledLog): boolean {

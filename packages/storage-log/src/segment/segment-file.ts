@@ -41,6 +41,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   /** The number of writes so far. `#syncedWrites` counts those that a completed fsync covers. */
   #writes = 0
   #syncedWrites = 0
+  #bytesSinceSync = 0
   /** The address of this file's newest entry in the tail cache. */
   #cachedTail = NOT_CACHED
   #syncsInFlight = 0
@@ -110,6 +111,11 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     return this.#syncedWrites === this.#writes
   }
 
+  /** The bytes written since the last fsync began. */
+  get bytesSinceSync(): number {
+    return this.#bytesSinceSync
+  }
+
   get isHeldByBorrowers(): boolean {
     return this.#isHeldByBorrowers
   }
@@ -173,6 +179,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     const cachedTail = this.#cachedTail
     this.markUnsynced()
     handle.write(parts, position)
+    for (const { length } of parts) this.#bytesSinceSync += length
     this.#cachedTail = this.#options.openFiles.tailCache?.add(cachedTail, parts, position) ?? NOT_CACHED
   }
 
@@ -192,6 +199,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   sync(done: (error: DiskError | null) => void): void {
     const { handle } = this
     const covered = this.#writes
+    this.#bytesSinceSync = 0
     this.#syncsInFlight++
     handle.sync(error => {
       this.#syncsInFlight--
@@ -204,6 +212,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   syncNow(): void {
     this.handle.syncNow()
     this.#syncedWrites = this.#writes
+    this.#bytesSinceSync = 0
   }
 
   tryEvict(): boolean {

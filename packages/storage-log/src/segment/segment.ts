@@ -255,6 +255,10 @@ export class Segment {
     return this.#file.isSynced
   }
 
+  get bytesSinceSync(): number {
+    return this.#file.bytesSinceSync
+  }
+
   /**
    * The position of the batch that contains `offset`, or of the next batch; −1 if there is none. Throws LogCorrupt,
    * DiskError.

@@ -297,6 +297,35 @@ test('a log that outgrows its entry while it waits fsyncs its own file instead, 
   expect([log.durableEndOffset, disk.pendingSyncs, journal.has('c-0')]).toEqual([log.logEndOffset, 0, false])
 })
 
+test('busy logs fsync their segments before the rotation, one at a time, and their commits do not wait', () => {
+  const { disk, directory } = twoLogs()
+  const config = { ...SMALL, segmentBytes: 1 << 24 }
+  const logs = ['c', 'd'].map(
+    name => openLog(disk, { directory: `/data/${name}-0`, journal: directory.journal, config }).log
+  )
+  const deferred: (() => void)[] = []
+  directory.journal.batchWith(run => void deferred.push(run))
+  const writeFrame = (): void => {
+    for (const log of logs) append(log, { valueBytes: 30_000 })
+    for (const log of logs) log.requestSync()
+    deferred.shift()?.()
+  }
+  for (let count = 0; count < 17; count++) {
+    writeFrame()
+    disk.completeSyncs()
+  }
+  expect(logs.map(log => log.activeSegment.isSynced)).toEqual([false, false])
+  writeFrame()
+  disk.completeSyncs(1)
+  expect([...logs.map(log => log.durableEndOffset), disk.pendingSyncs]).toEqual([18, 18, 1])
+  writeFrame()
+  expect(disk.pendingSyncs).toBe(2)
+  disk.completeSyncs()
+  writeFrame()
+  disk.completeSyncs()
+  expect(logs.map(log => log.activeSegment.isSynced)).toEqual([false, true])
+})
+
 test('planted: what was cut comes back out of the journal', () => {
   for (const turns of [0, 1, 2, 3]) {
     const { disk, directory, first, second, write, reopened } = twoLogs()
