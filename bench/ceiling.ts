@@ -29,6 +29,8 @@ export class Ceiling {
   readonly address: Address
   readonly #control: Control
   readonly #directory: string
+  /** The last fill, which a fetch load of the same shape reuses. */
+  #filled = { key: '', endOffset: 0 }
 
   private constructor(port: number, control: Control, directory: string) {
     this.address = { host: '127.0.0.1', port }
@@ -47,6 +49,10 @@ export class Ceiling {
     const child = fork(program, [JSON.stringify(options)])
     const [{ port }] = (await once(child, 'message')) as [{ port: number }]
     return new Ceiling(port, { kind: 'child', child }, directory)
+  }
+
+  get pid(): number {
+    return this.#control.kind === 'child' ? (this.#control.child.pid ?? 0) : process.pid
   }
 
   /** Runs a produce load and throws unless the file holds exactly what was sent. */
@@ -68,7 +74,10 @@ export class Ceiling {
     const shape = batchShape(load.recordBytes, load.batchBytes)
     const batches = Math.ceil(load.fileBytes / (shape.recordBytes * shape.recordCount))
     const fill: FetchFill = { shape, batches, answerBytesMax: load.answerBytesMax }
-    const { endOffset } = (await this.#sendCommand({ fill })) as { endOffset: number }
+    const key = JSON.stringify(fill)
+    if (key !== this.#filled.key)
+      this.#filled = { key, ...((await this.#sendCommand({ fill })) as { endOffset: number }) }
+    const { endOffset } = this.#filled
     const { connections, bytesMax, durationMsMax, recordBytes, answerBytesMax: partitionBytesMax } = load
     const limits = { connections, bytesMax, durationMsMax, recordBytes, partitionBytesMax }
     return runFetch(this.address, { ...limits, topic: CEILING_TOPIC, partitions: 1, endOffsets: [endOffset] })

@@ -39,10 +39,15 @@ export interface System {
   close(): Promise<void>
 }
 
-export async function ceilingSystem(name: string, mode: CeilingMode, where: 'child' | 'here'): Promise<System> {
+export async function ceilingSystem(
+  name: string,
+  mode: CeilingMode,
+  where: 'child' | 'here'
+): Promise<System & { readonly pid: number }> {
   const ceiling = await Ceiling.start(mode, where)
   return {
     name,
+    pid: ceiling.pid,
     answers: acks => !mode.sync || acks === -1,
     // The server always responds: acks=0 is no faster than five requests in flight, and would require decoding.
     produce: load => ceiling.produce({ ...load, acks: 1 }),
