@@ -16,6 +16,8 @@ export interface SegmentFileOptions {
   readonly isSealed?: () => boolean
 }
 
+type SyncCallback = (error: DiskError | null) => void
+
 /** The errors of opening a read-only file for writing. Windows and immutable files give EPERM. */
 const READ_ONLY_CODES = ['EACCES', 'EPERM']
 
@@ -44,7 +46,8 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   #bytesSinceSync = 0
   /** The address of this file's newest entry in the tail cache. */
   #cachedTail = NOT_CACHED
-  #syncsInFlight = 0
+  /** The callers that wait for the fsync after the one in flight. Null if none is in flight. */
+  #nextSync: SyncCallback[] | null = null
   #isClosePending = false
   #borrowerCount = 0
   #isHeldByBorrowers = false
@@ -196,16 +199,28 @@ export class SegmentFile implements OpenFile, BorrowedFile {
     this.#cachedTail = NOT_CACHED
   }
 
-  sync(done: (error: DiskError | null) => void): void {
+  /**
+   * One fsync runs at a time, because Linux reports a failed writeback to only one of several concurrent fsyncs. The
+   * others would succeed although the data is lost.
+   */
+  sync(done: SyncCallback): void {
+    if (this.#nextSync === null) this.#startSync([done])
+    else this.#nextSync.push(done)
+  }
+
+  #startSync(callbacks: readonly SyncCallback[]): void {
     const { handle } = this
     const covered = this.#writes
+    const next: SyncCallback[] = []
     this.#bytesSinceSync = 0
-    this.#syncsInFlight++
+    this.#nextSync = next
     handle.sync(error => {
-      this.#syncsInFlight--
+      this.#nextSync = null
       if (error === null) this.#syncedWrites = Math.max(this.#syncedWrites, covered)
+      const needsAnother = error === null && next.length > 0 && !this.isSynced
+      if (needsAnother) this.#startSync(next)
       if (this.#isClosePending) this.close()
-      done(error)
+      for (const done of needsAnother ? callbacks : [...callbacks, ...next]) done(error)
     })
   }
 
@@ -216,7 +231,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
   }
 
   tryEvict(): boolean {
-    if (this.#syncsInFlight > 0 || this.#isHeldByBorrowers) return false
+    if (this.#nextSync !== null || this.#isHeldByBorrowers) return false
     if (!this.isSynced) {
       this.#options.onSyncNeeded()
       return false
@@ -245,7 +260,7 @@ export class SegmentFile implements OpenFile, BorrowedFile {
 
   /** Closes the descriptor once no fsync is in flight, because its number could be reused for another file. */
   #close(): void {
-    this.#isClosePending = this.#syncsInFlight > 0
+    this.#isClosePending = this.#nextSync !== null
     if (this.#handle === null || this.#isClosePending) return
     this.#handle.close()
     this.#handle = null

@@ -326,6 +326,30 @@ test('busy logs fsync their segments before the rotation, one at a time, and the
   expect(logs.map(log => log.activeSegment.isSynced)).toEqual([false, true])
 })
 
+test('a failed fsync of a segment also fails the one that was requested meanwhile', () => {
+  const { disk, first, write } = twoLogs()
+  write(first)
+  disk.completeSyncs()
+  const errors: unknown[] = []
+  disk.failNext('sync', { code: 'EIO', marksClean: true })
+  for (const _ of [1, 2]) first.activeSegment.sync(error => errors.push(error?.code))
+  disk.completeSyncs()
+  expect([errors, first.activeSegment.isSynced]).toEqual([['EIO', 'EIO'], false])
+})
+
+test('an fsync of a segment covers the writes before it, even if another fsync is in flight', () => {
+  const { disk, first } = twoLogs()
+  const done: number[] = []
+  for (const id of [1, 2, 3]) {
+    append(first)
+    first.activeSegment.sync(() => done.push(id))
+  }
+  disk.completeSyncs(1)
+  expect([done, first.activeSegment.isSynced]).toEqual([[1], false])
+  disk.completeSyncs(1)
+  expect([done, first.activeSegment.isSynced]).toEqual([[1, 2, 3], true])
+})
+
 test('planted: what was cut comes back out of the journal', () => {
   for (const turns of [0, 1, 2, 3]) {
     const { disk, directory, first, second, write, reopened } = twoLogs()
