@@ -217,15 +217,14 @@ export class Connection implements OutboxOwner {
     this.#lastActivityMs = this.#sliceBeganMs = this.#options.clock.refresh()
     this.#options.reporter.bytesIn(count)
     if (this.#isReadStopped) {
-      // A TLS socket also gets here with what it had read before it was paused.
+      // A TLS socket delivers what it has already read, even while it is paused.
       this.#reader.addToBacklog(count)
       return false
     }
     if (!this.#readAndFlush(() => this.#reader.advance(count))) return false
     if (!this.#mustPause()) return true
     this.#isReadStopped = true
-    // A consumer sends nothing while its Fetch waits, so the socket is paused only when more data does arrive.
-    return this.#outbox.holdsBack && !this.#reader.hasBacklog && !this.#reader.isMidFrame
+    return false
   }
 
   /** Runs one step of the frame reader, and sends the responses that are ready. Returns false if the socket closed. */
@@ -306,6 +305,8 @@ export class Connection implements OutboxOwner {
 
   #resumeReading(): void {
     if (this.#isClosed || !this.#isReadStopped || this.#isInRead || this.#mustPause()) return
+    // At shutdown, a buffered request could no longer get its response.
+    if (this.#socket.writableEnded) return
     if (!this.#processBuffered()) return
     if (this.#mustPause() || this.#hasPeerEnded) return
     this.#isReadStopped = false
@@ -325,8 +326,11 @@ export class Connection implements OutboxOwner {
   }
 
   #endIfDone(): void {
+    if (!this.#hasPeerEnded || this.#outbox.pendingCount > 0 || this.#isClosed) return
+    // A TLS socket can report the peer's end while its last requests are still buffered here.
+    if (this.#reader.hasBacklog && !this.#isFinishing) return
     // `end()` would wait for the client's FIN, which is never seen because the socket is no longer read.
-    if (this.#hasPeerEnded && this.#outbox.pendingCount === 0 && !this.#isClosed) this.#socket.destroySoon()
+    this.#socket.destroySoon()
   }
 }
 

@@ -59,39 +59,20 @@ test('a blocking request delays the next ones until its response is ready', asyn
   expect((await received(2)).map(String)).toEqual(['A', 'B'])
 })
 
-test('requests and a FIN that arrive during a blocking request are handled after it, in order', async () => {
+test('a shutdown does not execute a buffered request that could get no response', async () => {
   const open: Exchange[] = []
-  const { port } = await listen((bytes, peer, exchange) => {
-    if (String(bytes) !== 'blocking') return echo(bytes, peer, exchange)
+  const { port, listener, counts } = await listen((_frame, _peer, exchange) => {
     exchange.holdsBack = true
     open.push(exchange)
   })
   const { socket, received } = await connect(port)
-  const closed = once(socket, 'close')
-  const large = 'x'.repeat(300_000)
-  socket.write(frame('blocking'))
-  while (open.length < 1) await new Promise(setImmediate)
-  socket.end(Buffer.concat([frame('b'), frame(large), frame('c')]))
-  for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate)
-  open[0]?.respond([frame('a')])
-  expect((await received(4)).map(String)).toEqual(['a', 'b', large, 'c'])
-  await closed
-})
-
-test('a connection is still read during a blocking request, so its reset is noticed', async () => {
-  const ended = Promise.withResolvers<void>()
-  const started = Promise.withResolvers<void>()
-  const { port, counts } = await listen((_frame, session, exchange) => {
-    session.onEnded = ended.resolve
-    exchange.holdsBack = true
-    started.resolve()
-  })
-  const { socket } = await connect(port)
-  socket.write(frame('blocking'))
-  await started.promise
-  socket.resetAndDestroy()
-  await ended.promise
-  expect(counts.get('error reset')).toBe(1)
+  socket.write(Buffer.concat([frame('a'), frame('b')]))
+  await until(() => open.length === 1)
+  const stopped = listener.stop(1000)
+  open[0]?.respond([frame('A')])
+  await stopped
+  expect((await received(1)).map(String)).toEqual(['A'])
+  expect([open.length, counts.get('error reset')]).toEqual([1, undefined])
 })
 
 test('closes on an illegal frame length and counts it', async () => {

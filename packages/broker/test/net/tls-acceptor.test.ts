@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import net from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import tls from 'node:tls'
 import { makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
@@ -52,6 +53,21 @@ test('responds to small and large requests, whether they arrive in one chunk or 
   expect(responses.map(response => response.length)).toEqual([3, 3, 3_000_000, 8])
   expect(responses[2]?.equals(large)).toBe(true)
   expect(counts.get('bytesIn')).toBe(3 + 3 + 3_000_000 + 8 + 16)
+})
+
+test('blocking requests that arrive together with the end of the connection all get a response', async () => {
+  const { port, dial } = await secured((bytes, _session, exchange) => {
+    const response = frame(Buffer.from(bytes))
+    exchange.holdsBack = true
+    setTimeout(() => exchange.respond([response]), String(bytes) === 'a' ? 100 : 5)
+  })
+  const { socket, received } = await connect(port, dial())
+  const closed = once(socket, 'close')
+  socket.write(frame('a'))
+  await sleep(30)
+  socket.end(Buffer.concat(['b', 'c', 'd'].map(frame)))
+  await closed
+  expect((await received(0)).map(String)).toEqual(['a', 'b', 'c', 'd'])
 })
 
 test('data that is decrypted while reading is paused is processed later', async () => {
