@@ -51,6 +51,21 @@ export function garbageCollector(heap: Heap, clock: Pick<Clock, 'after'>): (byte
   }
 }
 
+/**
+ * For a worker thread that stays alive while it is idle. Returns a function to call on any activity. After `idleMs`
+ * without one, a heap that has grown is compacted, as by V8's memory reducer, which a broker process turns off.
+ */
+export function compactWhenIdle(idleMs: number): () => void {
+  const heapBytes = (): number => process.getBuiltinModule('node:v8').getHeapStatistics().total_heap_size
+  let compactedBytes = heapBytes()
+  const timeout = setTimeout(() => {
+    if (heapBytes() - compactedBytes < MAJOR_GC_BYTES_MIN) return
+    gcFunction()({ type: 'major', execution: 'sync', flavor: 'last-resort' })
+    compactedBytes = heapBytes()
+  }, idleMs).unref()
+  return () => void timeout.refresh()
+}
+
 let gc: NodeJS.GCFunction | undefined = globalThis.gc
 
 /** V8 defines `gc` only in a context that is created while a flag is set. */

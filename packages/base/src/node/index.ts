@@ -3,7 +3,7 @@
 export { keepsNames } from '../deprecated.ts'
 export { nodeDisk, type Place, placeOf, supportsDirectoryFsync } from './disk.ts'
 export { tuneGcForDownloads } from './download-gc.ts'
-export { collectReportedGarbage, gcFunction } from './garbage-collector.ts'
+export { collectReportedGarbage, compactWhenIdle, gcFunction } from './garbage-collector.ts'
 export { type LineOutput, lineOutput } from './line-output.ts'
 export { lockHolder } from './lock-file.ts'
 export { inNextTurn } from './real-timers.ts'

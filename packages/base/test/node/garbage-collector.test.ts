@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { ManualClock } from '@streambus/testkit'
 import { expect, test } from 'vitest'
 import { garbageCollector } from '../../src/node/garbage-collector.ts'
@@ -41,4 +42,18 @@ test('one major GC follows the last report, if enough garbage remains', () => {
   report(31)
   clock.advance(60_000)
   expect(collections).toEqual(['minor'])
+})
+
+test('an idle thread returns the heap that its work has used', () => {
+  const program = `
+    import { setTimeout as sleep } from 'node:timers/promises'
+    import { compactWhenIdle } from '${new URL('../../src/node/garbage-collector.ts', import.meta.url).href}'
+    const onActivity = compactWhenIdle(1)
+    await sleep(5)
+    globalThis.garbage = new Array(10_000_000).fill(0)
+    globalThis.garbage = null
+    onActivity()
+    await sleep(20)
+    console.log(process.memoryUsage().heapTotal)`
+  expect(Number(execFileSync(process.execPath, ['--input-type=module', '-e', program]))).toBeLessThan(60 * MIB)
 })

@@ -1,9 +1,12 @@
 // The thread that handles registry requests which parse or compare schemas. It has its own copy of the registry state.
 import { parentPort } from 'node:worker_threads'
 import { assert } from '@streambus/base'
+import { compactWhenIdle } from '@streambus/base/node'
 import { Registry, RegistryApi, runEncodeTask, SchemaTasks } from '@streambus/schema-registry'
 import { type LogPosition, type SchemaLog, SchemaLogError, WriterFenced } from '@streambus/schema-registry/log'
 import type { FromWorker, LogCall, ReadRecords, ReporterEvent, SerializedError, ToWorker } from './worker-host.ts'
+
+const IDLE_MS = 10_000
 
 assert(parentPort !== null, 'this file runs as a worker thread')
 const port = parentPort
@@ -89,3 +92,4 @@ port.on('message', (message: ToWorker) => {
   else pendingCalls.get(id)?.reject(errorOf(message.failure))
   pendingCalls.delete(id)
 })
+port.on('message', compactWhenIdle(IDLE_MS))

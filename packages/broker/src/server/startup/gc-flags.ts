@@ -1,5 +1,5 @@
 // Tunes V8's GC for a broker: a small young generation, collected by one thread on few cores, and a heap that stays
-// close to its live size without being compacted.
+// close to its live size.
 import { availableParallelism } from 'node:os'
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
