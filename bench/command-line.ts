@@ -1,9 +1,10 @@
 // Command-line handling for all benchmarks: help, usage errors, and a line that describes the machine.
 import { type Machine, machineLine, readMachine } from './machine.ts'
 
-export function count(flag: string, text: string): number {
+export function count(flag: string, text: string, least = 1): number {
   const value = Number(text)
-  if (!Number.isInteger(value) || value < 1) throw new Error(`--${flag} ${text}: give a whole number of at least 1`)
+  if (!Number.isInteger(value) || value < least)
+    throw new Error(`--${flag} ${text}: give a whole number of at least ${least}`)
   return value
 }
 

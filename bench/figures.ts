@@ -18,6 +18,12 @@ export function record(figures: Figures, at: { name: string; system: string; uni
   else figure.samples.push(sample)
 }
 
+/** Adds to a figure that is a total, and so has one sample. */
+export function addTo(figures: Figures, at: { name: string; system: string; unit: string }, amount: number): void {
+  const key = `${at.name}\n${at.system}`
+  figures.set(key, { ...at, samples: [(figures.get(key)?.samples[0] ?? 0) + amount] })
+}
+
 /** Formats the table that RESULTS.md quotes. The last column is the ratio to the `reference` system's median. */
 export function table(figures: Figures, reference: string): string {
   const rows = [['figure', 'system', 'min', 'median', 'max', 'unit', `of ${reference}`]]

@@ -1,7 +1,7 @@
 // Detects runs during which a virtual machine has stalled for its own reasons, and repeats them.
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Figures, record } from './figures.ts'
+import { addTo, type Figures } from './figures.ts'
 
 /** Totals since the machine started. A counter that the machine lacks is NaN, and disturbs no run. */
 export interface Stalls {
@@ -47,7 +47,7 @@ function numberIn(file: string, pattern: RegExp): number {
   return fs.existsSync(file) ? Number(pattern.exec(fs.readFileSync(file, 'latin1'))?.[1]) : Number.NaN
 }
 
-/** Repeats a disturbed run. The decision never depends on the run's result, so that it favors no system. */
+/** Repeats a disturbed run, whatever latency it has measured. A failed run resolves to null, and is not repeated. */
 export async function undisturbed<T>(run: () => Promise<T>, host: Host = THIS_HOST): Promise<Undisturbed<T>> {
   for (let attempt = 1; ; attempt++) {
     const startMs = host.nowMs()
@@ -57,7 +57,7 @@ export async function undisturbed<T>(run: () => Promise<T>, host: Host = THIS_HO
     const stalls = { returnedMb: after.returnedMb - before.returnedMb, stolenMs: after.stolenMs - before.stolenMs }
     const isDisturbed =
       stalls.returnedMb > RETURNED_MB_MAX || stalls.stolenMs > (host.nowMs() - startMs) * STOLEN_SHARE_MAX
-    if (!isDisturbed) return { result, stalls, disturbedRuns: attempt - 1 }
+    if (!isDisturbed || result === null) return { result, stalls, disturbedRuns: attempt - 1 }
     if (attempt === ATTEMPTS_MAX) return { result, stalls, disturbedRuns: attempt }
     await host.sleep(CALM_MS)
   }
@@ -68,14 +68,14 @@ export function describeStalls({ stalls, disturbedRuns }: Undisturbed<unknown>):
   return text.replaceAll('NaN', 'unknown')
 }
 
-/** Adds to the two totals that a report shows for each system. */
-export function countDisturbed(figures: Figures, system: string, { disturbedRuns }: Undisturbed<unknown>): void {
+/** Adds a run to the counts that a report shows for its system. */
+export function countRun(figures: Figures, system: string, run: Undisturbed<unknown>): void {
+  const { result, stalls, disturbedRuns } = run
   const counts = {
     'disturbed and repeated': Math.min(disturbedRuns, ATTEMPTS_MAX - 1),
-    'disturbed but kept': disturbedRuns === ATTEMPTS_MAX ? 1 : 0
+    'disturbed but kept': Number(disturbedRuns === ATTEMPTS_MAX),
+    'stalls partly unknown': Number(Number.isNaN(stalls.returnedMb + stalls.stolenMs)),
+    failed: Number(result === null)
   }
-  for (const [name, count] of Object.entries(counts)) {
-    const total = figures.get(`${name}\n${system}`)?.samples.pop() ?? 0
-    record(figures, { name, system, unit: 'runs' }, total + count)
-  }
+  for (const [name, count] of Object.entries(counts)) addTo(figures, { name, system, unit: 'runs' }, count)
 }

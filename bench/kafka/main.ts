@@ -8,12 +8,12 @@ import { BrokerProcess, cpuMsOf, rssMib } from '../broker-process.ts'
 import { count, runBench } from '../command-line.ts'
 import { type Figures, record } from '../figures.ts'
 import { bundledCommand } from '../footprint.ts'
-import { countDisturbed, describeStalls, undisturbed } from '../stalls.ts'
+import { countRun, describeStalls, undisturbed } from '../stalls.ts'
 import { BrokerSystem, ceilingSystem } from '../systems.ts'
 import { createTopic, deleteTopic } from '../topics.ts'
 import type { Address } from '../wire-socket.ts'
 import { BARE, formatVerdicts, KAFKA, KAFKA_SYNCED, markdown, STREAMBUS, STREAMBUS_OS_FLUSH } from './aims.ts'
-import { Rdkafka, type Target } from './rdkafka.ts'
+import { type Percentiles, Rdkafka, type Target } from './rdkafka.ts'
 
 const HELP = `usage: npm run bench kafka -- --kafka HOST:PORT --client PATH [options]
 
@@ -70,7 +70,7 @@ function readOptions(): Options | null {
     kafkaPid: values['kafka-pid'] === undefined ? null : count('kafka-pid', values['kafka-pid']),
     client: new Rdkafka(values.client),
     checkouts: values.checkout.map(checkout => path.resolve(checkout)),
-    warmUpSeconds: values['warm-up'] === undefined ? (values.quick ? 0 : 120) : count('warm-up', values['warm-up']),
+    warmUpSeconds: count('warm-up', values['warm-up'] ?? (values.quick ? '0' : '120'), 0),
     repeats: count('repeats', values.repeats ?? (values.quick ? '1' : '5')),
     share: values.quick ? 0.1 : 1
   }
@@ -118,26 +118,26 @@ async function measureLatency(side: Side, perSecond: number, options: Options, f
   const { name: system } = side
   const rate = `${perSecond.toLocaleString('en-US')}/s`
   const seconds = Math.ceil(LATENCY_SECONDS * options.share)
-  await tryMeasure(`${system}: ${rate}`, async () => {
-    // Flushes the dirty pages of a broker that does not fsync, which would otherwise delay the next broker.
-    execFileSync('sync')
-    const run = await undisturbed(() => options.client.latency(targetOf(side, 'paced'), perSecond, seconds))
-    const { p50, p99, p999 } = run.result
-    console.error(`${system}: ${rate}: p99 ${p99} ms, ${describeStalls(run)}`)
-    countDisturbed(figures, system, run)
-    record(figures, { name: `${rate} p50`, system, unit: 'ms' }, p50)
-    record(figures, { name: `${rate} p99`, system, unit: 'ms' }, p99)
-    record(figures, { name: `${rate} p99.9`, system, unit: 'ms' }, p999)
-  })
+  // Flushes the dirty pages of a broker that does not fsync, which would otherwise delay the next broker.
+  execFileSync('sync')
+  const load = (): Promise<Percentiles> => options.client.latency(targetOf(side, 'paced'), perSecond, seconds)
+  const run = await undisturbed(() => tryMeasure(`${system}: ${rate}`, load))
+  countRun(figures, system, run)
+  if (run.result === null) return
+  const { p50, p99, p999 } = run.result
+  console.error(`${system}: ${rate}: p99 ${p99} ms, ${describeStalls(run)}`)
+  record(figures, { name: `${rate} p50`, system, unit: 'ms' }, p50)
+  record(figures, { name: `${rate} p99`, system, unit: 'ms' }, p99)
+  record(figures, { name: `${rate} p99.9`, system, unit: 'ms' }, p999)
 }
 
 /** The topics of one broker share its time. The client paces by spinning, so the brokers take turns. */
 async function warmUp(sides: readonly Side[], { client, warmUpSeconds }: Options): Promise<void> {
   for (const side of sides) {
     const seconds = warmUpSeconds / sides.filter(({ address }) => address === side.address).length
-    console.error(`warming up ${side.name} for ${seconds} s`)
+    if (seconds > 0) console.error(`warming up ${side.name} for ${seconds} s`)
     for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs; )
-      await tryMeasure(side.name, async () => void (await client.latency(targetOf(side, 'paced'), WARM_UP_RATE, 5)))
+      await client.latency(targetOf(side, 'paced'), WARM_UP_RATE, 5)
   }
 }
 
@@ -156,11 +156,13 @@ async function measureSides(sides: readonly Side[], options: Options, figures: F
 }
 
 /** Logs a failed measurement, such as that of an overloaded broker, so that the others can still run. */
-async function tryMeasure(what: string, attempt: () => Promise<void>): Promise<void> {
+async function tryMeasure<T>(what: string, attempt: () => Promise<T>): Promise<T | null> {
   try {
-    await attempt()
+    return await attempt()
   } catch (error) {
     console.error(`FAILED ${what}: ${(error as Error).message.split('\n', 1)[0]}`)
+    process.exitCode = 1
+    return null
   }
 }
 
@@ -254,6 +256,7 @@ async function run(options: Options): Promise<void> {
   const names = await withCleanup(cleanup => measure(options, cleanup, figures))
   await measureStarts(bundledCommand(), options, figures)
   console.log(`\n${markdown(figures, [...names, BARE])}\n\n${formatVerdicts(figures)}`)
+  if (process.exitCode === 1) console.log('The runs that have FAILED are missing from the figures.')
 }
 
 await runBench(HELP, readOptions, run)

@@ -155,8 +155,9 @@ function handleFetch(socket: net.Socket, correlationId: number, reader: WireRead
     }
   }
   const partitions = partitionsOf(topic)
+  // A Java consumer that is closing sends a second Fetch.
+  completeFetch()
   const hasRecords = indexes.some(index => partitions[index]?.unfetched.length !== 0)
-  clearTimeout(parked?.timer)
   parked = { socket, correlationId, topic, indexes, timer: hasRecords ? undefined : setTimeout(completeFetch, waitMs) }
   if (hasRecords) completeFetch()
 }

@@ -93,7 +93,7 @@ function readOptions(): Options | null {
     seconds: count('seconds', values.seconds),
     longSeconds: count('long-seconds', values['long-seconds']),
     repeats: count('repeats', values.repeats),
-    warmUpSeconds: values['warm-up'] === '0' ? 0 : count('warm-up', values['warm-up'])
+    warmUpSeconds: count('warm-up', values['warm-up'], 0)
   }
 }
 

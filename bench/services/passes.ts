@@ -5,7 +5,7 @@ import { createTopic, deleteTopic, LATEST, listOffsets, withClient } from '@stre
 import { quantile } from '../../tools/quantile.ts'
 import { type Figures, record } from '../figures.ts'
 import { BARE, KAFKA } from '../kafka/aims.ts'
-import { countDisturbed, describeStalls, undisturbed } from '../stalls.ts'
+import { countRun, describeStalls, undisturbed } from '../stalls.ts'
 import { formatCauses, recordEvents } from './causes.ts'
 import type { Client, Meter, Result, Shape } from './client.ts'
 import { countingMeter, cpuMeter, peakResidentMb, wireMeter } from './meters.ts'
@@ -68,7 +68,7 @@ export class Passes {
         for (const pair of this.#pairs()) {
           const run = await undisturbed(() => this.#run(pair, shape, cpuMeter(pair[0])))
           const { latenciesMs = [], perRecord = {} } = run.result ?? {}
-          countDisturbed(this.figures, pair[0].name, run)
+          countRun(this.figures, pair[0].name, run)
           console.error(`${figureName(pair[1].name, shape, pair[0].name)}: ${describeStalls(run)}`)
           this.#record(pair, shape, 'ms', { p50: quantile(latenciesMs, 0.5), p99: quantile(latenciesMs, 0.99) })
           this.#record(pair, shape, 'per record', { 'CPU µs': Number.NaN, ...perRecord })

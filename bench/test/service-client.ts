@@ -26,6 +26,13 @@ async function produce(cluster, topic, partitions, count) {
   return 'ok'
 }
 
+/** Sends a second Fetch while the first waits, as a Java consumer does. */
+async function fetchTwice(cluster, topic) {
+  const { connection } = await cluster.leader(topic, 0)
+  const topics = [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }] }]
+  await Promise.all([1000, 0].map(maxWaitMs => connection.send(fetchApi, { maxWaitMs, minBytes: 1, topics })))
+}
+
 const offsets = []
 
 async function consume(cluster, topic, partitions, count) {
@@ -51,7 +58,7 @@ for (let line = await input.next(); line.done !== true; line = await input.next(
   const [role, bootstrap, topic, partitions, , , ...phases] = line.value.split(' ')
   const open = address => Connection.open({ address, clientId: 'test' })
   const cluster = new ClusterClient({ bootstrap: parseBootstrap(bootstrap), clock: nodeClock, open })
-  if (role === 'consume') await checkpoint()
+  if (role === 'consume') await fetchTwice(cluster, topic).then(() => checkpoint())
   const transfer = role === 'consume' ? consume : produce
   for (const count of phases) await checkpoint(await transfer(cluster, topic, Number(partitions), Number(count)))
   await cluster.close()
