@@ -13,8 +13,8 @@ export interface Clock {
   /** Runs `run` once, not before `delayMs` (clamped to 0 … 2^31−1). */
   after(delayMs: number, run: () => void): Timer
   /**
-   * Like `after`, but may move the time by up to 25 ms, so that periodic work shares its wakeups. `run` receives how
-   * late the event loop was. Defaults to `after`.
+   * Like `after`, but may be up to 25 ms late or 225 ms early, so that periodic work shares its wakeups. `run` receives
+   * how late the event loop was. Defaults to `after`.
    */
   afterAbout?(delayMs: number, run: (lateMs: number) => void): Timer
   /** Calls `run` in the next event loop turn. Defaults to the behavior of `setImmediate`. */

@@ -10,6 +10,8 @@ import { ProcessCollectors } from './process-collectors.ts'
 const TICK_MS = 20
 /** While the event loop is less busy than this, samples are rarer, and share their wakeups with other timers. */
 const IDLE = { utilizationMax: 0.05, tickMs: 50 }
+/** Below this, the broker serves next to no requests, and wakes only as often as its other timers need. */
+const UNUSED = { utilizationMax: 0.01, tickMs: 250 }
 
 const GC_KINDS: ReadonlyMap<number, string> = new Map([
   [constants.NODE_PERFORMANCE_GC_MINOR, 'minor'],
@@ -45,7 +47,7 @@ export class RuntimeMonitor {
   readonly #observer: PerformanceObserver
   readonly #compatibility: CompatibilityMetrics
   #timer: Timer | null = null
-  #activeMs = 0
+  #utilization = { active: 0, idle: 0 }
 
   constructor(metrics: BrokerMetrics, options: RuntimeOptions) {
     this.#cells = metrics.cells
@@ -76,17 +78,19 @@ export class RuntimeMonitor {
   #scheduleTick(): void {
     const { clock } = this.#options
     const expectedMs = clock.monotonicMs() + TICK_MS
+    const tickMs = clock.afterAbout === undefined ? TICK_MS : this.#nextTickMs()
     this.#timer =
-      clock.afterAbout !== undefined && this.#wasIdle()
-        ? clock.afterAbout(IDLE.tickMs, lateMs => this.#onTick(lateMs))
-        : clock.after(TICK_MS, () => this.#onTick(Math.max(0, clock.monotonicMs() - expectedMs)))
+      (tickMs === TICK_MS ? null : clock.afterAbout?.(tickMs, lateMs => this.#onTick(lateMs))) ??
+      clock.after(TICK_MS, () => this.#onTick(Math.max(0, clock.monotonicMs() - expectedMs)))
   }
 
-  /** Whether the event loop has done little since the last call. */
-  #wasIdle(): boolean {
-    const beforeMs = this.#activeMs
-    this.#activeMs = performance.eventLoopUtilization().active
-    return this.#activeMs - beforeMs < IDLE.tickMs * IDLE.utilizationMax
+  /** Depends on how much the event loop has done since the last call. */
+  #nextTickMs(): number {
+    const before = this.#utilization
+    const { active, idle } = (this.#utilization = performance.eventLoopUtilization())
+    const activeMs = active - before.active
+    if (activeMs < (activeMs + idle - before.idle) * UNUSED.utilizationMax) return UNUSED.tickMs
+    return activeMs < IDLE.tickMs * IDLE.utilizationMax ? IDLE.tickMs : TICK_MS
   }
 
   #onTick(lateMs: number): void {

@@ -1,5 +1,6 @@
+import { performance } from 'node:perf_hooks'
 import type { Clock } from '@streambus/base'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createBrokerMetrics } from '../src/broker-metrics.ts'
 import { RuntimeMonitor } from '../src/runtime.ts'
 import { parseScrape } from './support/text-format.ts'
@@ -58,6 +59,26 @@ describe('RuntimeMonitor', () => {
     expect(first).toBeCloseTo(Date.now() / 1000 - process.uptime(), -1)
     clock.nowMs += 1
     expect(await started()).toBe(first)
+  })
+
+  it('samples the event loop delay less often the less busy the event loop is', () => {
+    const clock = new ManualClock()
+    const afterAbout: Clock['afterAbout'] = (delayMs, run) => clock.after(delayMs, () => run(0))
+    const times = { active: 0, idle: 1_000, utilization: 0 }
+    const spy = vi.spyOn(performance, 'eventLoopUtilization').mockImplementation(() => ({ ...times }))
+    const options = { clock: Object.assign(clock, { afterAbout }), openDescriptors: () => null }
+    const monitor = new RuntimeMonitor(createBrokerMetrics(), options)
+    monitor.start()
+    const delays = [0.005, 0.5, 0.03, 0.005].map(share => {
+      const tickMs = (clock.pending?.dueMs ?? 0) - clock.nowMs
+      times.active += share * tickMs
+      times.idle += (1 - share) * tickMs
+      clock.fire(0)
+      return (clock.pending?.dueMs ?? 0) - clock.nowMs
+    })
+    monitor.stop()
+    spy.mockRestore()
+    expect(delays).toEqual([250, 20, 50, 250])
   })
 
   it('measures the event loop delay independently of scrapes', async () => {

@@ -5,6 +5,8 @@ import { nodeClock } from './system.ts'
 
 /** Shared timers expire at multiples of this time. */
 const SLOT_MS = 50
+/** A delay that is a multiple of this time also expires at such a multiple. */
+const WIDE_SLOT_MS = 250
 
 type Run = (lateMs: number) => void
 
@@ -13,7 +15,7 @@ const slots = new Map<number, { readonly timer: Timer; readonly entries: Set<{ r
 /** Implements `Clock.afterAbout`. A delay below one slot gets a timer of its own. */
 export function afterAbout(delayMs: number, run: Run): Timer {
   const nowMs = monotonicMs()
-  const dueMs = delayMs < SLOT_MS ? nowMs + delayMs : Math.round((nowMs + delayMs) / SLOT_MS) * SLOT_MS
+  const dueMs = expiryOf(nowMs, delayMs)
   const slot = slots.get(dueMs) ?? {
     timer: nodeClock.after(Math.ceil(dueMs - nowMs), () => expire(dueMs)),
     entries: new Set()
@@ -28,6 +30,13 @@ export function afterAbout(delayMs: number, run: Run): Timer {
       slots.delete(dueMs)
     }
   }
+}
+
+/** A timer may expire early, but at most half of SLOT_MS late, so wide slots extend no timeout. */
+export function expiryOf(nowMs: number, delayMs: number): number {
+  if (delayMs < SLOT_MS) return nowMs + delayMs
+  const slotMs = delayMs % WIDE_SLOT_MS === 0 ? WIDE_SLOT_MS : SLOT_MS
+  return Math.floor((nowMs + delayMs + SLOT_MS / 2) / slotMs) * slotMs
 }
 
 function expire(dueMs: number): void {

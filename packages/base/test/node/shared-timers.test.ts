@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { afterAbout, nodeClock } from '../../src/node/index.ts'
+import { expiryOf } from '../../src/node/shared-timers.ts'
 
 test('timers with similar delays expire together, and a cancelled one does not affect the others', async () => {
   const lates = await Promise.all(
@@ -29,5 +30,15 @@ test('a short delay is not shortened', async () => {
     const startMs = nodeClock.monotonicMs()
     await new Promise(resolve => afterAbout(20, resolve))
     expect(nodeClock.monotonicMs() - startMs).toBeGreaterThan(15)
+  }
+})
+
+test('multiples of 250 ms share their wakeups, and no timer is more than 25 ms late', () => {
+  for (let nowMs = 1_000; nowMs < 1_250; nowMs += 7) {
+    for (const delayMs of [50, 100, 130, 250, 1_000, 4_997]) {
+      const lateMs = expiryOf(nowMs, delayMs) - nowMs - delayMs
+      const slotMs = delayMs % 250 === 0 ? 250 : 50
+      expect([expiryOf(nowMs, delayMs) % slotMs, lateMs <= 25, lateMs > 25 - slotMs]).toEqual([0, true, true])
+    }
   }
 })

@@ -11,6 +11,8 @@ import { QuorumLossDetector } from './quorum/quorum-loss-detector.ts'
 import { nextVoter } from './quorum/quorum-size.ts'
 
 const TICK_MS = 100
+/** A sole broker has no other broker to fence, so it ticks less often while its metadata does not change. */
+const SOLE_BROKER_TICK_MS = 250
 /**
  * Every `checkMs`, a broker checks that it can apply committed metadata. After `transferChecks` failed checks the
  * active controller transfers its leadership, and after `rejectChecks` a broker rejects clients. Counting checks
@@ -44,6 +46,9 @@ export class Membership {
   /** The applied index, and for how many consecutive checks it has stalled, and an fsync has blocked commits. */
   #lastStallCheck = { appliedIndex: -1, checks: 0, syncChecks: 0 }
   #controllerIndex = -1
+  /** The metadata index at the start of the last tick. */
+  #tickedIndex = -1
+  #isResting = false
   #isPromoting = false
   #isStopped = false
 
@@ -91,10 +96,13 @@ export class Membership {
     // Promote learners as soon as the metadata changes, because a new cluster tolerates no failure until they vote.
     this.#context.store.onImage(() => {
       if (this.#context.queue.isActive && !this.#isStopped) this.#promoteLearners().catch(ignoreProposalError)
+      if (this.#isResting) this.#tickTask?.runAfter(0)
+      this.#isResting = false
       return null
     })
     const { tasks } = this.#context
-    this.#tickTask = tasks.repeat({ name: 'membership', isCritical: true, intervalMs: TICK_MS }, () => this.#tick())
+    const intervalMs = (): number => this.#nextTickMs()
+    this.#tickTask = tasks.repeat({ name: 'membership', isCritical: true, intervalMs }, () => this.#tick())
     this.#stallTask = tasks.repeat({ name: 'metadata_stall', isCritical: true, intervalMs: STALL.checkMs }, () =>
       this.#checkStall()
     )
@@ -167,7 +175,14 @@ export class Membership {
     )
   }
 
+  #nextTickMs(): number {
+    const { quorum, store } = this.#context
+    this.#isResting = quorum.isSoleLeader && store.image.brokers.size === 1 && store.knownIndex === this.#tickedIndex
+    return this.#isResting ? SOLE_BROKER_TICK_MS : TICK_MS
+  }
+
   #tick(): Promise<void> {
+    this.#tickedIndex = this.#context.store.knownIndex
     this.#options.liveness.pauses.tick()
     this.#quorumLoss.tick()
     return this.reconcile()

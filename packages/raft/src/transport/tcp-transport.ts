@@ -94,7 +94,6 @@ export class TcpTransport {
    */
   async listen(address: string): Promise<string> {
     this.#server = await this.#options.sockets.listen(address, socket => this.#accept(socket))
-    this.#sendKeepalives()
     const { advertised = this.#server.address } = this.#options
     const portSuffix = this.#server.address.slice(this.#server.address.lastIndexOf(':'))
     this.#address = advertised.replace(/:0$/, portSuffix)
@@ -256,6 +255,7 @@ export class TcpTransport {
     // Connect back to the peer, unless it only wants to identify this node or to reach the host application.
     if (request.to !== null && request.isForProgram !== true) {
       this.#inboundPeers.set(socket, { id: request.from, address: request.address })
+      this.#scheduleKeepalives()
       // The link may reach the peer at another address than it advertises. If that link were replaced, a peer that does
       // not know this node yet would close its own connection, which would change the address back, and so on.
       if (isRemote(request.address)) this.#links.get(request.from)?.changeAddressIfOpen(request.address)
@@ -287,11 +287,18 @@ export class TcpTransport {
     else this.#options.receive(message)
   }
 
+  /** The timer runs only while a peer is connected. */
+  #scheduleKeepalives(): void {
+    if (this.#inboundPeers.size > 0)
+      this.#keepaliveTimer ??= this.#options.clock.after(KEEPALIVE_MS, () => this.#sendKeepalives())
+  }
+
   #sendKeepalives(): void {
     const keepaliveFrame = frame(new Uint8Array(0))
     // Only peers that completed the handshake get keepalives, because the first frame must be the handshake response.
     for (const socket of this.#inboundPeers.keys()) if (socket.writableLength === 0) socket.write(keepaliveFrame)
-    this.#keepaliveTimer = this.#options.clock.after(KEEPALIVE_MS, () => this.#sendKeepalives())
+    this.#keepaliveTimer = null
+    this.#scheduleKeepalives()
   }
 
   /** @deprecated Use `setMembers`. */

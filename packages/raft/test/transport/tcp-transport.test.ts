@@ -242,3 +242,21 @@ test('a node without an address is tolerated, and gets responses once it has one
   await a.transport.listen('127.0.0.1:0')
   await expect.poll(() => b.events).toContain('a connected')
 })
+
+test('keepalives need a timer only while a peer is connected', async () => {
+  const clock = new ManualClock()
+  const a = await start('a', { clock })
+  expect(clock.timerCount).toBe(0)
+  const keepalives: string[] = []
+  const b = await start('b', { alive: id => void keepalives.push(id) })
+  b.transport.setMembers([{ id: 'a', address: a.address }])
+  await expect.poll(() => b.events).toEqual(['a connected'])
+  clock.advance(500)
+  await expect.poll(() => keepalives.length).toBeGreaterThan(0)
+  b.transport.close()
+  const timersLeft = (): number => {
+    clock.advance(250)
+    return clock.timerCount
+  }
+  await expect.poll(timersLeft).toBe(0)
+})

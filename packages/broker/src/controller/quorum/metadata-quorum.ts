@@ -40,6 +40,8 @@ const ENTRY_BYTES_MAX = 48 * 1024 * 1024
 /** The entry size limit at protocol version 0, whose brokers exit if an entry does not fit in one log segment. */
 const VERSION_0_ENTRY_BYTES_MAX = 16 * 1024 * 1024 - 1024
 const TICK_MS = 50
+/** A leader without other members has no heartbeat to send and no election to time. */
+const SOLE_LEADER_TICK_MS = 250
 const TRANSFER_TIMEOUT_MS = 1_000
 const TRANSFER_POLL_MS = 5
 
@@ -291,6 +293,12 @@ export class MetadataQuorum implements MetadataStream {
     return this.#instance?.storage.log ?? null
   }
 
+  /** Whether this broker leads a quorum that has no other voter or learner. */
+  get isSoleLeader(): boolean {
+    const raft = this.#instance?.driver.raft
+    return raft?.role === 'leader' && isSoleMember(raft.membership, raft.id)
+  }
+
   async propose(records: readonly MetadataRecord[]): Promise<void> {
     if (this.#instance === null) throw new ProposalRefused('NOT_CONTROLLER', 'the metadata log is not open')
     const { driver } = this.#instance
@@ -320,7 +328,8 @@ export class MetadataQuorum implements MetadataStream {
   }
 
   #startTicks(observer: QuorumObserver | null): void {
-    this.#tickTask = this.#options.tasks.repeat({ name: 'raft', isCritical: true, intervalMs: TICK_MS }, () => {
+    const intervalMs = (): number => (this.isSoleLeader ? SOLE_LEADER_TICK_MS : TICK_MS)
+    this.#tickTask = this.#options.tasks.repeat({ name: 'raft', isCritical: true, intervalMs }, () => {
       this.#instance?.driver.tick()
       observer?.tick()
     })

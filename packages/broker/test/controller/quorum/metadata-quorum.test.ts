@@ -4,7 +4,7 @@ import { crashChoices, ManualClock, MemoryDisk, SeededPrng, TraceReplay } from '
 import { Packr } from 'msgpackr/pack'
 import { describe, expect, test, vi } from 'vitest'
 import { locateMetadata } from '../../../src/controller/quorum/metadata-location.ts'
-import { MetadataQuorum, type MetadataQuorumOptions } from '../../../src/controller/quorum/metadata-quorum.ts'
+import { MetadataQuorum, type MetadataQuorumOptions, peerIdOf } from '../../../src/controller/quorum/metadata-quorum.ts'
 import { MetadataStore } from '../../../src/controller/quorum/metadata-store.ts'
 import { ProposalRefused } from '../../../src/controller/quorum/metadata-stream.ts'
 import { type MetadataRecord, RecordCodec } from '../../../src/metadata/records.ts'
@@ -310,4 +310,17 @@ test('at protocol version 0, an entry that such a broker could not store is reje
   await expect(quorum.propose([topic('x'.repeat(8 * 1024 * 1024))])).rejects.toThrow('too-large')
   await quorum.propose([topic('t')])
   expect(store.image.topicCount).toBe(1)
+})
+
+test('a sole leader ticks every 250 ms, and every 50 ms once it has a learner', async () => {
+  const tasks = strictTasks(new ManualClock())
+  const repeat = vi.spyOn(tasks, 'repeat')
+  const network = { address: 'own:9093', attach() {}, send() {}, follow() {} }
+  const { quorum } = await open(new MemoryDisk(), { tasks, network })
+  const intervalMs = repeat.mock.calls.find(([{ name }]) => name === 'raft')?.[0].intervalMs as () => number
+  expect(intervalMs()).toBe(250)
+  const member = { id: peerIdOf({ nodeId: 4, directoryId: 'other' }), address: 'other:9093' }
+  // The change is confirmed only after the clock has advanced, but it takes effect when it is appended.
+  void quorum.changeMembers({ kind: 'add-learner', member })
+  await expect.poll(intervalMs).toBe(50)
 })
