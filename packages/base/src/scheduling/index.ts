@@ -6,6 +6,7 @@ export { Sleeper } from './sleeper.ts'
 export {
   BackgroundTasks,
   lockstepQueue,
+  PERIODIC_SLICE_MS,
   runInLockstep,
   runSliced,
   type SteppedWork,

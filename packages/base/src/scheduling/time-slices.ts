@@ -12,6 +12,10 @@ const NO_WAIT = (): Promise<void> => Promise.resolve()
 
 /** The time budget per event loop turn, which suffices to create a typical topic in one turn. */
 const BUDGET_MS = 20
+/**
+ * The budget of periodic work. It keeps a turn below 5 ms, although one turn may end a phase and begin the next one.
+ */
+export const PERIODIC_SLICE_MS = 2
 /** The time per event loop turn that `runInLockstep` may spend on the synchronous work between fsyncs. */
 const STEP_MS = 5
 /** The limit on concurrent fsyncs, which leaves half of libuv's thread pool available for Produce requests. */
@@ -132,10 +136,8 @@ function isDoneInOneTurn(clock: Clock, work: Iterator<void, void>, budgetMs: num
   return true
 }
 
-/** The maximum length of one slice of background work. */
-const BACKGROUND_BUDGET_MS = 5
 /** The pause between slices, which limits background work to half of the time. */
-const BACKGROUND_PAUSE_MS = 5
+const BACKGROUND_PAUSE_MS = PERIODIC_SLICE_MS
 
 export interface BackgroundTasksOptions {
   readonly clock: Clock
@@ -187,7 +189,7 @@ export class BackgroundTasks {
 
   #runSlice(): void {
     const { clock } = this.#options
-    const deadlineMs = clock.monotonicMs() + BACKGROUND_BUDGET_MS
+    const deadlineMs = clock.monotonicMs() + PERIODIC_SLICE_MS
     for (const [key, task] of this.#queue) {
       while (!task.isWaiting && this.#runStep(task)) if (clock.monotonicMs() >= deadlineMs) return
       if (task.isWaiting) continue

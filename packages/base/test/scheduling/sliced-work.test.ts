@@ -31,28 +31,28 @@ function setup() {
   return { clock, sliced, done, errors, work }
 }
 
-test('a slice runs for 5 ms, and the next starts 5 ms later', () => {
+test('a slice runs for 2 ms, and the next starts 2 ms later', () => {
   const { clock, sliced, done, work } = setup()
   sliced.add('a', work('a', 12))
   expect(done).toEqual([])
   clock.advance(0)
-  expect(done.length).toBe(5)
-  clock.advance(4)
-  expect(done.length).toBe(5)
+  expect(done.length).toBe(2)
   clock.advance(1)
-  expect(done.length).toBe(10)
+  expect(done.length).toBe(2)
+  clock.advance(1)
+  expect(done.length).toBe(4)
   clock.advance(100)
   expect([done.length, clock.timerCount]).toEqual([12, 0])
 })
 
 test('tasks run in order and share the budget of a slice', () => {
   const { clock, sliced, done, work } = setup()
-  sliced.add('a', work('a', 3))
-  sliced.add('b', work('b', 3))
+  sliced.add('a', work('a', 1))
+  sliced.add('b', work('b', 2))
   clock.advance(0)
-  expect(done).toEqual(['a0', 'a1', 'a2', 'b0', 'b1'])
-  clock.advance(5)
-  expect(done.at(-1)).toBe('b2')
+  expect(done).toEqual(['a0', 'b0'])
+  clock.advance(2)
+  expect(done.at(-1)).toBe('b1')
 })
 
 test('a key cannot be queued again until its task has finished', () => {
@@ -86,7 +86,7 @@ test('nothing happens after a stop', () => {
   clock.advance(0)
   sliced.stop()
   clock.advance(1_000)
-  expect([done.length, clock.timerCount]).toEqual([5, 0])
+  expect([done.length, clock.timerCount]).toEqual([2, 0])
 })
 
 test('a lockstep queue runs every task, at most eight at a time', async () => {

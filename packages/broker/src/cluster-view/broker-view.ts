@@ -192,6 +192,8 @@ export interface BrokerView extends BrokerFacts {
   recovery(): readonly RecoveryView[]
   /** Updates the sizes of the index files that were written since the last call. Time-sliced. */
   measureFiles(): Promise<void>
+  /** For periodic work: `replicas`, and the `usedBytes` of each log directory by its path, computed in time slices. */
+  storageTotals?(): Promise<StorageTotals>
   offlinePartitions(): readonly OfflinePartition[]
   /** Null until the metadata is loaded. */
   balance?(settings: BalanceSettings): BalanceStatus | null
@@ -209,6 +211,8 @@ export interface BrokerView extends BrokerFacts {
   coordinatesGroup(groupId: string): boolean
   /** The consumer groups that are coordinated here and loaded. */
   groups(): Promise<readonly GroupLagView[]>
+  /** Like `groups`, for periodic work: a group that has not changed may be measured only once a minute. */
+  recentGroups?(): Promise<readonly GroupLagView[]>
   group(groupId: string): Promise<GroupView | null>
   groupDetails(groupId: string): Promise<GroupDetails | null>
   /** The group's events that this broker recorded, even if it no longer coordinates the group. */
@@ -228,4 +232,9 @@ export interface BrokerView extends BrokerFacts {
 
 export function clientListeners<T extends { readonly isInterBroker?: boolean }>(listeners: readonly T[]): T[] {
   return listeners.filter(({ isInterBroker = false }) => !isInterBroker)
+}
+
+export interface StorageTotals {
+  readonly replicas: ReplicaCounts
+  readonly usedBytes: ReadonlyMap<string, number>
 }

@@ -1,7 +1,7 @@
 // Gives metrics, health checks and the admin API read-only access to the running broker.
 
 import { type Clock, type Disk, DiskError, type DiskSpace } from '@streambus/base'
-import { runSliced } from '@streambus/base/scheduling'
+import { PERIODIC_SLICE_MS, runSliced, slicedResult } from '@streambus/base/scheduling'
 import type { ProbeFacts } from '@streambus/diagnosis'
 import type { IndexFiles, Log, LogDirectory } from '@streambus/storage-log'
 import type { Peers } from '../cluster/peers.ts'
@@ -41,6 +41,7 @@ import {
   type QuorumView,
   type RecoveryView,
   type ReplicaCounts,
+  type StorageTotals,
   type TopicView
 } from './broker-view.ts'
 import { exceptionsOf } from './fates/fate-counts.ts'
@@ -50,7 +51,7 @@ import type { GroupLagView } from './lag/lag-view.ts'
 import type { GroupQueues } from './queues/group-queues.ts'
 import type { QueueDetails, QueueView } from './queues/queue-view.ts'
 import { type RemoteSource, type RemoteView, remoteLogViewOf, remoteViewOf } from './remote-view.ts'
-import { countPartitions, countReplicas, type ReportingBroker } from './replica-counts.ts'
+import { countPartitions, countReplicas, type ReportingBroker, replicaCountSteps } from './replica-counts.ts'
 
 /** The subsystems, which exist once the log directories are open. */
 export interface LocalParts {
@@ -158,6 +159,10 @@ export class LocalView implements BrokerView {
     return this.#partsIfUnfenced?.lag.groups.all() ?? Promise.resolve([])
   }
 
+  recentGroups(): Promise<readonly GroupLagView[]> {
+    return this.#partsIfUnfenced?.lag.groups.recent() ?? Promise.resolve([])
+  }
+
   async group(groupId: string): Promise<GroupView | null> {
     const lag = (await this.#partsIfUnfenced?.lag.groups.one(groupId)) ?? null
     const details = await this.groupDetails(groupId)
@@ -262,10 +267,10 @@ export class LocalView implements BrokerView {
   }
 
   logDirectories(): readonly LogDirectoryView[] {
-    if (this.#parts === null) return []
-    const { directories, claimed, partitions, quorum, diskWatch } = this.#parts
+    const parts = this.#parts
+    if (parts === null) return []
+    const { directories, claimed, diskWatch } = parts
     const onlineViews = directories.map(directory => {
-      const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
       const { rejection, failing, warning, isStalled } = diskWatch.stateOf(directory)
       const { space, error } = this.#diskSpaceOf(directory.path, isStalled)
       const { path } = directory
@@ -275,8 +280,8 @@ export class LocalView implements BrokerView {
         isNew: claimed.newPaths.has(path),
         // A getter, because it visits every log, and health checks do not need it.
         get usedBytes(): number {
-          let bytes = metadata === null ? 0 : metadata.sizeBytes + metadata.indexFiles.indexFileBytes
-          for (const { log } of partitions.in(directory)) bytes += log.sizeBytes + log.indexFiles.indexFileBytes
+          let bytes = 0
+          for (const log of logsIn(parts, directory)) bytes += usedBytesOf(log)
           return bytes
         },
         space,
@@ -288,6 +293,11 @@ export class LocalView implements BrokerView {
       return { path, usedBytes: 0, space: null, error, refusal: null, warning: null, isStalled: false }
     })
     return [...onlineViews, ...offlineViews]
+  }
+
+  async storageTotals(): Promise<StorageTotals> {
+    if (this.#parts === null) return { replicas: NO_REPLICAS, usedBytes: new Map() }
+    return slicedResult(this.#options.clock, totalSteps(this.#parts, this.brokerId), PERIODIC_SLICE_MS)
   }
 
   async measureFiles(): Promise<void> {
@@ -450,13 +460,43 @@ function spaceOf(disk: Disk, path: string): SpaceResult {
  * Measures the index files that were written since the last call: all of them after startup, later those of rolled
  * segments. A stalled directory is skipped, because stat could block.
  */
-function* measureSteps(parts: LocalParts): Generator<void, void> {
-  const { directories, quorum, diskWatch } = parts
+interface StoredLog {
+  readonly sizeBytes: number
+  readonly indexFiles: IndexFiles
+}
+
+/** The logs of a directory's replicas, and the metadata log if it is there. */
+function* logsIn(
+  { quorum, partitions }: LocalParts,
+  directory: LocalParts['directories'][number]
+): Generator<StoredLog> {
+  if (quorum.directory.startsWith(`${directory.path}/`) && quorum.files !== null) yield quorum.files
+  for (const { log } of partitions.in(directory)) yield log
+}
+
+function usedBytesOf({ sizeBytes, indexFiles }: StoredLog): number {
+  return sizeBytes + indexFiles.indexFileBytes
+}
+
+function* totalSteps(parts: LocalParts, brokerId: number): Generator<void, StorageTotals> {
+  const { controller, partitions, directories } = parts
+  const replicas = yield* replicaCountSteps(controller.image.topics(), partitions, observerOf(parts, brokerId))
+  const usedBytes = new Map<string, number>()
   for (const directory of directories) {
-    const metadata = quorum.directory.startsWith(`${directory.path}/`) ? quorum.files : null
-    const indexFileSets: IndexFiles[] = metadata === null ? [] : [metadata.indexFiles]
-    for (const { log } of parts.partitions.in(directory)) indexFileSets.push(log.indexFiles)
-    for (const files of indexFileSets) {
+    let bytes = 0
+    for (const log of logsIn(parts, directory)) {
+      bytes += usedBytesOf(log)
+      yield
+    }
+    usedBytes.set(directory.path, bytes)
+  }
+  return { replicas, usedBytes }
+}
+
+function* measureSteps(parts: LocalParts): Generator<void, void> {
+  const { directories, diskWatch } = parts
+  for (const directory of directories) {
+    for (const files of Array.from(logsIn(parts, directory), log => log.indexFiles)) {
       if (diskWatch.stateOf(directory).isStalled) break
       yield* measureIgnoringErrors(files)
     }

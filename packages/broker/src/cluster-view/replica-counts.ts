@@ -20,6 +20,16 @@ export function countReplicas(
   partitions: ReplicaManager,
   observer: ReportingBroker
 ): ReplicaCounts {
+  const steps = replicaCountSteps(topics, partitions, observer)
+  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value
+}
+
+/** `countReplicas` with a step for each topic. */
+export function* replicaCountSteps(
+  topics: Iterable<TopicImage>,
+  partitions: ReplicaManager,
+  observer: ReportingBroker
+): Generator<void, ReplicaCounts> {
   const { nodeId, isController, exitedWithoutController = null } = observer
   const isOffline = offlinePredicate(partitions, observer)
   const countsOthers = isController || exitedWithoutController !== null
@@ -55,6 +65,7 @@ export function countReplicas(
       if (isr.length < minIsr) counts.underMinIsr++
       else if (isr.length === minIsr && replicas.length > 1) counts.atMinIsr++
     }
+    yield
   }
   return counts
 }

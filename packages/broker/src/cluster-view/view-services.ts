@@ -155,7 +155,8 @@ function pageOf<Item>(
 
 async function reportOf({ view, checks, traffic }: ViewServicesOptions, withChecks: boolean): Promise<BrokerReport> {
   const results = withChecks ? await checks() : []
-  const { led, underReplicated, underMinIsr } = view.replicas()
+  const totals = await view.storageTotals?.()
+  const { led, underReplicated, underMinIsr } = totals?.replicas ?? view.replicas()
   const remote = view.remote()
   const probe = view.probe()
   return {
@@ -168,13 +169,16 @@ async function reportOf({ view, checks, traffic }: ViewServicesOptions, withChec
     led,
     underReplicated,
     underMinIsr,
-    directories: view.logDirectories().map(({ path, usedBytes, space, error, refusal, warning }) => ({
-      path,
-      usedBytes,
-      availableBytes: space?.availableBytes ?? null,
-      totalBytes: space?.totalBytes ?? null,
-      problem: error ?? refusal ?? warning
-    })),
+    directories: view.logDirectories().map(directory => {
+      const { path, space, error, refusal, warning } = directory
+      return {
+        path,
+        usedBytes: totals?.usedBytes.get(path) ?? directory.usedBytes,
+        availableBytes: space?.availableBytes ?? null,
+        totalBytes: space?.totalBytes ?? null,
+        problem: error ?? refusal ?? warning
+      }
+    }),
     ...(probe && { probe }),
     ...(remote && { remote: remoteReportOf(remote) })
   }

@@ -2,6 +2,7 @@
 
 import type { Clock } from '@streambus/base'
 import type { MetadataImage } from '../metadata/image.ts'
+import { displacedPartitions } from '../metadata/partition-filters.ts'
 import type { ClusterCommands, PartitionName } from './cluster-commands.ts'
 import type { Controller } from './controller.ts'
 import { type MetadataQuorum, peerIdOf, type QuorumMember } from './quorum/metadata-quorum.ts'
@@ -133,10 +134,11 @@ export class LeaderBalance {
   #findCandidates(): ReadonlyMap<string, PartitionName> {
     const { image, clientBackoffMs } = this.#options
     const candidates = new Map<string, PartitionName>()
-    for (const { id: topicId, partitions } of image.topics()) {
-      for (const { index, leader, replicas, isr } of partitions) {
+    for (const topic of image.topics()) {
+      const { id: topicId } = topic
+      for (const { index, leader, replicas, isr } of displacedPartitions(topic)) {
         const [preferredLeader = -1] = replicas
-        if (leader === preferredLeader || leader === -1 || !isr.includes(preferredLeader)) continue
+        if (leader === -1 || !isr.includes(preferredLeader)) continue
         const { isFenced = true, isStopping = true, isFull = false } = image.brokers.get(preferredLeader) ?? {}
         if (!isFenced && !isStopping && !isFull && clientBackoffMs(preferredLeader) === 0)
           candidates.set(`${topicId}/${index}/${preferredLeader}`, { topicId, index })

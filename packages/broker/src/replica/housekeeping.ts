@@ -166,8 +166,8 @@ export class Housekeeping {
     this.#saveSoleReplicas(directory)
   }
 
-  #offsetsIn(directory: LogDirectory): CheckpointedLog[] {
-    return Array.from(this.#options.partitions.in(directory), ({ checkpoint }) => checkpoint)
+  *#offsetsIn(directory: LogDirectory): Generator<CheckpointedLog> {
+    for (const { checkpoint } of this.#options.partitions.in(directory)) yield checkpoint
   }
 
   #writeCheckpoints(directory: LogDirectory): void {

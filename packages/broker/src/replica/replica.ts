@@ -176,7 +176,8 @@ export class Replica extends ReplicaState {
   get checkpoint(): CheckpointedLog {
     const { topic, index: partition, log, isSoleReplica, highWatermark } = this
     const { recoveryPoint, logStartOffset } = log
-    return { topic, partition, recoveryPoint, logStartOffset, ...(isSoleReplica ? null : { highWatermark }) }
+    if (isSoleReplica) return { topic, partition, recoveryPoint, logStartOffset }
+    return { topic, partition, recoveryPoint, logStartOffset, highWatermark }
   }
 
   /** Notifies a Leadership when an fsync completes and when the log start or the cut moves. */

@@ -97,7 +97,7 @@ test('a checkpoint follows a startup only if that had to recover the log', async
   expect(checkpoint()).toBe(withChecksumLine('0\n1\nt 0 2\n'))
 })
 
-test('many partitions are checkpointed in time slices of 5 ms', async () => {
+test('many partitions are checkpointed in time slices of 2 ms', async () => {
   const plane = await setup({ partitionCount: 300, readingCostsMs: 0.1 })
   const { clock, seen, checkpoint } = plane
   await advance(clock, MINUTE_MS - 1)
@@ -106,11 +106,11 @@ test('many partitions are checkpointed in time slices of 5 ms', async () => {
   const perTurn = [seen.steps]
   while (checkpoint() === '') {
     const before = seen.steps
-    await advance(clock, 5)
+    await advance(clock, 2)
     perTurn.push(seen.steps - before)
   }
-  expect(Math.max(...perTurn)).toBeLessThanOrEqual(52)
-  expect(perTurn.length).toBeGreaterThanOrEqual(6)
+  expect(Math.max(...perTurn)).toBeLessThanOrEqual(22)
+  expect(perTurn.length).toBeGreaterThanOrEqual(15)
   expect(checkpoint().split('\n')[1]).toBe('300')
 })
 
@@ -188,6 +188,7 @@ test('a checkpoint is retried after ENOSPC, and any other disk error is fatal', 
   expect([plane.shortages, plane.checkpoint()]).toEqual([['ENOSPC'], ''])
   await advance(plane.clock, MINUTE_MS + 20)
   expect(plane.checkpoint()).toBe(withChecksumLine('0\n1\nt 0 1\n'))
+  await produce(plane, ['b'])
   plane.disk.failNext('write', { code: 'EIO', path: 'recovery-point' })
   await advance(plane.clock, MINUTE_MS + 20)
   expect([plane.shortages, plane.fatalErrors]).toEqual([['ENOSPC'], ['EIO']])
@@ -254,7 +255,7 @@ test('a shorter retention and DeleteRecords free disk space without waiting for 
   expect([log.logStartOffset, log.logEndOffset]).toEqual([20, 20])
 })
 
-test('thousands of segments are deleted in time slices of 5 ms, at a constant cost each', async () => {
+test('thousands of segments are deleted in time slices of 2 ms, at a constant cost each', async () => {
   const plane = await setup({ settings: { log: SMALL_SEGMENTS }, readingCostsMs: 0.2 })
   for (let i = 0; i < 600; i++) await produce(plane, ['a'.repeat(100)])
   const partition = plane.partitions.find('t', 0)
@@ -271,11 +272,11 @@ test('thousands of segments are deleted in time slices of 5 ms, at a constant co
   const perTurn: number[] = []
   while (log.segmentCount > 1 || log.sizeBytes > 0) {
     const before = log.segmentCount
-    await advance(plane.clock, 5)
+    await advance(plane.clock, 2)
     perTurn.push(before - log.segmentCount)
   }
-  // Each 5 ms advance can run two event loop turns: one at its start and one at its end.
-  expect(Math.max(...perTurn)).toBeLessThanOrEqual(52)
+  // Each 2 ms advance can run two event loop turns: one at its start and one at its end.
+  expect(Math.max(...perTurn)).toBeLessThanOrEqual(22)
   expect(listed.length).toBe(1)
   expect(plane.disk.counts.syncDirectory - syncDirectory).toBeLessThan(40)
 })

@@ -111,6 +111,8 @@ export class OffsetCheckpoint {
   /** The entries of an unfinished background write. */
   #pendingEntries: ReadonlyMap<string, OffsetEntry> | null = null
   #isStoring = false
+  /** Whether this process has written the durable entries, and has begun no other write since. */
+  #isWritten = false
 
   constructor(disk: Disk, path: string, ballast: Ballast) {
     const { entries, problem } = readOffsetCheckpoint(disk, path)
@@ -158,18 +160,35 @@ export class OffsetCheckpoint {
     this.#save(byPartition(entries))
   }
 
-  /** The asynchronous form of `replace`. If another call cancels the write, it is retried with the current entries. */
-  *store(getEntries: () => readonly OffsetEntry[]): DiskWork {
+  /**
+   * The asynchronous form of `replace`, which does not write the same entries twice. If another call cancels the write,
+   * it is retried with the current entries. A null among them ends the turn of the event loop, and the entries after it
+   * must be read only then.
+   */
+  *store(getEntries: () => Iterable<OffsetEntry | null>): DiskWork {
     if (this.#isStoring) return
     this.#isStoring = true
     try {
       for (let attempt = 0; attempt < STORE_ATTEMPTS_MAX; attempt++) {
         this.#settle()
-        const entries = byPartition(getEntries())
+        const entries = new Map<string, OffsetEntry>()
         this.#pendingEntries = entries
+        let isSame = this.#isWritten
+        for (const entry of getEntries()) {
+          if (entry === null) yield () => Promise.resolve()
+          else {
+            const name = partitionDirectoryName(entry.topic, entry.partition)
+            entries.set(name, entry)
+            isSame &&= this.#durableEntries.get(name)?.offset === entry.offset
+          }
+        }
+        if (this.#pendingEntries !== entries) continue
+        if (isSame && entries.size === this.#durableEntries.size) return this.#settle()
+        this.#isWritten = false
         yield* this.#writer.replace(this.#path, checkpointBytes(Array.from(entries.values(), rowOf)), () => {
           this.#durableEntries = entries
           this.#pendingEntries = null
+          this.#isWritten = true
         })
         if (this.#durableEntries === entries) return
       }
@@ -185,6 +204,7 @@ export class OffsetCheckpoint {
 
   /** Updates memory only after the write succeeds, so that a change that failed on a full disk can be retried. */
   #save(entries: ReadonlyMap<string, OffsetEntry>): void {
+    this.#isWritten = false
     this.#write([...entries.values()])
     this.#durableEntries = entries
   }

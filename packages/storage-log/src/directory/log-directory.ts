@@ -19,6 +19,9 @@ import {
 import { CleanShutdownMarker } from './clean-shutdown.ts'
 import { SoleReplicas } from './sole-replicas.ts'
 
+/** Collecting the offsets of this many logs for a checkpoint takes about a millisecond. */
+const LOGS_PER_TURN = 500
+
 type CheckpointedOffsets = Pick<LogOptions, 'recoveryPoint' | 'logStartOffset' | 'firstDirtyOffset'>
 
 const NO_OFFSETS: CheckpointedOffsets = {}
@@ -236,12 +239,14 @@ export class LogDirectory {
   /** Writes the checkpoints durably. Call it before `markClean` at a clean shutdown. */
   saveCheckpoints(logs: Iterable<CheckpointedLog>): void {
     const allLogs = [...logs]
-    for (const [checkpoint, getEntries] of this.#checkpointContents(() => allLogs)) checkpoint.replace(getEntries())
+    for (const [checkpoint, getEntries] of this.#checkpointContents(() => allLogs))
+      checkpoint.replace([...getEntries()].filter(entry => entry !== null))
   }
 
   /**
    * The asynchronous form of `saveCheckpoints`, to be called about once a minute. Throws DiskError, without using the
-   * reserve file. A held checkpoint is left for the next call.
+   * reserve file. A held checkpoint is left for the next call. Many logs take several turns of the event loop, so the
+   * iterator of `getLogs` must read each log's offsets when it reaches that log.
    */
   *storeCheckpoints(getLogs: () => Iterable<CheckpointedLog>): DiskWork {
     for (const [checkpoint, getEntries] of this.#checkpointContents(getLogs))
@@ -251,16 +256,27 @@ export class LogDirectory {
   /** Collects each file's offsets just before it is written, because a truncation makes earlier ones too high. */
   *#checkpointContents(
     getLogs: () => Iterable<CheckpointedLog>
-  ): Generator<[OffsetCheckpoint, () => OffsetEntry[]], void> {
-    const collect = (field: 'recoveryPoint' | 'logStartOffset' | 'highWatermark'): OffsetEntry[] =>
-      [...getLogs(), ...this.#additionalLogs.map(getOffsets => getOffsets())].flatMap(
-        ({ topic, partition, [field]: offset }) => (offset === undefined ? [] : { topic, partition, offset })
-      )
-    yield [this.#recoveryPoints, () => collect('recoveryPoint')]
-    yield [this.#logStarts, () => collect('logStartOffset').filter(({ offset }) => offset > 0)]
+  ): Generator<[OffsetCheckpoint, () => Iterable<OffsetEntry | null>], void> {
+    const additionalLogs = this.#additionalLogs
+    let isReplicated = false
+    function* allLogs(): Generator<CheckpointedLog> {
+      yield* getLogs()
+      for (const getOffsets of additionalLogs) yield getOffsets()
+    }
+    function* collect(offsetOf: (log: CheckpointedLog) => number | undefined): Generator<OffsetEntry | null> {
+      let count = 0
+      for (const log of allLogs()) {
+        const offset = offsetOf(log)
+        isReplicated ||= log.highWatermark !== undefined
+        if (offset !== undefined) yield { topic: log.topic, partition: log.partition, offset }
+        if (++count % LOGS_PER_TURN === 0) yield null
+      }
+    }
+    yield [this.#recoveryPoints, () => collect(log => log.recoveryPoint)]
+    yield [this.#logStarts, () => collect(({ logStartOffset }) => (logStartOffset > 0 ? logStartOffset : undefined))]
     // Skip the high watermark checkpoint and its fsync if no partition is replicated.
-    if (!this.#highWatermarks.isEmpty || collect('highWatermark').length > 0)
-      yield [this.#highWatermarks, () => collect('highWatermark')]
+    if (!this.#highWatermarks.isEmpty || isReplicated)
+      yield [this.#highWatermarks, () => collect(log => log.highWatermark)]
   }
 
   /** Writes the clean shutdown marker, as the last write. Skips it if the next startup must replay the journal. */

@@ -68,17 +68,22 @@ export class SoleReplicas {
 
   /** Replaces the list, and writes only if it has changed. Durable when it returns. Throws DiskError. */
   save(partitions: readonly PartitionId[]): void {
+    if (!this.#isUnsaved && this.#hasInOrder(partitions)) return
     const byLine = new Map(partitions.map(({ topicId, index }) => [lineOf({ topicId, index }), { topicId, index }]))
     const lines = [...byLine.keys()]
-    if (
-      !this.#isUnsaved &&
-      byLine.size === this.#partitionsByLine.size &&
-      lines.every(line => this.#partitionsByLine.has(line))
-    )
-      return
-    replaceWhole(this.#disk, this.#path, Buffer.from(lines.map(line => `${line}\n`).join('')))
+    const isSame = byLine.size === this.#partitionsByLine.size && lines.every(line => this.#partitionsByLine.has(line))
+    if (this.#isUnsaved || !isSame)
+      replaceWhole(this.#disk, this.#path, Buffer.from(lines.map(line => `${line}\n`).join('')))
     this.#partitionsByLine = byLine
     this.#isUnsaved = false
+  }
+
+  /** The usual case of an unchanged list, which needs no lookup by line. */
+  #hasInOrder(partitions: readonly PartitionId[]): boolean {
+    if (partitions.length !== this.#partitionsByLine.size) return false
+    return this.all().every(
+      ({ topicId, index }, at) => partitions[at]?.index === index && partitions[at].topicId === topicId
+    )
   }
 }
 

@@ -1,5 +1,5 @@
 import { DiskError, readWhole } from '@streambus/base'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { LogDirectory, parsePartitionDirectoryName, withChecksumLine } from '../../src/index.ts'
 
@@ -141,4 +141,46 @@ test('a log that is registered with alsoCheckpoint is saved with the others, as 
   directory.saveCheckpoints([{ topic: 'orders', partition: 0, recoveryPoint: 3, logStartOffset: 0 }])
   expect(directory.checkpointOf('own', 0)).toEqual({ recoveryPoint: 5, logStartOffset: 1 })
   expect(directory.checkpointOf('orders', 0)).toEqual({ recoveryPoint: 3 })
+})
+
+test('a round of checkpoints writes only the files whose offsets have changed', async () => {
+  const disk = new MemoryDisk()
+  const directory = LogDirectory.open(disk, '/data')
+  const rename = vi.spyOn(disk, 'rename')
+  const log = { topic: 'orders', partition: 0, recoveryPoint: 7, logStartOffset: 2 }
+  const store = async (): Promise<string[]> => {
+    rename.mockClear()
+    for (const wait of directory.storeCheckpoints(() => [log])) await wait()
+    return rename.mock.calls.map(([, path]) => path)
+  }
+  expect(await store()).toHaveLength(2)
+  expect(await store()).toEqual([])
+  log.recoveryPoint++
+  expect(await store()).toEqual(['/data/recovery-point-offset-checkpoint'])
+  directory.forgetCheckpoints([log])
+  expect(await store()).toHaveLength(2)
+})
+
+test.each([0, 599])('a checkpoint that takes several turns misses no truncation of partition %i', async partition => {
+  for (let truncatedAt = 0; truncatedAt < 3; truncatedAt++) {
+    const disk = new MemoryDisk()
+    const directory = LogDirectory.open(disk, '/data')
+    const offsets = Array.from({ length: 600 }, () => 5)
+    function* logs() {
+      for (const [index, recoveryPoint] of offsets.entries())
+        yield { topic: 'orders', partition: index, recoveryPoint, logStartOffset: 0 }
+    }
+    directory.saveCheckpoints(logs())
+    offsets.fill(9)
+    let turn = 0
+    for (const wait of directory.storeCheckpoints(logs)) {
+      await wait()
+      if (turn++ !== truncatedAt) continue
+      directory.lowerCheckpoints('orders', partition, 7)
+      offsets[partition] = 7
+    }
+    disk.crash()
+    const reopened = LogDirectory.open(disk, '/data')
+    expect([partition, 1].map(index => reopened.checkpointOf('orders', index).recoveryPoint)).toEqual([7, 9])
+  }
 })

@@ -24,6 +24,7 @@ import {
 import { partitionFor } from '../../coordinator/runtime/coordinator-runtime.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { effectiveMinInSync, replicationFactorOf } from '../../metadata/min-in-sync.ts'
+import { degradedPartitions } from '../../metadata/partition-filters.ts'
 import { OFFSETS_TOPIC, PROBE_TOPIC } from '../../metadata/topic-names.ts'
 import type { OtherBrokers } from '../../rpc/other-brokers.ts'
 import { BrokerCalls } from '../broker-calls.ts'
@@ -300,10 +301,9 @@ function* unhealthyPartitions({ controller, settingsOf }: DiagnosisParts): Gener
     // The probe topic has no user data, and the controller recreates it if a partition is offline.
     if (topic.name === PROBE_TOPIC) continue
     let settings: ReturnType<typeof settingsOf> | undefined
-    for (const state of topic.partitions) {
+    for (const state of degradedPartitions(topic)) {
       const { index, leader, replicas, isr } = state
       const isOffline = leader < 0
-      if (!isOffline && isr.length >= replicas.length) continue
       settings ??= settingsOf(topic)
       const outside = replicas.filter(id => isOffline || !isr.includes(id))
       const adding = outside.filter(id => state.adding?.includes(id))

@@ -2,6 +2,7 @@
 // samples of the past.
 
 import type { Clock } from '@streambus/base'
+import { PERIODIC_SLICE_MS, runSliced } from '@streambus/base/scheduling'
 import { type BrokerFacts, EXAMPLES_MAX, FAILURE_WINDOW_MS, type StoredTopic, type Vitals } from '@streambus/diagnosis'
 import type { Replica } from '../../replica/replica.ts'
 import type { BrokerView } from '../broker-view.ts'
@@ -34,7 +35,13 @@ export class LocalFacts {
   /** Call once per round. */
   record(vitals: Vitals, replicas: Replicas): void {
     this.#vitals = vitals
-    this.#oldest = this.#samples.sample(this.#options.clock.monotonicMs(), () => ({ vitals, sizes: sizesOf(replicas) }))
+    const { clock } = this.#options
+    this.#oldest = this.#samples.sample(clock.monotonicMs(), () => {
+      // A sample is compared only with later rounds, so it may be completed after this turn.
+      const sizes = new Map<string, Map<string, number>>()
+      void runSliced(clock, addSizes(sizes, replicas), PERIODIC_SLICE_MS)
+      return { vitals, sizes }
+    })
   }
 
   /** Null before the first round. */
@@ -79,9 +86,14 @@ export class LocalFacts {
 
 function sizesOf(replicas: Replicas): Sizes {
   const sizes = new Map<string, Map<string, number>>()
+  Array.from(addSizes(sizes, replicas))
+  return sizes
+}
+
+function* addSizes(sizes: Map<string, Map<string, number>>, replicas: Replicas): Generator<void, void> {
   for (const { topic, directory, log } of replicas.all()) {
     const byTopic = sizes.get(directory.path) ?? new Map<string, number>()
     sizes.set(directory.path, byTopic.set(topic, (byTopic.get(topic) ?? 0) + log.sizeBytes))
+    yield
   }
-  return sizes
 }

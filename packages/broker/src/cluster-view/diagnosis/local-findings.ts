@@ -1,6 +1,6 @@
 // Applies the diagnosis rules to what this broker owns, so that only findings travel to the active controller.
 
-import { SharedResult, waitAtMost } from '@streambus/base/scheduling'
+import { PERIODIC_SLICE_MS, SharedResult, slicedResult, waitAtMost } from '@streambus/base/scheduling'
 import {
   type BrokerFacts,
   type BrokerSignals,
@@ -14,6 +14,8 @@ import {
 } from '@streambus/diagnosis'
 import type { BrokerMetrics } from '@streambus/metrics'
 import type { ConfigValues } from '../../config/schema.ts'
+import { degradedPartitions } from '../../metadata/partition-filters.ts'
+import type { Replica } from '../../replica/replica.ts'
 import { clientListeners } from '../broker-view.ts'
 import type { LocalParts } from '../local-view.ts'
 import { LocalFacts, type LocalFactsOptions } from './local-facts.ts'
@@ -28,6 +30,8 @@ const SCAN_PAUSE_MS_MAX = 30_000
 /** A report waits this long for a scan, and then uses the previous one unless that is stale. */
 const SCAN_WAIT_MS = 1_000
 const SCAN_STALE_MS = 60_000
+/** Reading the clock after each replica would take longer than the check. */
+const REPLICAS_PER_STEP = 100
 
 export type DiagnosisParts = Pick<LocalParts, 'controller' | 'partitions' | 'quorum' | 'peers' | 'settingsOf'> &
   ReaderParts
@@ -94,7 +98,8 @@ export class LocalFindings {
     const { clock, view, checks, running } = this.#options
     const parts = running()
     if (parts === null) return null
-    const signals = this.#signals(parts, await checks())
+    const faults = await slicedResult(clock, faultSteps(parts.partitions.all()), PERIODIC_SLICE_MS)
+    const signals = this.#signals(parts, await checks(), faults)
     if (clock.monotonicMs() >= this.#scan.atMs + this.#scan.pauseMs) {
       await waitAtMost(clock, SCAN_WAIT_MS, this.#scanning.get())
     }
@@ -142,7 +147,7 @@ export class LocalFindings {
     if (written >= Math.min(copied, throttle)) this.#copyRates = { written, copied, throttle }
   }
 
-  #signals(parts: DiagnosisParts, checks: BrokerSignals['checks']): BrokerSignals {
+  #signals(parts: DiagnosisParts, checks: BrokerSignals['checks'], { corrupt, withheld }: Faults): BrokerSignals {
     const { view, clock, metrics } = this.#options
     const copies = [...replicasBeingAdded(parts, view.brokerId)]
     const now: Counters = { ...countersOf(metrics), copied: copies.reduce((sum, { endOffset }) => sum + endOffset, 0) }
@@ -163,9 +168,6 @@ export class LocalFindings {
       this.#facts.record({ ...rates, connections, fsyncMs, loopDelayMs }, parts.partitions)
     }
     const isShort = increase('rejected') > 0 || checks.some(({ name, state }) => name === 'network' && state !== 'ok')
-    const replicas = [...parts.partitions.all()]
-    const withheld = replicas.filter(each => each.withheldUntilOffset > each.log.logStartOffset && each.isSoleReplica)
-    const corrupt = [...replicas.filter(({ corruption }) => corruption !== null), ...withheld]
     return {
       id: view.brokerId,
       directories: this.#directories(),
@@ -176,7 +178,7 @@ export class LocalFindings {
       connectionLimits: isShort ? this.#connectionLimits(increase) : undefined,
       stalledCopies: increase('copied') === 0 ? copies : [],
       hasSoleCorruptReplica: withheld.length > 0,
-      corrupt: [...view.offlinePartitions(), ...corrupt].map(({ topic, index }) => {
+      corrupt: [...view.offlinePartitions(), ...corrupt, ...withheld].map(({ topic, index }) => {
         const leader = parts.controller.image.topicByName(topic)?.partitions[index]?.leader
         return { topic, index, isLeader: leader === view.brokerId }
       })
@@ -215,6 +217,25 @@ export class LocalFindings {
   }
 }
 
+interface Faults {
+  readonly corrupt: Replica[]
+  /** The sole replicas that withhold corrupt records. */
+  readonly withheld: Replica[]
+}
+
+function* faultSteps(replicas: Iterable<Replica>): Generator<void, Faults> {
+  const faults: Faults = { corrupt: [], withheld: [] }
+  let count = 0
+  for (const replica of replicas) {
+    const { withheldUntilOffset } = replica
+    if (replica.corruption !== null) faults.corrupt.push(replica)
+    if (withheldUntilOffset >= 0 && withheldUntilOffset > replica.log.logStartOffset && replica.isSoleReplica)
+      faults.withheld.push(replica)
+    if (++count % REPLICAS_PER_STEP === 0) yield
+  }
+  return faults
+}
+
 function countersOf({ cells }: BrokerMetrics): Omit<Counters, 'copied'> {
   const rejections = [...cells.connectionsRejected.children()]
   const rejected = (reason?: string): number =>
@@ -240,8 +261,9 @@ function* replicasBeingAdded(
   { controller, partitions }: DiagnosisParts,
   brokerId: number
 ): Generator<{ topic: string; index: number; endOffset: number; sizeBytes: number }> {
-  for (const { name: topic, partitions: states } of controller.image.topics()) {
-    for (const { index, adding, isr, leader } of states) {
+  for (const image of controller.image.topics()) {
+    const { name: topic } = image
+    for (const { index, adding, isr, leader } of degradedPartitions(image)) {
       if (leader < 0 || adding?.includes(brokerId) !== true || isr.includes(brokerId)) continue
       const log = partitions.find(topic, index)?.log
       yield { topic, index, endOffset: log?.logEndOffset ?? 0, sizeBytes: log?.sizeBytes ?? 0 }

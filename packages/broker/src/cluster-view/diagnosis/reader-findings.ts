@@ -1,6 +1,6 @@
 // Applies the diagnosis rules to the groups, queues and transactions that this broker coordinates.
 import type { Clock } from '@streambus/base'
-import { timeSlicer } from '@streambus/base/scheduling'
+import { PERIODIC_SLICE_MS, timeSlicer } from '@streambus/base/scheduling'
 import {
   deletedJobsFindings,
   membersText,
@@ -24,7 +24,6 @@ import { type JobTotals, type QueueSum, type QueueView, queueSum } from '../queu
 import { SampleWindow } from './sample-window.ts'
 
 const WINDOW_MS = 10_000
-const SLICE_MS = 5
 
 export interface ReaderParts {
   readonly peers: { readonly clock: Clock }
@@ -55,12 +54,12 @@ export class ReaderFindings {
   /** `rows` counts the readers and their partitions, as a measure of the scan's cost. */
   async scan(): Promise<{ readonly findings: Observation[]; readonly rows: number }> {
     const { view, clock, running, groupFindings } = this.#options
-    const [groups, queues] = await Promise.all([view.groups(), view.queues()])
+    const [groups, queues] = await Promise.all([view.recentGroups?.() ?? view.groups(), view.queues()])
     // The coordinators use the cluster's clock, which corrects this broker's clock skew.
     const nowMs = (running()?.peers.clock ?? clock).wallMs()
     const transactions = await longTransactions(view.transactions(), running()?.lag?.backlogs, nowMs)
     const findings = transactionFindings(transactions, view.hangingTransactions(), nowMs)
-    const pause = timeSlicer(clock, SLICE_MS)
+    const pause = timeSlicer(clock, PERIODIC_SLICE_MS)
     const ids = [...groups.map(({ group }) => group.groupId), ...queues.map(({ groupId }) => groupId)]
     this.#paces = new Map(ids.map(id => [id, this.#paces.get(id) ?? new ReaderPace()]))
     for (const group of groups) {

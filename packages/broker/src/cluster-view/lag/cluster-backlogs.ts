@@ -21,7 +21,7 @@ export interface BacklogServices {
 
 export interface ClusterBacklogsOptions extends Omit<BrokerCallsOptions<BacklogServices>, 'local' | 'timeoutMs'> {
   readonly image: TopicLookup
-  readonly local: Pick<LocalBacklogs, 'measure' | 'bounds'>
+  readonly local: Pick<LocalBacklogs, 'measure' | 'bounds'> & Partial<Pick<LocalBacklogs, 'offsetSum'>>
 }
 
 /** Queries partition leaders. A result is null if the partition has no leader, or its leader does not respond. */
@@ -59,6 +59,11 @@ export class ClusterBacklogs {
     return fromLeaders(this.#options.image, partitions, (leader, page) =>
       this.#brokers.call(leader, 'partitionBounds', page)
     )
+  }
+
+  /** See `LocalBacklogs.offsetSum`. */
+  localOffsetSum(partitions: readonly PartitionId[]): number | null {
+    return this.#options.local.offsetSum?.(partitions) ?? null
   }
 
   /** Returns the offsets synchronously if this broker is the leader, otherwise null. */

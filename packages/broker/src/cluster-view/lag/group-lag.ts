@@ -1,7 +1,7 @@
 // Computes the lag of the groups that this broker coordinates, from their offsets and the leaders' backlogs.
 
 import type { Clock } from '@streambus/base'
-import { runSliced, SharedResult, slicedResult } from '@streambus/base/scheduling'
+import { PERIODIC_SLICE_MS, runSliced, SharedResult, slicedResult } from '@streambus/base/scheduling'
 import type { TopicFates } from '@streambus/diagnosis/fates'
 import type { RejectedRequest } from '@streambus/diagnosis/lag'
 import type { GroupDescription } from '../../coordinator/group/describe.ts'
@@ -17,7 +17,6 @@ import { type GroupSnapshot, GroupTracker } from './group-tracker.ts'
 import { groupViewSteps } from './group-view.ts'
 import { type GroupLagView, recordIfCaughtUp } from './lag-view.ts'
 
-const SLICE_MS = 5
 /** The time budget keeps thousands of active groups from making a scrape time out. */
 const FULL_MEASUREMENT: MeasureOptions = { withAges: true, budgetMs: 2_000 }
 /** The cheap measurement that is taken every few seconds for the trend. */
@@ -50,6 +49,8 @@ interface MeasurementRound {
   readonly views: readonly GroupLagView[]
 }
 
+type DormantHandler = (tracker: GroupTracker) => void
+
 /** Computes the lag of groups on demand, in time slices. */
 export class GroupLag implements GroupListener {
   readonly #options: GroupLagOptions
@@ -75,6 +76,7 @@ export class GroupLag implements GroupListener {
     commit: CommittedOffset,
     { isLive, before }: { readonly isLive: boolean; readonly before: CommittedOffset | undefined }
   ): void {
+    this.#trackerOf(id.group)?.dormancy.interrupt()
     if (!isLive) return this.#commits.replayed(id, commit)
     if (this.#lastCommit?.groupId !== id.group || this.#lastCommit.atMs !== commit.commitMs)
       this.#lastCommit = {
@@ -87,7 +89,8 @@ export class GroupLag implements GroupListener {
 
   offsetDeleted(id: GroupPartition): void {
     this.#commits.windows.forget(id)
-    this.#tracked.get(id.group)?.tracker.forget(id.topic, id.partition)
+    this.#trackerOf(id.group)?.forget(id.topic, id.partition)
+    this.#trackerOf(id.group)?.dormancy.interrupt()
   }
 
   groupDeleted(groupId: string): void {
@@ -98,6 +101,7 @@ export class GroupLag implements GroupListener {
   /** Records the new assignment at once, because a failing consumer may leave before the next sample. */
   rebalanceEnded(groupId: string): void {
     this.#snapshot(groupId)?.tracker.growth.rebalanced()
+    this.#trackerOf(groupId)?.dormancy.interrupt()
   }
 
   /** Samples each group's lag for its trend. Call every few seconds. */
@@ -105,8 +109,8 @@ export class GroupLag implements GroupListener {
     this.#round.dropExpired()
     if (this.#isSampling) return
     this.#isSampling = true
-    void this.#measure(this.#groupIds(), RECORDS_ONLY)
-      .then(groups => runSliced(this.#options.clock, this.#sampleSteps(groups), SLICE_MS))
+    void this.#measure(this.#groupIds(), RECORDS_ONLY, tracker => tracker.repeatSample())
+      .then(groups => runSliced(this.#options.clock, this.#sampleSteps(groups), PERIODIC_SLICE_MS))
       .finally(() => (this.#isSampling = false))
   }
 
@@ -116,13 +120,25 @@ export class GroupLag implements GroupListener {
 
   /** The lag of the groups that this broker coordinates now. The values may be one second old. */
   async all(): Promise<readonly GroupLagView[]> {
-    const { shards, views } = await this.#round.get()
-    if (!Array.from(this.#options.shards()).every(shard => shards.has(shard))) {
+    const round = await this.#round.get()
+    const { views } = round
+    if (!this.#coversAllShards(round)) {
       this.#round.drop()
       return this.all()
     }
     const isCoordinated = ({ group }: GroupLagView): boolean => this.#isCoordinatorOf(group.groupId)
     return views.every(isCoordinated) ? views : views.filter(isCoordinated)
+  }
+
+  /** Like `all`, for periodic work: the view of a dormant group may be 70 s old. */
+  async recent(): Promise<readonly GroupLagView[]> {
+    const ids = this.#groupIds()
+    const views = await slicedResult(this.#options.clock, this.#dormantViewSteps(ids), PERIODIC_SLICE_MS)
+    if (views.size === 0) return this.all()
+    const round = await this.#computeRound(groupId => !views.has(groupId))
+    for (const view of round.views) views.set(view.group.groupId, view)
+    if (!this.#coversAllShards(round)) return this.all()
+    return this.#groupIds().flatMap(groupId => views.get(groupId) ?? [])
   }
 
   /** The lag of one group; null if this broker has no such group. */
@@ -137,9 +153,35 @@ export class GroupLag implements GroupListener {
     return count
   }
 
-  async #computeRound(): Promise<MeasurementRound> {
+  #coversAllShards({ shards }: MeasurementRound): boolean {
+    return Array.from(this.#options.shards()).every(shard => shards.has(shard))
+  }
+
+  *#dormantViewSteps(groupIds: readonly string[]): Generator<void, Map<string, GroupLagView>> {
+    const views = new Map<string, GroupLagView>()
+    for (const groupId of groupIds) {
+      const view = this.#trackerOf(groupId)?.dormancy.recentView
+      if (view && this.#dormantTracker(groupId) !== null) views.set(groupId, view)
+      yield
+    }
+    return views
+  }
+
+  #trackerOf(groupId: string): GroupTracker | undefined {
+    return this.#tracked.get(groupId)?.tracker
+  }
+
+  /** Null unless the group is dormant. A member may have joined, or been rejected, since the last measurement. */
+  #dormantTracker(groupId: string): GroupTracker | null {
+    const { shardOf, rejectedRequest, backlogs } = this.#options
+    const tracker = this.#trackerOf(groupId)
+    if (shardOf(groupId)?.find(groupId)?.members.size !== 0 || rejectedRequest(groupId) !== null) return null
+    return tracker?.dormancy.isDormant(backlogs) === true ? tracker : null
+  }
+
+  async #computeRound(isIncluded: (groupId: string) => boolean = () => true): Promise<MeasurementRound> {
     const shards = new WeakSet(this.#options.shards())
-    const ids = this.#groupIds()
+    const ids = this.#groupIds().filter(isIncluded)
     const startIndex = Math.max(0, this.#firstGroupId === null ? 0 : ids.indexOf(this.#firstGroupId))
     const groups = await this.#measure([...ids.slice(startIndex), ...ids.slice(0, startIndex)], FULL_MEASUREMENT)
     const firstEstimated = groups.findIndex(({ consumed }) => consumed.some(({ backlog }) => backlog?.isEstimate))
@@ -148,17 +190,28 @@ export class GroupLag implements GroupListener {
     return { shards, views: await this.#viewsOf(groups) }
   }
 
-  async #measure(groupIds: readonly string[], options: MeasureOptions): Promise<GroupSnapshot[]> {
+  /** With `onDormant`, dormant groups are passed to it instead of being measured. */
+  async #measure(
+    groupIds: readonly string[],
+    options: MeasureOptions,
+    onDormant?: DormantHandler
+  ): Promise<GroupSnapshot[]> {
     const { clock, backlogs } = this.#options
-    const { groups, queries } = await slicedResult(clock, this.#snapshotSteps(groupIds), SLICE_MS)
-    await runSliced(clock, this.#observeSteps(groups, await backlogs.measure(queries, options)), SLICE_MS)
+    const { groups, queries } = await slicedResult(clock, this.#snapshotSteps(groupIds, onDormant), PERIODIC_SLICE_MS)
+    await runSliced(clock, this.#observeSteps(groups, await backlogs.measure(queries, options)), PERIODIC_SLICE_MS)
     return groups
   }
 
-  *#snapshotSteps(groupIds: readonly string[]): Generator<void, { groups: GroupSnapshot[]; queries: BacklogQuery[] }> {
+  *#snapshotSteps(
+    groupIds: readonly string[],
+    onDormant?: DormantHandler
+  ): Generator<void, { groups: GroupSnapshot[]; queries: BacklogQuery[] }> {
     const [groups, queries]: [GroupSnapshot[], BacklogQuery[]] = [[], []]
     for (const group of groupIds) {
-      const snapshot = this.#snapshot(group)
+      yield
+      const dormant = onDormant && this.#dormantTracker(group)
+      if (dormant) onDormant(dormant)
+      const snapshot = dormant ? null : this.#snapshot(group)
       if (snapshot === null) continue
       const nowMs = this.#options.clock.monotonicMs()
       groups.push(snapshot)
@@ -166,7 +219,6 @@ export class GroupLag implements GroupListener {
         const { topic, partition, committedOffset } = offset
         queries.push({ group, topic, partition, committedOffset, consumer: tracker.consumer(nowMs) })
       }
-      yield
     }
     return { groups, queries }
   }
@@ -202,7 +254,8 @@ export class GroupLag implements GroupListener {
     const { clock } = this.#options
     const [wallMs, nowMs] = [clock.wallMs(), clock.monotonicMs()]
     let index = 0
-    for (const { group, consumed } of groups) {
+    for (const snapshot of groups) {
+      const { group, consumed } = snapshot
       const fates = this.#options.shardOf(group.groupId)?.consumerFates
       const hasCommits = consumed.some(each => each.isCommitted)
       for (const each of consumed) {
@@ -215,12 +268,13 @@ export class GroupLag implements GroupListener {
         each.tracker.observe(each.offset, backlog, nowMs)
         if (backlog !== null && each.ledger !== null) fates?.observe(each.ledger, backlog, each.isCommitted)
       }
+      snapshot.tracker.dormancy.observe(snapshot)
       yield
     }
   }
 
   #viewsOf(groups: readonly GroupSnapshot[]): Promise<GroupLagView[]> {
-    return slicedResult(this.#options.clock, this.#viewSteps(groups), SLICE_MS)
+    return slicedResult(this.#options.clock, this.#viewSteps(groups), PERIODIC_SLICE_MS)
   }
 
   *#viewSteps(groups: readonly GroupSnapshot[]): Generator<void, GroupLagView[]> {
@@ -237,6 +291,7 @@ export class GroupLag implements GroupListener {
       views.push(
         shard?.ledgers.isEnabled === true ? Object.assign(view, { fates: fatesOf(snapshot, view, shard) }) : view
       )
+      snapshot.tracker.dormancy.keep(view)
     }
     return views
   }

@@ -17,6 +17,7 @@ import { CONSUMER_PROTOCOL_TYPE } from '../../coordinator/group/group.ts'
 import type { Backlog } from '../../partition-access/backlog/backlog.ts'
 import type { TopicLookup } from '../broker-calls.ts'
 import { SKIPPED_MS } from './commit-window.ts'
+import { Dormancy } from './dormancy.ts'
 import { LagGrowth } from './lag-growth.ts'
 import type { GroupOffset, GroupSummary } from './lag-view.ts'
 import { LeftTopics, type TopicOffsets } from './left-topics.ts'
@@ -60,6 +61,7 @@ interface GroupLookups {
 export class GroupTracker {
   readonly samples = new LagSamples()
   readonly growth = new LagGrowth()
+  readonly dormancy: Dormancy
   /** The wall time since which the group is known to have had no members. */
   emptySinceMs: number
   /** Whether a group id that looks generated has been shown to be permanent. */
@@ -78,6 +80,7 @@ export class GroupTracker {
   #leaderChangeMs = Number.NEGATIVE_INFINITY
   /** The last verdict that the group is stuck, and the last time at which its consumer was known to run. */
   #stuck: { readonly reason: LagReason; readonly wallMs: number } | null = null
+  #lastSample = { lag: 0, endOffsets: 0 }
   #deletedRecords = 0
   #wasAhead = true
   #lossMs = Number.NEGATIVE_INFINITY
@@ -87,6 +90,7 @@ export class GroupTracker {
   constructor(clock: Clock, image: TopicLookup) {
     this.#clock = clock
     this.#image = image
+    this.dormancy = new Dormancy(clock, image)
     this.emptySinceMs = clock.wallMs()
   }
 
@@ -164,10 +168,18 @@ export class GroupTracker {
     for (const { tracker, backlog } of consumed) {
       if (busyOwners.has(tracker.owner) && backlog?.fetch?.state !== 'retrying') tracker.resetStall(timeMs)
     }
-    if (advanced.length === 0 && lag > 0) return
     const endOffsets = consumed.reduce((sum, { backlog }) => sum + (backlog?.endOffset ?? 0), 0)
+    this.#lastSample = { lag, endOffsets }
+    if (advanced.length === 0 && lag > 0) return
     const isBehind = consumed.some(({ tracker }) => tracker.isBehind)
     this.growth.add({ timeMs, lag, endOffsets }, isBehind)
+  }
+
+  /** Takes the place of `sample` while the group is dormant. */
+  repeatSample(): void {
+    const { lag, endOffsets } = this.#lastSample
+    this.samples.add({ timeMs: this.#clock.wallMs(), lag })
+    if (lag === 0) this.growth.add({ timeMs: this.#clock.monotonicMs(), lag, endOffsets }, false)
   }
 
   /**

@@ -29,6 +29,14 @@ export class Traffic {
   producedRecords = 0
   producedBytes = 0
   fetchedBytes = 0
+
+  /** Overwrites `target` with these counts, and resets them. */
+  moveTo(target: this): void {
+    target.producedRecords = this.producedRecords
+    target.producedBytes = this.producedBytes
+    target.fetchedBytes = this.fetchedBytes
+    this.producedRecords = this.producedBytes = this.fetchedBytes = 0
+  }
 }
 
 export class Counts extends Traffic {
@@ -36,12 +44,28 @@ export class Counts extends Traffic {
   errors = 0
   throttleMs = 0
   newConnections = 0
+
+  override moveTo(target: this): void {
+    super.moveTo(target)
+    target.requests = this.requests
+    target.errors = this.errors
+    target.throttleMs = this.throttleMs
+    target.newConnections = this.newConnections
+    this.requests = this.errors = this.throttleMs = this.newConnections = 0
+  }
+}
+
+/** Moves `current` to the front of `recent`. It reuses the oldest entry, because each would survive a minor GC. */
+function rotate<T extends Traffic>(current: T, recent: T[], Entry: new () => T): void {
+  const entry = (recent.length === RATE_INTERVALS ? recent.pop() : undefined) ?? new Entry()
+  current.moveTo(entry)
+  recent.unshift(entry)
 }
 
 /** The traffic of one account in one topic. */
 export class TopicUsage {
-  current = new Traffic()
-  recent: readonly Traffic[] = []
+  readonly current = new Traffic()
+  readonly recent: Traffic[] = []
   /** The bytes of all completed intervals. Unlike a rate, they still name the producer once a disk is full. */
   producedBytes = 0
   isProducer = false
@@ -52,8 +76,8 @@ export class TopicUsage {
 }
 
 export class Account implements ClientContact {
-  /** The counts of the current interval. */
-  current = new Counts()
+  /** The counts of the current interval. Connections keep a reference, so the next interval reuses the object. */
+  readonly current = new Counts()
   readonly topics = new Map<string, TopicUsage>()
   /** The number of intervals since each group was last used. */
   readonly groups = new Map<string, number>()
@@ -78,7 +102,7 @@ export class Account implements ClientContact {
   shortCloseMs = -Infinity
   /** When its last lasting connection closed. −Infinity if one is open, or the client also made short ones then. */
   lastingCloseMs = -Infinity
-  #recent: readonly Counts[] = []
+  readonly #recent: Counts[] = []
 
   constructor(clientId: string, user: string) {
     this.clientId = clientId
@@ -93,12 +117,10 @@ export class Account implements ClientContact {
     this.idleIntervals = activity > 0 ? 0 : this.idleIntervals + 1
     if (activity > 0) this.activeIntervals++
     if (this.unservedIntervals !== null) this.unservedIntervals++
-    this.#recent = [this.current, ...this.#recent.slice(0, RATE_INTERVALS - 1)]
-    this.current = new Counts()
+    rotate(this.current, this.#recent, Counts)
     for (const [name, topic] of this.topics) {
-      topic.recent = [topic.current, ...topic.recent.slice(0, RATE_INTERVALS - 1)]
       topic.producedBytes += topic.current.producedBytes
-      topic.current = new Traffic()
+      rotate(topic.current, topic.recent, Traffic)
       if (topic.consumer?.isOpen === true) continue
       topic.consumer = null
       if (++topic.idleIntervals > IDLE_INTERVALS_MAX) this.topics.delete(name)
@@ -111,7 +133,7 @@ export class Account implements ClientContact {
 
   /** The requests and the record bytes of the last RATE_INTERVALS intervals. */
   get recentLoad(): { readonly requests: number; readonly bytes: number } {
-    const total = (name: keyof Counts): number => rateOf(this.#recent, name, 1)
+    const total = (name: Exclude<keyof Counts, 'moveTo'>): number => rateOf(this.#recent, name, 1)
     return { requests: total('requests'), bytes: total('producedBytes') + total('fetchedBytes') }
   }
 
@@ -194,9 +216,9 @@ export class Accounts {
     if (account.groups.has(id) || (id.length <= NAME_LENGTH_MAX && this.#admitName(account))) account.groups.set(id, 0)
   }
 
-  endInterval(): void {
+  /** Removes and returns the idle and the least busy accounts. Call after each account's interval has ended. */
+  evict(): Account[] {
     const accounts = this.all()
-    for (const account of accounts) account.endInterval()
     if (accounts.length > ACCOUNTS_KEPT) accounts.sort((a, b) => b.score - a.score)
     this.#nameCount = 0
     for (const [rank, account] of accounts.entries()) {
@@ -205,6 +227,7 @@ export class Accounts {
       if (account.isRemoved) this.#byKey.delete(keyOf(account))
       else this.#nameCount += account.topics.size + account.groups.size
     }
+    return accounts.filter(({ isRemoved }) => isRemoved)
   }
 
   #admitName({ topics, groups }: Account): boolean {

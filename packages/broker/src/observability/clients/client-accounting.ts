@@ -1,6 +1,6 @@
 // Client accounting on one broker: tracks the connections, ends each counting interval, and reports the results.
 
-import type { PeriodicTask } from '@streambus/base/scheduling'
+import { PERIODIC_SLICE_MS, type PeriodicTask, runSliced } from '@streambus/base/scheduling'
 import {
   type BrokerReach,
   CLIENT_INTERVAL_MS,
@@ -19,10 +19,11 @@ import { ClientSeries } from '../metrics/clients.ts'
 import { type Account, Accounts, RATE_INTERVALS } from './accounts.ts'
 import { ClientConnection, type ClientTables } from './client-connection.ts'
 import { type CommitWaitOptions, CommitWaits } from './commit-waits.ts'
+import { ConnectionGroups } from './connection-groups.ts'
 import { contributorsOf } from './contributors.ts'
 import { KeySampler } from './key-sampler.ts'
 import { PROBE_CLIENT_ID, patternOf } from './names.ts'
-import { ANY_ID, NO_COUNTS, type SymptomEvent, Symptoms } from './symptoms.ts'
+import { NO_COUNTS, type SymptomEvent, Symptoms } from './symptoms.ts'
 
 /** A write is slow from this multiple of its SLO. Merely missing the SLO is a matter for the error budget. */
 const SLO_FACTOR = 2
@@ -106,6 +107,11 @@ export class ClientAccounting {
     return this.#groupFailures.get(groupId) ?? null
   }
 
+  /** The clients that have an account. Unlike `report`, this computes no rates. */
+  clients(): readonly Pick<Account, 'clientId' | 'user' | 'hosts' | 'software'>[] {
+    return this.#options.settings()['metrics.clients.enabled'] ? this.#tables.accounts.all() : []
+  }
+
   report(withUsage: boolean): ClientsReport | null {
     const { brokerId, settings } = this.#options
     if (!settings()['metrics.clients.enabled']) return null
@@ -169,10 +175,7 @@ export class ClientAccounting {
     this.#startInterval()
     this.#task = this.#options.tasks.repeat(
       { name: 'client_accounting', isCritical: false, intervalMs: CLIENT_INTERVAL_MS },
-      () => {
-        this.#endInterval()
-        this.#startInterval()
-      }
+      () => runSliced(this.#options.clock, this.#nextIntervalSteps(), PERIODIC_SLICE_MS) ?? undefined
     )
   }
 
@@ -184,18 +187,26 @@ export class ClientAccounting {
     this.#startTimesMs = [clock.monotonicMs(), ...this.#startTimesMs.slice(0, RATE_INTERVALS)]
   }
 
-  #endInterval(): void {
+  /** Requests are served between the steps, so the intervals of two clients may end a few milliseconds apart. */
+  *#nextIntervalSteps(): Generator<void, void> {
     const { accounts, symptoms, keys, connections } = this.#tables
-    this.#series.flush()
-    const hasSlowRequests = accounts.all().filter(account => this.#countSuffering(account)).length > 0
+    let hasSlowRequests = false
+    for (const account of accounts.all()) {
+      this.#series.endInterval(account)
+      if (this.#countSuffering(account)) hasSlowRequests = true
+      account.endInterval()
+      yield
+    }
+    if (this.#isStopped) return
     this.#commitWaits.startInterval(hasSlowRequests, this.#tables.floorsMs.write / 2)
-    accounts.endInterval()
+    this.#startInterval()
+    const removed = accounts.evict()
+    for (const account of removed) this.#series.endInterval(account)
+    if (removed.length > 0) for (const connection of connections) connection.replaceRemovedAccount()
+    yield
     const settings = this.#options.settings()
     this.#series.startInterval(settings['metrics.clients.enabled'] ? settings['metrics.clients.max'] : 0)
-    const open = [...connections]
-    this.#countConnections(open.map(each => each.event('open-connections')))
-    this.#countConnections(open.filter(({ isIdle }) => isIdle).map(each => each.event('idle-connections')))
-    for (const connection of open) connection.endInterval()
+    yield* this.#endConnectionIntervals()
     symptoms.endInterval()
     this.#groupFailures = new Map(this.#rejectedGroups())
     keys.endInterval(topic => this.#options.image()?.topicByName(topic)?.partitions.length ?? 0)
@@ -230,16 +241,24 @@ export class ClientAccounting {
     }
   }
 
-  /** Adds the largest groups of connections first, because the symptom table is bounded. */
-  #countConnections(events: readonly SymptomEvent[]): void {
-    const groups = [...Map.groupBy(events, ({ pattern }) => pattern).values()].flatMap(samePattern => {
-      // A pattern with one or two connections may be a random id, so it counts for its host.
-      const members = samePattern.length > 2 ? samePattern : samePattern.map(each => ({ ...each, pattern: ANY_ID }))
-      return [...Map.groupBy(members, ({ host, user }) => `${host} ${user}`).values()]
-    })
-    for (const group of groups.sort((a, b) => b.length - a.length)) {
-      const latest = group.at(-1) as SymptomEvent
-      this.#tables.symptoms.add({ ...latest, hasSeveralIds: group[0]?.clientId !== latest.clientId }, group.length)
+  *#endConnectionIntervals(): Generator<void, void> {
+    const { connections, symptoms } = this.#tables
+    const [open, idle] = [new ConnectionGroups(), new ConnectionGroups()]
+    // A copy, because a flood of new connections could keep the loop from ending.
+    const current = [...connections]
+    for (const connection of current) {
+      yield
+      if (!connection.isOpen) continue
+      open.add(connection.event('open-connections'))
+      if (connection.isIdle) idle.add(connection.event('idle-connections'))
+      connection.endInterval()
+    }
+    // The largest groups come first, because the symptom table is bounded.
+    for (const groups of [open, idle]) {
+      for (const [event, count] of groups.largestFirst()) {
+        symptoms.add(event, count)
+        yield
+      }
     }
   }
 }

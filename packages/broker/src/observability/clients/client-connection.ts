@@ -239,8 +239,13 @@ export class ClientConnection implements ClientReporter {
     this.#uncountedThrottleMs -= throttleMs
     this.#requestCount = 0
     if (this.#account !== null && this.#isLasting()) this.#account.lastingCloseMs = -Infinity
-    if (this.#account?.isRemoved === true || this.#account === this.#tables.accounts.other) this.#chooseAccount(false)
+    if (this.#account === this.#tables.accounts.other) this.#chooseAccount(false)
     else if (this.#account !== null) this.#useAccount(this.#account)
+  }
+
+  /** Call when accounts have been evicted. */
+  replaceRemovedAccount(): void {
+    if (this.#account?.isRemoved === true) this.#chooseAccount(false)
   }
 
   event(kind: SymptomKind, detail = '', topic: string | null = null): SymptomEvent {

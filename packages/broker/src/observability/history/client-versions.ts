@@ -14,6 +14,8 @@ export class ClientVersions {
   readonly #history: Pick<EventHistory, 'table' | 'writer'>
   /** Keeps a version whose event was evicted from being recorded again while its client stays connected. */
   readonly #seen = new Set<string>()
+  /** A client's list of software is replaced when it changes, so each list needs one check. */
+  readonly #checkedLists = new WeakSet<readonly string[]>()
 
   constructor(history: Pick<EventHistory, 'table' | 'writer'>) {
     this.#history = history
@@ -22,7 +24,7 @@ export class ClientVersions {
   update(clients: readonly Pick<ClientUsage, 'clientId' | 'user' | 'hosts' | 'software'>[]): void {
     let newCount = 0
     for (const client of clients) {
-      if (client.clientId === PROBE_CLIENT_ID) continue
+      if (client.clientId === PROBE_CLIENT_ID || this.#checkedLists.has(client.software)) continue
       // The instances of one application differ only in a generated part of their ids.
       const name = patternOf(client.clientId)
       for (const software of client.software.toReversed()) {
@@ -32,6 +34,7 @@ export class ClientVersions {
         this.#seen.add(key)
         if (this.#record(name, software, client) && ++newCount >= NEW_PER_ROUND_MAX) return
       }
+      this.#checkedLists.add(client.software)
     }
   }
 

@@ -38,25 +38,28 @@ export class ClientSeries {
     this.#accounts = accounts
     this.#otherCounters = this.#createCounters(accounts.other)
     metrics.beforeRender(() => {
-      this.flush()
+      for (const account of accounts.all()) this.#flushedValues.set(account, this.#flush(account))
       this.#collectGauges()
     })
   }
 
-  /** Adds the accounts' new counts to the counters. */
-  flush(): void {
-    for (const account of this.#accounts.all()) {
-      const values = valuesOf(account.current)
-      const flushed = this.#flushedValues.get(account)
-      const counters = this.#counters.get(account) ?? this.#otherCounters
-      for (let i = 0; i < values.length; i++) counters[i]?.add((values[i] ?? 0) - (flushed?.[i] ?? 0))
-      this.#flushedValues.set(account, values)
-    }
+  /** Call before the account's counts are reset, or after it is removed. */
+  endInterval(account: Account): void {
+    this.#flush(account)
+    this.#flushedValues.delete(account)
+  }
+
+  /** Adds the account's new counts to the counters, and returns all counts of its current interval. */
+  #flush(account: Account): number[] {
+    const values = valuesOf(account.current)
+    const flushed = this.#flushedValues.get(account)
+    const counters = this.#counters.get(account) ?? this.#otherCounters
+    for (let i = 0; i < values.length; i++) counters[i]?.add((values[i] ?? 0) - (flushed?.[i] ?? 0))
+    return values
   }
 
   /** Chooses the clients that have their own series. */
   startInterval(clientsMax: number): void {
-    this.#flushedValues.clear()
     const ranking = this.#accounts
       .all()
       .filter(account => account !== this.#accounts.other && account.activeIntervals >= ACTIVE_INTERVALS_MIN)

@@ -1,7 +1,7 @@
 // Measures the backlog after a committed offset in the partitions that this broker leads.
 
 import type { Clock } from '@streambus/base'
-import { runSliced, slicedResult } from '@streambus/base/scheduling'
+import { PERIODIC_SLICE_MS, runSliced, slicedResult } from '@streambus/base/scheduling'
 import type { OpenTransaction } from '@streambus/diagnosis/lag'
 import type { RetainedSegment, Unread } from '@streambus/storage-log'
 import { remoteRange } from '../../replica/across-tiers.ts'
@@ -27,8 +27,6 @@ import { RemoteAges } from './remote-ages.ts'
 import { type HeadroomInput, retentionHeadroomSeconds, withRemoteSegments } from './retention-headroom.ts'
 import { UnreadAges, type UnreadQuery } from './unread-ages.ts'
 
-/** How long a measurement runs before it yields to the event loop. A log read in progress is not interrupted. */
-const SLICE_MS = 5
 /** The time limit for counting one backlog's records. The next measurement resumes an unfinished count. */
 const COUNT_BUDGET_MS = 200
 /** The maximum number of (group, partition) pairs whose oldest unread record is cached. */
@@ -87,7 +85,7 @@ export class LocalBacklogs {
 
   /** Measures the backlogs in time slices. An entry is null if this broker does not lead the partition. */
   measure(queries: readonly BacklogQuery[], options: MeasureOptions): Promise<(Backlog | null)[]> {
-    return slicedResult(this.#options.clock, this.#measureAll(queries, options), SLICE_MS)
+    return slicedResult(this.#options.clock, this.#measureAll(queries, options), PERIODIC_SLICE_MS)
   }
 
   /** The partition's start and end offsets, or null if this broker is not its leader. */
@@ -103,6 +101,17 @@ export class LocalBacklogs {
       dataEndOffset,
       lastDeletion: lastDeletion && { previousStartOffset: lastDeletion.startOffset, agoMs: nowMs - lastDeletion.atMs }
     }
+  }
+
+  /** The sum of the partitions' start and end offsets, or null unless this broker leads them all. */
+  offsetSum(partitions: readonly PartitionId[]): number | null {
+    let sum = 0
+    for (const id of partitions) {
+      const replica = this.#leaderReplica(id)
+      if (replica === null) return null
+      sum += replica.clientLogStart + replica.clientHighWatermark
+    }
+    return sum
   }
 
   /** The time until retention may delete the record at `offset`. Infinity if never, null if unknown. */
@@ -126,7 +135,7 @@ export class LocalBacklogs {
   sample(): void {
     if (this.#isSampling) return
     this.#isSampling = true
-    void runSliced(this.#options.clock, this.#sampleSteps(), SLICE_MS)
+    void runSliced(this.#options.clock, this.#sampleSteps(), PERIODIC_SLICE_MS)
   }
 
   /** Call before the logs are closed. */

@@ -11,6 +11,8 @@ const BUSY_FRACTION_MAX = 0.1
 const ESTIMATE_INTERVAL_MS = 60_000
 /** A pass over all replicas is paced to take this fraction of `passMs`, because the work is only estimated. */
 const PLANNED_FRACTION = 0.95
+/** If no partition is replicated, the next search for one waits this long for each partition. */
+const SEARCH_PAUSE_MS_PER_PARTITION = 2
 
 export type ScrubbedReplica = Pick<Replica, 'isClosed' | 'isSoleReplica'> & {
   readonly log: Pick<Replica['log'], 'sizeBytes' | 'segmentCount' | 'checkAll'>
@@ -34,6 +36,7 @@ export class Scrub {
   #timer: Timer | null = null
   /** The event loop time that steps may still take. A slow step makes it negative, and later ticks repay that. */
   #timeBudgetMs = 0
+  #nextSearchMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ScrubOptions) {
     this.#options = options
@@ -43,6 +46,7 @@ export class Scrub {
     const { clock, tickMs, passMs, reporter } = this.#options
     this.stop()
     const nowMs = clock.monotonicMs()
+    if (nowMs < this.#nextSearchMs) return
     const pass = (this.#pass ??= new ScrubPass(this.#replicas(), nowMs))
     const intervalMs = passMs() ?? Number.POSITIVE_INFINITY
     const elapsedMs = nowMs - pass.startedMs
@@ -79,7 +83,9 @@ export class Scrub {
    */
   #replicas(): ScrubbedReplica[] {
     const { clock, partitions, passMs } = this.#options
-    const replicas = Array.from(partitions.all()).filter(({ isSoleReplica }) => !isSoleReplica)
+    const all = Array.from(partitions.all())
+    const replicas = all.filter(({ isSoleReplica }) => !isSoleReplica)
+    if (replicas.length === 0) this.#nextSearchMs = clock.monotonicMs() + all.length * SEARCH_PAUSE_MS_PER_PARTITION
     const intervalMs = passMs() ?? Number.POSITIVE_INFINITY
     const firstIndex = Math.floor(((clock.wallMs() % intervalMs) / intervalMs) * replicas.length)
     return [...replicas.slice(firstIndex), ...replicas.slice(0, firstIndex)]

@@ -41,7 +41,7 @@ export class BrokerHistory {
     recorder.start(archive, () => this.#addStart(startedMs, isAfterCrash))
     this.#versionsTask = tasks.repeat(
       { name: 'client_versions', isCritical: false, intervalMs: CLIENT_VERSIONS_MS },
-      () => this.#versions.update(this.#clients?.report(true)?.clients ?? [])
+      () => this.#versions.update(this.#clients?.clients() ?? [])
     )
   }
 

@@ -123,3 +123,28 @@ test('an error in key sampling does not reach the Produce handler, which has alr
   cluster.app().produced('orders', 0, batch, 0)
   expect(read).toHaveBeenCalled()
 })
+
+test('an interval ends over several turns, and the requests in between are all counted', async () => {
+  const cluster = new AccountedCluster()
+  const connections = times(20, index => cluster.open(`client-${index}`))
+  const turns: (() => void)[] = []
+  let busyMs = 0
+  cluster.clock.advance(4_999)
+  const monotonicMs = vi.spyOn(cluster.clock, 'monotonicMs').mockImplementation(() => 5_000 + (busyMs += 0.2))
+  const after = vi.spyOn(cluster.clock, 'after').mockImplementation((delayMs, run) => {
+    if (delayMs === 0) turns.push(run)
+    return { cancel() {} }
+  })
+  cluster.clock.advance(1)
+  let requestCount = connections.length
+  for (let turn = turns.pop(); turn !== undefined; turn = turns.pop()) {
+    for (const connection of connections) exchange(connection)
+    requestCount += connections.length
+    turn()
+  }
+  for (const spy of [monotonicMs, after]) spy.mockRestore()
+  expect(requestCount).toBeGreaterThan(3 * connections.length)
+  await cluster.metrics.render()
+  const counters = [...cluster.metrics.cells.clientRequests.children()]
+  expect(counters.reduce((sum, { cell }) => sum + cell.value, 0)).toBe(requestCount)
+})

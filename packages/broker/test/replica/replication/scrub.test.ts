@@ -102,3 +102,14 @@ test('a broker that starts later in the interval begins with a later replica', (
   run(5_000)
   expect(seen.finished).toEqual([2, 3, 0, 1])
 })
+
+test('without a replicated partition, the search for one pauses in proportion to the partitions', () => {
+  const { seen, replicas, run } = setUp(Array.from({ length: 1_000 }, () => 100))
+  for (const replica of replicas) replica.isSoleReplica = true
+  run(TICK_MS)
+  Object.assign(replicas[7] ?? {}, { isSoleReplica: false })
+  run(2_000 - TICK_MS)
+  expect(seen.bytes).toBe(0)
+  run(2 * TICK_MS)
+  expect(seen.finished).toEqual([7])
+})
