@@ -6,6 +6,7 @@ export const FOLDERS: Readonly<Record<string, string>> = {
   'bench/console': 'Console performance in a real browser',
   'bench/groups': 'Consumer groups',
   'bench/http': 'The HTTP gateway, compared with a bare Node server',
+  'bench/idle': 'The CPU time, memory and periodic tasks of an idle broker',
   'bench/kafka': 'Comparison with Apache Kafka',
   'bench/lag': 'The freshness and cost of cluster-wide lag',
   'bench/overhead': 'The CPU cost of metrics',

@@ -169,6 +169,7 @@ const BENCHMARKS: readonly Script[] = [
   script('kafka', 'bench/kafka/main.ts', 'throughput and latency, against a running Apache Kafka'),
   script('scale', 'bench/scale/main.ts', 'latency while a cluster grows from three brokers to five, and back'),
   script('partitions', 'bench/partitions/main.ts', 'creating, idling and failing over 5,000 partitions, against Kafka'),
+  script('idle', 'bench/idle/main.ts', 'the CPU time, memory and periodic tasks of an idle broker'),
   script('services', 'bench/services/main.ts', 'small keyed records on three brokers, against Kafka and bare Node'),
   script('groups', 'bench/groups/main.ts', 'consumer group joins, rebalances, heartbeats and commits'),
   script('queues', 'bench/queues/main.ts', 'job queues, against Apache Kafka and BullMQ'),
