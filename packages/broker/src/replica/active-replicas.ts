@@ -3,6 +3,8 @@ import type { Clock } from '@streambus/base'
 
 /** Each check visits all replicas this often, for what changes only with time. */
 const SWEEP_MS = 300_000
+/** A sweep is spread over the runs of a check, so that no run of a frequent check blocks the event loop. */
+const SWEEP_STEP = { replicasPerMs: 0.5, replicasMin: 100 }
 
 /** The replicas that one periodic check has to visit. */
 export interface Worklist<Replica> extends Iterable<Replica> {
@@ -44,6 +46,8 @@ export class ActiveReplicas<Replica extends object> {
     if (onRemoved !== undefined) this.#removalListeners.push(onRemoved)
     const list = new Set(this.#all())
     let sweptMs = this.#clock.monotonicMs()
+    let checkedMs = sweptMs
+    let sweep: Iterator<Replica> | null = null
     const addAll = (): void => {
       sweptMs = this.#clock.monotonicMs()
       for (const replica of this.#all()) list.add(replica)
@@ -53,9 +57,26 @@ export class ActiveReplicas<Replica extends object> {
       addAll,
       settle: replica => void (list.delete(replica) && this.#listedEverywhere.delete(replica)),
       [Symbol.iterator]: () => {
-        if (this.#clock.monotonicMs() - sweptMs >= SWEEP_MS) addAll()
+        const nowMs = this.#clock.monotonicMs()
+        if (sweep === null && nowMs - sweptMs >= SWEEP_MS) {
+          sweep = this.#all()[Symbol.iterator]()
+          sweptMs = nowMs
+        }
+        if (sweep !== null && this.#continueSweep(sweep, list, nowMs - checkedMs)) sweep = null
+        checkedMs = nowMs
         return list.values()
       }
     }
+  }
+
+  /** Returns true if the sweep is complete. */
+  #continueSweep(sweep: Iterator<Replica>, list: Set<Replica>, elapsedMs: number): boolean {
+    for (let count = Math.max(SWEEP_STEP.replicasMin, elapsedMs * SWEEP_STEP.replicasPerMs); count > 0; count--) {
+      const next = sweep.next()
+      if (next.done === true) return true
+      // This also skips a replica that was closed after the sweep began.
+      if (!this.#listedEverywhere.has(next.value)) list.add(next.value)
+    }
+    return false
   }
 }

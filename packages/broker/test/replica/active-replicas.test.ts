@@ -34,3 +34,19 @@ test('a worklist has the open replicas that changed since it settled them, and a
   })
   fc.assert(property, { seed: 1, numRuns: 300 })
 })
+
+test('a frequent check sweeps many replicas over several runs, and omits those that are closed meanwhile', () => {
+  const clock = new ManualClock()
+  const replicas = Array.from({ length: 1_000 }, (_, id) => ({ id }))
+  const active = new ActiveReplicas(clock, () => replicas)
+  const list = active.worklist()
+  const run = (afterMs: number): number => {
+    clock.advance(afterMs)
+    const listed = [...list]
+    for (const replica of listed) list.settle(replica)
+    return listed.length
+  }
+  expect([run(299_750), run(250)]).toEqual([1_000, 125])
+  active.remove(replicas[999] as { id: number })
+  expect([run(1_000), run(1_000), run(1_000)]).toEqual([500, 374, 0])
+})
