@@ -195,7 +195,7 @@ function handleSetup(socket: net.Socket, header: RequestHeader, reader: WireRead
   serve(apiVersionsApi, () => ({ errorCode: 0, apiKeys: VERSIONS }))
   serve(initProducerIdApi, () => ({ errorCode: 0, producerId: 1, producerEpoch: 0 }))
   serve(findCoordinatorApi, ({ coordinatorKeys }) => {
-    const coordinator = { errorCode: 0, ...(brokers[0] as (typeof brokers)[number]) }
+    const coordinator = { errorCode: 0, errorMessage: null, ...(brokers[0] as (typeof brokers)[number]) }
     return { ...coordinator, coordinators: coordinatorKeys.map(key => ({ key, ...coordinator })) }
   })
   serve(metadataApi, request => {

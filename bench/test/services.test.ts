@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { type Figures, record } from '../figures.ts'
@@ -14,7 +15,7 @@ import { figureName, formatTargetVerdicts, shapeOf } from '../services/targets.t
 import { temporaryDirectory } from '../temporary-directory.ts'
 
 const isLinux = process.platform === 'linux'
-const NODE_CLIENT = [process.execPath, `${import.meta.dirname}/service-client.ts`]
+const NODE_CLIENT = [process.execPath, fileURLToPath(new URL('./service-client.ts', import.meta.url))]
 
 test('the floor delivers every record to a Kafka client', async () => {
   const floor = await startFloor()

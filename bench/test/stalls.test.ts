@@ -2,12 +2,12 @@ import { expect, test } from 'vitest'
 import { countRun, describeStalls, undisturbed } from '../stalls.ts'
 
 /** Runs of 10 s, of which each adds the next stalls. The result of a run is its number. */
-function measure(...runs) {
+function measure(...runs: { returnedMb?: number; stolenMs?: number; fails?: boolean }[]) {
   const totals = { returnedMb: 0, stolenMs: 0 }
   let count = 0
   const host = { stalls: () => ({ ...totals }), nowMs: () => count * 10_000, sleep: async () => {} }
   return undisturbed(async () => {
-    const { returnedMb = 0, stolenMs = 0, fails = false } = runs[count++]
+    const { returnedMb = 0, stolenMs = 0, fails = false } = runs[count++]!
     totals.returnedMb += returnedMb
     totals.stolenMs += stolenMs
     return fails ? null : count

@@ -25,7 +25,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       replacement: 'this.#source.logEndOffset()'
     }),
     bug('2b', 'a file is closed because a sync under way is counted for later writes', SEGMENT_FILE, {
-      within: 'sync',
+      within: '#startSync',
       text: 'Math.max(this.#syncedWrites, covered)',
       replacement: 'this.#writes'
     }),

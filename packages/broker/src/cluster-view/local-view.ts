@@ -456,10 +456,6 @@ function spaceOf(disk: Disk, path: string): SpaceResult {
   }
 }
 
-/**
- * Measures the index files that were written since the last call: all of them after startup, later those of rolled
- * segments. A stalled directory is skipped, because stat could block.
- */
 interface StoredLog {
   readonly sizeBytes: number
   readonly indexFiles: IndexFiles
@@ -493,6 +489,10 @@ function* totalSteps(parts: LocalParts, brokerId: number): Generator<void, Stora
   return { replicas, usedBytes }
 }
 
+/**
+ * Measures the index files that were written since the last call: all of them after startup, later those of rolled
+ * segments. A stalled directory is skipped, because stat could block.
+ */
 function* measureSteps(parts: LocalParts): Generator<void, void> {
   const { directories, diskWatch } = parts
   for (const directory of directories) {

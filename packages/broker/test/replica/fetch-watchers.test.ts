@@ -38,7 +38,7 @@ test('DelayedFetches completes each remaining fetch once, also when a completion
       const fetches = new DelayedFetches()
       const waiting = new Set([0, 1, 2, 3, 4, 5, 6, 7])
       const remove = (id: number): void => {
-        fetches.delete(entries[id])
+        fetches.delete(entries[id]!)
         waiting.delete(id)
       }
       const entries = [...waiting].map(id =>
