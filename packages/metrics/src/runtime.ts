@@ -12,6 +12,8 @@ const TICK_MS = 20
 const IDLE = { utilizationMax: 0.05, tickMs: 50 }
 /** Below this, the broker serves next to no requests, and wakes only as often as its other timers need. */
 const UNUSED = { utilizationMax: 0.01, tickMs: 250 }
+/** Such rare samples would miss short stalls and overweight long ones, so they resume only a minute after a stall. */
+const STALL = { activeMsMin: 50, watchMs: 60_000 }
 
 const GC_KINDS: ReadonlyMap<number, string> = new Map([
   [constants.NODE_PERFORMANCE_GC_MINOR, 'minor'],
@@ -47,6 +49,7 @@ export class RuntimeMonitor {
   readonly #observer: PerformanceObserver
   readonly #compatibility: CompatibilityMetrics
   #timer: Timer | null = null
+  #watchUntilMs = Number.NEGATIVE_INFINITY
   #utilization = { active: 0, idle: 0 }
 
   constructor(metrics: BrokerMetrics, options: RuntimeOptions) {
@@ -89,7 +92,10 @@ export class RuntimeMonitor {
     const before = this.#utilization
     const { active, idle } = (this.#utilization = performance.eventLoopUtilization())
     const activeMs = active - before.active
-    if (activeMs < (activeMs + idle - before.idle) * UNUSED.utilizationMax) return UNUSED.tickMs
+    const nowMs = this.#options.clock.monotonicMs()
+    if (activeMs >= STALL.activeMsMin) this.#watchUntilMs = nowMs + STALL.watchMs
+    const isUnused = activeMs < (activeMs + idle - before.idle) * UNUSED.utilizationMax
+    if (isUnused && nowMs >= this.#watchUntilMs) return UNUSED.tickMs
     return activeMs < IDLE.tickMs * IDLE.utilizationMax ? IDLE.tickMs : TICK_MS
   }
 

@@ -61,7 +61,7 @@ describe('RuntimeMonitor', () => {
     expect(await started()).toBe(first)
   })
 
-  it('samples the event loop delay less often the less busy the event loop is', () => {
+  it('samples the event loop delay less often the less busy the event loop is, unless it has stalled', () => {
     const clock = new ManualClock()
     const afterAbout: Clock['afterAbout'] = (delayMs, run) => clock.after(delayMs, () => run(0))
     const times = { active: 0, idle: 1_000, utilization: 0 }
@@ -69,16 +69,19 @@ describe('RuntimeMonitor', () => {
     const options = { clock: Object.assign(clock, { afterAbout }), openDescriptors: () => null }
     const monitor = new RuntimeMonitor(createBrokerMetrics(), options)
     monitor.start()
-    const delays = [0.005, 0.5, 0.03, 0.005].map(share => {
+    const delays = [0.005, 0.1, 0.03, 0.005, 0.5, 0.005].map(share => {
       const tickMs = (clock.pending?.dueMs ?? 0) - clock.nowMs
       times.active += share * tickMs
       times.idle += (1 - share) * tickMs
       clock.fire(0)
       return (clock.pending?.dueMs ?? 0) - clock.nowMs
     })
+    times.idle += 60_000
+    clock.fire(60_000)
+    const afterCalmMinuteMs = (clock.pending?.dueMs ?? 0) - clock.nowMs
     monitor.stop()
     spy.mockRestore()
-    expect(delays).toEqual([250, 20, 50, 250])
+    expect([...delays, afterCalmMinuteMs]).toEqual([250, 20, 50, 250, 20, 50, 250])
   })
 
   it('measures the event loop delay independently of scrapes', async () => {

@@ -84,7 +84,7 @@ function memoryHelp(label: string): string {
 }
 
 function lagHelp(label: string): string {
-  return `Compatibility: ${label} of nodejs_eventloop_delay_seconds over the last 5 seconds, under prom-client's name.`
+  return `Compatibility: ${label} of nodejs_eventloop_delay_seconds over the last 250 samples (5 s under load), under prom-client's name.`
 }
 
 /** Names that dashboards for other software expect. `metrics.compat.enable` turns them off. */
