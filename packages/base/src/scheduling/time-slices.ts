@@ -12,9 +12,7 @@ const NO_WAIT = (): Promise<void> => Promise.resolve()
 
 /** The time budget per event loop turn, which suffices to create a typical topic in one turn. */
 const BUDGET_MS = 20
-/**
- * The budget of periodic work. It keeps a turn below 5 ms, although one turn may end a phase and begin the next one.
- */
+/** The budget of periodic work. One turn can use it twice, if it ends a phase and begins the next one. */
 export const PERIODIC_SLICE_MS = 2
 /** The time per event loop turn that `runInLockstep` may spend on the synchronous work between fsyncs. */
 const STEP_MS = 5

@@ -59,6 +59,25 @@ test('a blocking request delays the next ones until its response is ready', asyn
   expect((await received(2)).map(String)).toEqual(['A', 'B'])
 })
 
+test('requests and a FIN that arrive during a blocking request are handled after it, in order', async () => {
+  const open: Exchange[] = []
+  const { port } = await listen((bytes, peer, exchange) => {
+    if (String(bytes) !== 'blocking') return echo(bytes, peer, exchange)
+    exchange.holdsBack = true
+    open.push(exchange)
+  })
+  const { socket, received } = await connect(port)
+  const closed = once(socket, 'close')
+  const large = 'x'.repeat(300_000)
+  socket.write(frame('blocking'))
+  await until(() => open.length === 1)
+  socket.end(Buffer.concat([frame('b'), frame(large), frame('c')]))
+  for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate)
+  open[0]?.respond([frame('a')])
+  expect((await received(4)).map(String)).toEqual(['a', 'b', large, 'c'])
+  await closed
+})
+
 test('a shutdown does not execute a buffered request that could get no response', async () => {
   const open: Exchange[] = []
   const { port, listener, counts } = await listen((_frame, _peer, exchange) => {

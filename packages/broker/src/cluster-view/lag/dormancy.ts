@@ -47,7 +47,8 @@ export class Dormancy {
     let offsetSum = 0
     for (const { backlog } of consumed) {
       if (backlog === null || backlog.isEstimate || backlog.transaction) return this.interrupt()
-      if ((backlog.fetch?.state ?? 'idle') !== 'idle') return this.interrupt()
+      // Without a position, an unidentified client may be fetching for the group.
+      if (backlog.fetch?.state !== 'idle') return this.interrupt()
       offsetSum += backlog.logStartOffset + backlog.endOffset
     }
     if (this.#state?.offsetSum === offsetSum && this.#hasSameTopics(this.#state)) return

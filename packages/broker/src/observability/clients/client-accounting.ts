@@ -191,6 +191,8 @@ export class ClientAccounting {
   *#nextIntervalSteps(): Generator<void, void> {
     const { accounts, symptoms, keys, connections } = this.#tables
     let hasSlowRequests = false
+    // First, so that a report between two steps never divides an account's first counts by 0 seconds.
+    this.#startInterval()
     for (const account of accounts.all()) {
       this.#series.endInterval(account)
       if (this.#countSuffering(account)) hasSlowRequests = true
@@ -199,7 +201,6 @@ export class ClientAccounting {
     }
     if (this.#isStopped) return
     this.#commitWaits.startInterval(hasSlowRequests, this.#tables.floorsMs.write / 2)
-    this.#startInterval()
     const removed = accounts.evict()
     for (const account of removed) this.#series.endInterval(account)
     if (removed.length > 0) for (const connection of connections) connection.replaceRemovedAccount()

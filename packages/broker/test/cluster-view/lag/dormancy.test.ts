@@ -77,6 +77,14 @@ test.each<[string, () => unknown, Partial<GroupLagView>]>([
   expect(await recentView()).toMatchObject(expected)
 })
 
+test('a group is not dormant while an unidentified client may be fetching for it', async () => {
+  vi.spyOn(plane.lag.local.fetchPositions, 'find').mockReturnValue(null)
+  await pass(75)
+  const first = await recentView()
+  await pass(5)
+  expect(await recentView()).not.toBe(first)
+})
+
 test('an active group is measured beside a dormant one', async () => {
   const first = await recentView()
   const partitions = [{ partitionIndex: 0, committedOffset: 2, committedMetadata: null }]
