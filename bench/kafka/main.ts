@@ -27,6 +27,7 @@ Kafka runs with its defaults, and with an fsync after every message, as StreamBu
   --kafka-pid N      Kafka's process id, to measure its CPU time and memory
   --checkout PATH    another installed checkout of StreamBus; repeatable
   --warm-up N        seconds for each broker (default 120)
+  --no-latency       skips the latency runs
   --repeats N        default 5
   --quick            a tenth of the records, one repeat and no warm-up: a smoke test`
 
@@ -36,6 +37,7 @@ interface Options {
   readonly client: Rdkafka
   readonly checkouts: readonly string[]
   readonly warmUpSeconds: number
+  readonly hasLatency: boolean
   readonly repeats: number
   /** The fraction of the full load to run. */
   readonly share: number
@@ -56,6 +58,7 @@ function readOptions(): Options | null {
       'kafka-pid': { type: 'string' },
       checkout: { type: 'string', multiple: true, default: [] },
       'warm-up': { type: 'string' },
+      'no-latency': { type: 'boolean', default: false },
       repeats: { type: 'string' },
       quick: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false }
@@ -71,6 +74,7 @@ function readOptions(): Options | null {
     client: new Rdkafka(values.client),
     checkouts: values.checkout.map(checkout => path.resolve(checkout)),
     warmUpSeconds: count('warm-up', values['warm-up'] ?? (values.quick ? '0' : '120'), 0),
+    hasLatency: !values['no-latency'],
     repeats: count('repeats', values.repeats ?? (values.quick ? '1' : '5')),
     share: values.quick ? 0.1 : 1
   }
@@ -104,6 +108,8 @@ async function measureThroughput(side: Side, { client, share }: Options, figures
       const target = targetOf(side, topic)
       const total = records * share
       await tryMeasure(`${system}: ${name}`, async () => {
+        // Reads the records into the page cache, from which the machine may have evicted them.
+        if (operation === 'fetch') await client.fetch(target, total)
         const [rate, cpuSeconds] = await withCpu(pid, () =>
           operation === 'produce' ? client.produce(target, recordBytes, total) : client.fetch(target, total)
         )
@@ -145,7 +151,7 @@ async function warmUp(sides: readonly Side[], { client, warmUpSeconds }: Options
 async function measureSides(sides: readonly Side[], options: Options, figures: Figures): Promise<void> {
   const { repeats, share } = options
   await warmUp(sides, options)
-  for (const rate of [1_000, 10_000])
+  for (const rate of options.hasLatency ? [1_000, 10_000] : [])
     for (let repeat = 1; repeat <= repeats; repeat++)
       for (const side of sides) await measureLatency(side, rate, options, figures)
   // Repeat 0 warms up the bulk paths.
