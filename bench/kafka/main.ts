@@ -257,7 +257,7 @@ async function measure(options: Options, cleanup: Cleanup, figures: Figures): Pr
   return sides.map(({ name }) => name)
 }
 
-async function run(options: Options): Promise<void> {
+async function compare(options: Options): Promise<void> {
   const figures: Figures = new Map()
   const names = await withCleanup(cleanup => measure(options, cleanup, figures))
   await measureStarts(bundledCommand(), options, figures)
@@ -265,4 +265,4 @@ async function run(options: Options): Promise<void> {
   if (process.exitCode === 1) console.log('The runs that have FAILED are missing from the figures.')
 }
 
-await runBench(HELP, readOptions, run)
+await runBench(HELP, readOptions, compare)

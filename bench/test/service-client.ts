@@ -46,7 +46,7 @@ async function consume(cluster: ClusterClient, topic: string, partitions: number
     walkBatches(records, ({ baseOffset, bytes }) => {
       assert.equal(baseOffset, offsets[partition] ?? baseOffset)
       offsets[partition] = baseOffset + 1
-      const sentNs = BigInt(`${readRecords(records.subarray(position, position + bytes))[0]!.value}`)
+      const sentNs = BigInt(String(readRecords(records.subarray(position, position + bytes))[0]!.value))
       times.push(sentNs, process.hrtime.bigint() - sentNs)
       position += bytes
     })

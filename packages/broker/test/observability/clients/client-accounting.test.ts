@@ -140,7 +140,7 @@ test('an interval ends over several turns, and the requests in between are all c
   for (let turn = turns.pop(); turn !== undefined; turn = turns.pop()) {
     for (const connection of connections) exchange(connection)
     requestCount += connections.length
-    expect(cluster.accounting.report(true)?.clients.every(each => Number.isFinite(each.requestsPerSecond))).toBe(true)
+    expect(cluster.brokers[0]?.report(true)?.clients.every(each => Number.isFinite(each.requestsPerSecond))).toBe(true)
     turn()
   }
   for (const spy of [monotonicMs, after]) spy.mockRestore()
