@@ -1,15 +1,19 @@
 // Tells whether periodic work can skip a group, because neither the group nor its partitions have changed.
 import type { Clock } from '@streambus/base'
-import type { PartitionId } from '../../partition-access/backlog/backlog.ts'
+import type { Backlog, PartitionId } from '../../partition-access/backlog/backlog.ts'
 import type { TopicLookup } from '../broker-calls.ts'
 import type { ClusterBacklogs } from './cluster-backlogs.ts'
-import type { GroupSnapshot } from './group-tracker.ts'
 import type { GroupLagView } from './lag-view.ts'
 
 /** Longer than it takes to report that a group has stopped. */
 const DORMANT_AFTER_MS = 120_000
 /** Ages grow without any change. The limit is above the minute after which the history measures all groups anyway. */
 const VIEW_AGE_MS_MAX = 70_000
+
+interface Measurement {
+  readonly members: readonly unknown[]
+  readonly consumed: readonly { readonly offset: PartitionId; readonly backlog: Backlog | null }[]
+}
 
 /** What the measurements since `sinceMs` have found. */
 interface UnchangedState {
@@ -42,7 +46,7 @@ export class Dormancy {
   }
 
   /** Call after each measurement. */
-  observe({ members, consumed }: Pick<GroupSnapshot, 'members' | 'consumed'>): void {
+  observe({ members, consumed }: Measurement): void {
     if (members.length > 0) return this.interrupt()
     let offsetSum = 0
     for (const { backlog } of consumed) {
