@@ -146,7 +146,7 @@ export async function groupProblem(model: Model, session: ClientProcess): Promis
   for (const { id, commits } of model.groups) {
     const [group] = await retrying(session, () => fetchCommitted(session.client, [id]))
     // A topic that a rejoin has saved under a new name keeps its former offsets.
-    const stored = group?.offsets.find(({ topic }) => topic === model.topics[0]?.name)
+    const stored = group?.offsets.find(({ topic, partition }) => topic === model.topics[0]?.name && partition === 0)
     const index = Number(stored?.metadata ?? -1)
     const last = commits.findLastIndex(({ transaction }) => transaction.outcome === 'committed')
     const commit = commits[index]

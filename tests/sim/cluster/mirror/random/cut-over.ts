@@ -215,7 +215,8 @@ async function commitBeyond(
   })
   return async () => {
     const [group] = await retrying(session, () => fetchCommitted(session.client, [groupId]))
-    const { offset = 0 } = group?.offsets.find(({ topic }) => topic === commit.topic) ?? {}
+    const { offset = 0 } =
+      group?.offsets.find(({ topic, partition }) => topic === commit.topic && partition === 0) ?? {}
     holds(offset <= fromOffset, 'GROUP_SKIPS', () => `group ${groupId} keeps offset ${offset} after the rejoin`)
   }
 }
