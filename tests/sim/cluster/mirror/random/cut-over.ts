@@ -215,8 +215,7 @@ async function commitBeyond(
   })
   return async () => {
     const [group] = await retrying(session, () => fetchCommitted(session.client, [groupId]))
-    const { offset = 0 } =
-      group?.offsets.find(({ topic, partition }) => topic === commit.topic && partition === 0) ?? {}
+    const { offset = 0 } = group?.offsets.find(({ topic }) => topic === commit.topic) ?? {}
     holds(offset <= fromOffset, 'GROUP_SKIPS', () => `group ${groupId} keeps offset ${offset} after the rejoin`)
   }
 }
