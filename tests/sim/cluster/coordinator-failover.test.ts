@@ -4,11 +4,25 @@ import { PartitionLedger } from '../../faults/safety/ledger.ts'
 import { initProducerId, TransactionalProducer } from '../../faults/safety/producers.ts'
 import { logged } from './partition-script.ts'
 import { withSimCluster } from './scripted.ts'
+import type { SimCluster } from './sim-cluster.ts'
 
 const settings = {
   'transaction.state.log.num.partitions': '1',
   'auto.leader.rebalance.enable': 'false',
   'broker.session.timeout.ms': '10000'
+}
+
+/** Moves the transaction log to three brokers, of which `first` leads. */
+async function moveStateLog(cluster: SimCluster) {
+  // Shortly after the start, an election prefers the broker that started first.
+  await cluster.sleep(15_000)
+  // The script must neither kill the controller nor cut a link to it.
+  const [first = 0, second = 0, third = 0, other = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
+  const stateLog = { topic: cluster.image.topicByName('__transaction_state')!, index: 0 }
+  await cluster.admin.reassign(stateLog, [first, second, third])
+  await cluster.until(() => (cluster.partition(stateLog)?.leader === first ? null : 'the leader has not moved'))
+  await cluster.healed()
+  return { stateLog, first, second, third, other }
 }
 
 // The replica that lacks the decision could be elected next, and would abort the transaction in the other partitions.
@@ -17,10 +31,7 @@ test.each(['failover', 'reassignment'])(
   cause =>
     withSimCluster({ brokers: 5, settings }, async cluster => {
       await initProducerId(cluster.session(), 'setup')
-      const stateTopic = cluster.image.topicByName('__transaction_state')
-      const { replicas = [] } = stateTopic?.partitions[0] ?? {}
-      const [first = 0, second = 0, third = 0] = replicas
-      const other = cluster.ids.find(id => !replicas.includes(id)) ?? 0
+      const { stateLog, first, second, third, other } = await moveStateLog(cluster)
       const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
       await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)
       const transactionsOn = (id: number) => cluster.machine(id).running?.coordinators.transactions
@@ -34,7 +45,7 @@ test.each(['failover', 'reassignment'])(
           .catch(() => {})
       await cluster.sleep(100)
       if (cause === 'failover') await cluster.stop('kill', first)
-      else await cluster.admin.reassign({ topic: stateTopic!, index: 0 }, [first, third])
+      else await cluster.admin.reassign(stateLog, [first, third])
       const next = cause === 'failover' ? second : first
       const stateOn = (id: number) => transactionsOn(id)?.runtime.shardOf('a')?.find('a')?.state
       await cluster.until(() => (stateOn(next) === undefined ? 'the next coordinator has not loaded' : null))
@@ -54,14 +65,7 @@ test.each(['failover', 'reassignment'])(
 test('a coordinator rejects no commit because of an abort that the next failover can lose', () =>
   withSimCluster({ brokers: 5, settings }, async cluster => {
     await initProducerId(cluster.session(), 'setup')
-    // Shortly after the start, an election prefers the broker that started first.
-    await cluster.sleep(15_000)
-    // The script must neither kill the controller nor cut a link to it.
-    const [first = 0, second = 0, third = 0, other = 0] = cluster.ids.filter(id => id !== cluster.controllerId)
-    const stateLog = { topic: cluster.image.topicByName('__transaction_state')!, index: 0 }
-    await cluster.admin.reassign(stateLog, [first, second, third])
-    await cluster.until(() => (cluster.partition(stateLog)?.leader === first ? null : 'the leader has not moved'))
-    await cluster.healed()
+    const { stateLog, first, second, third, other } = await moveStateLog(cluster)
     const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
     await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)
     const transactionsOn = (id: number) => cluster.machine(id).running!.coordinators.transactions
