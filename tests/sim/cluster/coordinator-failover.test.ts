@@ -65,7 +65,7 @@ test.each(['failover', 'reassignment'])(
 test('a coordinator rejects no commit because of an abort that the next failover can lose', () =>
   withSimCluster({ brokers: 5, settings }, async cluster => {
     await initProducerId(cluster.session(), 'setup')
-    const { stateLog, first, second, third, other } = await moveStateLog(cluster)
+    const { first, second, third, other } = await moveStateLog(cluster)
     const orders = { topic: await cluster.admin.createTopic({ name: 'orders', assignment: [[other]] }), index: 0 }
     await new TransactionalProducer(cluster.session(), 'a').write(new PartitionLedger(orders, false), 1)
     const transactionsOn = (id: number) => cluster.machine(id).running!.coordinators.transactions
