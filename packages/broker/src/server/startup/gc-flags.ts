@@ -18,20 +18,11 @@ const REDUCED_HEAP_BYTES_MIN = 64 * 1024 * 1024
 /** The memory reducer runs 8 s after a process has started, at the earliest. */
 const REDUCER_UNUSED_SECONDS = 7
 
-/** Adjusts a flag after each GC. `bytesOf` returns the size of one of the heap's spaces. */
-type Rule = (bytesOf: (space: string) => number) => void
-
 /** Sets the GC flags of a broker process. Explicit values in Node's options take precedence. */
 export function tuneGc(nodeOptions: string): void {
   if (availableParallelism() <= SERIAL_SCAVENGE_CORES_MAX) setFlagsFromString('--no-parallel-scavenge')
-  const rules = [
-    ...(/semi[-_]space/.test(nodeOptions) ? [] : [limitYoungGeneration()]),
-    ...(/memory[-_]reducer/.test(nodeOptions) ? [] : [reduceOnlyLargeHeaps()])
-  ]
-  new PerformanceObserver(() => {
-    const spaces = getHeapSpaceStatistics()
-    for (const rule of rules) rule(name => spaces.find(space => space.space_name === name)?.space_size ?? 0)
-  }).observe({ entryTypes: ['gc'] })
+  if (!/semi[-_]space/.test(nodeOptions)) limitYoungGeneration()
+  if (!/memory[-_]reducer/.test(nodeOptions)) reduceOnlyLargeHeaps()
   if (!/heap[-_]growing/.test(nodeOptions)) setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
 }
 
@@ -48,14 +39,14 @@ export function releaseStartupMemory(): void {
  * Caps the young generation through its growth factor, because V8 reads the maximum size only at startup. V8 shrinks
  * the young generation of an idle process, so the factor is restored whenever the size is below the cap.
  */
-function limitYoungGeneration(): Rule {
+function limitYoungGeneration(): void {
   let isCapped = false
-  return bytesOf => {
+  new PerformanceObserver(() => {
     // Each growth doubles the size.
-    const isAtCap = 2 * bytesOf('new_space') > YOUNG_BYTES_MAX
+    const isAtCap = 2 * spaceBytes('new_space') > YOUNG_BYTES_MAX
     if (isAtCap !== isCapped) setFlagsFromString(`--semi-space-growth-factor=${isAtCap ? 1 : 2}`)
     isCapped = isAtCap
-  }
+  }).observe({ entryTypes: ['gc'] })
 }
 
 /**
@@ -63,12 +54,16 @@ function limitYoungGeneration(): Rule {
  * the broker ten times as long, and discards the optimized code of the request path. The reducer is turned on once the
  * heap has been large, and then stays on, because V8 aborts if its GC count is lowered while it runs.
  */
-function reduceOnlyLargeHeaps(): Rule {
-  let isOff = process.uptime() < REDUCER_UNUSED_SECONDS
-  if (isOff) setFlagsFromString('--memory-reducer-gc-count=0')
-  return bytesOf => {
-    if (!isOff || bytesOf('old_space') + bytesOf('large_object_space') < REDUCED_HEAP_BYTES_MIN) return
+function reduceOnlyLargeHeaps(): void {
+  if (process.uptime() >= REDUCER_UNUSED_SECONDS) return
+  setFlagsFromString('--memory-reducer-gc-count=0')
+  new PerformanceObserver((_, observer) => {
+    if (spaceBytes('old_space') + spaceBytes('large_object_space') < REDUCED_HEAP_BYTES_MIN) return
     setFlagsFromString('--memory-reducer-gc-count=2')
-    isOff = false
-  }
+    observer.disconnect()
+  }).observe({ entryTypes: ['gc'] })
+}
+
+function spaceBytes(name: string): number {
+  return getHeapSpaceStatistics().find(space => space.space_name === name)?.space_size ?? 0
 }
