@@ -24,8 +24,7 @@ const OVERFLOW_FACTOR = 2
 const ENTRY_BYTES_MAX = 32 * 1024
 /**
  * A segment with this many unsynced bytes is fsynced before the rotation, because the journal's fsyncs wait while the
- * disk writes them. It is twice a log's share of a generation, so that many evenly loaded logs need no extra
- * fsync.
+ * disk writes them. It is twice a log's share of a generation, so many evenly loaded logs need no extra fsync.
  */
 const SEGMENT_BYTES_MAX = 2 * GENERATION_BYTES_PER_LOG
 const FRAME_BYTES_MAX = 1024 * 1024

@@ -7,6 +7,7 @@ import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Log, LogDirectory } from '../../src/index.ts'
 import { entryBytes, FrameBuilder, type GenerationEnd, readGeneration } from '../../src/journal/journal-frame.ts'
 import { append, newDisk, openLog, readAll, SMALL } from '../helpers.ts'
+import { twoLogs } from './two-logs.ts'
 
 const NAMES = ['a', 'b', 'c', 'd'] as const
 
@@ -178,28 +179,6 @@ test('logs that share a journal keep their durable records, and truncated record
   )
 })
 
-/** Two logs of one directory on a disk whose fsyncs the test completes. */
-function twoLogs(options: ConstructorParameters<typeof MemoryDisk>[0] = { syncs: 'manual' }) {
-  const disk = newDisk(options)
-  const directory = LogDirectory.open(disk, '/data')
-  const [first, second] = ['a', 'b'].map(name => {
-    const path = directory.partitionPath(name, 0)
-    return openLog(disk, { directory: path, journal: directory.journal }).log
-  }) as [Log, Log]
-  const write = (log: Log): void => {
-    append(log)
-    log.requestSync()
-  }
-  // The name of the journal's file is fsynced once.
-  write(openLog(disk, { directory: '/data/other-0', journal: directory.journal }).log)
-  disk.completeSyncs()
-  const reopened = (name: string): Log => {
-    const { journal, path } = LogDirectory.open(disk, '/data')
-    return openLog(disk, { directory: `${path}/${name}-0`, journal }).log
-  }
-  return { disk, directory, first, second, write, reopened }
-}
-
 test('what logs write during an fsync becomes durable with the next one, all together', () => {
   const { disk, first, second, write } = twoLogs()
   write(first)
@@ -295,59 +274,6 @@ test('a log that outgrows its entry while it waits fsyncs its own file instead, 
   deferred[0]?.()
   disk.completeSyncs(1)
   expect([log.durableEndOffset, disk.pendingSyncs, journal.has('c-0')]).toEqual([log.logEndOffset, 0, false])
-})
-
-test('busy logs fsync their segments before the rotation, one at a time, and their commits do not wait', () => {
-  const { disk, directory } = twoLogs()
-  const config = { ...SMALL, segmentBytes: 1 << 24 }
-  const logs = ['c', 'd'].map(
-    name => openLog(disk, { directory: `/data/${name}-0`, journal: directory.journal, config }).log
-  )
-  const deferred: (() => void)[] = []
-  directory.journal.batchWith(run => void deferred.push(run))
-  const writeFrame = (): void => {
-    for (const log of logs) append(log, { valueBytes: 30_000 })
-    for (const log of logs) log.requestSync()
-    deferred.shift()?.()
-  }
-  for (let count = 0; count < 17; count++) {
-    writeFrame()
-    disk.completeSyncs()
-  }
-  expect(logs.map(log => log.activeSegment.isSynced)).toEqual([false, false])
-  writeFrame()
-  disk.completeSyncs(1)
-  expect([...logs.map(log => log.durableEndOffset), disk.pendingSyncs]).toEqual([18, 18, 1])
-  writeFrame()
-  expect(disk.pendingSyncs).toBe(2)
-  disk.completeSyncs()
-  writeFrame()
-  disk.completeSyncs()
-  expect(logs.map(log => log.activeSegment.isSynced)).toEqual([false, true])
-})
-
-test('a failed fsync of a segment also fails the one that was requested meanwhile', () => {
-  const { disk, first, write } = twoLogs()
-  write(first)
-  disk.completeSyncs()
-  const errors: unknown[] = []
-  disk.failNext('sync', { code: 'EIO', marksClean: true })
-  for (const _ of [1, 2]) first.activeSegment.sync(error => errors.push(error?.code))
-  disk.completeSyncs()
-  expect([errors, first.activeSegment.isSynced]).toEqual([['EIO', 'EIO'], false])
-})
-
-test('an fsync of a segment covers the writes before it, even if another fsync is in flight', () => {
-  const { disk, first } = twoLogs()
-  const done: number[] = []
-  for (const id of [1, 2, 3]) {
-    append(first)
-    first.activeSegment.sync(() => done.push(id))
-  }
-  disk.completeSyncs(1)
-  expect([done, first.activeSegment.isSynced]).toEqual([[1], false])
-  disk.completeSyncs(1)
-  expect([done, first.activeSegment.isSynced]).toEqual([[1, 2, 3], true])
 })
 
 test('planted: what was cut comes back out of the journal', () => {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { LOG_CONFIG_DEFAULTS, type Log, LogDirectory } from '../../src/index.ts'
-import { append, newDisk, openLog } from '../helpers.ts'
+import { append, newDisk, openLog, SMALL } from '../helpers.ts'
+import { twoLogs } from './two-logs.ts'
 
 /** Logs that have one record each in a paced journal, on a disk whose fsyncs the test completes. */
 function journaledLogs(length: number) {
@@ -109,4 +110,57 @@ test('a closed journal starts no more fsyncs', () => {
   journal.close()
   clock.advance(1_000)
   expect(disk.pendingSyncs).toBe(0)
+})
+
+test('busy logs fsync their segments before the rotation, one at a time, and their commits do not wait', () => {
+  const { disk, directory } = twoLogs()
+  const config = { ...SMALL, segmentBytes: 1 << 24 }
+  const logs = ['c', 'd'].map(
+    name => openLog(disk, { directory: `/data/${name}-0`, journal: directory.journal, config }).log
+  )
+  const deferred: (() => void)[] = []
+  directory.journal.batchWith(run => void deferred.push(run))
+  const writeFrame = (): void => {
+    for (const log of logs) append(log, { valueBytes: 30_000 })
+    for (const log of logs) log.requestSync()
+    deferred.shift()?.()
+  }
+  for (let count = 0; count < 17; count++) {
+    writeFrame()
+    disk.completeSyncs()
+  }
+  expect(logs.map(log => log.activeSegment.isSynced)).toEqual([false, false])
+  writeFrame()
+  disk.completeSyncs(1)
+  expect([...logs.map(log => log.durableEndOffset), disk.pendingSyncs]).toEqual([18, 18, 1])
+  writeFrame()
+  expect(disk.pendingSyncs).toBe(2)
+  disk.completeSyncs()
+  writeFrame()
+  disk.completeSyncs()
+  expect(logs.map(log => log.activeSegment.isSynced)).toEqual([false, true])
+})
+
+test('a failed fsync of a segment also fails the one that was requested meanwhile', () => {
+  const { disk, first, write } = twoLogs()
+  write(first)
+  disk.completeSyncs()
+  const errors: unknown[] = []
+  disk.failNext('sync', { code: 'EIO', marksClean: true })
+  for (const _ of [1, 2]) first.activeSegment.sync(error => errors.push(error?.code))
+  disk.completeSyncs()
+  expect([errors, first.activeSegment.isSynced]).toEqual([['EIO', 'EIO'], false])
+})
+
+test('an fsync of a segment covers the writes before it, even if another fsync is in flight', () => {
+  const { disk, first } = twoLogs()
+  const done: number[] = []
+  for (const id of [1, 2, 3]) {
+    append(first)
+    first.activeSegment.sync(() => done.push(id))
+  }
+  disk.completeSyncs(1)
+  expect([done, first.activeSegment.isSynced]).toEqual([[1], false])
+  disk.completeSyncs(1)
+  expect([done, first.activeSegment.isSynced]).toEqual([[1, 2, 3], true])
 })
