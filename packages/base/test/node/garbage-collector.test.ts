@@ -46,14 +46,13 @@ test('one major GC follows the last report, if enough garbage remains', () => {
 
 test('an idle thread returns the heap that its work has used', () => {
   const program = `
-    import { setTimeout as sleep } from 'node:timers/promises'
     import { compactWhenIdle } from '${new URL('../../src/node/garbage-collector.ts', import.meta.url).href}'
+    // This timer expires as soon as it is restarted.
+    globalThis.setTimeout = run => ({ unref: () => ({ refresh: run }) })
     const onActivity = compactWhenIdle(1)
-    await sleep(5)
-    globalThis.garbage = new Array(10_000_000).fill(0)
-    globalThis.garbage = null
+    const work = () => void new Array(10_000_000).fill(0)
+    work()
     onActivity()
-    await sleep(20)
     console.log(process.memoryUsage().heapTotal)`
   expect(Number(execFileSync(process.execPath, ['--input-type=module', '-e', program]))).toBeLessThan(60 * MIB)
 })

@@ -1,6 +1,5 @@
 import { once } from 'node:events'
 import net from 'node:net'
-import { setTimeout as sleep } from 'node:timers/promises'
 import tls from 'node:tls'
 import { makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
@@ -56,16 +55,23 @@ test('responds to small and large requests, whether they arrive in one chunk or 
 })
 
 test('blocking requests that arrive together with the end of the connection all get a response', async () => {
+  const responders: (() => void)[] = []
   const { port, dial } = await secured((bytes, _session, exchange) => {
     const response = frame(Buffer.from(bytes))
     exchange.holdsBack = true
-    setTimeout(() => exchange.respond([response]), String(bytes) === 'a' ? 100 : 5)
+    responders.push(() => exchange.respond([response]))
   })
   const { socket, received } = await connect(port, dial())
   const closed = once(socket, 'close')
   socket.write(frame('a'))
-  await sleep(30)
+  await until(() => responders.length > 0)
   socket.end(Buffer.concat(['b', 'c', 'd'].map(frame)))
+  await once(socket, 'finish')
+  for (let count = 0; count < 4 && !socket.destroyed; count++) {
+    await until(() => responders.length > 0 || socket.destroyed)
+    for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate)
+    responders.shift()?.()
+  }
   await closed
   expect((await received(0)).map(String)).toEqual(['a', 'b', 'c', 'd'])
 })

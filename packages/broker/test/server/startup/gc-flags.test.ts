@@ -45,7 +45,6 @@ test('a Node option that sets the size of the young generation removes the cap',
 function reducerCounts(uptimeSeconds: number): string[] {
   const program = `
     import { syncBuiltinESMExports } from 'node:module'
-    import { setTimeout as sleep } from 'node:timers/promises'
     import v8 from 'node:v8'
     import { tuneGc } from '${MODULE.href}'
     const { setFlagsFromString } = v8
@@ -60,7 +59,6 @@ function reducerCounts(uptimeSeconds: number): string[] {
       globalThis.kept = new Array(length).fill(0)
       console.log(length)
       gc()
-      await sleep(1)
       for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate)
     }`
   const args = ['--expose-gc', '--input-type=module', '-e', program]
