@@ -20,7 +20,9 @@ export function patternAlternatives(pattern: string): string[] {
 
 /** Reads commas and spaces as `|`. That is the only useful reading for topics, whose names contain neither. */
 export function listAsPattern(text: string): string {
-  let [pattern, previous, isSeparated] = ['', '|', false]
+  let pattern = ''
+  let previous = '|'
+  let isSeparated = false
   for (const token of tokensOf(text)) {
     if (SEPARATOR.test(token)) isSeparated = true
     else {

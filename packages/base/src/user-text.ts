@@ -93,7 +93,8 @@ function detectEncoding(bytes: Uint8Array): Encoding {
   // In UTF-32, the highest byte is always zero, and the second highest is zero for most characters.
   if (fourth === units / 2 && third >= units / 4) return 'utf-32le'
   if (first === units / 2 && second >= units / 4) return 'utf-32be'
-  const [evenZeros, oddZeros] = [first + third, second + fourth]
+  const evenZeros = first + third
+  const oddZeros = second + fourth
   if (oddZeros >= units * LATIN_SHARE_MIN && evenZeros < oddZeros / 10) return 'utf-16le'
   return evenZeros >= units * LATIN_SHARE_MIN && oddZeros < evenZeros / 10 ? 'utf-16be' : 'utf-8'
 }

@@ -59,7 +59,8 @@ function zonedText(timestampMs: number, offsetMinutes: number): string {
 }
 
 function timeOf(text: string, option: string, io: TimeIo): number {
-  const [input, nowMs] = [text.trim(), io.clock.wallMs()]
+  const input = text.trim()
+  const nowMs = io.clock.wallMs()
   const ambiguity =
     durationAmbiguity(input.replace(AGO, '')) ?? compactTimeAmbiguity(input, nowMs) ?? zoneAmbiguity(input, io)
   if (ambiguity !== null) throw new UsageError(`${option} is '${text}'; ${ambiguity}`)
@@ -119,7 +120,8 @@ export function compactTimeAmbiguity(text: string, nowMs = Infinity): string | n
   const [, year, month, day, hour, minute = '00', second = '00'] =
     /^(20\d\d)(\d\d)(\d\d)(\d\d)(\d\d)?(\d\d)?$/.exec(text) ?? []
   if (year === undefined) return null
-  const [dateTime, unixMs] = [`${year}-${month}-${day}T${hour}:${minute}:${second}Z`, epochMs(text) ?? 0]
+  const dateTime = `${year}-${month}-${day}T${hour}:${minute}:${second}Z`
+  const unixMs = epochMs(text) ?? 0
   if (dateTimeMs(dateTime) === null || (text.length === 10 && unixMs <= nowMs)) return null
   return `it could be a date or a Unix time: write ${dateTime} or ${new Date(unixMs).toISOString()}`
 }

@@ -10,7 +10,8 @@ const PAIRS_MAX = 4_000_000
 
 export function sideBySide(oldLines: readonly string[], newLines: readonly string[]): Row[] {
   const rows: Row[] = []
-  let [left, right] = [0, 0]
+  let left = 0
+  let right = 0
   for (const [oldIndex, newIndex] of [
     ...sharedLines(oldLines, newLines),
     [oldLines.length, newLines.length] as const

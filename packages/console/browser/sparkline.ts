@@ -19,7 +19,8 @@ export interface TimeSpan {
 /** The range starts at the earliest sample, because a recently started broker has less than a day of history. */
 export function spanOf(lines: readonly Points[]): TimeSpan {
   const times = lines.flatMap(({ times: lineTimes }) => [lineTimes[0] ?? [], lineTimes.at(-1) ?? []].flat())
-  const [fromMs, toMs] = [Math.min(...times), Math.max(...times)]
+  const fromMs = Math.min(...times)
+  const toMs = Math.max(...times)
   const spanMs = toMs - fromMs
   // `spanMs` is not finite if there are no samples.
   const isDay = !(spanMs < ALMOST_A_DAY_MS)

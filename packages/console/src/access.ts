@@ -132,7 +132,8 @@ async function searchRows<Row>(
   const searchText = find.toLowerCase()
   let matches: { readonly row: Row; readonly order: string }[] = []
   const firstMatches = (): typeof matches => matches.sort((a, b) => (a.order < b.order ? -1 : 1)).slice(0, ROWS_MAX)
-  let [found, total] = [0, 0]
+  let found = 0
+  let total = 0
   for (const row of allRows) {
     await yieldIfDue()
     total++

@@ -82,7 +82,8 @@ export class ConsoleApi {
         return { ...(await clusterGraphs(history, range)), marks: await marksOf(cluster, range) }
       }),
       getRoute('group-graphs', async query => {
-        const [name, range] = [query.get('id') ?? '', rangeOf(query, wallMs())]
+        const name = query.get('id') ?? ''
+        const range = rangeOf(query, wallMs())
         // The result is null if the group does not exist, or if the ACLs hide it.
         if (valueOrThrow(await cluster.groupDetails(name)) === null) return null
         return {

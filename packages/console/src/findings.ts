@@ -100,7 +100,8 @@ export async function statelessFindings(
 function present(finding: Finding): ShownFinding {
   const { cause, subject, title, evidence, next, clients, record } = finding
   const severity = SEVERITIES[finding.severity]
-  const [text, page] = [evidence.join(' '), pageOf(finding)]
+  const text = evidence.join(' ')
+  const page = pageOf(finding)
   return { cause, subject, severity, title, text, next, page, sinceMs: null, clients, record, consequences: [] }
 }
 

@@ -92,7 +92,8 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
     cluster.diagnosis?.()
   ])
   const { events } = await localEvents(cluster)
-  const [allGroups, reports] = [groups.value, brokers.value]
+  const allGroups = groups.value
+  const reports = brokers.value
   const freeBytes = history.points('diskFree', nowMs - HOUR_MS, nowMs, 60)
   const { topics, partitions } = userTopicCounts(sources)
   const missingBrokers = missingIn(groups, listedQueues, brokers)

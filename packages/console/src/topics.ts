@@ -148,7 +148,8 @@ export class Topics {
   async list({ find, order }: { readonly find: string; readonly order: TopicOrder }): Promise<TopicList> {
     const { cluster, facts } = this.#sources
     const [groups, topics] = await Promise.all([cluster.groups(), cluster.topics(facts.topicNames())])
-    const [groupsByTopic, allTopics] = [groupLagsOf(groups.value), topics.value]
+    const groupsByTopic = groupLagsOf(groups.value)
+    const allTopics = topics.value
     const yieldIfDue = timeSlicer(this.#sources)
     const onlineTopics = allTopics.filter(({ partitions }) => partitions.every(({ log }) => log !== null))
     const rates = this.#rates.update(

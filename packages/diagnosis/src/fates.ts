@@ -141,7 +141,8 @@ export function fateText(reader: ReaderFate, record: TracedRecord, nowMs: number
 function finishedText({ timeMs, earliestMs }: RecordFate): string {
   if (timeMs === null) return ''
   if (earliestMs === null) return ` by ${timeText(timeMs)}`
-  const [earliest, latest] = [timeText(earliestMs), timeText(timeMs)]
+  const earliest = timeText(earliestMs)
+  const latest = timeText(timeMs)
   return timeMs - earliestMs < 2_000 ? ` at ${latest}` : ` between ${earliest} and ${latest}`
 }
 

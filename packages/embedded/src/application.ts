@@ -49,7 +49,8 @@ export function hasWorkingDirectory(): boolean {
 
 /** Only names, because values may be secrets. */
 export function differencesOf(one: Settings, other: Settings): string[] {
-  const [own, others] = [valuesOf(one), valuesOf(other)]
+  const own = valuesOf(one)
+  const others = valuesOf(other)
   return Object.keys({ ...own, ...others }).filter(name => own[name] !== others[name])
 }
 

@@ -29,7 +29,8 @@ export function checkLocation(dataDir: string, warn: (message: string) => void):
 }
 
 function replacedAs(directory: string): string | null {
-  const [parent, name] = [path.dirname(directory), path.basename(directory)]
+  const parent = path.dirname(directory)
+  const name = path.basename(directory)
   if (GENERATED.test(name) || (OFTEN_GENERATED.test(name) && isPackage(parent)))
     return `is in ${directory}, which the next build or installation deletes with all jobs and records`
   const isCurrent = [parent, path.dirname(parent)].some(each => linkTarget(path.join(each, 'current')) === directory)

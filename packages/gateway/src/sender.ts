@@ -169,7 +169,8 @@ export class Sender implements Evictable {
   }
 
   readonly #writeSlice = (): void => {
-    const [output, response] = [this.#output, this.#response]
+    const output = this.#output
+    const response = this.#response
     const { socket } = response.req
     if (this.#onFlushed === null || socket.destroyed || this.#pieces.length === 0) return this.discard()
     const sliceBytes = this.takesTurns ? output.shareBytes(SLICE_BYTES_MAX) : this.byteLength

@@ -1,5 +1,6 @@
 // Rejects Bun, Deno and a Node version that is too old, before the broker fails obscurely.
-const [MAJOR_MIN, MINOR_MIN] = [22, 18]
+const MAJOR_MIN = 22
+const MINOR_MIN = 18
 
 /** Throws on an unsupported runtime. The CLI has its own copy of this check, which must run on any Node version. */
 export function requireSupportedNode(version: string = process.versions.node): void {

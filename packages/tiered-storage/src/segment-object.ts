@@ -94,7 +94,9 @@ export class SegmentObjectBuilder {
 
   /** Completes the object, which needs at least one batch. `aborted` lists the aborted transactions that overlap it. */
   finish(aborted: readonly AbortedRange[]): { readonly parts: Uint8Array[]; readonly summary: SegmentSummary } {
-    const [baseOffset, chunks, epochs] = [this.#baseOffset, this.#chunks, this.#epochs]
+    const baseOffset = this.#baseOffset
+    const chunks = this.#chunks
+    const epochs = this.#epochs
     const lastEpoch = epochs.at(-1)?.epoch
     assert(lastEpoch !== undefined, 'a segment object has a batch')
     if (aborted.length > 0) this.#countAborted(aborted)

@@ -86,7 +86,8 @@ function compareWithBroker(path: string, config: Config, brokers: readonly Broke
   if (!brokerSettings) return [skipped(CHECK, `${path} is for broker ${id} (node.id), whose settings are unavailable`)]
   const settings = settingsOf(config)
   const mismatches = [...config.sources.keys()].flatMap(name => {
-    const [fileValue, effectiveValue] = [settings.get(name), brokerSettings.get(name)]
+    const fileValue = settings.get(name)
+    const effectiveValue = brokerSettings.get(name)
     if (fileValue === undefined || effectiveValue === undefined || isSame(fileValue, effectiveValue)) return []
     const message = `${name} is ${fileValue} in ${path}, but ${effectiveValue} on broker ${id}`
     return [

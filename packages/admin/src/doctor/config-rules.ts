@@ -134,20 +134,16 @@ function checkRetention(settings: Settings): UnsafeSetting | null {
 }
 
 function checkMinIsr(settings: Settings): UnsafeSetting | null {
-  const [minIsr, replicas] = [
-    numberSetting(settings, 'min.insync.replicas'),
-    numberSetting(settings, 'default.replication.factor')
-  ]
+  const minIsr = numberSetting(settings, 'min.insync.replicas')
+  const replicas = numberSetting(settings, 'default.replication.factor')
   if (minIsr === null || replicas === null || minIsr <= replicas) return null
   const message = `min.insync.replicas=${minIsr} exceeds default.replication.factor=${replicas}: for new topics it is capped at ${replicas}`
   return warn(message, `set default.replication.factor to ${minIsr} or more`)
 }
 
 function checkRequestSize(settings: Settings): UnsafeSetting | null {
-  const [maxBatchBytes, maxRequestBytes] = [
-    numberSetting(settings, 'message.max.bytes'),
-    numberSetting(settings, 'socket.request.max.bytes')
-  ]
+  const maxBatchBytes = numberSetting(settings, 'message.max.bytes')
+  const maxRequestBytes = numberSetting(settings, 'socket.request.max.bytes')
   if (maxBatchBytes === null || maxRequestBytes === null || maxBatchBytes < maxRequestBytes) return null
   const found = `message.max.bytes=${maxBatchBytes} is not below socket.request.max.bytes=${maxRequestBytes}: the broker closes connections that send such a batch`
   return { state: 'failed', found, wayOut: 'set socket.request.max.bytes above message.max.bytes' }

@@ -151,7 +151,8 @@ export function problemsOf(
 }
 
 function isWithin(version: Version, from: string, before: string): boolean {
-  const [first, last] = [parseVersion(from), parseVersion(before)]
+  const first = parseVersion(from)
+  const last = parseVersion(before)
   if (first === null || last === null) return false
   return compareVersions(version, first) >= 0 && compareVersions(version, last) < 0
 }

@@ -107,7 +107,9 @@ function groupLag(
   { starts, ends }: { readonly starts: LogOffsets; readonly ends: LogOffsets },
   unsubscribed: readonly string[]
 ): GroupLag {
-  let [knownLag, deletedLag, isComplete] = [0, 0, true]
+  let knownLag = 0
+  let deletedLag = 0
+  let isComplete = true
   const partitions = groupPartitions.map(({ topic, partition, committed, owner }): PartitionLag => {
     const isLeft = unsubscribed.includes(topic)
     if (ends.isUnavailable(topic, partition)) {

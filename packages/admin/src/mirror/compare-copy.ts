@@ -86,7 +86,8 @@ async function checkKeys(range: CopyRange, unmatched: UnmatchedKeys, result: Cop
   const target = await readLatest(range.target, range, unmatched)
   for (const [key, { offset, isTombstone, kind }] of unmatched) {
     const [holder, other] = kind === 'missing' ? [source, target] : [target, source]
-    const [held, counterpart] = [holder.latest.get(key), other.latest.get(key)]
+    const held = holder.latest.get(key)
+    const counterpart = other.latest.get(key)
     const isReplaced =
       (counterpart?.offset ?? -1) > offset || (held !== undefined && held.offset > offset && held.offset < range.end)
     const isDeleted = (counterpart?.isTombstone ?? true) && (isTombstone || (held?.isTombstone ?? true))

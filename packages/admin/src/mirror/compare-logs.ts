@@ -37,7 +37,8 @@ export interface Comparison {
 export async function compareInOrder({ source, target, offsets }: Logs): Promise<Comparison> {
   const pendingOffsets = offsets.toSorted((a, b) => b - a)
   const translated = new Map<number, number>()
-  let [records, extra] = [0, 0]
+  let records = 0
+  let extra = 0
   let next = await target.next()
   for await (const record of source) {
     for (; !next.done && next.value.digest !== record.digest; next = await target.next()) if (records > 0) extra++

@@ -150,7 +150,8 @@ async function verifyPartition(run: Run, partition: Partition): Promise<void> {
     const message = `${counted(count, 'record')} from offset ${firstOffset}: ${MISMATCH_TEXTS[kind]}${hint}`
     report[kind === 'uncertain' ? 'unverified' : 'differences'].push({ kind, subject, message })
   }
-  const [oldest, startOffset] = [Math.min(source.start, target.start), Math.min(commonStart(range), end)]
+  const oldest = Math.min(source.start, target.start)
+  const startOffset = Math.min(commonStart(range), end)
   if (oldest < startOffset) {
     const side = source.start > target.start ? 'source' : 'target'
     const message = `the ${side} has deleted ${rangeText(oldest, startOffset)}`

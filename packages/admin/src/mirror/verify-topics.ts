@@ -74,7 +74,8 @@ async function verifyPartition(mirror: Mirror, log: Log, end: number, offsets: r
   const { source, target, sinceMs, isFinal, problems } = mirror
   const name = `${log.topic}-${log.partition}`
   const targetLogStart = await offsetAt(target, log, EARLIEST)
-  let [start, targetStart] = [await offsetAt(source, log, EARLIEST), targetLogStart]
+  let start = await offsetAt(source, log, EARLIEST)
+  let targetStart = targetLogStart
   if (sinceMs !== null) {
     const sinceOffset = await offsetAt(source, log, sinceMs)
     const earliestOffset = [...offsets, end - TAIL_OFFSETS].reduce((a, b) => Math.min(a, b), sinceOffset)

@@ -112,7 +112,9 @@ async function measureLoss(cluster: ClusterClient, partitions: readonly Affected
   return partitions.map(affected => {
     const { topic, partition, leader, causes } = affected
     const read = (offsets?: LogOffsets): number | null => offsets?.get(topic, partition) ?? null
-    const [start, localStart, end] = [read(starts), read(localStarts), read(ends)]
+    const start = read(starts)
+    const localStart = read(localStarts)
+    const end = read(ends)
     if (start === null || end === null) return { ...affected, log: null, newStart: null, recordBytes: null }
     const size = sizeOf({ topic, index: partition }, leader, -1)
     const recordBytes = size <= 0 || localStart === null || localStart >= end ? null : size / (end - localStart)

@@ -247,7 +247,8 @@ function reassignmentWarnings(context: TaskContext, moves: readonly PlannedMove[
   for (const move of moves) {
     const topic = requireTopic(context, move.topic)
     const partition = topic.partitions[move.index] as PartitionImage
-    const [minIsr, count] = [context.topicRules.minInSyncOf(topic) ?? 0, move.target.length]
+    const minIsr = context.topicRules.minInSyncOf(topic) ?? 0
+    const count = move.target.length
     if (count !== move.replicas.length && count > 1 && minIsr >= count) warnings.add(minIsrWarning(minIsr, count))
     if (partition.leader === -1) warnings.add('Offline partitions cannot be copied until they have a leader again.')
     if (isReassigning(partition)) warnings.add('This replaces the target of a reassignment that is in progress.')
@@ -289,7 +290,8 @@ export async function listReassignments(context: TaskContext, topicName: string 
   const topics = topicName === null ? [...image.topics()] : [image.topicByName(topicName) ?? []].flat()
   const movingPartitions = topics.flatMap(({ id: topicId, name: topic, partitions }) =>
     partitions.filter(isReassigning).map(partition => {
-      const [from, to] = [originalReplicas(partition), targetReplicas(partition)]
+      const from = originalReplicas(partition)
+      const to = targetReplicas(partition)
       const { index, leader } = partition
       return { topicId, topic, index, leader, from, to, adding: to.filter(id => !from.includes(id)) }
     })

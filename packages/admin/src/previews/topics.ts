@@ -77,7 +77,8 @@ export async function planTopicConfigs(
     if (value === null) newOverrides.delete(name)
     else newOverrides.set(name, value)
   }
-  const [before, after] = [valuesOf(context, oldOverrides, topic), valuesOf(context, newOverrides, topic)]
+  const before = valuesOf(context, oldOverrides, topic)
+  const after = valuesOf(context, newOverrides, topic)
   const valueText = (name: string, values: EffectiveConfigValues, overrides: EffectiveConfigValues): string =>
     `${values.get(name) ?? ''}${overrides.has(name) ? '' : ' (default)'}`.trim()
   return {

@@ -52,7 +52,8 @@ export function parseUsers(users: YamlValue, inputs: Inputs): UserSpec[] {
 function parsePassword(password: YamlValue, inputs: Inputs): string | undefined {
   // Do not print unknown keys: YAML parses a literal password such as `{secret}` as a mapping with that key.
   const source = password.isMapping ? password.entries() : new Map<string, YamlValue>()
-  const [env, file] = [source.get('env'), source.get('file')]
+  const env = source.get('env')
+  const file = source.get('file')
   let text: string | undefined
   if (source.size === 1 && env !== undefined) {
     text = Object.hasOwn(inputs.env, env.text()) ? inputs.env[env.text()] : undefined

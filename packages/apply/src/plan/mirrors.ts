@@ -60,7 +60,8 @@ async function planMirror(plan: Plan, { name, at, definition }: MirrorSpec, inve
 
 /** A pattern that the mirror already has is not checked, so that an existing file still applies. */
 function ambiguitiesOf(current: MirrorSpec['definition'] | undefined, desired: MirrorSpec['definition']): string[] {
-  const [before, after] = [current && mirrorEntry(current), mirrorEntry(desired)]
+  const before = current && mirrorEntry(current)
+  const after = mirrorEntry(desired)
   return (['topics', 'excludeTopics', 'groups'] as const).flatMap(key => {
     const text = after[key]
     if (typeof text !== 'string' || text === before?.[key]) return []

@@ -12,7 +12,8 @@ export async function planQuotas(plan: Plan, declaredQuotas: readonly QuotaSpec[
   if (quotas.length < declaredQuotas.length) plan.notes.add('the IP quotas are skipped: StreamBus has none')
   const currentQuotas = await readQuotas(plan.target)
   const { mirrors } = await plan.readMirrors()
-  const [copies, followed] = [copiesOf(mirrors), followedCopiesOf(mirrors)]
+  const copies = copiesOf(mirrors)
+  const followed = followedCopiesOf(mirrors)
   const declaredKeys = new Set(quotas.map(({ entity }) => entityKey(entity)))
   const undeclaredQuotas = [...currentQuotas]
     .filter(([key]) => !declaredKeys.has(key))

@@ -99,7 +99,8 @@ async function findCorruptInStore(
     }
     const problemOf = async ({ partition, segment }: LocatedSegment): Promise<string | null> => {
       const key = segmentKey(partition, segment)
-      const [actualBytes, expectedBytes] = [sizes.get(key), segment.sizeBytes + segment.indexBytes]
+      const actualBytes = sizes.get(key)
+      const expectedBytes = segment.sizeBytes + segment.indexBytes
       if (actualBytes === undefined) return `${key} is missing in ${origin}`
       if (actualBytes !== expectedBytes) return `${key} in ${origin} has ${actualBytes} bytes, not ${expectedBytes}`
       if (!isDeep) return null

@@ -31,7 +31,8 @@ export async function savedCut(options: SavedCutOptions): Promise<SavedCluster> 
   const openOrigin = retryingOpener(options.openStore ?? openStore, options)
   const restorePoints = await requireCuts(store)
   const selectedCut = chooseCut(restorePoints, options)
-  const [name, alternatives] = [cutName(selectedCut), alternativesTo(selectedCut, restorePoints)]
+  const name = cutName(selectedCut)
+  const alternatives = alternativesTo(selectedCut, restorePoints)
   const cut = await store
     .get(selectedCut.key)
     .then(decodeCut)

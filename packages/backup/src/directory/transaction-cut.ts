@@ -97,7 +97,8 @@ async function attemptCut(copy: LogsCopy, states: TransactionStates, clock: Cloc
   }
   // Wait for pending markers before choosing the cutoff, because their commits may already be acknowledged.
   const hasEarlierMarkers = await awaitMarkers()
-  const [cutMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
+  const cutMs = clock.wallMs()
+  const monotonicMs = clock.monotonicMs()
   await sleep(clock, POLL_MS)
   const hasAllMarkers = hasEarlierMarkers && (await awaitMarkers())
   const changes = await copy.refresh(undefined, true)

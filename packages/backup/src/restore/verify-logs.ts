@@ -38,7 +38,8 @@ export async function verifyLogs(backup: SavedCluster, onBytes: OnBytes): Promis
 
 /** Checks that a batch is valid and follows `position`, which it then advances. Returns the problem, or null. */
 function checkBatch(batch: Buffer, position: { nextOffset: number; epoch: number }, log: SavedLog): string | null {
-  const [baseOffset, epoch] = [readBaseOffset(batch, 0), readLeaderEpoch(batch, 0)]
+  const baseOffset = readBaseOffset(batch, 0)
+  const epoch = readLeaderEpoch(batch, 0)
   if (computeCrc(batch, 0, batch.length) !== readCrc(batch, 0)) return 'has a CRC mismatch'
   if (baseOffset < position.nextOffset) return `follows offset ${position.nextOffset - 1}`
   if (epoch < position.epoch || epoch > log.leaderEpoch) return `has leader epoch ${epoch}, which is out of order`

@@ -228,7 +228,8 @@ function freeInBackground(path: string, run: () => void): void {
 /** True if Windows rejects the rename because of a file that this thread has open, so that a retry cannot succeed. */
 function isBlockedByOwnHandle(from: string, to: string): boolean {
   if (openFiles.size === 0) return false
-  const [sourcePrefix, target] = [resolve(from) + sep, resolve(to)]
+  const sourcePrefix = resolve(from) + sep
+  const target = resolve(to)
   return [...openFiles].some(({ fullPath }) => fullPath === target || fullPath.startsWith(sourcePrefix))
 }
 

@@ -57,13 +57,15 @@ function heartbeatProblem(
   broker: ConfigValues
 ): string | null {
   const [heartbeat, session] = [`${protocol}.heartbeat.interval.ms`, `${protocol}.session.timeout.ms`] as const
-  const [heartbeatMs, sessionMs] = [groupValue(heartbeat, overrides, broker), groupValue(session, overrides, broker)]
+  const heartbeatMs = groupValue(heartbeat, overrides, broker)
+  const sessionMs = groupValue(session, overrides, broker)
   if (heartbeatMs < sessionMs || !(overrides.has(heartbeat) || overrides.has(session))) return null
   return `${heartbeat} (${heartbeatMs}) must be below ${session} (${sessionMs})`
 }
 
 function backoffProblem(overrides: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
   const [initialName, max] = ['share.retry.backoff.ms', 'share.retry.backoff.max.ms'] as const
-  const [initialMs, maxMs] = [groupValue(initialName, overrides, broker), groupValue(max, overrides, broker)]
+  const initialMs = groupValue(initialName, overrides, broker)
+  const maxMs = groupValue(max, overrides, broker)
   return initialMs > maxMs ? `${initialName} (${initialMs}) must be at most ${max} (${maxMs})` : null
 }

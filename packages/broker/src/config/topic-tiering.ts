@@ -18,7 +18,8 @@ export interface TieringSettings {
 /** The topic's tiered storage settings, or null if it uploads no segments. */
 export function tieringOf(values: TopicValues): TieringSettings | null {
   if (!values['remote.storage.enable'] || values['remote.log.copy.disable']) return null
-  const [copyLagMs, copyLagBytes] = [copyLag(values, 'ms'), copyLag(values, 'bytes')]
+  const copyLagMs = copyLag(values, 'ms')
+  const copyLagBytes = copyLag(values, 'bytes')
   return {
     local: { retentionMs: localLimit(values, 'ms'), retentionBytes: localLimit(values, 'bytes'), isLocal: true },
     copyLagMs: Number.isFinite(Math.min(copyLagMs, copyLagBytes)) ? copyLagMs : 0,

@@ -228,7 +228,8 @@ export const TIMESTAMP_LIMITS = ['message.timestamp.before.max.ms', 'message.tim
 /** Checks the constraints between settings, like Kafka's LogConfig.validate. */
 function checkCombinations(configs: ReadonlyMap<string, string>, problems: TopicConfigProblem[]): void {
   const numericValue = (name: string): number => Number(configs.get(name) ?? Number.NaN)
-  const [lagMin, lagMax] = [numericValue('min.compaction.lag.ms'), numericValue('max.compaction.lag.ms')]
+  const lagMin = numericValue('min.compaction.lag.ms')
+  const lagMax = numericValue('max.compaction.lag.ms')
   if (lagMin > lagMax) {
     const message = `min.compaction.lag.ms is ${lagMin}: must be at most max.compaction.lag.ms, ${lagMax}`
     problems.push({ name: 'min.compaction.lag.ms', message })

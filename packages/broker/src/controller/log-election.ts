@@ -157,7 +157,8 @@ function lacksCommittedRecord(log: LogReport, witness: LogReport, isCompacted: b
   if (offset >= log.endOffset) return true
   // If both replicas know that the offset is committed, different leader epochs can only mean a corrupt epoch.
   if (offset < log.highWatermark) return false
-  const [ownEpoch, committedEpoch] = [epochAt(log, offset), epochAt(witness, offset)]
+  const ownEpoch = epochAt(log, offset)
+  const committedEpoch = epochAt(witness, offset)
   if (ownEpoch === undefined || committedEpoch === undefined) return false
   // A replica that has fetched across a compaction gap gives it the epoch of the next batch.
   return isCompacted ? committedEpoch > log.lastEpoch : committedEpoch !== ownEpoch

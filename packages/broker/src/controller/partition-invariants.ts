@@ -84,7 +84,8 @@ function epochViolation(before: PartitionImage, after: PartitionImage): string |
  * that compared the logs, or an unclean election is recorded.
  */
 function completenessViolation(before: PartitionImage, after: PartitionImage, event: ControllerEvent): string | null {
-  const [completeBefore, completeAfter] = [completeReplicas(before), completeReplicas(after)]
+  const completeBefore = completeReplicas(before)
+  const completeAfter = completeReplicas(after)
   if (completeBefore.length > 0 && completeAfter.length === 0)
     return `it would lose its last complete replica (${completeBefore.join(', ')})`
   if (event === 'alter_in_sync' && before.leader !== -1) return null
@@ -102,7 +103,8 @@ function reassignmentViolation(
   after: PartitionImage,
   minInSync: MinInSyncSetting
 ): string | null {
-  const [replicasBefore, replicasAfter] = [originalReplicas(before), originalReplicas(after)]
+  const replicasBefore = originalReplicas(before)
+  const replicasAfter = originalReplicas(after)
   const isCompleted =
     replicasBefore.length !== replicasAfter.length || replicasBefore.some(id => !replicasAfter.includes(id))
   const removesComplete = completeReplicas(before).some(id => !after.replicas.includes(id))

@@ -28,7 +28,8 @@ export class IdLimits {
   admitProducer(principal: string): void {
     const { clock, settings } = this.#options
     const { 'producer.id.count.max': countMax, 'producer.id.expiration.ms': expirationMs } = settings()
-    const [burstSeconds, nowMs] = [expirationMs / 1_000, clock.monotonicMs()]
+    const burstSeconds = expirationMs / 1_000
+    const nowMs = clock.monotonicMs()
     const perSecond = countMax / burstSeconds
     const bucket = this.#buckets.get(`${countMax} ${expirationMs} ${principal}`, { perSecond, burstSeconds, nowMs })
     if (bucket.tryTake(perSecond, nowMs)) return

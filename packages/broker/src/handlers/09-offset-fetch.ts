@@ -219,7 +219,8 @@ async function withinLogs(
   )
   await Promise.all(lookups)
   return offsets.map(each => {
-    const [{ committed }, offset] = [each, logStarts.get(each) ?? -1]
+    const { committed } = each
+    const offset = logStarts.get(each) ?? -1
     return committed === null || offset <= committed.offset ? each : { ...each, committed: { ...committed, offset } }
   })
 }

@@ -124,7 +124,9 @@ async function list(
     services.clock.monotonicMs() >= scope.deadlineMs ||
     (request.jobId !== null && page.jobs.length > 0)
   await forEachSpan(request.spans, async span => {
-    let [rest, countMax, bytesMax] = [span, request.limit, spanBytesMax]
+    let rest = span
+    let countMax = request.limit
+    let bytesMax = spanBytesMax
     while (rest.fromOffset < rest.toOffset && countMax > 0 && bytesMax > 0 && !isOver()) {
       const result = await step(services, scope, rest, { ...selection, countMax, bytesMax })
       const bytes = result.jobs.reduce((sum, job) => sum + bytesOf(job) + (job.stack?.length ?? 0), 0)

@@ -69,7 +69,8 @@ type Received = Buffer | 'too large' | 'no memory'
 function readLimited(request: IncomingMessage, bytesMax: number, budget?: MemoryBudget): Promise<Received> {
   const { promise, resolve, reject } = Promise.withResolvers<Received>()
   const chunks: Buffer[] = []
-  let [bytes, chargedBytes] = [0, 0]
+  let bytes = 0
+  let chargedBytes = 0
   const stop = (reason: Received): void => {
     request.off('data', onData).pause()
     resolve(reason)

@@ -112,7 +112,8 @@ function networkFailure(code: string): Failure {
 }
 
 function statusFailure(status: number): Failure {
-  const [isRejection, isTemporary] = [REJECTED.includes(status), status >= 500 || status === 408 || status === 429]
+  const isRejection = REJECTED.includes(status)
+  const isTemporary = status >= 500 || status === 408 || status === 429
   let advice = 'Check the URL and its credentials'
   if (isTemporary) advice = 'The request is retried'
   else if (isRejection) advice = 'Check the format and the key or secret in the URL'

@@ -54,7 +54,8 @@ export function requestsOf(destination: Destination, messages: readonly Message[
 }
 
 function webhookIdOf(announcement: Announcement): string {
-  const [stage, update] = [stageOf(announcement), updateOf(announcement)]
+  const stage = stageOf(announcement)
+  const update = updateOf(announcement)
   return `msg_${announcement.id}_${stage === 'closed' || update === null ? stage : `updated_${update}`}`
 }
 

@@ -149,7 +149,8 @@ export class Ledger {
   }
 
   recordDelivery(announcement: Announcement, destinationId: string): void {
-    const [key, update] = [`${announcement.id} ${destinationId}`, updateOf(announcement)]
+    const key = `${announcement.id} ${destinationId}`
+    const update = updateOf(announcement)
     if (update !== null) this.#put('update', key, update)
     this.#put('delivery', key, stageOf(announcement))
   }

@@ -212,7 +212,8 @@ export class Notifier {
   async #plan(running: Running, diagnosis: Diagnosis, receivers: readonly DestinationStatus[]): Promise<void> {
     const { ledger } = this
     const { clock, events: history } = this.#options
-    const [announcements, destinationIds] = [ledger.announcements(), receivers.map(({ id }) => id)]
+    const announcements = ledger.announcements()
+    const destinationIds = receivers.map(({ id }) => id)
     const changes = plan({
       ...running,
       clock,

@@ -79,7 +79,8 @@ export class Outbox {
     const all = type === 'heartbeat' ? [] : ledger.announcements()
     const messages = all.flatMap((announcement): Message[] => {
       const { closedMs, members, destinations } = announcement
-      const [stage, delivered] = [stageOf(announcement), ledger.deliveredStage(announcement, id)]
+      const stage = stageOf(announcement)
+      const delivered = ledger.deliveredStage(announcement, id)
       if (delivered === 'closed') return []
       const update = updateOf(announcement)
       if (delivered === stage && (update === null || update === ledger.deliveredUpdate(announcement, id))) return []
@@ -106,7 +107,8 @@ export class Outbox {
     const { ledger, clock, onAttempt } = this.#options
     const { channel } = this
     if (channel.isBusy) return
-    const [nowMs, repeats] = [clock.monotonicMs(), this.#repeats()]
+    const nowMs = clock.monotonicMs()
+    const repeats = this.#repeats()
     if (repeats !== null && nowMs - this.#repeatedMs >= REPEAT_MS) {
       const failure = await this.#send(repeats)
       if (failure !== null) return onAttempt(channel, null, failure)

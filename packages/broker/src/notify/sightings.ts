@@ -79,7 +79,9 @@ export class Sightings {
     ledger: { readonly announcements: readonly Announcement[]; readonly silences: readonly Silence[] },
     isContinuous: boolean
   ): void {
-    const [nowMs, findings, earlier] = [this.#clock.monotonicMs(), findingsOf(diagnosis), this.#current]
+    const nowMs = this.#clock.monotonicMs()
+    const findings = findingsOf(diagnosis)
+    const earlier = this.#current
     this.#hasQuorum = hasQuorum(diagnosis)
     this.#incidentKeys = new Map(findings.map(each => [this.#keyOf(each), this.#incidentKeyOf(each)]))
     const causesByKey = Map.groupBy(diagnosis.incidents, incidentKeyOf)
@@ -126,7 +128,8 @@ export class Sightings {
   }
 
   #observeMembers(announcements: readonly Announcement[], earlier: ReadonlyMap<string, Sighting>): void {
-    const [nowMs, known] = [this.#clock.monotonicMs(), this.#members]
+    const nowMs = this.#clock.monotonicMs()
+    const known = this.#members
     this.#members = new Map()
     for (const id of announcements.flatMap(({ members }) => members.map(each => this.#idOf(each)))) {
       const [sighting, observedMs = nowMs] = [this.#current.get(id), known.get(id)?.observedMs]
@@ -153,8 +156,10 @@ export class Sightings {
     const claims: Claim[] = harms.map(each => `harm ${each.cause}` as const)
     if (!hasEnded(finding)) claims.push(`cause ${cause}`)
     if (severity === 'critical' ? !isExplained : !hasEnded(finding)) claims.push(severity)
-    const [key, incidentKey] = [this.#keyOf(finding), this.#incidentKeyOf(finding)]
-    const [nowMs, known] = [this.#clock.monotonicMs(), this.#current.get(incidentKey)]
+    const key = this.#keyOf(finding)
+    const incidentKey = this.#incidentKeyOf(finding)
+    const nowMs = this.#clock.monotonicMs()
+    const known = this.#current.get(incidentKey)
     const brokerId = subject.kind === 'broker' ? Number(subject.name) : null
     const evidence = isExplained ? [`It follows from: ${source.title}.`, ...finding.evidence] : finding.evidence
     return {

@@ -263,7 +263,8 @@ export class Replica extends ReplicaState {
   }
 
   updateLimits(limits: PartitionLimits): void {
-    const [before, after] = [this.#limits.cut, limits.cut]
+    const before = this.#limits.cut
+    const after = limits.cut
     const isResumed = keepsLess(limits, this.#limits)
     this.#limits = limits
     if (isResumed) this.#applyRetentionSoon()

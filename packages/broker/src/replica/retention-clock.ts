@@ -124,7 +124,8 @@ export class RetentionClock {
    * running time, and from the cluster's uptime. It may be too low, but never too high. Call `nowMs` shortly before.
    */
   runningMsSince(sinceMs: number): number {
-    const [minimums, runningMs] = [this.#minimumOffsets, this.#runningMs()]
+    const minimums = this.#minimumOffsets
+    const runningMs = this.#runningMs()
     const period = minimums.find(({ offsetMs }, i) => sinceMs - offsetMs < (minimums[i + 1]?.sinceMs ?? Infinity))
     if (period === undefined || this.#acceptedOffsetMs === null) return 0
     const ownMs = runningMs - Math.max(period.sinceMs, sinceMs - period.offsetMs)
@@ -181,7 +182,8 @@ export class RetentionClock {
 /** The index of the inner entry without which `runningMsSince` loses the smallest fraction of an age. */
 function leastSignificant(minimums: readonly MinimumOffset[], runningMs: number): number {
   const losses = minimums.map(({ sinceMs, offsetMs }, i) => {
-    const [before, after] = [minimums[i - 1], minimums[i + 1]]
+    const before = minimums[i - 1]
+    const after = minimums[i + 1]
     if (before === undefined || after === undefined) return Number.POSITIVE_INFINITY
     return Math.min(offsetMs - before.offsetMs, after.sinceMs - before.sinceMs) / (runningMs - sinceMs + 1)
   })

@@ -140,7 +140,8 @@ export class ShareLogReader {
     const buffer = ownBytes(read.buffer ?? Buffer.alloc(0))
     read.release()
     const batches = this.#validBatches(splitBatches(buffer), fromOffset)
-    const [first, last] = [batches[0], batches.at(-1)]
+    const first = batches[0]
+    const last = batches.at(-1)
     const gapEnd = first === undefined ? log.logEndOffset : readBaseOffset(first, 0)
     if (gapEnd > fromOffset) this.#checkGap(fromOffset, gapEnd)
     const nextOffset = last === undefined ? Math.max(fromOffset, gapEnd) : readLastOffset(last, 0) + 1
@@ -229,7 +230,8 @@ function splitBatches(buffer: Buffer): Buffer[] {
 
 function isAborted(batch: Buffer, { aborted }: ReadWindow): boolean {
   if (!isTransactional(batch, 0)) return false
-  const [producerId, offset] = [readProducerId(batch, 0), readLastOffset(batch, 0)]
+  const producerId = readProducerId(batch, 0)
+  const offset = readLastOffset(batch, 0)
   return aborted.some(each => each.producerId === producerId && each.firstOffset <= offset && offset <= each.lastOffset)
 }
 

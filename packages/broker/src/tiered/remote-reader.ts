@@ -51,7 +51,8 @@ export class RemoteReader implements RemoteTier {
     const { startOffset } = range
     const { open, chunk } = this.#locate(range)
     const bytes = this.#cache.bytesFrom(open, chunk)
-    let [start, end] = [0, 0]
+    let start = 0
+    let end = 0
     let nextOffset = startOffset
     let isFull = false
     walkBatches(bytes, (at, sizeBytes) => {

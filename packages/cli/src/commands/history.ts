@@ -41,7 +41,8 @@ export async function history(call: Call<HistoryOptions>): Promise<number> {
 function parametersOf({ args, options, io }: Call<HistoryOptions>): Record<string, string> {
   const timeOf = (text: string | undefined, option: string): number | undefined =>
     text === undefined ? undefined : parseTime(text, option, io)
-  const [fromMs, toMs] = [timeOf(options.since, '--since'), timeOf(options.until, '--until')]
+  const fromMs = timeOf(options.since, '--since')
+  const toMs = timeOf(options.until, '--until')
   if ((fromMs ?? 0) > (toMs ?? Infinity)) throw new UsageError('--since is later than --until')
   const kinds = options.kind?.flatMap(list => list.split(','))
   const unknownKind = kinds?.find(kind => !(EVENT_KINDS as readonly string[]).includes(kind))

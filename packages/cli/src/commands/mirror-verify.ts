@@ -78,7 +78,8 @@ async function verify(verification: Verification, mirror: MirrorStatus, names: s
 }
 
 export async function selectedAtSource(source: ClusterClient, { definition }: MirrorStatus): Promise<string[]> {
-  const [included, excluded] = [patternOfSetting(definition.topics), patternOfSetting(definition.excludedTopics ?? '')]
+  const included = patternOfSetting(definition.topics)
+  const excluded = patternOfSetting(definition.excludedTopics ?? '')
   const topics = await readTopics(viaAnyBroker(source))
   return [...topics.keys()].filter(
     name => included.matches(name) && !excluded.matches(name) && !isInternalAtSource(name, definition)

@@ -198,11 +198,9 @@ async function encodersOf(call: Call<ProduceOptions>): Promise<{ key: Encoder; v
   const { fieldEncoder, warningPrinter } = await import('../schema/record-schemas.ts')
   const { SchemaRegistry } = await import('../schema/registry.ts')
   const { schema, keySchema, message, keyMessage } = call.options
-  const [registry, topic, warn] = [
-    await SchemaRegistry.of(call),
-    call.args[0] as string,
-    warningPrinter(call.io.stderr)
-  ]
+  const registry = await SchemaRegistry.of(call)
+  const topic = call.args[0] as string
+  const warn = warningPrinter(call.io.stderr)
   return {
     key: keySchema ? await fieldEncoder(registry, { topic, field: 'key' }, { warn, message: keyMessage }) : null,
     value: schema ? await fieldEncoder(registry, { topic, field: 'value' }, { warn, message }) : null

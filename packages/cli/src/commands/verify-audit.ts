@@ -19,7 +19,8 @@ export async function verifyAuditCommand({ io, args, options }: Call): Promise<n
 }
 
 function* filesOf(path: string): Generator<AuditFile, void> {
-  const [folder, baseName] = [dirname(path), basename(path)]
+  const folder = dirname(path)
+  const baseName = basename(path)
   // Include files after a gap in the numbering, so that a deleted file shows as a break in the chain.
   const fileNumbers = readdirSync(folder).flatMap(name => {
     const number = name.startsWith(`${baseName}.`) ? name.slice(baseName.length + 1) : ''

@@ -49,11 +49,9 @@ export class KafkaStore implements DeadLetterStore {
   readonly offsets: Method<'offsets'> = async (topic, partitions, { timeMs = null } = {}) => {
     const list = (timestampMs: number, isCommitted = false): Promise<Map<number, number>> =>
       listOffsets(this.#cluster, topic, { partitions, timestampMs, isCommitted })
-    const [starts, stableOffsets, times] = [
-      await list(EARLIEST),
-      await list(LATEST, true),
-      timeMs === null ? null : await list(timeMs)
-    ]
+    const starts = await list(EARLIEST)
+    const stableOffsets = await list(LATEST, true)
+    const times = timeMs === null ? null : await list(timeMs)
     const ends = await list(LATEST)
     return partitions.map(partition => {
       const timestampOffset = times?.get(partition) ?? -1

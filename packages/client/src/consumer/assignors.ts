@@ -116,7 +116,8 @@ function sticky(members: readonly Subscriber[], counts: PartitionCounts): Assign
   for (let hasMoved = true; hasMoved; ) {
     hasMoved = false
     for (const item of partitions) {
-      const [from, to] = [assignees.get(item), leastLoadedMember(item.topic)]
+      const from = assignees.get(item)
+      const to = leastLoadedMember(item.topic)
       if (from === undefined || to === undefined || load(from) <= load(to) + 1) continue
       move(item, to)
       hasMoved = true

@@ -33,7 +33,8 @@ export function cronAmbiguity(cron: string): string | null {
   const [day = '', , weekday = ''] = fields.slice(3)
   const written = (text: string): string => withWeekday(fields, () => text)
   if (day === '?') {
-    const [native, quartz] = [weekdayNames(weekday, SUNDAY.native), weekdayNames(weekday, SUNDAY.quartz)]
+    const native = weekdayNames(weekday, SUNDAY.native)
+    const quartz = weekdayNames(weekday, SUNDAY.quartz)
     const sorted = (names: string): string => String([...new Set(names.match(/[^,]+/g))].sort())
     // Quartz has no weekday 0.
     if (/(?:^|,)0/.test(weekday) || sorted(native) === sorted(quartz)) return null

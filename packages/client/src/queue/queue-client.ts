@@ -116,7 +116,8 @@ export class QueueClient {
   async #open(address: Address): Promise<Connection> {
     const security = { tls: this.#tls, login: this.#isClosed ? null : await this.#login(address) }
     if (this.#isClosed) throw new QueueError('CLOSED', 'the queue is closed')
-    const [clock, dial] = [this.clock, this.#dial]
+    const clock = this.clock
+    const dial = this.#dial
     const options = { address, clientId: this.#clientId, security, clock, requestTimeoutMs: REQUEST_TIMEOUT_MS }
     return Connection.open({ ...options, ...(dial && { dial: () => dial(address) }) }).catch(error => {
       // Prefer other brokers for requests that any broker can serve. Otherwise each such request would first wait for

@@ -89,7 +89,9 @@ function Readers({ state, note, readers }: TracedRecord): VNode {
 /** Keeps the selection in the URL. It works without the topic, which may be deleted. */
 export function Trace({ topic }: { readonly topic: string }): VNode {
   const { query } = route.value
-  const [by, value, partition] = [query.get('by') ?? 'key', query.get('value') ?? '', query.get('partition') ?? '']
+  const by = query.get('by') ?? 'key'
+  const value = query.get('value') ?? ''
+  const partition = query.get('partition') ?? ''
   const onSubmit = (event: Event): void => {
     event.preventDefault()
     const form = new FormData(event.currentTarget as HTMLFormElement)

@@ -49,7 +49,8 @@ export function JobStates(queue: Page): VNode {
   )
   const { state, label } = tabs.find(tab => tab.state === (query.get('state') ?? firstState.current)) ?? READY_TAB
   const topic = topics.find(each => each === query.get('topic')) ?? topics[0]
-  const [search, job] = [query.get('search') ?? '', query.get('job') ?? '']
+  const search = query.get('search') ?? ''
+  const job = query.get('job') ?? ''
   const link = (tab: StateTab): VNode => {
     const url = `${pageUrl('queues', group)}?${new URLSearchParams({ state: tab.state, ...(topics.length > 1 && { topic }) })}`
     const tone = tab.state === 'dead' && tab.count ? 'bad' : 'calm'

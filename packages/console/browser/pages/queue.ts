@@ -104,7 +104,8 @@ function useRates(queue: Page): (name: keyof Counters) => string {
     const breakIndex = points.findLastIndex(
       ({ value }, at) => value === null || value > (points[at + 1]?.value ?? value)
     )
-    const [first, last] = [points[breakIndex + 1], points.at(-1)]
+    const first = points[breakIndex + 1]
+    const last = points.at(-1)
     if (first === undefined || last === undefined) return 'unknown'
     if (last.atMs - first.atMs < POLL_MS / 2) return '…'
     return `${formatCompact((((last.value ?? 0) - (first.value ?? 0)) * 60_000) / (last.atMs - first.atMs))}/min`

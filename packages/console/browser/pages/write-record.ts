@@ -108,7 +108,9 @@ function bodyOf(form: FormData, original: RecordJson | null): ProduceBody {
     return typeof value === 'string' ? value : ''
   }
   const schemaOf = (field: string): SchemaChoice | null => {
-    const [mode, subject, message] = [text(`${field}-schema`), text(`${field}-subject`), text(`${field}-message`)]
+    const mode = text(`${field}-schema`)
+    const subject = text(`${field}-subject`)
+    const message = text(`${field}-message`)
     return mode === 'none' ? null : { ...(mode === 'other' && { subject }), ...(message !== '' && { message }) }
   }
   const record = recordFromForm({ key: text('key'), value: text('value'), headers: text('headers') }, original)

@@ -101,7 +101,8 @@ function restarts(id: number, cluster: ClusterFacts): Fact | null {
   const { uptimeMs = Infinity } = cluster.facts.get(id) ?? {}
   const usualMs = peerMedian(id, cluster, each => each.uptimeMs) ?? 0
   const isYoung = uptimeMs < FAILURE_WINDOW_MS && UNUSUAL_FACTOR * uptimeMs < usualMs
-  const [failures, agoMs] = [failureAgesMs.length, Math.min(...failureAgesMs)]
+  const failures = failureAgesMs.length
+  const agoMs = Math.min(...failureAgesMs)
   const repeats = failures > 1 ? `, and ${failures} times within ${formatDuration(FAILURE_WINDOW_MS)}` : ''
   const sentences = [
     ...(failures > 0 ? [`It failed ${formatDuration(agoMs)} ago${repeats}.`] : []),

@@ -179,7 +179,8 @@ export function fullInMs(freeBytes: {
     const free = freeBytes.values[index] ?? null
     return free === null ? [] : [{ timeMs, free }]
   })
-  const [first, last] = [samples[0], samples.at(-1)]
+  const first = samples[0]
+  const last = samples.at(-1)
   if (first === undefined || last === undefined || last.timeMs - first.timeMs < FREE_SPAN_MS_MIN) return null
   const bytesPerMs = (first.free - last.free) / (last.timeMs - first.timeMs)
   return bytesPerMs <= 0 ? null : last.free / bytesPerMs

@@ -236,7 +236,8 @@ function mergeSymptoms(parts: readonly ClientSymptom[]): Symptom {
     : null
   const groupId = parts.every(part => part.groupId === first.groupId) ? first.groupId : undefined
   const counts = sumByInterval(parts.map(part => part.counts))
-  const [run, intervals] = [parts.find(part => part.run)?.run, Math.max(...parts.map(part => part.intervals ?? 0))]
+  const run = parts.find(part => part.run)?.run
+  const intervals = Math.max(...parts.map(part => part.intervals ?? 0))
   return { ...first, hasSeveralIds, transactionalId, groupId, run, intervals, parts, counts }
 }
 
@@ -327,7 +328,8 @@ function hotKeyFindings(writes: readonly TopicWrites[]): Finding[] {
     const countMin = HOT_RECORDS_PER_SECOND_MIN * INTERVAL_SECONDS
     const intervals = steady(records.map((count, age) => count >= Math.max(countMin, shareMin * (totals[age] ?? 0))))
     if (intervals === 0) continue
-    const [keyCount, seconds] = [sum(records.slice(0, intervals)), intervals * INTERVAL_SECONDS]
+    const keyCount = sum(records.slice(0, intervals))
+    const seconds = intervals * INTERVAL_SECONDS
     const percent = Math.round((100 * keyCount) / sum(totals.slice(0, intervals)))
     return [
       finding({

@@ -251,7 +251,8 @@ export function aboutPartitions(
   const sorted = partitions.toSorted((a, b) => isInternal(a) - isInternal(b))
   const valuesOf = (key: 'replicationFactor' | 'minIsr'): string =>
     [...new Set(sorted.slice(0, EXAMPLES_MAX).flatMap(each => each[key] ?? []))].join(' or ')
-  const [factors, minimums] = [valuesOf('replicationFactor'), valuesOf('minIsr')]
+  const factors = valuesOf('replicationFactor')
+  const minimums = valuesOf('minIsr')
   const minIsr = minimums === '1' ? '' : ` and min.insync.replicas ${minimums}`
   const names = listed(
     sorted.map(({ topic, index }) => `${topic}-${index}`),

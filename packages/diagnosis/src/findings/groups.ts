@@ -14,7 +14,8 @@ export function groupFindings(group: GroupFacts, nowMs: number): Observation[] {
   const losses = lostRecords(group, subject)
   if (cause === 'records-lost' || (cause === null && losses.length > 0)) return losses
   if (cause === null && kind !== 'silent' && !isWaiting(group, nowMs)) return []
-  const [title, evidence] = [`Group ${subject.name}: ${label}`, [text, ...lagFacts(group)]]
+  const title = `Group ${subject.name}: ${label}`
+  const evidence = [text, ...lagFacts(group)]
   const fields = { subject, title, evidence, next, clients, topics, record }
   if (kind === 'silent' && cause === null)
     return [finding({ ...fields, cause: 'consumer-not-committing', isHint: true })]

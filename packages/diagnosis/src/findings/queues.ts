@@ -137,7 +137,8 @@ function backlogProblem(queue: Queue): QueueProblem | null {
 /** Jobs that wait open no incident, but one that is open has not ended. */
 function waitingProblem({ jobs, workerCount, trend }: Queue): QueueProblem | null {
   if (jobs === null || trend !== 'waiting') return null
-  const [text, next] = ['Jobs still wait.', oldJobStep(jobs, workerCount)]
+  const text = 'Jobs still wait.'
+  const next = oldJobStep(jobs, workerCount)
   return { cause: 'backlog-ageing', label: 'falling behind', text, next, needsConsequence: true }
 }
 

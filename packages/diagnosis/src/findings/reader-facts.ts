@@ -44,10 +44,8 @@ export class ReaderPace {
     this.#observeEnds(finished + failedCount, failedCount, inProgress, nowMs)
     const left = counts.skipped + counts.expired + counts.deleted + counts.dead + counts.cancelled
     const done = finished + counts.unknown
-    const [earlier, sample] = [
-      this.#sample,
-      { arrived: waiting + inProgress + done + left, finished: done, atMs: nowMs }
-    ]
+    const earlier = this.#sample
+    const sample = { arrived: waiting + inProgress + done + left, finished: done, atMs: nowMs }
     if (earlier !== null && nowMs - earlier.atMs < PROBLEM_MS / 2) return
     this.#sample = sample
     if (earlier === null) return
@@ -104,7 +102,8 @@ export class ReaderPace {
 
   /** Null until two samples are known. */
   text(noun: string): string | null {
-    const [current, usual] = [this.#current, this.#usual]
+    const current = this.#current
+    const usual = this.#usual
     if (current === null) return null
     const rate = (key: keyof Rates): string =>
       rateText(current[key]) + (usual ? ` (usually ${rateText(usual[key])})` : '')

@@ -109,7 +109,8 @@ function deadFindings({ subject, ranges, deadJobs, endedCount }: UnfinishedWork,
   const discardedCount = sizeOf(discarded)
   const recentCount = sizeOf(recent.filter(({ reason }) => reason === 'dead-lettered')) + discardedCount
   if (deadJobs.count + discardedCount === 0) return []
-  const [queue, period] = [shellArguments([subject.name]), formatDuration(DEAD_WINDOW_MS)]
+  const queue = shellArguments([subject.name])
+  const period = formatDuration(DEAD_WINDOW_MS)
   const [list, retryAll] = ['jobs', 'retry --all'].map(command => `\`streambus queues ${command} ${queue}\``)
   const retry = `${list} shows their errors. Remove the cause, and then run ${retryAll}.`
   const total = Math.max(recentCount, endedCount)

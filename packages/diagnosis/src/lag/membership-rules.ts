@@ -129,7 +129,8 @@ function restartLoop(
     if (each.toMs >= sinceMs && follows) chain.push(each)
   }
   if (chain.length < RESTARTS_MIN) return []
-  const [firstMs, lastMs] = [chain[0]?.toMs ?? 0, chain.at(-1)?.toMs ?? 0]
+  const firstMs = chain[0]?.toMs ?? 0
+  const lastMs = chain.at(-1)?.toMs ?? 0
   return nowMs - lastMs > Math.max(quietMs, (2 * (lastMs - firstMs)) / (chain.length - 1)) ? [] : chain
 }
 

@@ -95,7 +95,9 @@ function wasOverdueBefore(progress: PartitionProgress, { group, events, nowMs }:
 function explainStall(stalled: PartitionProgress, { partitions, nowMs }: ObservedGroup): LagReason {
   const { facts, owner, fetch, stalledMs, fetchStalledMs } = stalled
   const consumer = owner === null ? 'The consumer' : `Consumer ${consumerText(owner)}`
-  const [name, duration, record] = [partitionText(facts), formatDuration(stalledMs), nextRecord(stalled)]
+  const name = partitionText(facts)
+  const duration = formatDuration(stalledMs)
+  const record = nextRecord(stalled)
   const details = { record, topics: [facts.topic], consumers: [owner] }
   const next = 'Inspect the next record: the consumer probably cannot process it.'
   const commits = (each: PartitionProgress): boolean => nowMs - each.facts.commitMs < stalledMs / 2

@@ -34,7 +34,8 @@ export class Leases {
   /** Grants leases on a free loopback port, until the broker shuts down. `owner` has spawned the broker. */
   async listen(owner: Application | null): Promise<LeaseAddress> {
     this.#owner = owner
-    const [applicationSecret, brokerSecret] = [newSecret(), newSecret()]
+    const applicationSecret = newSecret()
+    const brokerSecret = newSecret()
     const accept = async (socket: net.Socket): Promise<void> => {
       const isTrusted = (await receiveSecret(socket, applicationSecret)) === 'received'
       if (!isTrusted || this.unused.aborted) return void socket.destroy()

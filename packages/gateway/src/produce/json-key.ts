@@ -23,7 +23,8 @@ export function jacksonJson(source: string): string {
   /** Null at the end of an array or an object. */
   const next = (): string | null => {
     take(SEPARATORS)
-    const [start, character] = [at, source[at]]
+    const start = at
+    const character = source[at]
     if (character === '"') return stringOf(source.slice(start, (at = stringEnd(source, start))))
     if (character !== '[' && character !== '{' && character !== ']' && character !== '}')
       return literalOf(take(LITERAL))

@@ -16,7 +16,9 @@ const CHARACTERS_PER_STEP = 64 * 1024
 export function* outlineOf(text: string, depth: number): Generator<void, { outline: string; sources: string[] }> {
   const sources: string[] = []
   let outline = ''
-  let [level, start, pauseAt] = [0, 0, CHARACTERS_PER_STEP]
+  let level = 0
+  let start = 0
+  let pauseAt = CHARACTERS_PER_STEP
   for (let at = 0; at < text.length; at++) {
     const character = text[at]
     if (character === '"') at = stringEnd(text, at) - 1
@@ -55,7 +57,8 @@ export function membersOf(objectSource: string): Map<string, string> {
  */
 export function* itemsOf(source: string): Generator<string> {
   const end = source.length - 1
-  let [level, start] = [0, 1]
+  let level = 0
+  let start = 1
   for (let at = start; at < end; at++) {
     const character = source[at]
     if (character === '"') at = stringEnd(source, at) - 1

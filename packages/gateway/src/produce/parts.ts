@@ -166,7 +166,8 @@ class Splitter implements SplitRequest {
     const isSharing = this.bytes <= SHARING_BYTES_MAX
     this.refersToBody ||= isSharing
     this.memoryBytes += PART_MEMORY_BYTES + batch.length - (isSharing ? 0 : openPart.memoryBytes)
-    const [recordCount, batchBytesMax] = [records.length, this.#batchBytesMax]
+    const recordCount = records.length
+    const batchBytesMax = this.#batchBytesMax
     parts.push({ partition, recordCount, batch, records: isSharing ? records : null, bytes, batchBytesMax, mark })
     this.parts.set(partition, parts)
   }

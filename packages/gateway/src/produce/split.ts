@@ -44,7 +44,8 @@ function* lineRanges(bytes: Buffer, endsAtCr: boolean): Generator<[start: number
     const index = bytes[from] === byte ? from : bytes.indexOf(byte, from)
     return index < 0 ? bytes.length : index
   }
-  let [lineFeedAt, carriageReturnAt] = [-1, endsAtCr ? -1 : bytes.length]
+  let lineFeedAt = -1
+  let carriageReturnAt = endsAtCr ? -1 : bytes.length
   for (let start = 0, number = 1; start < bytes.length; number++) {
     if (lineFeedAt < start) lineFeedAt = next(LINE_FEED, start)
     if (carriageReturnAt < start) carriageReturnAt = next(CARRIAGE_RETURN, start)

@@ -228,7 +228,8 @@ function problemOf({ problem, feed }: Track): HttpError | null {
 
 /** The index of the first record at or after `offset`. */
 function firstFrom(records: readonly ChunkRecord[], offset: number): number {
-  let [low, high] = [0, records.length]
+  let low = 0
+  let high = records.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if ((records[middle] as ChunkRecord).record.offset < offset) low = middle + 1

@@ -39,12 +39,10 @@ export function readDeadLetterOrigin(headers: readonly RecordHeader[]): DeadLett
   const textHeader = (name: string): string | null => headerText(headers, name)
   const numberHeader = (name: string): number | null =>
     DECIMAL.test(textHeader(name) ?? '') ? Number(textHeader(name)) : null
-  const [topic, partition, offset, group] = [
-    textHeader('topic'),
-    numberHeader('partition'),
-    numberHeader('offset'),
-    textHeader('group')
-  ]
+  const topic = textHeader('topic')
+  const partition = numberHeader('partition')
+  const offset = numberHeader('offset')
+  const group = textHeader('group')
   if (topic === null || partition === null || offset === null || group === null) return null
   const details = {
     deliveryCount: numberHeader('delivery.count'),

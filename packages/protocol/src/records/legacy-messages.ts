@@ -139,7 +139,8 @@ function readMessage(entry: Buffer): Message {
     position = start + Math.max(0, length)
     return length < 0 ? null : entry.subarray(start, position)
   }
-  const [key, value] = [readBytes(), readBytes()]
+  const key = readBytes()
+  const value = readBytes()
   if (position !== entry.length) throw corrupt('its key and value do not match its length')
   const timestamp = magic === 0 ? BigInt(header.NONE) : entry.readBigInt64BE(TIMESTAMP_AT)
   const isAppendTime = magic === 1 && (attributes & header.LOG_APPEND_TIME_BIT) !== 0

@@ -61,7 +61,8 @@ export class LogCopy {
   /** Starts mirroring the log. Rewrites the copy unless it covers `entries` and ends with the last of them. */
   mirror(entries: readonly Entry[]): void {
     const range = this.range()
-    const [first, last] = [entries[0], entries.at(-1)]
+    const first = entries[0]
+    const last = entries.at(-1)
     const isComplete =
       range !== null &&
       first !== undefined &&

@@ -147,7 +147,8 @@ export class AvroWriter {
 
   /** Writes a value that does not name its union branch, with the first branch that accepts it. False if none does. */
   #tryWriteBareUnion(branches: readonly AvroType[], value: Json): boolean {
-    const [chunkCount, depth] = [this.#chunks.length, this.#path.length]
+    const chunkCount = this.#chunks.length
+    const depth = this.#path.length
     const candidates = branches.filter(({ kind }) => kind !== 'null')
     const isNamed = isObject(value) && branches.some(branch => Object.keys(value).join() === branchName(branch))
     for (const branch of candidates) {

@@ -8,7 +8,8 @@ import { namesOf } from './protobuf-registry.ts'
 const STRUCT_TYPE_NAME = 'google.protobuf.Struct'
 const VALUE_TYPE_NAME = 'google.protobuf.Value'
 const NO_KIND_WARNING = `a Value without a kind in a ${STRUCT_TYPE_NAME} is shown as null`
-const [MAP_KEY, MAP_VALUE] = [1, 2]
+const MAP_KEY = 1
+const MAP_VALUE = 2
 
 const FIELD_CACHE = new WeakMap<DescMessage, ReadonlyMap<number, DescField>>()
 

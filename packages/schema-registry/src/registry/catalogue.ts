@@ -55,7 +55,8 @@ export class Catalogue {
 
   /** Why the reader version cannot read data written with the writer version, each reason with its path. */
   problems(subject: string, { reader, writer }: VersionPair): string[] {
-    const [readerVersion, writerVersion] = [this.#state.version(subject, reader), this.#state.version(subject, writer)]
+    const readerVersion = this.#state.version(subject, reader)
+    const writerVersion = this.#state.version(subject, writer)
     if (readerVersion === undefined || writerVersion === undefined) return []
     const rules = { isReaderNewer: reader > writer, policy: rulesFor(this.#state, subject).policy }
     return comparisonProblems(
@@ -66,10 +67,8 @@ export class Catalogue {
 
   /** The same as `problems`, in a worker thread if there is one. */
   async compare(subject: string, pair: VersionPair): Promise<readonly string[]> {
-    const [readerVersion, writerVersion] = [
-      this.#state.version(subject, pair.reader),
-      this.#state.version(subject, pair.writer)
-    ]
+    const readerVersion = this.#state.version(subject, pair.reader)
+    const writerVersion = this.#state.version(subject, pair.writer)
     if (this.#runTask === null || readerVersion === undefined || writerVersion === undefined)
       return this.problems(subject, pair)
     try {

@@ -127,7 +127,8 @@ export class Registration {
     subject: string,
     { hashesIds }: RegisterOptions
   ): Pick<ProposedVersion, 'id' | 'isIdExplicit' | 'idOwner'> {
-    const [context, guid] = [contextOf(subject), guidOf(request)]
+    const context = contextOf(subject)
+    const guid = guidOf(request)
     // The GUID does not cover the type, and one text can be both Avro and JSON Schema.
     const hasType = (owner: SchemaVersion | undefined): boolean => owner?.schemaType === request.schemaType
     if (request.id >= 0) {

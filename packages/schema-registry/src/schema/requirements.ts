@@ -88,7 +88,8 @@ export function unmetRequirements<T>(root: Pair<T>, requirementsOf: Requirements
 
 function findingsOf<T>(root: Vertex<T>): Incompatibility[] {
   const incompatibilities: Incompatibility[] = []
-  const [reportedVertices, ancestors] = [new Set<Vertex<T>>(), new Set<Vertex<T>>()]
+  const reportedVertices = new Set<Vertex<T>>()
+  const ancestors = new Set<Vertex<T>>()
   const report = (vertex: Vertex<T>, path: string): void => {
     if (reportedVertices.has(vertex)) return
     reportedVertices.add(vertex)

@@ -173,7 +173,8 @@ export class JournalFile {
 
   sync(done: (error: DiskError | null) => void): void {
     const isDirectoryEntryDurable = this.#isDirectoryEntryDurable
-    let [pendingFsyncs, firstError] = [isDirectoryEntryDurable ? 1 : 2, null as DiskError | null]
+    let pendingFsyncs = isDirectoryEntryDurable ? 1 : 2
+    let firstError = null as DiskError | null
     const onSynced = (error: DiskError | null): void => {
       firstError ??= error
       if (--pendingFsyncs > 0) return

@@ -87,7 +87,8 @@ export class IdleProducers {
 
   /** The index of the page to which an id belongs. */
   #indexOf(producerId: number): number {
-    let [low, high] = [0, this.#pages.length - 1]
+    let low = 0
+    let high = this.#pages.length - 1
     while (low < high) {
       const middle = (low + high + 1) >>> 1
       if ((this.#pages[middle] as DataView).getFloat64(FIRST_AT) <= producerId) low = middle

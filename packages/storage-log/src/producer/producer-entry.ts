@@ -83,7 +83,8 @@ export class ProducerEntry {
   /** Whether this sequence range duplicates a batch in the log that is older than the cached batches. */
   hasForgotten(firstSequence: number, lastSequence: number): boolean {
     if (this.batchCount === 0) return false
-    const [first, last] = [this.#sequencesSince(firstSequence), this.#sequencesSince(lastSequence)]
+    const first = this.#sequencesSince(firstSequence)
+    const last = this.#sequencesSince(lastSequence)
     const isOlder = last > this.#sequencesSince(this.firstSequenceOf(0))
     // A range that extends past the last sequence has new records, and is not a duplicate.
     return isOlder && first >= last && first < this.consecutiveSequences

@@ -234,7 +234,8 @@ export class ProducerState {
   }
 
   #endGeneration(): void {
-    const [current, previous] = [this.#current, this.#previous]
+    const current = this.#current
+    const previous = this.#previous
     const idleEntries: ProducerEntry[] = []
     for (const entry of previous.values()) {
       if (entry.txnFirstOffset < 0) idleEntries.push(entry)

@@ -79,7 +79,8 @@ async function unfinishedJobs({ parts }: AgentContext): Promise<CoordinatorRepor
 /** The broker's own headroom estimate does not fit here: it ignores skipped time, and assumes that writes continue. */
 function withHeadroom({ parts }: AgentContext, clock: Clock, jobs: UnfinishedJobs): ExpiringJobs | null {
   const { controller, partitions, settingsOf } = parts()
-  const [topic, leader] = [controller.image.topicByName(jobs.topic), partitions.leader(jobs.topic, jobs.partition)]
+  const topic = controller.image.topicByName(jobs.topic)
+  const leader = partitions.leader(jobs.topic, jobs.partition)
   if (!topic || typeof leader === 'string') return null
   const {
     log,

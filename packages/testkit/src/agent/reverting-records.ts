@@ -40,7 +40,8 @@ export function revertingRecords(
   currentRecords: readonly MetadataRecord[],
   desiredRecords: readonly MetadataRecord[]
 ): MetadataRecord[] {
-  const [currentEntries, desiredEntries] = [indexByRemovalRecord(currentRecords), indexByRemovalRecord(desiredRecords)]
+  const currentEntries = indexByRemovalRecord(currentRecords)
+  const desiredEntries = indexByRemovalRecord(desiredRecords)
   const removals = [...currentEntries].flatMap(([key, { removal }]) => (desiredEntries.has(key) ? [] : [removal]))
   const changes = [...desiredEntries].filter(
     ([key, { record }]) => !isDeepStrictEqual(record, currentEntries.get(key)?.record)

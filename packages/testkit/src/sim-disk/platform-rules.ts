@@ -46,7 +46,8 @@ export function checkWindowsRename(
   checkWindowsName('rename', to)
   const isInUse = (node: MemoryNode): boolean =>
     isOpen(node) || (node instanceof MemoryDirectory && [...node.entries.values()].some(isInUse))
-  const [source, target] = [tree.find(from), tree.find(to)]
+  const source = tree.find(from)
+  const target = tree.find(to)
   const isSourceBlocked = source instanceof MemoryDirectory && isInUse(source)
   const isTargetBlocked = target instanceof MemoryDirectory || (target !== undefined && isOpen(target))
   if (isSourceBlocked || isTargetBlocked) throw inUseError('EPERM', 'rename', from)

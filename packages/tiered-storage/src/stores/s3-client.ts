@@ -73,7 +73,9 @@ export class S3Client {
     attempt.expireIn(CREDENTIALS_TIMEOUT_MS, () => new StoreError('unavailable', message))
     const credentials = await this.#credentials.get()
     attempt.signal.throwIfAborted()
-    const [region, skewMs, wallMs] = [this.#region, this.#skewMs, this.#clock.wallMs()]
+    const region = this.#region
+    const skewMs = this.#skewMs
+    const wallMs = this.#clock.wallMs()
     const { endpoint, path } = this.#address()
     const target = { endpoint, region, credentials, operation, errorPrefix, wallMs, signingMs: wallMs + skewMs }
     const fullPath = `${path}${request.path}`.replace(/^\?/, '/?')

@@ -242,7 +242,8 @@ export class DiagnosisService {
     const mayRespond = (id: number): boolean =>
       id === view.brokerId || this.#liveness.seemsStarting(id) || running()?.peers.isInContact(id) === true
     const targets = view.cluster().brokers.filter(({ id, isFenced }) => !isFenced || mayRespond(id))
-    const [roundTripsMs, facts] = [new Map<number, number>(), new Map<number, BrokerFacts>()]
+    const roundTripsMs = new Map<number, number>()
+    const facts = new Map<number, BrokerFacts>()
     const responses = await Promise.all(
       targets.map(async ({ id }) => {
         const sentMs = clock.monotonicMs()

@@ -128,12 +128,15 @@ export class LocalFindings {
     const queries = copies.map(({ topic, index }) => ({ topic, partition: index, group: '', committedOffset: -1 }))
     const leaders =
       queries.length > 0 ? await parts?.lag?.backlogs.measure(queries, { withAges: false, budgetMs: 0 }) : []
-    const [sizes, nowMs] = [new Map<string, { leader: number; own: number }>(), clock.monotonicMs()]
+    const sizes = new Map<string, { leader: number; own: number }>()
+    const nowMs = clock.monotonicMs()
     const earlier = this.#copySizes.add(nowMs, sizes)
     const seconds = (nowMs - (earlier?.atMs ?? nowMs)) / 1000
-    let [written, copied] = [0, 0]
+    let written = 0
+    let copied = 0
     for (const [position, { topic, index, sizeBytes: own }] of copies.entries()) {
-      const [key, leader] = [`${topic}-${index}`, leaders?.[position]?.sizeBytes]
+      const key = `${topic}-${index}`
+      const leader = leaders?.[position]?.sizeBytes
       if (leader === undefined) continue
       const before = earlier?.value.get(key) ?? { leader, own }
       sizes.set(key, { leader, own })
@@ -156,7 +159,8 @@ export class LocalFindings {
     const increase = (name: keyof Counters): number => now[name] - earlier[name]
     const meanMs = (seconds: keyof Counters, count: keyof Counters): number | null =>
       increase(count) === 0 ? null : (1000 * increase(seconds)) / increase(count)
-    const [fsyncMs, loopDelayMs] = [meanMs('fsyncSeconds', 'fsyncs'), meanMs('delaySeconds', 'ticks')]
+    const fsyncMs = meanMs('fsyncSeconds', 'fsyncs')
+    const loopDelayMs = meanMs('delaySeconds', 'ticks')
     if (nowMs > atMs) {
       const rate = (name: keyof Counters) => (metrics.isEnabled ? (1000 * increase(name)) / (nowMs - atMs) : null)
       const rates = {
@@ -198,7 +202,8 @@ export class LocalFindings {
 
   #directories(): DirectorySignals[] {
     const { view, clock, writeError } = this.#options
-    const [directories, nowMs] = [view.logDirectories(), clock.monotonicMs()]
+    const directories = view.logDirectories()
+    const nowMs = clock.monotonicMs()
     const free = directories.map(({ space }) => space?.availableBytes ?? null)
     const earlier = this.#freeBytes.add(nowMs, free)
     return directories.map(({ path, error, refusal, warning, isStalled }, index) => {

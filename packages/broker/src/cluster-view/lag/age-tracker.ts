@@ -58,7 +58,8 @@ export class AgeTracker {
   }
 
   observe(sample: AgeSample): void {
-    const [last, rise] = [this.#last, this.#rise]
+    const last = this.#last
+    const rise = this.#rise
     const { atMs, ageMs, offset, records, obstacle } = sample
     this.#last = sample
     if (obstacle === 'no-consumer') this.#observeRunEnd(sample)
@@ -111,7 +112,8 @@ export class AgeTracker {
 
   /** Null before the first sample. */
   get age(): BacklogAge | null {
-    const [last, rise] = [this.#last, this.#rise]
+    const last = this.#last
+    const rise = this.#rise
     if (last === null || rise === null) return null
     return {
       ageMs: last.ageMs,

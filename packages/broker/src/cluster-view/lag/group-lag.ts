@@ -231,7 +231,8 @@ export class GroupLag implements GroupListener {
     if (shard === null || group === undefined || group.type === 'share') return null
     const { tracker = new GroupTracker(clock, image), partitionCount = 0 } = this.#tracked.get(groupId) ?? {}
     const isImported = this.#options.importedTopics(groupId)
-    const [members, offsets] = [describe(groupId)?.members ?? [], shard.retainedOffsets.visible(groupId)]
+    const members = describe(groupId)?.members ?? []
+    const offsets = shard.retainedOffsets.visible(groupId)
     const snapshot = tracker.snapshot(group, members, offsets, {
       silentMsOf: memberId => shard.silentMs(group, memberId),
       isAdded: (topic, partition) => !isImported(topic) && shard.consumerFates.isAdded({ groupId, topic, partition }),
@@ -252,7 +253,8 @@ export class GroupLag implements GroupListener {
   /** Adds the backlogs to the snapshots, and records them in the trackers. */
   *#observeSteps(groups: readonly GroupSnapshot[], backlogs: readonly (Backlog | null)[]): Generator<void, void> {
     const { clock } = this.#options
-    const [wallMs, nowMs] = [clock.wallMs(), clock.monotonicMs()]
+    const wallMs = clock.wallMs()
+    const nowMs = clock.monotonicMs()
     let index = 0
     for (const snapshot of groups) {
       const { group, consumed } = snapshot

@@ -54,7 +54,8 @@ interface MeasuredGroup {
 export function* groupViewSteps(snapshot: GroupSnapshot, sources: ViewSources): Generator<void, GroupLagView> {
   const { group, members, consumed, tracker } = snapshot
   const { clock, windows, events, loadedMs } = sources
-  const [nowMs, monotonicMs] = [clock.wallMs(), clock.monotonicMs()]
+  const nowMs = clock.wallMs()
+  const monotonicMs = clock.monotonicMs()
   tracker.hasPermanentId ||= hasGeneratedId(snapshot) && showsPermanentId(members, events)
   const { facts, views, isStandalone } = yield* totalSteps(snapshot, sources, nowMs)
   tracker.measured(facts.unknownPartitions === 0)

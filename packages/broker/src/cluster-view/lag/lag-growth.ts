@@ -87,6 +87,7 @@ export class LagGrowth {
 }
 
 function perSecond(samples: readonly Sample[], field: 'lag' | 'endOffsets'): number {
-  const [first, last] = [samples[0], samples.at(-1)]
+  const first = samples[0]
+  const last = samples.at(-1)
   return first && last ? ((last[field] - first[field]) * 1000) / Math.max(1, last.timeMs - first.timeMs) : 0
 }

@@ -65,7 +65,10 @@ export function totalOf(committed: readonly PartitionLagView[], uncommitted: rea
 }
 
 export function sumOf(partitions: readonly PartitionLagView[]): LagSum {
-  let [knownLag, unknownPartitions, hiddenOffsets, newlyLostRecords] = [0, 0, 0, 0]
+  let knownLag = 0
+  let unknownPartitions = 0
+  let hiddenOffsets = 0
+  let newlyLostRecords = 0
   let lagSeconds: number | null = 0
   let headroomSeconds = Number.POSITIVE_INFINITY
   for (const each of partitions) {

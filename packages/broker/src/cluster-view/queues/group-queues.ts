@@ -97,7 +97,8 @@ export class GroupQueues {
   *#snapshotSteps(groupIds: readonly string[]): Generator<void, QueueSnapshot[]> {
     const snapshots: QueueSnapshot[] = []
     for (const groupId of groupIds) {
-      const [group, shard] = [this.#find(groupId), this.#options.shardOf(groupId)]
+      const group = this.#find(groupId)
+      const shard = this.#options.shardOf(groupId)
       if (group === null || shard === null) continue
       const queries: QueueQuery[] = []
       for (const { topicId, partition, ownerId } of shard.share.store.partitionsOf(groupId)) {

@@ -100,7 +100,8 @@ export class LeaderQueues {
       backlogs.measure(unstableQueries, { withAges: false, budgetMs: BUDGET_MS })
     ])
     return partitions.flatMap((each, index) => {
-      const [unread, unstable] = [unreadBacklogs[index], unstableBacklogs[index]]
+      const unread = unreadBacklogs[index]
+      const unstable = unstableBacklogs[index]
       if (!unread || !unstable) return []
       const blockedRecords = each.stats.isFull ? unread.records : Math.min(unstable.records, unread.records)
       return { ...each, unread, blockedRecords }
@@ -166,7 +167,8 @@ export class LeaderQueues {
 
 function countsOf(stats: SharePartitionStats, unreadReady: number, unreadBlocked: number): JobCounts {
   const { inFlight, delayed, backingOff, deadLettersPending } = stats
-  const [ready, blocked] = [stats.ready + unreadReady, stats.blockedByKey + unreadBlocked]
+  const ready = stats.ready + unreadReady
+  const blocked = stats.blockedByKey + unreadBlocked
   return { ready, inFlight, delayed, backingOff, blocked, deadLettersPending }
 }
 

@@ -47,7 +47,8 @@ export function readLegacyMetadata(
     const state = new MetadataState()
     const codec = new RecordCodec()
     replayMetadata(log, value => state.apply(codec.decode(value)))
-    const [index, term] = [Math.max(1, log.logEndOffset), Math.max(1, log.latestEpoch + 1)]
+    const index = Math.max(1, log.logEndOffset)
+    const term = Math.max(1, log.latestEpoch + 1)
     return { records: state.records(), index, term }
   } catch (error) {
     throw withRemedy(location.directory, error)

@@ -192,7 +192,8 @@ export class GroupCoordinator {
       )
       const partitions = requestedPartitions ?? consumerFates.resumeOffsets(groupId, offsets, nowMs)
       const response = partitions.map(({ topic, partition }) => {
-        const [id, stored] = [{ groupId, topic, partition }, offsets.get(topic)?.get(partition)]
+        const id = { groupId, topic, partition }
+        const stored = offsets.get(topic)?.get(partition)
         const isStarting = stored === undefined && (subscribed.has(topic) || consumerFates.isAdded(id))
         const offset = isStarting ? consumerFates.startOffset(id, nowMs) : -1
         const committed = stored ?? (offset < 0 ? null : { ...UNCOMMITTED, offset })

@@ -58,7 +58,8 @@ function verifyListedBlocks(table: Buffer, storedBlock: Buffer): void {
 
 /** Reads a block handle. Returns the block, followed by its compression type. */
 function verifiedBlock(table: Buffer, handle: Cursor): Buffer {
-  const [start, size] = [handle.varint(), handle.varint()]
+  const start = handle.varint()
+  const size = handle.varint()
   if (start + size + TRAILER_BYTES > table.length) throw new Error('a block lies outside the file')
   const block = table.subarray(start, start + size + 1)
   const crc = crc32c(block)

@@ -23,7 +23,8 @@ export function historyRoute({ cluster }: { readonly cluster: ClusterView }): Ro
     summary: 'incidents, restarts, elections and changes, the newest first; ?from=&to=&subject=topic:NAME&kind=',
     input: { query: { from: TEXT, to: TEXT, subject: TEXT, kind: TEXT, ...PAGING } },
     async handle({ query }) {
-      const [selection, limit] = [parseQuery(query), pageLimit(query)]
+      const selection = parseQuery(query)
+      const limit = pageLimit(query)
       if ('status' in selection) return selection
       if (typeof limit !== 'number') return limit
       const [, cursorMs, id = ''] = CURSOR.exec(query.get('after') ?? '') ?? []
@@ -73,7 +74,8 @@ function isoTime(wallMs: number): string {
 }
 
 function parseQuery(query: URLSearchParams): EventQuery | AdminResponse {
-  const [fromMs, toMs] = [timeOf(query.get('from')), timeOf(query.get('to'))]
+  const fromMs = timeOf(query.get('from'))
+  const toMs = timeOf(query.get('to'))
   if (Number.isNaN(fromMs) || Number.isNaN(toMs)) {
     const message = 'from and to must be times such as 2026-11-01T12:00:00Z, or Unix times in milliseconds'
     return failure(400, 'invalid_time', message)

@@ -104,7 +104,8 @@ export class SchemaTopic implements SchemaLog {
   page(fromOffset: number): SchemaPage {
     const leader = this.#leader()
     const { replica } = leader
-    const [endOffset, incarnation] = [replica.highWatermark, incarnationOf(replica.topicId, leader.epoch)]
+    const endOffset = replica.highWatermark
+    const incarnation = incarnationOf(replica.topicId, leader.epoch)
     const offset = Math.max(fromOffset, replica.sharedLogStart)
     const records: StoredRecord[] = []
     if (offset >= endOffset) return { incarnation, endOffset, records, nextOffset: offset }

@@ -47,7 +47,11 @@ export interface SourceBatches {
  */
 export function selectBatches(records: Buffer, logEndOffset: number): SourceBatches {
   const epochStarts: EpochStart[] = []
-  let [start, end, nextOffset, hasGap, timestampMs] = [0, 0, logEndOffset, false, -1]
+  let start = 0
+  let end = 0
+  let nextOffset = logEndOffset
+  let hasGap = false
+  let timestampMs = -1
   let isTooFar = false
   walkBatches(records, (at, sizeBytes) => {
     const endOffset = readLastOffset(records, at) + 1

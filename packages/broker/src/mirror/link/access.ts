@@ -125,7 +125,8 @@ function promotedFilter({ context, link }: Pass): (rule: AclRule) => boolean {
   const { promoted = [], other = [] } = Object.groupBy(topicsOf(image, link.name), ({ mirror }) =>
     mirror.state === 'promoted' ? 'promoted' : 'other'
   )
-  const [findPromoted, findOther] = [topicFinder(promoted), topicFinder(other)]
+  const findPromoted = topicFinder(promoted)
+  const findOther = topicFinder(other)
   return rule => findPromoted(rule) !== undefined && findOther(rule) === undefined
 }
 

@@ -50,7 +50,8 @@ export async function missingApis(source: Sender): Promise<string | null> {
 
 /** Reports the vendor's topics that the patterns match, and topics without ids. */
 export async function checkTopics(pass: Pass): Promise<CopyResult[]> {
-  const [matches, isSelected] = [copyMatcher(pass.link), topicSelector(pass.link)]
+  const matches = copyMatcher(pass.link)
+  const isSelected = topicSelector(pass.link)
   // The step that copies topics reports a failed request.
   const topics = (await readSourceTopics(pass).catch(() => [])).filter(
     ({ name }) => matches(name) && !isBrokerManagedTopic(name)
@@ -69,7 +70,8 @@ export async function checkPatterns(pass: Pass): Promise<CopyResult[]> {
   // The steps that copy topics and groups report a failed request.
   const listed = await Promise.all([readSourceTopics(pass), listGroups(context.source(link))]).catch(() => null)
   if (listed === null) return []
-  const [topics, groups] = [listed[0].map(({ name }) => name), listed[1].map(({ groupId }) => groupId)]
+  const topics = listed[0].map(({ name }) => name)
+  const groups = listed[1].map(({ groupId }) => groupId)
   const fields = [
     ['topics to copy', link.topics, topics],
     ['excluded topics', link.excludedTopics ?? '', topics],

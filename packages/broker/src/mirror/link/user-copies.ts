@@ -23,7 +23,8 @@ export interface UserComparison {
 }
 
 export function clusterUsersOf(clusterId: string, records: readonly MetadataRecord[]): ClusterUsers {
-  const [scramUsers, mirrors] = [new ScramTable(), new MirrorTable()]
+  const scramUsers = new ScramTable()
+  const mirrors = new MirrorTable()
   for (const record of records) {
     if (record.type === 'scram-user') scramUsers.set(record.user, record.mechanism, record.credential)
     else if (record.type === 'mirror-user' || record.type === 'mirror-link') mirrors.apply(record)
@@ -68,7 +69,8 @@ export function copyRecords(comparison: UserComparison): Map<string, MetadataRec
   const wanted = new Set(sourceUserNames(comparison))
   const changes = new Map<string, MetadataRecord[]>()
   for (const user of new Set([...wanted, ...local.mirrors.userCopies.keys()])) {
-    const [current, digest] = [digestOf(local, user), wanted.has(user) ? digestOf(source, user) : null]
+    const current = digestOf(local, user)
+    const digest = wanted.has(user) ? digestOf(source, user) : null
     const isCopy = originOf(local, user) === source.clusterId
     // A privileged name gets no new credential, but the deletion of its copy still arrives.
     const mayChange = (isCopy || current === null) && (digest === null || !privileged.has(user))

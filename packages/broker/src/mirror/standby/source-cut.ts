@@ -92,7 +92,9 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
     currentTopics: async () => (sourceTopics = (await source.metadata(false)).topics)
   }
   const { ends } = await takeCut(requests, partitions)
-  const [startsById, stablesById, endsById] = [byTopic(starts), byTopic(stables), byTopic(ends)]
+  const startsById = byTopic(starts)
+  const stablesById = byTopic(stables)
+  const endsById = byTopic(ends)
   if (ends.length !== copied.length) throw new Error("the source's partitions changed during the cut")
   for (const end of ends) requireStoredCut(end, startsById.get(end.topicId)?.[end.index]?.offset ?? 0, end.offset)
   const groupsById = groupsByTopic(groups)

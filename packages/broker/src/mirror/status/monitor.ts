@@ -30,7 +30,8 @@ export class Monitor {
 
   /** How fast the bytes left decrease, per second. */
   get catchUpRate(): number | null {
-    const [first, last] = [this.#samples[0], this.#samples.at(-1)]
+    const first = this.#samples[0]
+    const last = this.#samples.at(-1)
     if (first === undefined || last === undefined || first === last) return null
     return ((first.bytesLeft - last.bytesLeft) / (last.atMs - first.atMs)) * 1000
   }

@@ -68,8 +68,10 @@ export function bindAudit(
   { cells }: BrokerMetrics,
   { clock, log, repeated }: Omit<Telemetry, 'metrics'>
 ): AuditReporter {
-  const [lastEventTime, droppedEvents] = [cells.auditLastEvent.child(SINK), cells.auditDropped.child(SINK)]
-  const [unsyncedEvents, failures] = [cells.auditQueueSize.child(SINK), cells.auditWriteErrors.child(SINK)]
+  const lastEventTime = cells.auditLastEvent.child(SINK)
+  const droppedEvents = cells.auditDropped.child(SINK)
+  const unsyncedEvents = cells.auditQueueSize.child(SINK)
+  const failures = cells.auditWriteErrors.child(SINK)
   return {
     logged() {
       cells.auditEventsLogged.add(1)

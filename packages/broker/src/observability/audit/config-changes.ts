@@ -24,7 +24,9 @@ const CONFIG_RESOURCE_TYPES: ReadonlyMap<number, ConfigResource> = new Map([
   [32, 'group']
 ])
 const CONFIG_CHANGES = ['=', ' deleted', ' with ', ' without ']
-const [DELETE, APPEND, SUBTRACT] = [1, 2, 3]
+const DELETE = 1
+const APPEND = 2
+const SUBTRACT = 3
 const HIDDEN = '(hidden)'
 
 interface Resource {
@@ -92,7 +94,8 @@ class SettingChanges {
 
   /** Undefined if the changes leave the overrides as they are. */
   facts(changes: readonly ConfigChange[]): ChangeFacts | undefined {
-    const [type, name] = [this.#type, this.#name]
+    const type = this.#type
+    const name = this.#name
     if (type === undefined) return undefined
     const details = changes.flatMap(change => {
       const override = this.overrides.get(change.name) ?? null
@@ -125,7 +128,8 @@ export const CONFIG_CHANGE_APIS: readonly AuditedApi[] = [
     function* ({ resources }, context) {
       const inherited: Inherited = new Map()
       for (const { configs, ...resource } of resources) {
-        const [name, settings] = [resourceText(resource), new SettingChanges(resource, context, inherited)]
+        const name = resourceText(resource)
+        const settings = new SettingChanges(resource, context, inherited)
         for (const config of configs) yield [name, `${name}: ${configText(config, context)}`, settings.facts([config])]
       }
     },
@@ -136,7 +140,8 @@ export const CONFIG_CHANGE_APIS: readonly AuditedApi[] = [
     function* ({ resources }, context) {
       const inherited: Inherited = new Map()
       for (const { configs, ...resource } of resources) {
-        const [name, settings] = [resourceText(resource), new SettingChanges(resource, context, inherited)]
+        const name = resourceText(resource)
+        const settings = new SettingChanges(resource, context, inherited)
         const keptNames = new Set(configs.map(config => config.name))
         const removals = [...settings.overrides.keys()].flatMap(key =>
           keptNames.has(key) ? [] : { name: key, value: null }

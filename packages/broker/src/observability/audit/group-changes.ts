@@ -129,7 +129,8 @@ export const GROUP_CHANGES: readonly AuditedApi[] = [
     ({ groupId, topic, partitions, jobId, offset, cancel, runAtMs, isAdministrative }) => {
       if (!isAdministrative || (!cancel && runAtMs < 0)) return []
       const time = runAtMs === 0 ? 'now' : (new Date(runAtMs).toJSON() ?? runAtMs)
-      const [job, action] = [jobId ?? `${partitions[0]}:${offset}`, cancel ? 'cancelled' : `moved to ${time}`]
+      const job = jobId ?? `${partitions[0]}:${offset}`
+      const action = cancel ? 'cancelled' : `moved to ${time}`
       const facts = factsOf(
         'queue',
         groupId,

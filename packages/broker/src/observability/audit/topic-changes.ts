@@ -168,10 +168,8 @@ export const TOPIC_CHANGES: readonly AuditedApi[] = [
   ]),
   auditedApi(endTopicRestoreApi, ({ topics, cancel }, { image }) =>
     topics.map(({ topicId }) => {
-      const [name, action] = [
-        image.topicById(topicId)?.name ?? topicId,
-        `restore ${cancel ? 'cancelled' : 'completed'}`
-      ]
+      const name = image.topicById(topicId)?.name ?? topicId
+      const action = `restore ${cancel ? 'cancelled' : 'completed'}`
       return [topicId, `topic ${name}: ${action}`, ofTopic(name, action)]
     })
   ),

@@ -244,7 +244,8 @@ export class ClientAccounting {
 
   *#endConnectionIntervals(): Generator<void, void> {
     const { connections, symptoms } = this.#tables
-    const [open, idle] = [new ConnectionGroups(), new ConnectionGroups()]
+    const open = new ConnectionGroups()
+    const idle = new ConnectionGroups()
     // A copy, because a flood of new connections could keep the loop from ending.
     const current = [...connections]
     for (const connection of current) {

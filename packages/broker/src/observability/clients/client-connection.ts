@@ -384,7 +384,8 @@ export class ClientConnection implements ClientReporter {
 
   /** A request without a response is slow too, although it cannot be measured yet. */
   #measurePending(): void {
-    const [api, account] = [this.#api, this.#account]
+    const api = this.#api
+    const account = this.#account
     if (this.#pendingCount === 0 || api === null || account === null) return
     const waitedMs = CLIENT_INTERVAL_MS * this.#stalledIntervals++
     if (api.completionPhase === 'remote' || waitedMs === 0) return

@@ -59,7 +59,8 @@ export class CommitWaits {
 
   #sample(interval: Interval, lateMs: number): void {
     const { brokerId, clock, waitingLeaders } = this.#options
-    const [beforeMs, samplesMax] = [clock.monotonicMs() - lateMs, interval.samples + PARTITIONS_PER_SAMPLE_MAX]
+    const beforeMs = clock.monotonicMs() - lateMs
+    const samplesMax = interval.samples + PARTITIONS_PER_SAMPLE_MAX
     for (const leader of waitingLeaders()) {
       const commit = leader.lateCommit(beforeMs)
       const suspects = commit === null ? [] : suspectsOf(brokerId, commit)

@@ -50,7 +50,9 @@ class Sample {
     this.#recordsToSkip = Math.ceil((2 * this.#random() * this.expectedRecords) / BATCHES_PER_SAMPLE)
     this.batchCount++
     const keyCount = Math.min(recordCount, KEYS_PER_BATCH)
-    let [index, missingKeys, bytes] = [-1, keyCount, 0]
+    let index = -1
+    let missingKeys = keyCount
+    let bytes = 0
     try {
       forEachRecord(batch, READ_LIMITS, record => {
         bytes = record.end

@@ -14,7 +14,8 @@ export class IncidentLog {
   update(diagnosis: Diagnosis): void {
     const subjects = subjectsOf(diagnosis)
     for (const [key, { finding, incident }] of subjects) {
-      const [logged, isCause] = [this.#open.get(key), finding === incident]
+      const logged = this.#open.get(key)
+      const isCause = finding === incident
       // A broker that has just restarted would otherwise log the incident of its own crash.
       if (hasEnded(finding)) continue
       if (logged === undefined) {

@@ -112,7 +112,8 @@ export interface LimitSources {
 export function bindLimits(metrics: BrokerMetrics, { settings, pools }: LimitSources): void {
   const { configValue, bufferPool } = metrics.cells
   const limits = LIMITS.map(name => ({ name, cell: configValue.child(name) }))
-  const [takenGauge, idleGauge] = [bufferPool.child('taken'), bufferPool.child('idle')]
+  const takenGauge = bufferPool.child('taken')
+  const idleGauge = bufferPool.child('idle')
   metrics.beforeRender(() => {
     const values = settings()
     for (const { name, cell } of limits) cell.set(values[name])

@@ -45,7 +45,8 @@ const CONTROLLER_EVENTS: readonly ControllerEvent[] = [
 /** Reports controller events, and updates the gauges of the metadata quorum before each scrape. */
 export function bindMetadata(metrics: BrokerMetrics, view: Pick<BrokerView, 'cluster' | 'quorum'>): ControllerReporter {
   const { cells } = metrics
-  const [commitLatency, applyLatency] = [cells.raftCommit.child(RAFT_GROUP), cells.raftApply.child(RAFT_GROUP)]
+  const commitLatency = cells.raftCommit.child(RAFT_GROUP)
+  const applyLatency = cells.raftApply.child(RAFT_GROUP)
   const proposals = seriesByLabel(['committed', 'failed'], result => cells.raftProposals.child(RAFT_GROUP, result))
   for (const type of ELECTION_TYPES) cells.leaderElections.child(type)
   metrics.beforeRender(() => collectQuorum(metrics, view))
@@ -112,7 +113,8 @@ export function bindQuorum({ cells }: BrokerMetrics, log: Log): QuorumReporter {
 
 /** Wraps the metadata log's event callbacks, so that its appends and fsyncs also update the Raft metrics. */
 export function bindMetadataLog({ cells }: BrokerMetrics, reporter: LogReporter): LogReporter {
-  const [appendLatency, fsyncLatency] = [cells.raftAppend.child(RAFT_GROUP), cells.raftFsync.child(RAFT_GROUP)]
+  const appendLatency = cells.raftAppend.child(RAFT_GROUP)
+  const fsyncLatency = cells.raftFsync.child(RAFT_GROUP)
   return {
     ...reporter,
     appended(records, bytes, durationMs) {

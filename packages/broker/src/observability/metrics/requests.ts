@@ -285,7 +285,9 @@ function bufferFinished(api: ApiMetrics, slot: number, request: TrackedRequest, 
 /** Updates the metrics from one row that `bufferFinished` has written. */
 function recordFinished(api: ApiMetrics, numbers: Float64Array, at: number): void {
   const column = (index: number): number => numbers[at + index] as number
-  const [localMs, parkedMs, completionMs] = [column(3), column(4), column(5)]
+  const localMs = column(3)
+  const parkedMs = column(4)
+  const completionMs = column(5)
   const { phases, completionPhase } = api
   api.version(column(1)).value++
   api.duration.observe((localMs + parkedMs + completionMs) / 1000)
@@ -296,7 +298,8 @@ function recordFinished(api: ApiMetrics, numbers: Float64Array, at: number): voi
   if (parkedMs > 0) phases.remote.spent(parkedMs)
   api.requestSize.observe(column(6))
   if (column(7) > 0) api.responseSize.observe(column(7))
-  const [goodCount, badCount] = [column(8), column(9)]
+  const goodCount = column(8)
+  const badCount = column(9)
   api.sli?.available.good.add(goodCount)
   api.sli?.available.bad.add(badCount)
   // A response without nested results counts as one result.

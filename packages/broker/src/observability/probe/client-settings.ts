@@ -21,7 +21,8 @@ export function probeSecurity(config: Config, disk: Disk): ClientSecurity {
     const names = config.listeners.map(({ name }) => name).join(', ')
     throw new ConfigErrors([`probe.listener is "${listener}": must be one of ${names}`])
   }
-  const [hasTls, hasSasl] = [protocol.endsWith('SSL'), protocol.startsWith('SASL')]
+  const hasTls = protocol.endsWith('SSL')
+  const hasSasl = protocol.startsWith('SASL')
   const listenerValues = resolveListener(config, NO_DYNAMIC_SETTINGS, listener)
   const required: SettingName[] = hasSasl ? ['probe.sasl.username', 'probe.sasl.password'] : []
   if (hasTls && values['cluster.ssl.ca.location'] === '') required.push('probe.ssl.truststore.location')

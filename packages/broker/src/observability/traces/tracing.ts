@@ -66,7 +66,8 @@ export async function openTracing(options: TracingOptions): Promise<SpanSink | n
 }
 
 function bindExports({ cells }: BrokerMetrics): Pick<SpanReporter, 'waiting' | 'exportEnded'> {
-  const [queue, duration] = [cells.otelQueueSize.child(SIGNAL), cells.otelExport.child(SIGNAL)]
+  const queue = cells.otelQueueSize.child(SIGNAL)
+  const duration = cells.otelExport.child(SIGNAL)
   const errors = cells.otelExportErrors.child(SIGNAL)
   return {
     waiting: count => queue.set(count),

@@ -166,7 +166,9 @@ export class LocalBacklogs {
 
   /** Returns true if the replica is idle. */
   #addSample(replica: Replica): boolean {
-    const [history, offsets, nowMs] = [this.#historyOf(replica), endOffsetsOf(replica), this.#options.clock.wallMs()]
+    const history = this.#historyOf(replica)
+    const offsets = endOffsetsOf(replica)
+    const nowMs = this.#options.clock.wallMs()
     history.ends.add(nowMs, offsets)
     history.starts.add(nowMs, replica.clientLogStart)
     // A follower's high watermark can move without putting the replica on the worklist.

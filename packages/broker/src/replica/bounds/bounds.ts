@@ -53,7 +53,8 @@ export function boundsOf(input: BoundsInput, limits = input.limits): Bounds {
   const holds = Object.values(input.holds)
   const held = (bound: CleanupBound, ...ends: number[]): number =>
     Math.min(...ends, ...holds.map(hold => hold[bound] ?? Infinity))
-  const [readEnd, stableEnd] = [readEndOf(input, limits), stableEndOf(input, limits)]
+  const readEnd = readEndOf(input, limits)
+  const stableEnd = stableEndOf(input, limits)
   const retentionEnd = held('retentionEnd', retentionEndOf(limits, input))
   // A tiered partition may delete only what it has uploaded. In any other, the local log is the only copy.
   const localEnd = isTiered(input.settings, remote)
@@ -131,7 +132,8 @@ interface BackupRange {
 /** Limits a backup to the cut and the required log start of its own metadata, because the leader may know others. */
 export function backupRangeOf(range: BackupRange, { cut }: PartitionLimits, requiredStart: number): BackupRange {
   const limit = Math.max(cut?.endOffset ?? Infinity, range.startOffset)
-  const [endOffset, committedOffset] = [Math.min(range.endOffset, limit), Math.min(range.committedOffset, limit)]
+  const endOffset = Math.min(range.endOffset, limit)
+  const committedOffset = Math.min(range.committedOffset, limit)
   const clientStartOffset = Math.max(range.clientStartOffset, Math.min(requiredStart, committedOffset))
   return { clientStartOffset, startOffset: range.startOffset, endOffset, committedOffset }
 }

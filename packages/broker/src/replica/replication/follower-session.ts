@@ -305,7 +305,9 @@ class SessionPartition implements LogEndWatcher {
 
   /** Returns false unless the follower has appended exactly the last response, and this broker still leads. */
   subscribe(connection: PushConnection, message: SubscribeMessage, reporter: SessionHost['reporter']): boolean {
-    const [leadership, session, requested] = [this.leadership, this.#session, this.#requested]
+    const leadership = this.leadership
+    const session = this.#session
+    const requested = this.#requested
     if (leadership?.endedBy !== null || requested === null) return false
     if (this.#sentOffset < 0 || message.logEndOffset !== this.#sentEndOffset) return false
     const onAcknowledged = (offset: number): void => {

@@ -194,7 +194,8 @@ function withFlags(flags: Flags, text: string): Flags {
 function rangeOf({ isCaseInsensitive }: Flags, first: number, last = first): string {
   const range = (from: number, to: number): string => `\\u{${from.toString(16)}}-\\u{${to.toString(16)}}`
   const foldedRange = (letterA: number, shift: number): string => {
-    const [from, to] = [Math.max(first, letterA), Math.min(last, letterA + 25)]
+    const from = Math.max(first, letterA)
+    const to = Math.min(last, letterA + 25)
     return isCaseInsensitive && from <= to ? range(from + shift, to + shift) : ''
   }
   return `[${range(first, last)}${foldedRange(0x41, 32)}${foldedRange(0x61, -32)}]`

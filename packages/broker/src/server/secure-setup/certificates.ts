@@ -50,7 +50,8 @@ export function issueBrokerCertificate(
   { fromMs, days = SERVER_VALIDITY_DAYS }: { readonly fromMs: number; readonly days?: number }
 ): string {
   const hosts = [...new Set([...certificateHosts(files.broker), ...newHosts])]
-  const [authority, commonName] = [authorityOf(files), hosts[0] ?? 'broker']
+  const authority = authorityOf(files)
+  const commonName = hosts[0] ?? 'broker'
   const serverCert = makeCertificate({ commonName, authority, hosts, fromMs, days })
   const [, ...chain] =
     (fs.existsSync(files.broker) ? fs.readFileSync(files.broker, 'utf8') : '').match(CERTIFICATES) ?? []
@@ -59,7 +60,8 @@ export function issueBrokerCertificate(
 }
 
 function authorityOf(files: SecureFiles): { readonly certificate: string; readonly key: string } {
-  const [certificate, key] = [fs.readFileSync(files.authority, 'utf8'), fs.readFileSync(files.authorityKey, 'utf8')]
+  const certificate = fs.readFileSync(files.authority, 'utf8')
+  const key = fs.readFileSync(files.authorityKey, 'utf8')
   if (new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) return { certificate, key }
   throw new Error(`${files.authorityKey} is not the key of the first certificate in ${files.authority}`)
 }
@@ -70,7 +72,8 @@ function isGeneratedCa(ca: X509Certificate | null): ca is X509Certificate {
 
 /** Those of the CA and the broker certificate in `files` that StreamBus has generated, by file. */
 export function generatedCertificates(files: SecureFiles): Map<string, X509Certificate> {
-  const [ca, certificate] = [certificateIn(files.authority), certificateIn(files.broker)]
+  const ca = certificateIn(files.authority)
+  const certificate = certificateIn(files.broker)
   const generated = new Map<string, X509Certificate>()
   if (isGeneratedCa(ca)) generated.set(files.authority, ca)
   if (ca !== null && certificate?.subject.startsWith('O=StreamBus\n') === true && certificate.verify(ca.publicKey))
@@ -97,7 +100,8 @@ export interface Renewal {
  * wrong, and never expires sooner than the old one. Throws filesystem errors.
  */
 export function renewCertificates(files: SecureFiles, time: { wallMs: number; trustedMs: number }): Renewal[] {
-  const [ca, certificate] = [certificateIn(files.authority), generatedCertificates(files).get(files.broker)]
+  const ca = certificateIn(files.authority)
+  const certificate = generatedCertificates(files).get(files.broker)
   if (ca === null) return []
   const { wallMs } = time
   const trustedMs = Math.min(wallMs, time.trustedMs)

@@ -112,7 +112,8 @@ export function recordAutoCreation(
 ): void {
   audit?.autoCreation(topic, errorCode, session, clientId)
   if (errorCode !== 0) return
-  const [subject, clients] = [{ kind: 'topic', name: topic }, [kafkaClient(clientId, session)]]
+  const subject = { kind: 'topic', name: topic }
+  const clients = [kafkaClient(clientId, session)]
   addEvent({ kind: 'change', subject, summary: `topic ${topic}: auto-created`, clients })
 }
 

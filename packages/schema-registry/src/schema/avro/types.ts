@@ -107,7 +107,8 @@ export function logicalTypeOf(type: AvroType): LogicalType | null {
   }
   if (type.kind !== 'bytes' && type.kind !== 'fixed') return null
   if (name === 'uuid' && type.kind === 'fixed' && type.size === 16) return { kind: 'uuid' }
-  const [precision, scale] = [numberOf(properties.get('precision')) ?? 0, numberOf(properties.get('scale')) ?? 0]
+  const precision = numberOf(properties.get('precision')) ?? 0
+  const scale = numberOf(properties.get('scale')) ?? 0
   const isValid =
     [precision, scale].every(Number.isInteger) &&
     precision > 0 &&

@@ -51,11 +51,9 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   },
   if(argument, { schema, scoped, checkOf }) {
     if (scoped.draft < 7) return null
-    const [condition, whenTrue, whenFalse] = [
-      checkOf(argument),
-      checkOf(schema['then'] ?? true),
-      checkOf(schema['else'] ?? true)
-    ]
+    const condition = checkOf(argument)
+    const whenTrue = checkOf(schema['then'] ?? true)
+    const whenFalse = checkOf(schema['else'] ?? true)
     return (value, run, evaluatedKeys) => {
       const verdict = evaluateBranch(condition, value, run, evaluatedKeys)
       if (verdict !== 'uncertain') return (verdict === 'valid' ? whenTrue : whenFalse)(value, run, evaluatedKeys)
@@ -113,7 +111,8 @@ export const APPLICATORS: Readonly<Record<string, Keyword>> = {
   contains(argument, { schema, scoped: { draft }, checkOf }) {
     const check = checkOf(argument)
     const limit = (keyword: string): number | null => (draft >= 2019 ? numberOf(schema[keyword]) : null)
-    const [min, max] = [limit('minContains') ?? 1, limit('maxContains') ?? Number.POSITIVE_INFINITY]
+    const min = limit('minContains') ?? 1
+    const max = limit('maxContains') ?? Number.POSITIVE_INFINITY
     return (value, run, evaluatedKeys) => {
       if (draft < 6 || !isArray(value)) return null
       const verdicts = value.map(item => evaluateBranch(check, item, run, null))

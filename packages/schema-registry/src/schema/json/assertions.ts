@@ -108,7 +108,8 @@ function boundCheck(limit: Json, operator: '<' | '<=' | '>' | '>='): Check | nul
 
 /** Compares two numbers as exact decimals. Needed when both round to the same double. */
 function exactOrder(value: Json, limit: Json): number {
-  const [left, right] = [toDecimal(value), toDecimal(limit)]
+  const left = toDecimal(value)
+  const right = toDecimal(limit)
   return left === null || right === null ? 0 : compareDecimals(left, right)
 }
 

@@ -66,7 +66,8 @@ export function checkPatterns(schemas: Iterable<JsonObject>): void {
 function sizeOf(pattern: string): number | null {
   if (pattern.length > PATTERN_CHARS_MAX) return null
   const groupStarts: number[] = []
-  let [size, lastSize] = [0, 0]
+  let size = 0
+  let lastSize = 0
   for (const [token, min, max] of pattern.matchAll(ATOM)) {
     if (min !== undefined) size += lastSize * Math.max(Number(max || min) - 1, 0)
     else if (token === '(') groupStarts.push(size)

@@ -48,7 +48,8 @@ function nestedMessages({ reader, writer }: Pair<Scope>): Requirements {
 
 function pairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
   return [...fields.reader.values()].flatMap(field => {
-    const [dest, source] = [field.value, fields.writer.get(field.number)?.value]
+    const dest = field.value
+    const source = fields.writer.get(field.number)?.value
     if (source === undefined) return []
     const entries = dest.entry.slice(0, source.entry.length)
     const values = [
@@ -70,7 +71,8 @@ function pairedFields(scopes: Pair<Scope>, fields: Fields): Requirements {
  * because their own imports may differ.
  */
 function importedMessages(scopes: Pair<Scope>, values: Pair<Value>, path: string): Requirements {
-  const [reader, writer] = [values.reader.definition, values.writer.definition]
+  const reader = values.reader.definition
+  const writer = values.writer.definition
   if (reader?.kind !== 'message' || writer?.kind !== 'message' || (reader.origin === '' && writer.origin === ''))
     return []
   const describe = (r: string, w: string): string =>

@@ -36,7 +36,8 @@ export function decodeDescriptor(base64: string): wkt.FileDescriptorProto | null
 
 export function fromDescriptor(file: wkt.FileDescriptorProto, options: ReadOptions): ProtoFile {
   const reader = new DescriptorReader(options, file.syntax === '' || file.syntax === 'proto2')
-  const [publicImports, weakImports] = [new Set(file.publicDependency), new Set(file.weakDependency)]
+  const publicImports = new Set(file.publicDependency)
+  const weakImports = new Set(file.weakDependency)
   return {
     syntax:
       file.syntax === 'editions' ? (wkt.Edition[file.edition] ?? '').replace('EDITION_', '') : file.syntax || null,

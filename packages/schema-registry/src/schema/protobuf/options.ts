@@ -210,7 +210,8 @@ function writeScalar(writer: BinaryWriter, type: string, literal: string): Binar
   if (type === 'bool') return writer.bool(/^(true|t|1)$/i.test(literal))
   if (type === 'float' || type === 'double') return writer[type](floatOf(literal))
   const integer = integerOf(literal)
-  const [int64Type, int32Type] = [INT64_TYPES.find(name => name === type), INT32_TYPES.find(name => name === type)]
+  const int64Type = INT64_TYPES.find(name => name === type)
+  const int32Type = INT32_TYPES.find(name => name === type)
   if (integer !== null && int64Type !== undefined) return writer[int64Type](integer)
   if (integer !== null && int32Type !== undefined) return writer[int32Type](Number(integer))
   throw new TypeError(literal)

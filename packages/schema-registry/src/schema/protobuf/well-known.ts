@@ -50,7 +50,8 @@ const fileCache = new Map<string, ProtoFile>()
 
 /** Returns the built-in file with this import path, if there is one. */
 export function wellKnownFile(path: string): ProtoFile | undefined {
-  const [descriptor, text] = [DESCRIPTORS.get(path), PROTO_SOURCES.get(path)]
+  const descriptor = DESCRIPTORS.get(path)
+  const text = PROTO_SOURCES.get(path)
   if (!fileCache.has(path) && descriptor !== undefined)
     fileCache.set(
       path,

@@ -141,7 +141,8 @@ export function filterAt(struct: Struct, path: readonly string[], keep: (entry: 
 /** Copies `first`, and appends the entries of `second` to its list at `path`. The outer lists must correspond. */
 export function concatAt(first: Struct, second: Struct, path: readonly string[]): Struct {
   const [name = '', ...innerPath] = path
-  const [firstEntries, secondEntries] = [listOf(first, name), listOf(second, name)]
+  const firstEntries = listOf(first, name)
+  const secondEntries = listOf(second, name)
   if (innerPath.length === 0) return { ...first, [name]: [...firstEntries, ...secondEntries] }
   return {
     ...first,

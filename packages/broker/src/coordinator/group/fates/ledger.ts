@@ -132,7 +132,8 @@ export class Ledger {
       this.#slots?.delete(slot)
       this.#lowestFreeSlot = Math.min(this.#lowestFreeSlot, slot)
     } else (this.#slots ??= new Map()).set(slot, range)
-    const [sorted, generation] = [this.#sorted, this.#head?.generation]
+    const sorted = this.#sorted
+    const generation = this.#head?.generation
     if (sorted === null) return
     const indexOf = ({ fromOffset }: StoredRange): number =>
       firstWhere(sorted.length, index => (sorted[index] as StoredRange).fromOffset >= fromOffset)

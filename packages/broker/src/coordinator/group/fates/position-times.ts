@@ -44,9 +44,11 @@ function cutAt(times: readonly number[], offset: number): number[] {
 
 /** Merges the two marks whose span is shortest in relation to its age. */
 function mergeClosest(times: number[], nowMs: number): void {
-  let [closestIndex, lowestRatio] = [0, Number.POSITIVE_INFINITY]
+  let closestIndex = 0
+  let lowestRatio = Number.POSITIVE_INFINITY
   for (let index = 0; index + MARK_SIZE < times.length; index += MARK_SIZE) {
-    const [firstMs, lastMs] = [times[index + 1] as number, times[index + MARK_SIZE + 2] as number]
+    const firstMs = times[index + 1] as number
+    const lastMs = times[index + MARK_SIZE + 2] as number
     const ratio = (lastMs - firstMs) / Math.max(1, nowMs - firstMs)
     if (ratio < lowestRatio) [closestIndex, lowestRatio] = [index, ratio]
   }

@@ -101,7 +101,8 @@ export class QueueFates {
     const { ledgers, store } = this.#options
     let { bytesMax } = ledgers
     return offsets.flatMap(({ offset, ...id }) => {
-      const [ledger, state] = [ledgers.get(id), store.get(id)]
+      const ledger = ledgers.get(id)
+      const state = store.get(id)
       if (ledger === undefined || state === undefined || cause === null || bytesMax <= 0) return ledgers.deletion(id)
       const edit = new LedgerEdit(ledger, cause.nowMs, bytesMax)
       const clientId = ownText(cause.clientId, CLIENT_ID_LENGTH_MAX)

@@ -45,7 +45,8 @@ export async function writeCopies(
 ): Promise<{ readonly nextOffset: number; readonly problem: string | null }> {
   const reader = new JobReader(sources, scope, partition)
   const records: BatchRecord[] = []
-  let [nextOffset, bytes] = [0, 0]
+  let nextOffset = 0
+  let bytes = 0
   let hasLetters = false
   let problem: string | null = null
   for (const job of jobs) {

@@ -17,7 +17,8 @@ export interface JobFilter {
 /** Null if the request selects every job. */
 export function jobFilter({ jobId, search }: Pick<ListJobsRequest, 'jobId' | 'search'>): JobFilter | null {
   if (jobId === null && search === '') return null
-  const [id, text] = [Buffer.from(jobId ?? ''), Buffer.from(search)]
+  const id = Buffer.from(jobId ?? '')
+  const text = Buffer.from(search)
   const hasId = ({ headers }: JobContent): boolean =>
     headers.findLast(({ key }) => key === JOB_ID_HEADER)?.value?.equals(id) === true
   const hasText = ({ key, value, headers }: JobContent): boolean =>

@@ -53,7 +53,8 @@ function nextAcross(change: OffsetChange, nextLocal: NextOccurrence, isFixed: bo
 
 /** The last occurrence up to `untilMs`, by bisection. `firstMs` is any occurrence up to then. */
 export function latestOccurrence(next: NextOccurrence, firstMs: number, untilMs: number): number {
-  let [lowMs, highMs] = [firstMs, untilMs]
+  let lowMs = firstMs
+  let highMs = untilMs
   while (next(lowMs) <= highMs) {
     const middleMs = Math.floor((lowMs + highMs) / 2)
     const foundMs = next(middleMs)

@@ -15,8 +15,10 @@ const formats = new Map<string, Intl.DateTimeFormat>()
 
 /** The result is valid within WINDOW_MS of `atMs`. Throws RangeError for an unknown time zone. */
 export function offsetChangeNear(timeZone: string, atMs: number): OffsetChange {
-  let [lowMs, highMs] = [Math.floor(atMs - WINDOW_MS), Math.ceil(atMs + WINDOW_MS)]
-  const [oldOffsetMs, newOffsetMs] = [offsetAt(timeZone, lowMs), offsetAt(timeZone, highMs)]
+  let lowMs = Math.floor(atMs - WINDOW_MS)
+  let highMs = Math.ceil(atMs + WINDOW_MS)
+  const oldOffsetMs = offsetAt(timeZone, lowMs)
+  const newOffsetMs = offsetAt(timeZone, highMs)
   if (oldOffsetMs === newOffsetMs) return { changeMs: lowMs, oldOffsetMs, newOffsetMs }
   while (highMs - lowMs > 1) {
     const middleMs = Math.floor((lowMs + highMs) / 2)

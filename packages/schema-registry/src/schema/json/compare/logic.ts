@@ -31,7 +31,8 @@ export function* compareCombinations({ reader, writer }: Pair<CombinedNode>, bud
     yield incompatibility('COMBINED_TYPE_CHANGED', '', `has ${reader.combinator}`, `has ${writer.combinator}`)
     return
   }
-  const [readerCount, writerCount] = [reader.parts.length, writer.parts.length]
+  const readerCount = reader.parts.length
+  const writerCount = writer.parts.length
   if (reader.combinator === 'allOf' && readerCount > writerCount)
     yield incompatibility('PRODUCT_TYPE_EXTENDED', '', `has ${readerCount} conditions`, `has only ${writerCount}`)
   if (writer.combinator !== 'allOf' && readerCount < writerCount)

@@ -36,7 +36,8 @@ export function* compareArrays(pair: Pair<JsonArrayNode>, budget: Budget): Rule 
   for (let index = 0; index < Math.max(reader.prefixItems.length, writer.prefixItems.length); index++) {
     budget.spend(MEMBER_STEPS)
     const item: Member = { code: 'ITEM', label: `item ${index}`, path: `/items/${index}` }
-    const [readerItem, writerItem] = [reader.prefixItems[index], writer.prefixItems[index]]
+    const readerItem = reader.prefixItems[index]
+    const writerItem = writer.prefixItems[index]
     if (readerItem && writerItem) yield { reader: readerItem(), writer: writerItem(), path: item.path }
     else if (writerItem) yield* checkRemoved(item, writerItem(), contentModel(reader))
     else if (readerItem) yield* checkAdded(item, readerItem(), contentModel(writer), 'ITEM')
@@ -54,7 +55,8 @@ export function* compareObjects(pair: Pair<JsonObjectNode>, budget: Budget): Rul
       label: `property '${truncateText(name)}'`,
       path: `/properties/${token}`
     }
-    const [readerProperty, writerProperty] = [reader.properties.get(name), writer.properties.get(name)]
+    const readerProperty = reader.properties.get(name)
+    const writerProperty = writer.properties.get(name)
     const presence = presenceOf(reader, name)
     const isRequired = presence === 'REQUIRED_PROPERTY'
     const description = `requires ${property.label} without a default`
@@ -112,7 +114,8 @@ function* checkAdded({ code, label, path }: Member, schema: JsonNode, model: Con
 /** Compares the `additional*` and `unevaluated*` keywords, each with the same keyword of the other schema. */
 function* checkUndeclared({ reader, writer }: Pair<Container>, memberKind: 'Items' | 'Properties'): Rule {
   for (const field of ['additional', 'unevaluated'] as const) {
-    const [readerModel, writerModel] = [reader[field] ?? 'open', writer[field] ?? 'open']
+    const readerModel = reader[field] ?? 'open'
+    const writerModel = writer[field] ?? 'open'
     if (readerModel === 'open' || writerModel === 'closed') continue
     const keyword = field + memberKind
     const path = `/${keyword}`

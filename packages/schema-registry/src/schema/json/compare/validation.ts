@@ -48,7 +48,8 @@ function ruleTable(changes: Record<string, ChangeRule>): { keyword: string; code
 
 function boundRule(suffix: string, isTighter: (reader: number, writer: number) => boolean): ChangeRule {
   return (reader, writer) => {
-    const [readerValue, writerValue] = [numberOf(reader), numberOf(writer)]
+    const readerValue = numberOf(reader)
+    const writerValue = numberOf(writer)
     return readerValue === null || writerValue === null || isTighter(readerValue, writerValue) ? suffix : null
   }
 }
@@ -78,7 +79,8 @@ export function* compareAssertions(
 
 /** `enum` and `const`: the reader must list every value of the writer. */
 export function* compareValues({ reader, writer }: Pair<Values>, budget: Budget): Rule {
-  const [readerTexts, writerTexts] = [textsOf(reader, budget), textsOf(writer, budget)]
+  const readerTexts = textsOf(reader, budget)
+  const writerTexts = textsOf(writer, budget)
   const missingValues: string[] = []
   for (const text of writerTexts) {
     budget.spend(2 + text.length / 16)
