@@ -209,7 +209,8 @@ const SHARING: readonly Campaign[] = [
     needs: [...CLIENTS, 'go'],
     smoke: '--seed SEED --client kafkajs --sample 12'
   },
-  { name: 'upgrade --only c99f6859b', ...UPGRADE, seconds: 900 },
+  { name: 'upgrade --only 569c946b7', ...UPGRADE, seconds: 900 },
+  { name: 'upgrade --only c99f6859b', ...UPGRADE, seconds: 900, inputs: VERSIONED },
   { name: 'upgrade --only 58bd6e9,88e3a8f7', ...UPGRADE, seconds: 1_200, inputs: VERSIONED },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'security', seconds: 40, needs: [...JAVA, 'keytool'] },

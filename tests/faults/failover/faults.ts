@@ -27,8 +27,8 @@ export const FAULTS: Readonly<Record<string, Kind>> = {
   clocks: { prepare: wrongClocks },
   power: { prepare: powerCuts },
   upgrade: { prepare: releases('58bd6e9', 3) },
-  /** Release 0.2.0. */
-  'upgrade-recent': { prepare: releases('c99f6859b', 3) },
+  /** Release 0.3.0. */
+  'upgrade-recent': { prepare: releases('569c946b7', 3) },
   /** The first release with clusters. */
   'upgrade-early': { prepare: releases('367d33d2', 3) },
   /** The last release without clusters. */

@@ -9,7 +9,8 @@ import { installRelease } from './release.ts'
 const LEVELS = new Map([
   ['58bd6e9', 25],
   ['88e3a8f7', 28],
-  ['c99f6859b', 31]
+  ['c99f6859b', 31],
+  ['569c946b7', 33]
 ])
 const ALL = [...LEVELS.keys()].join()
 
