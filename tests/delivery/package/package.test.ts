@@ -143,11 +143,11 @@ test('an embedded broker starts from CommonJS, and from a bundle', () => {
   checkEmbeddedBundle(project, rolldown)
 })
 
-test('the package has the manual, whose only links to other files lead into the repository', () => {
-  const pages = fs.globSync(path.join(directory.path, 'node_modules/streambus/{docs,examples}/*.md'))
+test('the package has the manual, and every file that its pages link to', () => {
+  const home = path.join(directory.path, 'node_modules/streambus')
+  const pages = fs.globSync('**/*.md', { cwd: home })
   expect(pages.map(page => path.basename(page))).toEqual(expect.arrayContaining(['EMBEDDED.md', 'QUEUES.md']))
-  const ofRepository = /^\.\.\/(packages|tests|bench|alerts|dashboards|deploy|docker|ARCHITECTURE|CONTRIBUTING)\b/
-  expect(pages.flatMap(brokenLinks).filter(link => !ofRepository.test(link))).toEqual([])
+  expect(pages.flatMap(page => brokenLinks(path.join(home, page)).map(link => `${page}: ${link}`))).toEqual([])
 })
 
 test('streambus/queue loads where require cannot load ES modules, as in Jest', () => {
