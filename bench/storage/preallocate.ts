@@ -10,7 +10,7 @@ import { bytesText } from './sizes.ts'
 //   grows                each write moves the end, so fdatasync has to commit the inode's new size (a journal commit)
 //   is sparse            ftruncate has moved the end; blocks are still allocated at write-back, and an ext4 extent is
 //                        converted from unwritten: metadata again
-//   has zeros ahead      blocks are there and written; fdatasync has data to write and nothing else. Somebody has to
+//   has zeros ahead      blocks are there and written; fdatasync has data to write and nothing else. The log has to
 //                        write and sync the zeros first: that stall is the figure 'slowest', its share is in MB/s
 // Syncs run in the thread pool, one after the other, as the group commit of one log does. The time includes the write.
 

@@ -10,7 +10,7 @@ beforeAll(async () => {
 
 afterAll(() => broker.stop())
 
-test('groups join, heartbeat, commit and rebalance, and every figure is there', async () => {
+test('groups join, heartbeat, commit and rebalance, and every figure is reported', async () => {
   const figures = await measureGroups(broker.address, TINY, () => broker.rssMib())
   for (const [name, value] of Object.entries(figures)) expect(Number.isFinite(value), name).toBe(true)
 })

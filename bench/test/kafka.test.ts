@@ -9,7 +9,7 @@ const aims: readonly Aim[] = [
   { figure: 'never measured', of: KAFKA, atLeast: 2 }
 ]
 
-test('says of each aim that was measured whether it was met', () => {
+test('reports for each measured target whether it was met', () => {
   const figures: Figures = new Map()
   const note = (name: string, system: string, ...samples: number[]): void => {
     for (const sample of samples) record(figures, { name, system, unit: 'ms' }, sample)

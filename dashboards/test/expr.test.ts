@@ -42,7 +42,7 @@ test('expressions as text', () => {
   )
 })
 
-test('what each broker tells of the cluster is not added up', () => {
+test('a cluster-wide value that every broker exports is not summed', () => {
   expect(total(m.topics).text).toBe(`max(streambus_topics{${WHERE}})`)
   expect(total(m.segments).text).toBe(`sum(streambus_segments{${WHERE}})`)
 })

@@ -27,12 +27,12 @@ test('the files are what the generator writes: npm run dashboards', () => {
   }
 })
 
-test('every dashboard that links know is there', () => {
+test('every dashboard that a link can name exists', () => {
   expect(dashboards.map(({ uid }) => uid)).toEqual(Object.keys(BOARDS))
 })
 
 test.each(dashboards.map(dashboard => [dashboard.title, dashboard] as const))(
-  '%s has the form of all',
+  '%s has the common layout',
   (_, dashboard) => {
     expect(formProblems(`${dashboard.uid}.json`, dashboard)).toEqual([])
   }
@@ -75,13 +75,13 @@ describe.each(dashboards.map(dashboard => [dashboard.title, dashboard] as const)
   const [source] = dashboard.templating.list
   const [input] = imported.__inputs
 
-  test('provisioned, names no data source: Grafana takes the default one', () => {
+  test('when provisioned, it names no data source, so Grafana uses the default one', () => {
     expect(JSON.stringify(dashboard)).not.toMatch(/\$\{DS_|__inputs/)
     expect(source).toMatchObject({ type: 'datasource', current: {} })
     expect(panelsOf(dashboard).every(({ datasource }) => datasource?.uid === `\${${source?.name}}`)).toBe(true)
   })
 
-  test('imported, asks for it, and puts the answer in one place', () => {
+  test('when imported, it prompts for the data source, and stores the choice in one variable', () => {
     expect(source?.query).toBe(input?.pluginId)
     expect(imported.templating.list[0]?.current).toMatchObject({ value: `\${${input?.name}}` })
     const { __inputs, __requires, templating, ...rest } = imported

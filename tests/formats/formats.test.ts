@@ -40,7 +40,7 @@ const written = formatNumbers().flatMap(format =>
   fs.readdirSync(unpack(format, GOLDEN)).map(end => path.join(String(format), end))
 )
 
-test.each(written)('what format %s has stored opens whole, and writing goes on', async place => {
+test.each(written)('the data of format %s opens completely, and accepts new writes', async place => {
   const directory = tempDir('format')
   fs.cpSync(path.join(GOLDEN, place, 'disk'), directory.path, { recursive: true })
   const seen = seenIn(place)

@@ -1,5 +1,5 @@
 // `npm run formats:write -- DIRECTORY [FORMAT]`: writes sample data that later releases must be able to read, and packs
-// it as the fixture of FORMAT. It holds a directory after a clean stop, one after a kill and one after a power cut,
+// it as the fixture of FORMAT. It holds a directory after a clean stop, one after a kill and one after a power loss,
 // each with what clients saw last. README.md says how a new format is added.
 import assert from 'node:assert/strict'
 import fs from 'node:fs'

@@ -58,7 +58,7 @@ function relativeImports(text, file, entries) {
     .replaceAll(/(["']\.{1,2}\/[^"']*)\.ts(["'])/g, '$1.js$2')
 }
 
-/** The declarations that are reached from these. All others are nobody's business. */
+/** The declaration files that are reachable from `starts`. All others are internal. */
 function reachedFrom(starts) {
   const reached = new Set(starts)
   for (const file of reached) {

@@ -29,7 +29,7 @@ test('a folder cycle and an upward import are reported', () => {
   expect(folderOrderViolations({ broker: { feature: ['server'] } })).toEqual(['missing from BROKER_LAYERS: feature'])
 })
 
-test('no arrow is allowed that nobody uses', () => {
+test('every allowed dependency is used', () => {
   expect(unusedImportRules(sources)).toEqual([])
 })
 
@@ -56,7 +56,7 @@ describe('arrows between packages', () => {
     expect(violations(file, "import { x } from '@streambus/protocol'")).toHaveLength(1)
   })
 
-  test('a package without a row, a path into another package, and its own name are refused', () => {
+  test('a package without a row, a path into another package, and its own name are rejected', () => {
     expect(violations('packages/new/src/a.ts', "import { x } from '@streambus/base'")).toHaveLength(1)
     expect(violations('packages/cli/src/a.ts', "import { x } from '../../base/src/disk.ts'")).toHaveLength(1)
     expect(violations('packages/base/src/a.ts', "import { x } from '@streambus/base'")).toHaveLength(1)
@@ -136,7 +136,7 @@ describe('the world', () => {
   })
 })
 
-test('an allowed arrow that nobody uses is reported', () => {
+test('an allowed dependency that is unused is reported', () => {
   const one = [parseSource('packages/metrics/src/a.ts', "import { x } from '@streambus/base'")]
   const unused = unusedImportRules(one)
   expect(unused).not.toContain('MAY_IMPORT: metrics → base')

@@ -25,7 +25,7 @@ beforeEach(() => {
 
 afterEach(() => fs.rmSync(root, { recursive: true }))
 
-test('installed is what has all that the lock file names, whoever ran npm', () => {
+test('dependencies count as installed if they match the lock file, however npm was run', () => {
   const write = (target: string, versions: Readonly<Record<string, object>>): void =>
     fs.writeFileSync(path.join(root, target), JSON.stringify({ packages: versions }))
   const installed = { 'node_modules/a': { version: '1.0.0' }, 'node_modules/@streambus/b': { link: true } }
@@ -57,7 +57,7 @@ describe.skipIf(process.platform === 'win32')('the Node that runs the commands',
     return node
   }
 
-  test('the one of the packages, else a new one of the machine, else none', () => {
+  test('is the packaged Node, else a recent Node of the machine, else none', () => {
     const [old, recent] = [fakeNode('old', 'v20.20.2'), fakeNode('recent', 'v26.0.0')]
     expect(findNode(root, old)).toBeUndefined()
     expect(findNode(root, recent)).toBe(recent)
@@ -66,7 +66,7 @@ describe.skipIf(process.platform === 'win32')('the Node that runs the commands',
     expect(findNode(root, recent)).toBe(packaged)
   })
 
-  test('one that does not run here leaves the place that it has before all others', () => {
+  test('a packaged Node that cannot run here is deleted, so that it does not shadow the others', () => {
     const packaged = path.join(root, 'node_modules/.bin/node')
     fs.writeFileSync(packaged, 'for another system', { mode: 0o755 })
     const recent = fakeNode('recent', 'v26.0.0')

@@ -71,7 +71,7 @@ export interface Home extends Completeness {
   }[]
   readonly fullInMs: number | null
   readonly findings: readonly ShownFinding[]
-  /** The mistakes that harm nobody so far. */
+  /** The mistakes that have done no harm yet. */
   readonly hints: readonly ShownFinding[]
   readonly omittedFindings: number
   /** False if a broker did not report, so that findings may be missing. */

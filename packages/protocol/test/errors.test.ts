@@ -3,7 +3,7 @@ import { Errors, errorByCode } from '../src/errors.ts'
 
 const all = Object.values(Errors)
 
-test('every code from −1 to 136 is there exactly once', () => {
+test('every code from −1 to 136 is defined exactly once', () => {
   expect(all.map(error => error.code)).toEqual(Array.from({ length: 138 }, (_, index) => index - 1))
   for (const error of all) expect(errorByCode(error.code)).toBe(error)
 })

@@ -1,4 +1,4 @@
-// An in-memory disk that loses unsynced data in a simulated power cut, and can inject I/O errors.
+// An in-memory disk that loses unsynced data in a simulated power loss, and can inject I/O errors.
 import {
   type DirectoryEntry,
   type Disk,

@@ -24,7 +24,7 @@ test.skipIf(classpath === null)('topics by id, by a pattern, and by a name that 
 })
 
 test.skipIf(classpath === null)(
-  'a producer goes on while the cluster changes the protocol of transactions',
+  'a producer continues while the cluster changes the transaction protocol',
   async () => {
     const [bootstrap, topic] = [inject('bootstrap'), `compat-switch-${inject('run')}`]
     const admin = new Kafka({ brokers: [bootstrap], logLevel: logLevel.NOTHING }).admin()

@@ -43,7 +43,7 @@ describe.skipIf(noTools !== null)(`Kafka's own tools${noTools === null ? '' : ` 
     expect((await tool('topics', [...server, '--list'])).split('\n')).not.toContain(name)
   })
 
-  test('topics: what is wrong is said', async () => {
+  test('topics: errors are reported', async () => {
     const name = topic('wrong')
     await tool('topics', [...server, '--create', '--topic', name])
     const again = await run('java', toolArguments('topics', [...server, '--create', '--topic', name]))

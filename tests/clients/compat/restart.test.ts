@@ -53,7 +53,7 @@ describe.skipIf(typeof broker === 'string')('through a restart', () => {
   const acknowledged = new Map<string, readonly string[] | Error>()
   const sent = Array.from({ length: RECORDS }, (_, index) => `v-${index}`)
 
-  test('idempotent producers go on through kill −9 and an orderly stop', async () => {
+  test('idempotent producers continue through kill −9 and a graceful shutdown', async () => {
     const streams = [...clients].map(async ([name, client]) => {
       if (client.produceStream === undefined) return
       await steward.createTopic?.(place(name).topic, 1, {})

@@ -10,7 +10,7 @@ import { withKcat } from './secured/kcat.ts'
 
 const CLI = path.resolve(import.meta.dirname, '../../../packages/cli/bin/streambus.js')
 
-test('each of several brokers lets in who has the name and the authority of all, and a backup keeps both', {
+test('every broker accepts a client with the shared CA and credentials, and a backup keeps both', {
   timeout: 600_000
 }, async () => {
   const data = tempDir('secured-brokers')

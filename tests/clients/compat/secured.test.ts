@@ -69,7 +69,7 @@ function loginBy(mechanism: (typeof MECHANISMS)[number]): Login {
 const cases = Object.entries(CLIENTS).flatMap(([name, enter]) => MECHANISMS.map(by => [name, by, enter] as const))
 
 test.each(cases)(
-  '%s comes in with %s, writes and reads',
+  '%s authenticates with %s, writes and reads',
   async (name, mechanism, enter) => {
     const topic = `${name}-${mechanism}`.replaceAll(/[^a-zA-Z0-9-]/g, '-')
     const ca = path.join(directory.path, 'ca.pem')

@@ -28,7 +28,7 @@ describe('KafkaJS copies numbers in transactions', () => {
   })
 })
 
-test('what is lost, there twice, in disorder or from nowhere is found', () => {
+test('lost, duplicated, reordered and unknown records are found', () => {
   const expected = new Map([['a', ['1', '2', '3', '4']]])
   expect(differences(expected, expected)).toEqual([])
   const seen = new Map([

@@ -44,7 +44,7 @@ beforeEach(() => {
 
 afterEach(() => clone.remove())
 
-test('what was bundled does as the sources, until one changes', () => {
+test('the bundle behaves like the sources, until a source changes', () => {
   const place = pathToFileURL(path.join(fs.realpathSync(clone.path), 'packages/cli/x')).pathname
   expect(run(COMMAND)).toBe(`sources one ${place}`)
   run('tools/package/for-clone.mjs')

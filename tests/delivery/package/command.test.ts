@@ -10,7 +10,7 @@ const { bin } = JSON.parse(fs.readFileSync(path.join(ROOT, 'package.json'), 'utf
   readonly bin: { readonly streambus: string }
 }
 
-test('the command is what was built, and in a clone its sources, whatever was built before', () => {
+test('the command runs the build, but in a clone it runs the sources, even if a build exists', () => {
   const directory = tempDir('command')
   const write = (file: string, text: string): void => {
     fs.mkdirSync(path.dirname(path.join(directory.path, file)), { recursive: true })

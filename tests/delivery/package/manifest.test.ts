@@ -26,7 +26,7 @@ const workspaces = fs.globSync('packages/*/package.json', { cwd: ROOT }).map(rea
 const parts = new Set(workspaces.filter(({ name }) => /\/(cli|testkit)$/.test(name)))
 for (const { dependencies = {} } of parts) for (const each of workspaces) if (each.name in dependencies) parts.add(each)
 
-test('it installs what its parts need, but for what only tracing needs and what it carries with it', () => {
+test('it depends on the dependencies of its workspaces, except for tracing and bundled packages', () => {
   const needed = [...parts]
     .flatMap(({ dependencies = {} }) => Object.entries(dependencies))
     .filter(([name]) => !name.startsWith('@streambus/') && !CARRIED.test(name))

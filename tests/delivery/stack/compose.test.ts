@@ -189,7 +189,7 @@ describe('Grafana', () => {
     for (const [, uid] of linked) expect(uids).toContain(uid)
   })
 
-  test('asks only for metrics that exist', () => {
+  test('queries only metrics that exist', () => {
     const names = new Set(Object.values(catalogue).map(({ name }) => name))
     const text = readText('docker/grafana/datasources/streambus.yml')
     const metrics = [...text.matchAll(/\bstreambus_\w+/g)].map(([name]) => name.replace(/_(bucket|count|sum)$/, ''))

@@ -6,7 +6,7 @@ import { inRepository, readText } from './files.ts'
 const guide = readText('docs/DEPLOY.md')
 const details = readText('docker/README.md')
 
-test('docs/DEPLOY.md and docker/README.md name files that are there', () => {
+test('docs/DEPLOY.md and docker/README.md name files that exist', () => {
   const pages = guide + details
   const named = [...pages.matchAll(/(?<![\w/.-])(?:docker|deploy|alerts|tools|docs)\/[\w./-]*\w(?![\w*-])/g)].map(
     ([file]) => file

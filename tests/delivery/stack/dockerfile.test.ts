@@ -51,7 +51,7 @@ describe('the image', () => {
     expect(lines.findLast(line => line !== '')).toMatch(/^exec setpriv --reuid=node .*--no-new-privs -- "\$@"$/)
   })
 
-  test('asks its own liveness, with node and nothing else', () => {
+  test('checks its own liveness, with node and nothing else', () => {
     const [program, script = '', probe] = imageCommand({ stages }, 'HEALTHCHECK')
     expect([program, probe]).toEqual(['node', 'live'])
     const source = script.replace('/opt/streambus/dist/', 'packages/').replace(/\.js$/, '.ts')
@@ -108,7 +108,7 @@ describe('the reader of Dockerfiles', () => {
     ])
   })
 
-  test('refuses what it does not know', () => {
+  test('rejects unknown syntax', () => {
     expect(() => parseDockerfile('FROM a\nADD x y')).toThrow('line 2: ADD')
     expect(() => parseDockerfile('RUN x')).toThrow('before the first FROM')
     expect(() => parseDockerfile('FROM a\nRUN <<EOF')).toThrow('heredocs')

@@ -90,7 +90,7 @@ describe('the broker’s pods', () => {
     expect(pod.metadata.annotations).toEqual(annotations)
   })
 
-  test('have settings that the broker takes, and tell clients a name that the headless Service makes', async () => {
+  test('have valid broker settings, and advertise a DNS name of the headless Service', async () => {
     const fields: Record<string, string> = {
       'metadata.name': 'streambus-0',
       'metadata.namespace': 'kafka',
@@ -113,7 +113,7 @@ describe('the broker’s pods', () => {
     expect(serviceOf(broker.spec.serviceName).spec.clusterIP).toBe('None')
   })
 
-  test('run as the image’s user, without rights, on a root file system that is read-only', () => {
+  test('run as the image’s user, without privileges, on a read-only root file system', () => {
     expect(pod.spec.securityContext).toMatchObject({ runAsNonRoot: true, runAsUser: NODE_UID, fsGroup: NODE_UID })
     expect(container.securityContext).toEqual({
       allowPrivilegeEscalation: false,

@@ -16,8 +16,8 @@ function calls(...names: (keyof typeof LINES)[]): FileCall[] {
   return names.map(name => parseCall(LINES[name], 40) as FileCall)
 }
 
-describe('what strace says', () => {
-  test('a write, a delayed sync, a failed one, one that the death of the process cut off', () => {
+describe('strace output', () => {
+  test('a write, a delayed sync, a failed one, and one that the exit of the process interrupted', () => {
     const [write, delayed, failed] = calls('pwritev', 'delayed', 'failed')
     expect(write).toMatchObject({ name: 'pwritev', file: FILE, position: 100, result: 50, isInjected: false })
     expect(delayed).toMatchObject({ name: 'fdatasync', result: 0, isInjected: true })
@@ -71,7 +71,7 @@ describe('acknowledgements', () => {
   })
 })
 
-test('a sync of a file whose last one failed is told', () => {
+test('a sync of a file whose previous sync failed is reported', () => {
   expect(syncsAfterFailure(calls('pwrite', 'sync', 'failed'))).toEqual([])
   const again = { ...(calls('delayed')[0] as FileCall), beganMs: 1_000_060 }
   expect(syncsAfterFailure([...calls('failed'), again])).toHaveLength(1)

@@ -42,17 +42,17 @@ function verdict(read: PartitionRead): string[] {
   return faults.kinds
 }
 
-describe('what is fine', () => {
+describe('valid logs', () => {
   test.each(['A0 A1 B0 B1 A2 A3', 'A0 A1 B0 B1 A2 A3 B2'])('%s', text => {
     expect(verdict(reading(text))).toEqual([])
   })
 
-  test('a batch that was sent again is there twice', () => {
+  test('a batch that was resent is stored twice', () => {
     ledger.sentAgain(B, 2, 1)
     expect(verdict(reading('A0 A1 B0 B1 A2 A3 B2 B2'))).toEqual([])
   })
 
-  test('what was deleted is gone, also in the middle of a copy', () => {
+  test('deleted records are gone, also in the middle of a duplicate', () => {
     ledger.sent(B, 3, 2)
     ledger.sentAgain(B, 3, 2)
     ledger.acknowledged(B, 3, 2, 9)
@@ -61,7 +61,7 @@ describe('what is fine', () => {
   })
 })
 
-describe('what is not', () => {
+describe('invalid logs', () => {
   test.each([
     ['the last acknowledged record is missing', 'A0 A1 B0 B1 A2', ['lost']],
     ['all are missing', 'B2', ['lost', 'moved']],
@@ -76,22 +76,22 @@ describe('what is not', () => {
     expect(verdict(reading(text))).toEqual(kinds)
   })
 
-  test('a record in between is missing that was sent and not answered', () => {
+  test('a record in the middle is missing that was sent but not acknowledged', () => {
     ledger.sent(A, 4, 2)
     expect(verdict(reading('A0 A1 B0 B1 A2 A3 A5'))).toEqual(['gap'])
   })
 
-  test('a copy behind what was sent later', () => {
+  test('a duplicate after records that were sent later', () => {
     ledger.sentAgain(B, 0, 2)
     expect(verdict(reading('A0 A1 B0 B1 A2 A3 B2 B0'))).toEqual(['duplicated'])
   })
 
-  test('what a reader was given is gone, although nobody was told that it is safe', () => {
+  test('a record that a consumer has read is gone, although it was never acknowledged', () => {
     expect(verdict(reading('A0 A1 B0 B1 A2 A3 B2'))).toEqual([])
     expect(verdict(reading('A0 A1 B0 B1 A2 A3'))).toEqual(['lost'])
   })
 
-  test('a log start that nobody asked for, and one that fell back', () => {
+  test('a log start that advanced without a request, and one that moved back', () => {
     expect(verdict(reading('B0 B1 A2 A3', 2))).toEqual(['log-start'])
     ledger.deletionRequested(4)
     ledger.deletionAcknowledged(4)

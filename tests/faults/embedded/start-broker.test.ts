@@ -258,7 +258,7 @@ test('the CLI trusts an admin port with HTTPS', async () => {
   expect(await runCommand(args, { env: {} })).toMatchObject({ exitCode: 0 })
 })
 
-test('a call with other options takes the broker over, running jobs go on, and the earlier options return', async () => {
+test('a call with other options takes the broker over, jobs continue, and the earlier options return', async () => {
   const [dataDir, errors] = [newDataDir(), [] as Error[]]
   const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warnings.mockRestore())

@@ -23,7 +23,7 @@ describe.skipIf(!hasAmtool)('amtool (skipped without it)', () => {
     expect(routeOf([`severity=${severity}`, 'alertname=Some'])).toBe(names)
   })
 
-  test('what has no severity goes to people', () => {
+  test('an alert without a severity goes to people', () => {
     expect(routeOf(['alertname=Some'])).toBe('streambus-team')
   })
 
@@ -41,7 +41,7 @@ function routeOf(labels: readonly string[]): string {
   return run('amtool', ['config', 'routes', 'test', `--config.file=${file}`, ...labels]).output.split('\n')[0] ?? ''
 }
 
-describe.skipIf(!hasAlertmanager)('who mutes whom, in a live Alertmanager (skipped without it)', () => {
+describe.skipIf(!hasAlertmanager)('inhibition, in a live Alertmanager (skipped without it)', () => {
   let alertmanager: LiveAlertmanager
   const b1 = { job: 'streambus', instance: 'b1:8080', cluster: 'a' }
   const b2 = { ...b1, instance: 'b2:8080' }

@@ -95,7 +95,7 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
     await expect.poll(() => total('streambus_connections_active{'), WAIT).toBe(0)
   })
 
-  test('wrong-passwords, at a listener that asks for one', async () => {
+  test('wrong-passwords, at a listener that requires a password', async () => {
     const { run } = scenarios.find(({ name }) => name === 'wrong-passwords') as Scenario
     const end = new AbortController()
     const stage = { adminUrl: null, pid: null, fill: null, signal: end.signal, say() {} }
@@ -124,7 +124,7 @@ describe('a drill makes its numbers move, and leaves nothing behind', () => {
     await secured.stop()
   })
 
-  test.skipIf(process.platform === 'win32')('a Ctrl-C under npm, which is two signals, has it undone', async () => {
+  test.skipIf(process.platform === 'win32')('a Ctrl-C under npm, which is two signals, undoes the drill', async () => {
     const { bootstrap, adminUrl } = broker
     const args = ['lag', '--bootstrap', bootstrap, '--admin', adminUrl]
     const child = spawn(process.execPath, [SCRIPT, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -167,7 +167,7 @@ describe('with a Prometheus', () => {
   })
   afterEach(() => prometheus.close())
 
-  test('what becomes of alerts is told as it happens', async () => {
+  test('alert state changes are printed as they happen', async () => {
     responses = [[], ['pending'], ['pending', 'firing']]
     const { signal } = new AbortController()
     expect(await watchAlerts({ prometheusUrl: url(), alerts: ['A'], signal, everyMs: 1, say })).toEqual([])
@@ -181,7 +181,7 @@ describe('with a Prometheus', () => {
     return playDrill({ scenario, stage, limitMs: 200, prometheusUrl: url(), everyMs: 1 })
   }
 
-  test('those that did not fire are named: in time, and at an interrupt', async () => {
+  test('alerts that did not fire are named, at the timeout and at an interrupt', async () => {
     responses = [['firing']]
     expect(await play(new AbortController().signal)).toBe(1)
     expect(output.at(-1)).toBe('1 of 2 did not fire within 0 minutes: B')
@@ -192,7 +192,7 @@ describe('with a Prometheus', () => {
     expect(output.at(-1)).toMatch(/ did not fire when it was interrupted: .*B$/)
   })
 
-  test('a drill that cannot be played says why, and so does a Prometheus that is none', async () => {
+  test('a failed drill reports its reason, and so does a server that is not Prometheus', async () => {
     responses = [[]]
     const failing = play(new AbortController().signal, () => Promise.reject(new DrillError('no disk')))
     await expect(failing).rejects.toThrow('no disk')
@@ -214,7 +214,7 @@ test.each([
   [{ pid: String(process.pid), fill: '/nowhere' }, '--fill is /nowhere: it does not exist'],
   [{ pid: String(process.pid), fill: import.meta.filename }, 'it is no directory'],
   [{ pid: String(process.pid), fill: import.meta.dirname }, null]
-])('what a drill needs is looked at before it begins: %j', (given, problem) => {
+])('the prerequisites of a drill are checked before it begins: %j', (given, problem) => {
   const found = missingOption({ name: 'd', needs: ['pid', 'fill'] }, given)
   if (problem === null) expect(found).toBe(null)
   else expect(found).toContain(problem)

@@ -14,11 +14,11 @@ import { context, rules, starterRules } from './shipped.ts'
 
 const GRAFANA = '{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/'
 
-test('every alert asks for what there is, says what it must, has a runbook and unit tests', () => {
+test('every alert queries existing metrics, and has its annotations, a runbook and unit tests', () => {
   expect(rules.alerts.flatMap(rule => alertProblems(rule, context))).toEqual([])
 })
 
-test('every recording rule asks for what there is and is tested', () => {
+test('every recording rule queries existing metrics, and is tested', () => {
   expect(rules.records.flatMap(rule => recordProblems(rule, context))).toEqual([])
 })
 
@@ -115,7 +115,7 @@ describe('the check fails', () => {
     )
   })
 
-  test('when no unit test asks for a recording rule, or its name says nothing', () => {
+  test('when a recording rule has no unit test, or a malformed name', () => {
     expect(recordProblems({ record: 'some_name', expr: 'up', labels: {} }, context)).toEqual([
       'some_name: a name is level:metric:operation',
       'some_name: no unit test asks for it'

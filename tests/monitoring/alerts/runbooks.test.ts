@@ -47,7 +47,7 @@ const FOREIGN_SETTINGS: ReadonlySet<string> = new Set([
 ])
 const NOT_SETTINGS = /^(jq|meta)\.|\.(ts|yml|properties)$|^resources\.limits/
 
-test('every runbook names what there is', () => {
+test('everything that a runbook names exists', () => {
   expect(runbooks.flatMap(runbook => runbookProblems(runbook, surroundings))).toEqual([])
 })
 
@@ -109,7 +109,7 @@ describe('on a running broker', () => {
     expect(failed).toEqual([])
   })
 
-  test('every address of the admin port is answered', async () => {
+  test('every URL on the admin port responds with 200', async () => {
     const addresses = runbooks.flatMap(({ text }) =>
       [...text.matchAll(/localhost:8080(\/[^\s"'`]*)/g)].map(([, at]) => at)
     )
@@ -127,7 +127,7 @@ describe('on a running broker', () => {
     }
   })
 
-  test('every setting is one', async () => {
+  test('every setting exists', async () => {
     const known = new Set(FOREIGN_SETTINGS)
     for (const resource of ['broker 0', 'topic orders', 'group mailers']) {
       const { output } = await streambus(`streambus config describe ${resource} --all --json`)

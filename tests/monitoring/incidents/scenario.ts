@@ -134,7 +134,7 @@ export interface Expectation {
   readonly cause?: string | readonly string[]
   /** `kind:name`, such as `group:group`, `client:writer` or `broker:2`, or `cluster`. Of a list, any one will do. */
   readonly subject?: string | readonly string[]
-  /** The mistake harms nobody so far, so it must be a hint, and there must be neither a finding nor a page. */
+  /** The mistake has done no harm yet, so it must be a hint, and there must be neither a finding nor a page. */
   readonly isHint?: boolean
   /** Records cannot be read or written, so there must be a page. */
   readonly unavailable?: boolean

@@ -17,18 +17,18 @@ const QUEUE_SIMULATION = {
 
 export const PLANTED_CLUSTER_BUGS: readonly NamedMutant[] = [
   ...killedBy(SIMULATION, [
-    bug('repl3', 'a smaller in-sync set counts before the controller has answered', 'replica/isr-tracker.ts', {
+    bug('repl3', 'a smaller ISR counts before the controller has responded', 'replica/isr-tracker.ts', {
       within: '#isInMaximalIsr',
       text: 'this.#roles.isr.includes(brokerId)',
       replacement: 'this.#proposed === null && this.#roles.isr.includes(brokerId)'
     }),
-    bug('repl4', 'a larger in-sync set counts only after the controller has answered', 'replica/isr-tracker.ts', {
+    bug('repl4', 'a larger ISR counts only after the controller has responded', 'replica/isr-tracker.ts', {
       within: '#isInMaximalIsr',
       text: 'if (isJoining || this.#roles.isr.includes(brokerId)) return true',
       replacement:
         'if (this.#roles.isr.includes(brokerId) || this.#proposed !== null) return this.#roles.isr.includes(brokerId)'
     }),
-    bug('repl6', 'a late answer of an earlier leader is appended', 'replica/replication/fetcher.ts', {
+    bug('repl6', 'a late response from an earlier leader is appended', 'replica/replication/fetcher.ts', {
       within: 'remove',
       text: 'this.#followed.delete(topicId, index)',
       replacement: ''
@@ -83,12 +83,12 @@ export const PLANTED_CLUSTER_BUGS: readonly NamedMutant[] = [
       text: 'if (this.size < this.minInSync(minInsync) || this.#hasEligible) return -1',
       replacement: ''
     }),
-    bug('c12', 'a broker joins the in-sync set before it has caught up', 'replica/isr-tracker.ts', {
+    bug('c12', 'a broker joins the ISR before it has caught up', 'replica/isr-tracker.ts', {
       within: 'hasCommitted',
       text: 'follower.endOffset >= highWatermark && follower.logStartOffset >= logStartOffset',
       replacement: 'follower.logStartOffset >= logStartOffset'
     }),
-    bug('c13', 'a leader does not look where the logs part', FOLLOWER_SESSION, {
+    bug('c13', 'a leader does not check where the logs diverge', FOLLOWER_SESSION, {
       within: '#divergence',
       text: 'epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset',
       replacement: 'endOffset < 0'
@@ -103,7 +103,7 @@ export const PLANTED_CLUSTER_BUGS: readonly NamedMutant[] = [
       text: 'follower.endOffset < ackedOffset',
       replacement: 'false'
     }),
-    bug('c16', 'an answer does not wait until its records are committed', 'replica/leadership.ts', {
+    bug('c16', 'a response does not wait until its records are committed', 'replica/leadership.ts', {
       within: 'whenCommitted',
       text: 'appended.lastOffset < highWatermark',
       replacement: 'appended.lastOffset >= 0'
@@ -118,19 +118,19 @@ export const PLANTED_CLUSTER_BUGS: readonly NamedMutant[] = [
       text: 'await reached(index)',
       replacement: ''
     }),
-    bug('c19', 'readers of committed records are not told what was aborted', PRODUCER_STATE, {
+    bug('c19', 'read_committed consumers get no aborted transactions', PRODUCER_STATE, {
       within: 'applyMarker',
       text: '!marker.isAbort || firstOffset < 0',
       replacement: 'marker.producerId >= 0'
     }),
-    bug('c20', 'readers of committed records see what is not decided', 'replica/replica.ts', {
+    bug('c20', 'read_committed consumers see open transactions', 'replica/replica.ts', {
       within: 'readableEndOffset',
       text: "isolation === 'committed' ? this.lastStableOffset : this.clientHighWatermark",
       replacement: 'this.clientHighWatermark'
     })
   ]),
   ...killedBy('packages/broker/test/replica/replication/convergence.test.ts', [
-    bug('repl9b', 'a leader looks at the end of an epoch, and not whether it is the same one', FOLLOWER_SESSION, {
+    bug('repl9b', 'a leader checks the end offset of an epoch, but not its number', FOLLOWER_SESSION, {
       within: '#divergence',
       text: 'epoch < requested.lastFetchedEpoch || endOffset < requested.fetchOffset',
       replacement: 'endOffset < requested.fetchOffset'
@@ -142,12 +142,12 @@ export const PLANTED_CLUSTER_BUGS: readonly NamedMutant[] = [
     })
   ]),
   ...killedBy('packages/broker/test/replica/replication/isr-tracker.test.ts', [
-    bug('repl12', 'a change of the in-sync set without an answer counts as refused', 'replica/isr-tracker.ts', {
+    bug('repl12', 'an ISR change without a response counts as rejected', 'replica/isr-tracker.ts', {
       within: '#send',
       text: 'this.#nextProposalMs = this.#host.clock.monotonicMs() + RETRY_MS',
       replacement: 'this.#proposed = null'
     }),
-    bug('repl13', 'a follower that has less than what is committed stays in sync', 'replica/isr-tracker.ts', {
+    bug('repl13', 'a follower that lacks committed records stays in the ISR', 'replica/isr-tracker.ts', {
       within: '#maybeChangeIsr',
       text: 'follower.endOffset >= 0 && follower.endOffset < highWatermark',
       replacement: 'false'
@@ -159,7 +159,7 @@ export const PLANTED_CLUSTER_BUGS: readonly NamedMutant[] = [
     })
   ]),
   ...killedBy('packages/broker/test/replica/replication/follower-session.test.ts', [
-    bug('repl14', 'what a broker had before its restart counts for it afterwards', FOLLOWER_SESSIONS, {
+    bug('repl14', 'the progress of a follower before its restart still counts afterwards', FOLLOWER_SESSIONS, {
       within: 'fetch',
       text: 'brokerEpoch < existing.brokerEpoch',
       replacement: 'false'

@@ -19,12 +19,12 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'this.segment.sync(this.#fileSynced)',
       replacement: 'this.#durable = this.#target; this.notifyListeners(); this.segment.sync(this.#fileSynced)'
     }),
-    bug('2', 'a sync under way is counted for later writes', FLUSHER, {
+    bug('2', 'an fsync in flight is counted for later writes', FLUSHER, {
       within: 'synced',
       text: 'Math.max(this.#durable, this.#target)',
       replacement: 'this.#source.logEndOffset()'
     }),
-    bug('2b', 'a file is closed because a sync under way is counted for later writes', SEGMENT_FILE, {
+    bug('2b', 'a file is closed because an fsync in flight is counted for later writes', SEGMENT_FILE, {
       within: '#startSync',
       text: 'Math.max(this.#syncedWrites, covered)',
       replacement: 'this.#writes'
@@ -44,7 +44,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'if (!oldSegment.isSynced) yield fsyncOf(oldSegment)',
       replacement: ''
     }),
-    bug('42', 'a short write on a full disk is not cut back', 'storage-log/src/log-tail.ts', {
+    bug('42', 'a short write on a full disk is not truncated', 'storage-log/src/log-tail.ts', {
       within: '#handleWriteError',
       text: 'this.#discardFailedWrite()',
       replacement: 'void 0'
@@ -56,7 +56,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
     })
   ]),
   ...killedBy('packages/broker/test/planted/acknowledge.test.ts', [
-    bug('1b', 'producers are answered up to the log end under the synced policy', 'replica/leadership.ts', {
+    bug('1b', 'writes are acknowledged up to the log end under the synced policy', 'replica/leadership.ts', {
       within: '#advanceHighWatermark',
       text: 'watermark.highWatermark',
       replacement: 'log.logEndOffset'
@@ -86,7 +86,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'markerOffset >= this.#highWatermark',
       replacement: 'markerOffset < 0'
     }),
-    bug('27', 'a batch begins a transaction that has ended since its coordinator was asked', PRODUCER_STATE, {
+    bug('27', 'a batch begins a transaction that has ended since its coordinator verified it', PRODUCER_STATE, {
       within: 'checkVerificationGuard',
       text: 'admission === (entry?.markerOffset ?? -1)',
       replacement: 'admission > -2'
@@ -98,7 +98,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
     })
   ]),
   ...killedBy('packages/storage-log/test/journal/journal.test.ts', [
-    bug('1g', 'what was cut comes back out of the journal', FLUSHER, {
+    bug('1g', 'the journal restores truncated records', FLUSHER, {
       within: 'invalidateJournal',
       text: 'this.#journal?.invalidate([this.name])',
       replacement: ''
@@ -108,7 +108,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'if (!this.#pacer.isDone) return',
       replacement: ''
     }),
-    bug('1i', 'what a start has put back counts as synced', FLUSHER, {
+    bug('1i', 'records that startup has restored from the journal count as fsynced', FLUSHER, {
       within: 'constructor',
       text: 'if (this.#journal?.join(this) === true) this.segment.markUnsynced()',
       replacement: 'this.#journal?.join(this)'
@@ -136,7 +136,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'this.#disk.unlink(path)',
       replacement: ''
     }),
-    bug('14b', 'the clean marker comes back after a power cut', 'storage-log/src/directory/clean-shutdown.ts', {
+    bug('14b', 'the clean marker comes back after a power loss', 'storage-log/src/directory/clean-shutdown.ts', {
       within: 'take',
       text: 'this.#disk.syncDirectory(this.#directory)',
       replacement: ''
@@ -190,7 +190,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
     })
   ]),
   ...killedBy('packages/storage-log/test/planted/truncation.test.ts', [
-    bug('43b', 'the recovery point is not lowered before records are cut', 'storage-log/src/log-layout.ts', {
+    bug('43b', 'the recovery point is not lowered before a truncation', 'storage-log/src/log-layout.ts', {
       within: 'truncateTo',
       text: 'this.#options.lowerRecoveryPoint(endOffset)',
       replacement: ''
@@ -205,12 +205,12 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'this.snapshots.dropAbove(endOffset)',
       replacement: ''
     }),
-    bug('38c', 'a deleted snapshot comes back after a power cut', 'storage-log/src/producer/producer-snapshot.ts', {
+    bug('38c', 'a deleted snapshot comes back after a power loss', 'storage-log/src/producer/producer-snapshot.ts', {
       within: 'dropAbove',
       text: 'this.#disk.syncDirectory(this.#directory)',
       replacement: ''
     }),
-    bug('44', 'the seal of an index is believed after a truncation', SEGMENT, {
+    bug('44', 'the seal of an index is trusted after a truncation', SEGMENT, {
       within: 'truncateTo',
       text: 'this.#deleteTransactionIndex()',
       replacement: ''
@@ -220,7 +220,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'active.syncNow()',
       replacement: ''
     }),
-    bug('46', 'a sync under way announces what a truncation has cut', FLUSHER, {
+    bug('46', 'an fsync in flight reports truncated records as durable', FLUSHER, {
       within: 'truncatedTo',
       text: 'this.#target = Math.min(this.#target, endOffset)',
       replacement: ''
@@ -240,7 +240,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'segments.toReversed()',
       replacement: 'segments'
     }),
-    bug('48', 'leader epochs of cut records are kept', 'storage-log/src/log-layout.ts', {
+    bug('48', 'leader epochs of truncated records are kept', 'storage-log/src/log-layout.ts', {
       within: '#finishTruncation',
       text: 'this.epochs.truncateFromEnd(endOffset)',
       replacement: ''
@@ -259,11 +259,16 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: "if (next < 0) return position === 0 && !beginsLikeABatch(file, endOffset) ? 'foreign' : 'torn'",
       replacement: "return position === 0 && !beginsLikeABatch(file, endOffset) ? 'foreign' : 'torn'"
     }),
-    bug('23b', 'damage below the recovery point is treated as a torn tail', 'storage-log/src/recovery/bad-tail.ts', {
-      within: 'classifyBadTail',
-      text: "if (endOffset < options.recoveryPoint) return 'corrupt'",
-      replacement: ''
-    }),
+    bug(
+      '23b',
+      'corruption below the recovery point is treated as a torn tail',
+      'storage-log/src/recovery/bad-tail.ts',
+      {
+        within: 'classifyBadTail',
+        text: "if (endOffset < options.recoveryPoint) return 'corrupt'",
+        replacement: ''
+      }
+    ),
     bug('23c', 'the CRC of a batch that was not synced is not compared', RECOVERY_SCAN, {
       within: 'rejectionReason',
       text: 'expected.isUnsynced && !scanner.hasValidCrc()',
@@ -279,17 +284,17 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'active.syncNow()',
       replacement: 'return true'
     }),
-    bug('38b', 'a snapshot above the end that a power cut left is kept', 'storage-log/src/recovery/recovery.ts', {
+    bug('38b', 'a snapshot above the log end is kept after a power loss', 'storage-log/src/recovery/recovery.ts', {
       within: 'recoverSegments',
       text: 'snapshots.dropAbove(endOffset)',
       replacement: ''
     }),
-    bug('44b', 'the seal of an index speaks of batches that a power cut has taken', SEGMENT, {
+    bug('44b', 'the seal of an index covers batches that were lost in a power loss', SEGMENT, {
       within: 'endReplay',
       text: 'if (this.#indexes.abortedUntil > this.endOffset) this.#indexes.rebuild()',
       replacement: ''
     }),
-    bug('44c', 'a seal that recovery had no use for stays, and speaks of other batches later', SEGMENT, {
+    bug('44c', 'a seal that recovery did not use is kept, and later covers other batches', SEGMENT, {
       within: 'endReplay',
       text: 'if (this.#indexes.footerEndOffset > this.endOffset) this.#deleteTransactionIndex()',
       replacement: ''
@@ -299,12 +304,17 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'snapshots.dropAbove(-1)',
       replacement: ''
     }),
-    bug('52', 'a tail that was set aside is not synced before it is cut', 'storage-log/src/recovery/recovery.ts', {
-      within: 'saveTornTail',
-      text: 'copy.syncNow()',
-      replacement: ''
-    }),
-    bug('53', 'a checkpoint is believed without a look at its checksum', 'storage-log/src/directory/checkpoints.ts', {
+    bug(
+      '52',
+      'a tail that was set aside is not fsynced before it is truncated',
+      'storage-log/src/recovery/recovery.ts',
+      {
+        within: 'saveTornTail',
+        text: 'copy.syncNow()',
+        replacement: ''
+      }
+    ),
+    bug('53', 'a checkpoint is trusted without verifying its checksum', 'storage-log/src/directory/checkpoints.ts', {
       within: 'parseCheckpoint',
       text: 'if (problem !== null) return { rows: [], problem }',
       replacement: ''
@@ -321,34 +331,34 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
     })
   ]),
   ...killedBy('packages/storage-log/test/planted/caches.test.ts', [
-    bug('34', 'the index of an ended segment is trusted without a look at the batch', SEALED_LOOKUP, {
+    bug('34', 'the index of a rolled segment is trusted without checking the batch', SEALED_LOOKUP, {
       within: 'floorWithin',
       text: 'isValid ? position : UNKNOWN',
       replacement: 'position'
     }),
-    bug('34b', 'a loaded index is trusted without a look at the batch', SEGMENT_INDEXES, {
+    bug('34b', 'a loaded index is trusted without checking the batch', SEGMENT_INDEXES, {
       within: '#verifiedFloor',
       text: 'if (entry < 0 || this.#isEntryValid(entry)) return entry',
       replacement: 'return entry'
     }),
-    bug('34c', 'a start after a crash trusts the index without a look at the batch', SEGMENT_INDEXES, {
+    bug('34c', 'crash recovery trusts the index without checking the batch', SEGMENT_INDEXES, {
       within: 'resume',
       text: 'header === null || !this.#isEntryValid(entry)',
       replacement: 'header === null'
     }),
-    bug('34d', 'a damaged transaction index is believed', 'storage-log/src/lookup/transaction-index.ts', {
+    bug('34d', 'a corrupt transaction index is trusted', 'storage-log/src/lookup/transaction-index.ts', {
       within: 'decodeTransactionIndex',
       text: 'if (bytes.readUInt32BE(crcAt) !== crc32c(bytes.subarray(0, crcAt))) return null',
       replacement: ''
     }),
-    bug('34e', 'a seal that is older than the index is believed for all of it', SEGMENT_INDEXES, {
+    bug('34e', 'a seal that is older than the index is trusted for the whole index', SEGMENT_INDEXES, {
       within: '#loadFiles',
       text: 'this.#offsets.floorByOffset(footer.endOffset - 1 - this.#segment.baseOffset)',
       replacement: 'this.#offsets.count - 1'
     })
   ]),
   ...killedBy('packages/broker/test/controller/quorum/metadata-quorum.test.ts', [
-    bug('54', 'metadata is believed without its CRC after a clean stop', 'controller/quorum/legacy-metadata.ts', {
+    bug('54', 'metadata is trusted without its CRC after a clean stop', 'controller/quorum/legacy-metadata.ts', {
       within: 'batchProblem',
       text: 'crc !== readCrc(batch, 0)',
       replacement: 'false'
@@ -418,7 +428,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'Math.min(input.lastStableOffset, input.highWatermark, input.durableEndOffset, active.baseOffset)',
       replacement: 'Math.min(input.lastStableOffset, input.highWatermark, active.baseOffset)'
     }),
-    bug('33d', 'compaction believes a marker that can still be taken back', TRANSACTIONS, {
+    bug('33d', 'compaction trusts a marker that can still be truncated', TRANSACTIONS, {
       within: 'scanFile',
       text: 'if (batch.baseOffset >= scan.decidedOffset) return false',
       replacement: ''
@@ -455,7 +465,7 @@ export const PLANTED_LOG_BUGS: readonly NamedMutant[] = [
       text: 'replaced.length > 1',
       replacement: 'remove(manifestName(base), names, steps), replaced.length > 1'
     }),
-    bug('40e', 'the manifest of an old swap comes back after a power cut', 'storage-log/src/compaction/swap-plan.ts', {
+    bug('40e', 'the manifest of an old swap comes back after a power loss', 'storage-log/src/compaction/swap-plan.ts', {
       within: 'planCompletion',
       text: 'remove(manifestName(base), names, steps)',
       replacement: 'return remove(manifestName(base), names, steps)'

@@ -8,7 +8,7 @@ const SIMULATION = {
 
 export const PLANTED_RAFT_BUGS: readonly NamedMutant[] = [
   ...killedBy(SIMULATION, [
-    bug('raft1', 'a vote is told before it is durable', 'raft/src/core/state.ts', {
+    bug('raft1', 'a vote is sent before it is durable', 'raft/src/core/state.ts', {
       within: 'send',
       text: 'this.durability.isVoteDurable && this.#withheldMessages.length === 0',
       replacement: 'this.#withheldMessages.length === 0'
@@ -33,7 +33,7 @@ export const PLANTED_RAFT_BUGS: readonly NamedMutant[] = [
       text: "this.append({ kind: 'leader', index: this.#noOpIndex, term })",
       replacement: ''
     }),
-    bug('raft8', 'a new leader answers reads before it has committed anything', 'raft/src/core/leader.ts', {
+    bug('raft8', 'a new leader serves reads before it has committed anything', 'raft/src/core/leader.ts', {
       within: 'advanceCommitIndex',
       text: 'this.#reads.needsRound && this.hasCommittedInTerm',
       replacement: 'this.#reads.needsRound'
@@ -43,7 +43,7 @@ export const PLANTED_RAFT_BUGS: readonly NamedMutant[] = [
       text: '{ index, term, membership: log.membershipAt(index) }',
       replacement: '{ index, term: this.term, membership: log.membershipAt(index) }'
     }),
-    bug('raft12', 'two membership changes are under way at once', 'raft/src/core/raft.ts', {
+    bug('raft12', 'two membership changes are in flight at once', 'raft/src/core/raft.ts', {
       within: 'changeMembership',
       text: "if (log.membershipIndex > commitIndex) return 'change-pending'",
       replacement: ''
@@ -53,7 +53,7 @@ export const PLANTED_RAFT_BUGS: readonly NamedMutant[] = [
       text: 'a.term > b.term || (a.term === b.term && a.index >= b.index)',
       replacement: 'a.index >= b.index'
     }),
-    bug('raft15', 'a late append cuts entries that are right', 'raft/src/core/follower.ts', {
+    bug('raft15', 'a late append truncates matching entries', 'raft/src/core/follower.ts', {
       within: '#appendEntries',
       text: 'entry.index <= commitIndex || log.matches(entry)',
       replacement: 'entry.index <= commitIndex'
@@ -68,7 +68,7 @@ export const PLANTED_RAFT_BUGS: readonly NamedMutant[] = [
       text: 'this.#isSaving = true',
       replacement: 'this.#isSaving = true; storage.dropPrefix(snapshot.index)'
     }),
-    bug('raft18', 'a sync under way confirms entries that were cut meanwhile', 'raft/src/core/durability.ts', {
+    bug('raft18', 'an fsync in flight confirms entries that were truncated', 'raft/src/core/durability.ts', {
       within: 'truncateFrom',
       text: 'for (const write of this.#pending) write.lastIndex = Math.min(write.lastIndex, last)',
       replacement: ''
@@ -96,12 +96,12 @@ export const PLANTED_RAFT_BUGS: readonly NamedMutant[] = [
       text: 'index > commitIndex && log.termAt(index) === term',
       replacement: 'index > commitIndex'
     }),
-    bug('raft7', 'a read is answered without asking whether this node still leads', 'raft/src/core/leader.ts', {
+    bug('raft7', 'a read is served without confirming that this node is still the leader', 'raft/src/core/leader.ts', {
       within: 'advanceCommitIndex',
       text: 'this.#quorumValue(this.#round, follower => follower.ackedRound)',
       replacement: 'this.#round'
     }),
-    bug('raft10', 'a membership that was cut off stays in force', 'raft/src/core/log.ts', {
+    bug('raft10', 'a truncated membership change stays in force', 'raft/src/core/log.ts', {
       within: 'truncateFrom',
       text: 'this.#members.truncateFrom(index)',
       replacement: ''

@@ -7,7 +7,7 @@ import { exportLines } from './entry-points.ts'
 import { readPromises } from './promises.ts'
 import { surface } from './surface.ts'
 
-test('whatever was released is still there', async () => {
+test('everything that was released still exists', async () => {
   expect(brokenPromises(readPromises(), await surface()).map(explain)).toEqual([])
 })
 
@@ -73,7 +73,7 @@ describe('the comparison', () => {
   })
 })
 
-test('commands and options are read from their help, with all that can be said', () => {
+test('commands and options are parsed from their help, with all their attributes', () => {
   const page = `## streambus topic create
 
 \`\`\`text

@@ -62,7 +62,7 @@ test('an unregistered broker exits although the controller has joined since it l
     await cluster.forget(id)
   }))
 
-test('an unregistered broker whose known members have all left asks the brokers in cluster.join', () =>
+test('an unregistered broker whose known members have all left contacts the brokers in cluster.join', () =>
   withSimCluster({ brokers: 3 }, async cluster => {
     const oldIds = cluster.ids
     const newId = cluster.addMachine()

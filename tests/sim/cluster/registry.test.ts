@@ -22,7 +22,7 @@ test('a registration that timed out keeps its id from the next one', () =>
     )
   }))
 
-test('a broker that has not heard of the topic yet does not deny its first schema', () =>
+test('a broker that does not know the topic yet does not respond with 404 for its first schema', () =>
   withSimCluster({ brokers: 5 }, async cluster => {
     cluster.isolate(5)
     let response = await callRegistry(cluster, 1, 'POST /subjects/First/versions', schemaNamed('First'))

@@ -28,7 +28,7 @@ afterAll(async () => {
   await broker.stop()
 })
 
-describe('every well-formed request is answered', () => {
+describe('every well-formed request gets a response', () => {
   test.each(SHAPES.map(shape => [`${shape.api.name} v${shape.version}`, shape] as const))(
     '%s',
     async (_name, shape) => {

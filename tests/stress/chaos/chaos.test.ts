@@ -10,7 +10,7 @@ describe('hostile clients', () => {
     expect(outcome.residentGrowthBytes).toBeLessThan(128 * 2 ** 20)
   })
 
-  test('400 connections at a limit of 256 descriptors: those who are there go on', async () => {
+  test('400 connections at a limit of 256 descriptors: connected clients are still served', async () => {
     const outcome = await scarceDescriptors({ descriptors: 256, connections: 400, watchMs: 1000 })
     expect(outcome).toMatchObject({ isAlive: true, servesNewcomers: true })
     expect(outcome.keptConnections).toBeLessThan(256)

@@ -123,7 +123,7 @@ const REMEDIES: Readonly<Record<string, (session: Session) => Promise<number | u
   }
 }
 
-test.each(Object.entries(REMEDIES))('a disk that is full to the last byte is left by %s', async (_name, remedy) => {
+test.each(Object.entries(REMEDIES))('a completely full disk recovers through %s', async (_name, remedy) => {
   const session = await filled()
   expect(await remedy(session)).toBe(Errors.NONE.code)
   await advanceWithFsyncs(session.clock, 5_000)
@@ -133,7 +133,7 @@ test.each(Object.entries(REMEDIES))('a disk that is full to the last byte is lef
   expect(await session.create('new')).toBe(Errors.NONE.code)
 })
 
-test('that writes find no room is in the metrics while it is so, although no limit refuses any', async () => {
+test('the metrics show a full disk while writes fail, although no limit rejects them', async () => {
   const session = await filled()
   session.clock.advance(1_000)
   expect(await session.refusesAsFull()).toBe('1')
@@ -144,7 +144,7 @@ test('that writes find no room is in the metrics while it is so, although no lim
   expect(await session.refusesAsFull()).toBe('0')
 })
 
-test.each(Object.entries(REMEDIES))('so it is after any number of stops and kills, by %s', async (_name, remedy) => {
+test.each(Object.entries(REMEDIES))('a full disk recovers after stops and kills, through %s', async (_name, remedy) => {
   const session = await filled()
   const endOffset = await session.endOffset('filler')
   for (const how of ['kill', 'stop', 'stop', 'kill', 'kill', 'stop'] as const) {
@@ -164,7 +164,7 @@ test.each(Object.entries(REMEDIES))('so it is after any number of stops and kill
   expect(await session.endOffset('kept')).toBe(11)
 })
 
-test('a minute’s checkpoint is written on a full disk, and producers are kept from the room it was given', async () => {
+test('the periodic checkpoint is written on a full disk, and producers cannot use the released reserve', async () => {
   const session = await filled()
   session.clock.advance(61_000)
   expect(session.disk.exists('/data/recovery-point-offset-checkpoint')).toBe(true)

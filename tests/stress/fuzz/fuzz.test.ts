@@ -20,7 +20,7 @@ test('2,000 malformed frames: no crash, no hang, memory flat, state unchanged', 
   expect(failuresOf(await fuzz({ seed, frames: 2000, everyByte: false, answerMsMax: 60_000 }))).toEqual([])
 })
 
-test('2,000 more before anybody has logged in: nothing is served that needs a name', async () => {
+test('2,000 more before authentication: no request that requires it is served', async () => {
   const seed = Number(process.env['FUZZ_SEED'] ?? 3)
   const options = { seed, frames: 2000, everyByte: false, isBeforeLogin: true, answerMsMax: 60_000 }
   expect(failuresOf(await fuzz(options))).toEqual([])
@@ -82,7 +82,7 @@ describe('the fuzzer itself', () => {
     ['never answers', 'hung', (_socket: net.Socket) => undefined],
     ['closes', 'closed', (socket: net.Socket) => socket.destroy()],
     ['answers nonsense', 'hung', (socket: net.Socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n')]
-  ])('canary: a peer that %s is found out', async (_name, outcome, react) => {
+  ])('canary: a peer that %s is detected', async (_name, outcome, react) => {
     const server = net.createServer(socket => {
       socket.on('error', () => undefined)
       socket.once('data', () => void react(socket))

@@ -9,7 +9,7 @@ const help = async (command: readonly string[]): Promise<string> =>
 
 // The page has the help of Linux and macOS. On Windows, some examples are for PowerShell.
 test.skipIf(process.platform === 'win32')(
-  'docs/CLI.md is what the commands say of themselves: npm run docs:cli',
+  'docs/CLI.md matches the help of the commands: npm run docs:cli',
   async () => {
     const text = fs.readFileSync(path.join(import.meta.dirname, '../../..', CLI_PAGE), 'utf8')
     expect(text === (await cliPage(help)), `${CLI_PAGE} is stale: npm run docs:cli`).toBe(true)

@@ -19,7 +19,7 @@ function check(text: string): string[] {
   return checkPromql(text, { known })
 }
 
-test('what is fine has no problem', () => {
+test('a valid expression has no problem', () => {
   const fine = [
     'connections{listener="a",job="streambus"} / connections_limit > 0.9',
     'sum by (api) (rate(requests_total{error!=""}[5m]))',

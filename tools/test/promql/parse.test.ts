@@ -73,12 +73,12 @@ function isTaken(text: string): boolean {
   }
 }
 
-test('takes what Prometheus takes, and refuses what it refuses', () => {
+test('accepts and rejects the same expressions as Prometheus', () => {
   expect(GOOD.filter(text => !isTaken(text))).toEqual([])
   expect(BAD.filter(text => isTaken(text))).toEqual([])
 })
 
-test.skipIf(!hasPromtool)('those lists are what promtool says (skipped without promtool)', () => {
+test.skipIf(!hasPromtool)('promtool agrees with those lists (skipped without promtool)', () => {
   expect(promtoolAccepts(GOOD)).toEqual(GOOD.map(() => true))
   expect(promtoolAccepts(BAD)).toEqual(BAD.map(() => false))
 })

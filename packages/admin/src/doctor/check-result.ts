@@ -20,7 +20,7 @@ export interface CheckResult {
   readonly changedBefore?: readonly string[]
   /** The titles of the findings that this problem explains. */
   readonly consequences?: readonly string[]
-  /** The cause, if this is a hint of the diagnosis: a mistake that harms nobody so far. Its state is ok. */
+  /** The cause, if this is a hint of the diagnosis: a mistake that has done no harm yet. Its state is ok. */
   readonly hint?: string
   /** Another row reports the same problem, or contradicts this one. Only the JSON report has this row. */
   readonly isRedundant?: boolean

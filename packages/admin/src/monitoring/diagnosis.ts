@@ -19,7 +19,7 @@ export interface AdminDiagnosis {
   readonly omittedFindings: number
   /** The most urgent first. */
   readonly findings: readonly AdminIncident[]
-  /** The mistakes that harm nobody so far. Brokers of earlier releases omit this. */
+  /** The mistakes that have done no harm yet. Brokers of earlier releases omit this. */
   readonly hints?: readonly Finding[]
 }
 

@@ -22,7 +22,7 @@ test('space is counted in fragments, not in blocks of the preferred I/O size', (
 })
 
 describe.skipIf(process.platform !== 'linux')('on a Node that does not report the fragment size', () => {
-  test('stat is asked once for each device with large blocks', () => {
+  test('stat is called once for each device with large blocks', () => {
     const stat = vi.spyOn(childProcess, 'execFileSync').mockReturnValue(Buffer.from('2048\n'))
     mount({ bsize: 4_096 })
     expect(nodeDisk.space(os.tmpdir()).availableBytes).toBe(2 * MIB)

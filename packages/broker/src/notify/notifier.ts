@@ -177,7 +177,7 @@ export class Notifier {
     const receivers = destinations.filter(({ type }) => type !== 'heartbeat')
     if (plannerId === nodeId && isCurrent()) await this.#plan(running, diagnosis, receivers)
     // The heartbeat says that the cluster works, and that it can report its incidents.
-    // An event that PagerDuty has rejected is no longer pending, although it has paged nobody.
+    // An event that PagerDuty has rejected is no longer pending, although it has paged no operator.
     const isStuck = ({ type, problem, pendingCount }: DestinationStatus): boolean =>
       problem !== null && (pendingCount > 0 || type === 'pagerduty')
     const isAlive = hasQuorum(diagnosis) && (receivers.length === 0 || !receivers.every(isStuck))

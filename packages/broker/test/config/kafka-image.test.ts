@@ -92,7 +92,7 @@ describe('settings', () => {
     expect(await problemOf({}, { [PROPERTIES]: 'zookeeper.connect=z\nbroker.id=2' })).toMatch(/through ZooKeeper/)
   })
 
-  test('an unknown variable that asks for no security is ignored', async () => {
+  test('an unknown variable that requires no security is ignored', async () => {
     const { notes } = await load({ KAFKA_LISTENER_SECURITY_PROTOCOL: 'PLAINTEXT', KAFKA_SSL_SECRETS_DIR: '/x' })
     expect(notes).toEqual(['Kafka variables ignored: KAFKA_LISTENER_SECURITY_PROTOCOL, KAFKA_SSL_SECRETS_DIR'])
     expect(await problemOf({ KAFKA_LISTENER_SECURITY_PROTOCOL: 'SSL' })).toMatch(/unknown security setting/)
@@ -137,7 +137,7 @@ describe('settings', () => {
 })
 
 describe('security', () => {
-  test('the HTTP ports are not exposed beside secured listeners unless a STREAMBUS_ variable asks', async () => {
+  test('the HTTP ports are not exposed beside secured listeners unless a STREAMBUS_ variable sets them', async () => {
     expect(await load(SASL)).toMatchObject({ adminListener: { host: '127.0.0.1' }, schemaRegistryListener: null })
     expect((await load({ ...SASL, STREAMBUS_ADMIN_LISTENER: ':8080' })).adminListener?.host).toBe('')
     expect((await load({ KAFKA_NODE_ID: '1' })).adminListener?.host).toBe('')

@@ -56,7 +56,7 @@ describe('whole numbers', () => {
   })
 
   test.each(['', ' ', '11', '-4', '1.5', '1e3', '0x10', 'ten', '1 0', '--1', '९', '99999999999999999999'])(
-    '%j is refused, and the range is named',
+    '%j is rejected, and the error names the range',
     text => {
       expect(valueOf(int({ default: 0, min: -3, max: 10, doc }), text)).toBe('must be a whole number from -3 to 10')
     }

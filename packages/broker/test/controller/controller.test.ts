@@ -75,7 +75,7 @@ describe('creating topics', () => {
   })
 
   test.each(['', '.', '..', 'a/b', 'a b', 'ä', '\ud800', 'a\0', 'a'.repeat(250), '__cluster_metadata'])(
-    'the name %j is refused',
+    'the name %j is rejected',
     async name => {
       const { controller } = await openController()
       expect(codes(await controller.createTopics([newTopic(name)], { validateOnly: false }))).toEqual([17])

@@ -57,7 +57,7 @@ test.each(protocols)('the time at which the group became empty survives a broker
   expect(await groups.client.committed()).toEqual({})
 })
 
-test('a member of the other protocol that asks for an id and never joins does not make offsets older', async () => {
+test('a member of the other protocol that requests an id and never joins does not make offsets older', async () => {
   const before = await openGroups({ brokerSettings: RETENTION })
   await quietMember(before, 'consumer')
   before.client.join()

@@ -57,7 +57,7 @@ describe('CreateTopics', () => {
     expect(topics[0]?.configs?.length ?? 0).toBe(version < 5 ? 0 : TOPIC_SETTING_NAMES.length)
   })
 
-  test.each([3, 4])('version %d asks for defaults with -1; KafkaJS does so in version 3', async version => {
+  test.each([3, 4])('version %d requests defaults with -1; KafkaJS does so in version 3', async version => {
     const { topics } = await create([topic('new', { numPartitions: -1, replicationFactor: -1 })], { version })
     expect(topics[0]?.errorCode).toBe(0)
     expect(admin.image.topicByName('new')?.partitions).toHaveLength(2)

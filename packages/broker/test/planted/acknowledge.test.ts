@@ -55,7 +55,7 @@ test('planted: a written batch is committed at once under the synced policy', ()
   expect(answered).toEqual([0])
 })
 
-test('planted: producers are answered up to the log end under the synced policy', () => {
+test('planted: writes are acknowledged up to the log end under the synced policy', () => {
   const { disk, answered, produce } = setup()
   produce()
   produce()
@@ -116,7 +116,7 @@ test('planted: a transaction counts as decided before its marker is committed', 
   expect(replica.lastStableOffset).toBe(2)
 })
 
-test('planted: a batch begins a transaction that has ended since its coordinator was asked', () => {
+test('planted: a batch begins a transaction that has ended since its coordinator verified it', () => {
   const { replica, leader } = setup()
   const { admission } = replica.log.transactionOf(PRODUCER.producerId)
   leader.appendMarker(MARKER)

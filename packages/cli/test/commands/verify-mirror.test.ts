@@ -48,7 +48,7 @@ async function committed(group: string) {
   return (await fetchCommitted(to, [group]))[0]?.offsets
 }
 
-test('commits the translated offset with its metadata, and only when asked', async () => {
+test('commits the translated offset with its metadata, and only on request', async () => {
   await mirrored('whole', [1, 2, 3, 4])
   const offset = { topic: 'whole', partition: 0, offset: 6, metadata: 'state' }
   await commitOffsets(from, 'a', [offset])

@@ -35,7 +35,7 @@ async function dump(...args: string[]) {
 }
 
 describe('a valid segment', () => {
-  it('is printed batch by batch, with records when asked for', async () => {
+  it('is printed batch by batch, with records on request', async () => {
     const path = write(LOG, batch(100, 2), batch(102, 1, 'zstd'))
     const { exitCode, items } = await dump(path, '--values')
     expect(exitCode).toBe(0)

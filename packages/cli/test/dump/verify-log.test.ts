@@ -143,7 +143,7 @@ describe('the command line', () => {
   })
 
   it.skipIf(process.platform !== 'linux')(
-    'says who uses the directory, and takes a torn end for one that is being written',
+    'names the process that uses the directory, and treats a torn tail as a write in progress',
     async () => {
       const stat = readFileSync('/proc/self/stat', 'latin1')
       const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? ''

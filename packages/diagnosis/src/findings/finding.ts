@@ -68,7 +68,7 @@ export interface Diagnosis {
   readonly unmeasuredBrokers?: readonly number[] | undefined
   /** The most urgent first. */
   readonly incidents: readonly Incident[]
-  /** The mistakes that harm nobody so far. Brokers of earlier releases omit this. */
+  /** The mistakes that have done no harm yet. Brokers of earlier releases omit this. */
   readonly hints?: readonly Finding[] | undefined
   /** The number of findings that were left out, because too many have the same cause. */
   readonly omitted: number

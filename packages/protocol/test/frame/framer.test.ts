@@ -43,7 +43,7 @@ test('frames sent byte by byte arrive', () => {
 })
 
 test.each([0, -1, -(2 ** 31), 2 ** 31 - 1, MAX + 1, 0x47455420])(
-  'length %i is refused on the first four bytes',
+  'length %i is rejected after the first four bytes',
   length => {
     const head = Buffer.alloc(4)
     head.writeInt32BE(length)

@@ -88,7 +88,7 @@ const bad = {
 } as const
 
 test.each(Object.entries(bad).flatMap(([kind, list]) => list.map(hex => [kind as keyof typeof bad, hex] as const)))(
-  '%s %s is refused',
+  '%s %s is rejected',
   (kind, hex) => {
     expect(() => new WireReader(Buffer.from(hex, 'hex'))[kind]()).toThrow(DecodeError)
   }

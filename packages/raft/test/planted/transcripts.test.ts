@@ -7,11 +7,11 @@ function isKept(name: string): void {
   expect(replay(transcript)).toBe(transcript)
 }
 
-test('planted: a read is answered without asking whether this node still leads', () => {
+test('planted: a read is served without confirming that this node is still the leader', () => {
   isKept('pitfall-stale-read')
 })
 
-test('planted: a membership that was cut off stays in force', () => {
+test('planted: a truncated membership change stays in force', () => {
   isKept('pitfall-change-reverted')
 })
 

@@ -29,7 +29,7 @@ function sweepSample(name: string): void {
 
 for (const name of Object.keys(WORKLOADS)) {
   const declare = KNOWN_BROKEN.includes(name) ? test.fails : test
-  declare(`${name}: whatever a power cut leaves, the log starts and keeps its promises`, () => sweepSample(name))
+  declare(`${name}: whatever a power loss leaves, the log starts and keeps its promises`, () => sweepSample(name))
 }
 
 test('the same seed gives the same operations, the same images and the same failures', () => {

@@ -276,7 +276,7 @@ test('a log that outgrows its entry while it waits fsyncs its own file instead, 
   expect([log.durableEndOffset, disk.pendingSyncs, journal.has('c-0')]).toEqual([log.logEndOffset, 0, false])
 })
 
-test('planted: what was cut comes back out of the journal', () => {
+test('planted: the journal restores truncated records', () => {
   for (const turns of [0, 1, 2, 3]) {
     const { disk, directory, first, second, write, reopened } = twoLogs()
     write(first)
@@ -334,7 +334,7 @@ test('a failed journal fsync is fatal', () => {
   expect([fatal.map(({ code }) => code), log.durableEndOffset]).toEqual([['EIO'], 0])
 })
 
-test('planted: what a start has put back counts as synced', () => {
+test('planted: records that startup has restored from the journal count as fsynced', () => {
   const { disk, directory, first, write } = twoLogs()
   write(first)
   disk.completeSyncs()

@@ -36,7 +36,7 @@ function appendAborted(log: Log): void {
   log.append(bytes, 0, bytes.length, summary, { leaderEpoch: 0, origin: 'coordinator' })
 }
 
-test('planted: the index of an ended segment is trusted without a look at the batch', () => {
+test('planted: the index of a rolled segment is trusted without checking the batch', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   const batchBytes = makeBatch({ timestamps: [1000], valueBytes: 100 }).bytes.length
@@ -46,7 +46,7 @@ test('planted: the index of an ended segment is trusted without a look at the ba
   expectEveryRecord(openLog(disk, { cleanStart: true }).log)
 })
 
-test('planted: a loaded index is trusted without a look at the batch', () => {
+test('planted: a loaded index is trusted without checking the batch', () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: ONE_SEGMENT })
   const batchBytes = makeBatch({ timestamps: [1000], valueBytes: 100 }).bytes.length
@@ -56,7 +56,7 @@ test('planted: a loaded index is trusted without a look at the batch', () => {
   expectEveryRecord(openLog(disk, { config: ONE_SEGMENT, cleanStart: true }).log)
 })
 
-test('planted: a start after a crash trusts the index without a look at the batch', async () => {
+test('planted: crash recovery trusts the index without checking the batch', async () => {
   const disk = newDisk()
   const { log } = openLog(disk, { config: ONE_SEGMENT })
   // A record whose value is itself a batch, as in a topic of captured traffic.
@@ -83,7 +83,7 @@ test('planted: a start after a crash trusts the index without a look at the batc
   expectEveryRecord(again)
 })
 
-test('planted: a seal that is older than the index is believed for all of it', () => {
+test('planted: a seal that is older than the index is trusted for the whole index', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log)
@@ -100,7 +100,7 @@ test('planted: a seal that is older than the index is believed for all of it', (
   expect(openLog(disk).log.abortedTransactions(0, 3)).toMatchObject([{ producerId: 4, firstOffset: 1, lastOffset: 2 }])
 })
 
-test('planted: a damaged transaction index is believed', () => {
+test('planted: a corrupt transaction index is trusted', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   appendAborted(log)

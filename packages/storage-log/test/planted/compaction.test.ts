@@ -59,7 +59,7 @@ function withAborted(): LogFiles {
   return log
 }
 
-test('planted: compaction believes a marker that can still be taken back', () => {
+test('planted: compaction trusts a marker that can still be truncated', () => {
   expect(cleaned(withAborted(), { nowMs: 100, decidedOffset: 2 })).toEqual([0, 1, 2])
 })
 

@@ -21,7 +21,7 @@ test('planted: the clean marker is not deleted at the start', () => {
   expect(LogDirectory.open(disk, '/data').cleanStart).toBe(false)
 })
 
-test('planted: the clean marker comes back after a power cut', () => {
+test('planted: the clean marker comes back after a power loss', () => {
   const disk = startedAfterCleanStop()
   disk.crash()
   expect(LogDirectory.open(disk, '/data').cleanStart).toBe(false)

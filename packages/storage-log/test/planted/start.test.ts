@@ -24,7 +24,7 @@ test('planted: a bad middle is treated as a torn tail', () => {
   expect(() => openLog(disk)).toThrow(LogCorrupt)
 })
 
-test('planted: damage below the recovery point is treated as a torn tail', () => {
+test('planted: corruption below the recovery point is treated as a torn tail', () => {
   const disk = killed(3)
   const size = readWhole(disk, FIRST_LOG).length
   disk.flipBit(FIRST_LOG, size - 1, 0)
@@ -64,7 +64,7 @@ test('planted: an accepted tail is not synced after an unclean start', () => {
   expect(openLog(disk).log.logEndOffset).toBe(2)
 })
 
-test('planted: a snapshot above the end that a power cut left is kept', () => {
+test('planted: a snapshot above the log end is kept after a power loss', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log, { producerId: 4 })
@@ -87,7 +87,7 @@ test('planted: deleted records come back after a crash', () => {
   expect(openLog(disk).log.logStartOffset).toBe(3)
 })
 
-test('planted: the seal of an index speaks of batches that a power cut has taken', async () => {
+test('planted: the seal of an index covers batches that were lost in a power loss', async () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   const abort = (): void => {
@@ -113,7 +113,7 @@ test('planted: the seal of an index speaks of batches that a power cut has taken
   expect(again.abortedTransactions(0, 10).map(each => each.lastOffset)).toEqual([1])
 })
 
-test('planted: a seal that recovery had no use for stays, and speaks of other batches later', async () => {
+test('planted: a seal that recovery did not use is kept, and later covers other batches', async () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   const producer = { producerId: 4, isTransactional: true }
@@ -159,7 +159,7 @@ test('planted: snapshots are kept when a log begins again at its start', () => {
   expect([again.logEndOffset, again.producerCount]).toEqual([4, 0])
 })
 
-test('planted: a tail that was set aside is not synced before it is cut', () => {
+test('planted: a tail that was set aside is not fsynced before it is truncated', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < 5; i++) append(log, { valueBytes: 300 })
@@ -177,7 +177,7 @@ test('planted: a tail that was set aside is not synced before it is cut', () => 
   expect(readWhole(disk, `${FIRST_LOG}.${validBytes}.torn`).length).toBe(sizeBytes - validBytes)
 })
 
-test('planted: a checkpoint is believed without a look at its checksum', () => {
+test('planted: a checkpoint is trusted without verifying its checksum', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < 5; i++) append(log)

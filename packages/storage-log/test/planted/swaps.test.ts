@@ -74,7 +74,7 @@ test('planted: a swap whose manifest is not synced before the renames', () => {
   }
 })
 
-test('planted: the manifest of an old swap comes back after a power cut', () => {
+test('planted: the manifest of an old swap comes back after a power loss', () => {
   const { disk, group } = waiting()
   expect(swapIn(disk, DIRECTORY, group)).toBe(true)
   disk.crash()

@@ -25,7 +25,7 @@ test('planted: acknowledged before the sync has ended', () => {
   expect([heard, log.durableEndOffset]).toEqual([[1], 1])
 })
 
-test('planted: a sync under way is counted for later writes', () => {
+test('planted: an fsync in flight is counted for later writes', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log, heard } = listening(disk)
   append(log)
@@ -35,7 +35,7 @@ test('planted: a sync under way is counted for later writes', () => {
   expect([heard, log.durableEndOffset]).toEqual([[1], 1])
 })
 
-test('planted: a file is closed because a sync under way is counted for later writes', () => {
+test('planted: a file is closed because an fsync in flight is counted for later writes', () => {
   const disk = newDisk({ syncs: 'manual' })
   const openFiles = new OpenFiles(1)
   const { log } = openLog(disk, { openFiles, directory: '/data/first-0' })
@@ -83,7 +83,7 @@ test('planted: a roll does not sync the old segment', () => {
   expect(readAll(again, 0).subarray(0, before.length).equals(before)).toBe(true)
 })
 
-test('planted: a short write on a full disk is not cut back', () => {
+test('planted: a short write on a full disk is not truncated', () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log)

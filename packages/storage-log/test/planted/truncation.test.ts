@@ -7,7 +7,7 @@ import { append, DIRECTORY, newDisk, openLog, readAll, settle } from '../helpers
 
 const FIRST_LOG = `${DIRECTORY}/00000000000000000000.log`
 
-test('planted: the recovery point is not lowered before records are cut', async () => {
+test('planted: the recovery point is not lowered before a truncation', async () => {
   const disk = newDisk()
   const lowered: [offset: number, fileBytes: number][] = []
   const lowerRecoveryPoint = (offset: number) => void lowered.push([offset, readWhole(disk, FIRST_LOG).length])
@@ -40,7 +40,7 @@ test('planted: a snapshot above the log end is kept after a truncation', () => {
   expect([again.logEndOffset, again.producerCount]).toEqual([3, 0])
 })
 
-test('planted: a deleted snapshot comes back after a power cut', async () => {
+test('planted: a deleted snapshot comes back after a power loss', async () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   append(log)
@@ -55,7 +55,7 @@ test('planted: a deleted snapshot comes back after a power cut', async () => {
   expect([again.logEndOffset, again.producerCount]).toEqual([2, 0])
 })
 
-test('planted: the seal of an index is believed after a truncation', async () => {
+test('planted: the seal of an index is trusted after a truncation', async () => {
   const disk = newDisk()
   const { log } = openLog(disk)
   for (let i = 0; i < 2; i++) {
@@ -85,7 +85,7 @@ test('planted: a truncation is not synced', async () => {
   expect(openLog(disk, { recoveryPoint: 2 }).log.logEndOffset).toBe(2)
 })
 
-test('planted: a sync under way announces what a truncation has cut', () => {
+test('planted: an fsync in flight reports truncated records as durable', () => {
   const disk = newDisk({ syncs: 'manual' })
   const { log } = openLog(disk)
   for (let i = 0; i < 5; i++) append(log)
@@ -137,7 +137,7 @@ test('planted: a truncation over segments removes the oldest first', () => {
   expect(bytes.length).toBe((before.length / log.logEndOffset) * again.logEndOffset)
 })
 
-test('planted: leader epochs of cut records are kept', () => {
+test('planted: leader epochs of truncated records are kept', () => {
   const { log } = openLog(newDisk())
   append(log, {}, { leaderEpoch: 1, origin: 'client' })
   append(log, {}, { leaderEpoch: 4, origin: 'client' })

@@ -1,4 +1,4 @@
-// Replays recorded disk operations, and shows what a power cut after any of them would leave.
+// Replays recorded disk operations, and shows what a power loss after any of them would leave.
 import { assert } from '@streambus/base'
 import { MemoryDisk, type MemoryDiskOptions } from '../memory-disk.ts'
 import type { MemoryInode } from './inode.ts'

@@ -1,4 +1,4 @@
-// Chooses which unsynced changes survive a simulated power cut.
+// Chooses which unsynced changes survive a simulated power loss.
 import { assert } from '@streambus/base'
 import { SeededPrng } from '../seeded-prng.ts'
 import type { PendingChange } from './tree.ts'

@@ -1,4 +1,4 @@
-// The directory tree of the simulated disk, with the changes that a power cut could still undo.
+// The directory tree of the simulated disk, with the changes that a power loss could still undo.
 import { DiskError } from '@streambus/base'
 import { MemoryDirectory, MemoryInode, type MemoryNode, type Sequence } from './inode.ts'
 

@@ -65,7 +65,7 @@ test('a skipped fsync of a file or directory succeeds, and a power loss drops it
   expect(text(disk)).toBe('new')
 })
 
-test('pages that a failed sync marks clean read as new, pass the next sync and are old after a power cut', () => {
+test('pages that a failed sync marks clean read as new, pass the next sync and are old after a power loss', () => {
   const disk = new MemoryDisk()
   const file = fileOn(disk, 'old')
   file.write([Buffer.from('new')], 0)
@@ -101,7 +101,7 @@ test('a failed sync that does not mark pages clean leaves them to the next one',
   expect(text(disk)).toBe('new')
 })
 
-test('a flipped bit is there before and after a power cut', () => {
+test('a flipped bit is read before and after a power loss', () => {
   const disk = new MemoryDisk()
   fileOn(disk, 'aa')
   disk.flipBit('/f', 1, 1)

@@ -16,7 +16,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 public class Switcher {
     private static final int PARTITIONS = 3;
-    /** Connections that rest so long are closed; the client learns of features when it connects anew. */
+    /** Connections are closed after this idle time; the client learns of features when it reconnects. */
     private static final long IDLE_MS = 100;
 
     private final Admin admin;
@@ -48,7 +48,7 @@ public class Switcher {
         switcher.admin.close();
     }
 
-    /** With a transaction open, which goes on. */
+    /** Changes the level while a transaction is open, and continues that transaction. */
     private void change(int level, UpgradeType direction) throws Exception {
         producer.beginTransaction();
         send("before " + level);

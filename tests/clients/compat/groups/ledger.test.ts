@@ -12,7 +12,7 @@ function loses(ledger: Ledger, member: string, atMs: number): void {
 }
 
 describe('the ledger of a group', () => {
-  test('one owner after the other is sound', () => {
+  test('consecutive owners are valid', () => {
     const ledger = new Ledger(SLACK_MS)
     owns(ledger, 'a', 0, 1)
     loses(ledger, 'a', 100)
@@ -37,7 +37,7 @@ describe('the ledger of a group', () => {
     expect(ledger.conflicts()).toEqual(['a and b had partition 0 in generation 1'])
   })
 
-  test('records that nobody read are named', () => {
+  test('unread records are reported', () => {
     const ledger = new Ledger(SLACK_MS)
     ledger.note({ event: 'records', member: 'a', atMs: 0, partition: 1, offsets: [0, 2] })
     expect(ledger.missing([0, 3])).toEqual(['1@1'])

@@ -23,7 +23,7 @@ describe.skipIf(reason !== null)(`migration of a group${reason === null ? '' : `
     }
   }
 
-  test('classic members are replaced by `consumer` ones and back, one by one, under way', async () => {
+  test('classic members are replaced by `consumer` ones and back, one by one, while the group runs', async () => {
     const name = `groups-migration-${inject('run')}`
     const stage = await GroupStage.open(found as GroupClient, { bootstrap, name, partitions: 6 })
     try {

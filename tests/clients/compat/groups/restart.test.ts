@@ -96,7 +96,7 @@ describe.skipIf(reason !== null)(`groups through a restart${reason === null ? ''
     await Promise.all([...stages.values()].map(async stage => stage.feeder.add(10)))
   })
 
-  test.for(CLIENTS.map(([name]) => name))('%s: its members go on where they were', async (name, context) => {
+  test.for(CLIENTS.map(([name]) => name))('%s: its members resume at their positions', async (name, context) => {
     const stage = stages.get(name)
     if (stage === undefined) return skip(context, name, skipped.get(name))
     await stage.readAll()
@@ -108,7 +108,7 @@ describe.skipIf(reason !== null)(`groups through a restart${reason === null ? ''
     await stage.leave('a')
   })
 
-  test('an orderly stop, with nobody in the groups', async () => {
+  test('a graceful shutdown, with empty groups', async () => {
     await (system.stopAndStart ?? system.killAndStart)()
     await Promise.all([...stages.values()].map(async stage => stage.feeder.add(5)))
   })

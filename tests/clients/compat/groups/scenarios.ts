@@ -68,7 +68,7 @@ const SCENARIOS: readonly Scenario[] = [
     }
   },
   {
-    name: 'static members restart one after the other, and nobody else notices',
+    name: 'static members restart one after the other, without a rebalance',
     partitions: 6,
     needs: ['static'],
     async run(stage) {
@@ -103,7 +103,7 @@ const SCENARIOS: readonly Scenario[] = [
     }
   },
   {
-    name: 'cooperative: what a member keeps it goes on reading while others join',
+    name: 'cooperative: a member continues to read the partitions that it keeps while others join',
     partitions: 6,
     needs: ['cooperative'],
     async run(stage) {

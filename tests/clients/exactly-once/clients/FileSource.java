@@ -22,7 +22,7 @@ public class FileSource {
         thread.start();
         var connector = "http://127.0.0.1:" + port + "/connectors/lines";
         while (send("PUT", connector + "/config", connectorConfig(args)) >= 300) Thread.sleep(500);
-        // What has failed stays so until somebody starts it again.
+        // Connect does not restart a failed task by itself.
         while (true) {
             Thread.sleep(1000);
             send("POST", connector + "/restart?includeTasks=true&onlyFailed=true", "");

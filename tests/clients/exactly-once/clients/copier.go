@@ -23,7 +23,7 @@ func main() {
 	}
 }
 
-// Returns the error after which the session cannot go on.
+// Returns the error after which the session cannot continue.
 func copyTopic(bootstrap, from, to, transactionalID string) error {
 	session, err := kgo.NewGroupTransactSession(
 		kgo.SeedBrokers(strings.Split(bootstrap, ",")...),

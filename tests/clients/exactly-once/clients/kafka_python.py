@@ -60,12 +60,12 @@ while True:
     producer = KafkaProducer(bootstrap_servers=BOOTSTRAP, transactional_id=ID, transaction_timeout_ms=60000)
     try:
         copy(consumer, producer)
-    # Not aborted and gone on with: after an error, 3.0.12 commits the offsets of that transaction with the next one.
+    # Restart instead of aborting: after an error, 3.0.12 commits the offsets of that transaction with the next one.
     except KafkaError as error:
         print('starts anew after', repr(error), file=sys.stderr, flush=True)
     finally:
         signal.alarm(0)
-        # What it could not send any more belongs to nobody.
+        # Discard the records that the producer has not sent.
         with contextlib.suppress(KafkaError):
             producer.close(timeout=0)
         consumer.close()

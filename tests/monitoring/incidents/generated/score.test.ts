@@ -79,7 +79,7 @@ test('a finding about load is listed separately, and does not excuse silence', (
   })
 })
 
-test('a wait that the setting asks for is harmless, unless records stop arriving', () => {
+test('a wait that the setting requires is harmless, unless records stop arriving', () => {
   const plan = { ...PLAN, change: { ...PLAN.change, setting: 'fetch.min.bytes' } }
   expect(score(() => ({ 'reader.latency': 4_000 }), [], plan).result).toBe('harmless')
   expect(score(stopsConsuming, [], plan).result).toBe('silent')

@@ -20,7 +20,7 @@ test('no reason stands for an alert that an act provokes', () => {
   expect(needless.map(({ alert }) => alert)).toEqual([])
 })
 
-test('acts promise alerts that there are', () => {
+test('acts expect only alerts that exist', () => {
   const known = new Set(rules.alerts.flatMap(namesOf))
   expect(provoked.filter(name => !known.has(name))).toEqual([])
 })

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
 import { AdminProxy } from './admin-proxy.ts'
 
-test('one request at a time is passed on, and known to the next; who is held gets the last page again', async () => {
+test('requests are forwarded one at a time, and counted at the next; on hold, the last page is repeated', async () => {
   const seenRequests: string[] = []
   let inFlight = 0
   const server = http.createServer((request, response) => {

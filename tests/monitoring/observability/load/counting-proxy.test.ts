@@ -53,7 +53,7 @@ test('passes bytes on in both directions, and counts them', async () => {
   expect([tally.requests.of('Heartbeat', '3'), tally.responses.of('Heartbeat')]).toEqual([1, 1])
 })
 
-test('an answer is counted when its client is gone', async () => {
+test('a response is counted after its client has disconnected', async () => {
   const { client, broker } = await connect()
   client.write(REQUEST)
   await once(broker, 'data')
@@ -75,7 +75,7 @@ test('a broker that ends a connection ends it for the client', async () => {
   expect(proxy.tally.connectionsEnded.of('policy')).toBe(1)
 })
 
-test('a reset is passed on when everything was answered, else as an end', async () => {
+test('a reset is forwarded as a reset if no response is pending, and otherwise as a normal close', async () => {
   const settled = await connect()
   settled.client.write(REQUEST)
   await once(settled.broker, 'data')

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { describe, differences, Expectations, exprOf } from './expectation.ts'
 import { MetricsPage } from './metrics-page.ts'
 
-test('what is asked', () => {
+test('the query of an expectation', () => {
   expect(exprOf({ name: 'a', labels: {}, of: 'one' })).toBe('a')
   expect(exprOf({ name: 'a', labels: { b: 'c"d' }, of: 'one' }, { job: 'x' })).toBe('a{b="c\\"d",job="x"}')
   expect(exprOf({ name: 'a', labels: { b: 'c' }, of: 'sum' })).toBe('sum(a{b="c"})')
   expect(exprOf({ name: 'a', labels: {}, of: 'total' })).toBe('sum(a) or vector(0)')
 })
 
-test('what is equal makes no line; each difference makes one', async () => {
+test('equal values print nothing, and each difference prints one line', async () => {
   const { all } = new Expectations()
     .from('the page')
     .is('same', 3)
@@ -29,7 +29,7 @@ test('what is equal makes no line; each difference makes one', async () => {
   ])
 })
 
-test('a page of metrics answers as Prometheus does', async () => {
+test('a page of metrics gives the same results as Prometheus', async () => {
   const page =
     '# TYPE a_total counter\na_total{b="x",c="1"} 2\na_total{b="x",c="2"} 3\na_total{b="y\\"z"} 4\nd 1.5e+3\n'
   const { all } = new Expectations()

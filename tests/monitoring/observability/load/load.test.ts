@@ -43,7 +43,7 @@ function withSwapped(page: string, name: string): string {
   )
 }
 
-test('a short load: what the broker counts is what passed on the wire and lies on disk', async () => {
+test('a short load: the counters of the broker match the network traffic and the files on disk', async () => {
   const proxy = await CountingProxy.start()
   const config = { ...LOAD_CONFIG, ...FEW_PARTITIONS, 'advertised.listeners': proxy.advertised }
   const home = tempDir('load')

@@ -16,7 +16,7 @@ const described = fc.record({
   baseOffset: fc.nat()
 })
 
-test('reads of batches what their builder was told, and leaves out what is not whole', () => {
+test('reads the fields that the batches were built with, and skips an incomplete batch', () => {
   fc.assert(
     fc.property(fc.array(described, { maxLength: 4 }), fc.nat(60), (all, tailBytes) => {
       const batches = all.map(({ codec, records, producer, baseOffset }) => {

@@ -78,7 +78,7 @@ const GZIP = batch(3, { codec: 'gzip' })
 const PLAIN = batch(2)
 const SEQUENCED = batch(1, { producerId: 7, producerEpoch: 0, baseSequence: 0 })
 
-test('produce requests, however their bytes are cut', () => {
+test('produce requests, however their bytes are split', () => {
   const exchanges = [produce(GZIP, -1), produce(PLAIN, 1), produce(PLAIN, 0), produce(PLAIN, 1, 10)]
   exchanges.push(produce(SEQUENCED, -1), produce(SEQUENCED, -1))
   fc.assert(
@@ -120,7 +120,7 @@ test('records for a topic by its id count for its name', () => {
   expect(tally.produced.records.of('orders')).toBe(2)
 })
 
-test('of requests without an answer the last one was refused when the broker ends the connection', () => {
+test('if the broker closes the connection, the last request with acks=0 counts as rejected', () => {
   const { tally, connection } = replay([produce(GZIP, 0), produce(PLAIN, 0)])
   expect(connection.isSettled).toBe(false)
   connection.ended('broker')
@@ -132,7 +132,7 @@ test('of requests without an answer the last one was refused when the broker end
   expect(tally.produced.partitions.of('orders')).toBe(2)
 })
 
-test('fetch answers, by topics that are known by their ids', () => {
+test('fetch responses, with topics that are identified by id', () => {
   const topics = [{ errorCode: 0, name: 'orders', topicId: TOPIC_ID, partitions: [] }]
   const metadata = exchange(metadataApi, 12, { request: { topics: null }, answer: { brokers: [], topics } })
   const fetchRequest = { maxWaitMs: 0, minBytes: 1, topics: [] }
@@ -233,7 +233,7 @@ test('topics, groups, their members and offsets', () => {
   expect(rebalances()).toEqual([3, 2])
 })
 
-test('whether answers are good, part by part', () => {
+test('responses and their parts are counted as good or bad', () => {
   const named = { numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
   const create = (...codes: readonly number[]) =>
     exchange(createTopicsApi, 5, {
@@ -261,7 +261,7 @@ test.each([
   expect([tally.framesIn, tally.requests.total]).toEqual([rejection === null ? 0 : 1, 0])
 })
 
-test('a newer ApiVersions is refused, answered, and not the end', () => {
+test('a newer ApiVersions request gets an error response, and the connection stays open', () => {
   const request = Buffer.from('0000000b0012006300000007000000', 'hex')
   const answer = Buffer.concat(encodeApiVersionsFallback(7))
   const { tally, connection } = replay([{ request, answer }])
@@ -270,7 +270,7 @@ test('a newer ApiVersions is refused, answered, and not the end', () => {
   expect(connection.isSettled).toBe(true)
 })
 
-test('answers that are missing, too many or out of order are problems', () => {
+test('missing, surplus and reordered responses are problems', () => {
   const { request, answer } = produce(PLAIN, 1)
   const owed = replay([{ request, answer: Buffer.alloc(0) }])
   owed.connection.ended('client')

@@ -42,7 +42,7 @@ function resultsFrom(all: DataSource): Promise<DashboardResults> {
   return queryDashboards(dashboards, all, SPAN)
 }
 
-test('nothing is wrong with dashboards that get what they ask for', async () => {
+test('dashboards whose queries all return data have no problems', async () => {
   expect(panelProblems(await resultsFrom(source([seriesOf(1)])))).toEqual([])
 })
 
@@ -53,7 +53,7 @@ test('without any data every panel is named, but for those that cannot have any'
   expect([...lacking].toSorted()).toEqual(all.filter(name => !(name in CAN_BE_EMPTY)).toSorted())
 })
 
-test('numbers that are none are no data, except where something is awaited, or an infinity says something', async () => {
+test('NaN and infinity count as no data, except in the panels that may have them', async () => {
   const problems = panelProblems(await resultsFrom(source([seriesOf(Number.NaN)])))
   const named = problems.map(line => line.split(': ')[0])
   expect(named).toContain('StreamBus Overview / Message Throughput A')
@@ -84,7 +84,7 @@ test('a legend without its label, too many series, errors and empty choices are 
   ])
 })
 
-test('a query that only ever showed zero is told, unless it is known to', async () => {
+test('a query that only ever returned zero is reported, unless it is a listed exception', async () => {
   const still = async (value: number): Promise<string[]> => {
     const all = source([seriesOf(value)])
     return alwaysZeroProblems(await resultsFrom(all), all, SPAN)
@@ -95,7 +95,7 @@ test('a query that only ever showed zero is told, unless it is known to', async 
   for (const name of Object.keys(CAN_STAY_ZERO)) expect(names).not.toContain(name)
 })
 
-test('exceptions are of panels, queries and rules that there are', () => {
+test('exceptions name only panels, queries and rules that exist', () => {
   const all = allPanels(dashboards)
   for (const name of Object.keys(CAN_BE_INFINITE)) expect(all).toContain(name)
   for (const name of Object.keys({ ...CAN_BE_EMPTY, ...CAN_STAY_ZERO }))
@@ -123,7 +123,7 @@ groups:
       - { record: 'a:constant', expr: 'vector(1)' }
 `)
 
-test('what rules record is missing with what they read, through other rules, until something else is left', () => {
+test('a recorded series is missing if all its inputs are, also through other rules', () => {
   const missing = recordingsThatRead(CHAIN, ['gone_total'])
   expect([...missing].toSorted()).toEqual(['a:first', 'a:mixed{of="gone"}', 'a:second'])
   expect([...recordingsThatRead(CHAIN, ['gone_total', 'stays_total'])]).toContain('a:reader')
@@ -136,14 +136,14 @@ test('rules of one name are told apart by their labels', () => {
   expect(new Set(RULES.map(({ selector }) => selector)).size).toBe(RULES.length)
 })
 
-test('recorded series without samples or numbers are told', async () => {
+test('recorded series without samples or numbers are reported', async () => {
   const nan = await lackingRecordings(source([seriesOf(Number.NaN)]), RULES)
   expect(nan.size).toBe(RULES.length - Object.keys(CAN_BE_NAN).length)
   expect((await lackingRecordings(source([]), RULES)).size).toBe(RULES.length)
   expect((await lackingRecordings(source([seriesOf(0)]), RULES)).size).toBe(0)
 })
 
-test('a control tells what it has not found, what it found too much, and that it looked for nothing', () => {
+test('a negative control reports missing failures, extra failures, and an empty expectation', () => {
   const of = (expected: string[], found: string[]): string[] => differences('test', 'panel', { expected, found })
   expect(of(['a', 'b'], ['b', 'a'])).toEqual([])
   expect(of(['a'], [])).toEqual(['negative control, test: panel a passed although it should have failed'])
@@ -151,7 +151,7 @@ test('a control tells what it has not found, what it found too much, and that it
   expect(of([], [])).toHaveLength(1)
 })
 
-test('what is wrong only for a moment is not told', async () => {
+test('a transient problem is not reported', async () => {
   const moments = [['a', 'b', 'c'], ['c', 'b'], ['b'], ['b', 'a']]
   expect(await persistentProblems(() => Promise.resolve(moments.shift() ?? ['never asked']), 0)).toEqual(['b'])
   expect(moments).toEqual([])

@@ -26,7 +26,7 @@ async function restart(cluster: SimCluster, how: 'graceful' | 'kill', id: number
   await cluster.sleep(8_000)
 }
 
-scenario('a rolling restart sends nothing, and the heartbeat goes on', async (cluster, receiver, received) => {
+scenario('a rolling restart sends nothing, and the heartbeat continues', async (cluster, receiver, received) => {
   for (const id of cluster.ids) await restart(cluster, 'graceful', id)
   await cluster.sleep(120_000)
   expect(received()).toEqual([])

@@ -32,7 +32,7 @@ interface Entry {
   intervals: number
   /** The failed requests by API and error. */
   readonly errors: Map<string, number>
-  /** A run is reported anew in each interval for as long as it lasts. */
+  /** A run is reported again in each interval for as long as it lasts. */
   currentRun: SymptomEvent['run']
   run: SymptomEvent['run']
 }

@@ -272,7 +272,7 @@ describe('metadata of format 1', () => {
     await crashAtEveryStep(disk)
   })
 
-  test('planted: metadata is believed without its CRC after a clean stop', async () => {
+  test('planted: metadata is trusted without its CRC after a clean stop', async () => {
     const { disk, positions } = former()
     // Changes a number in a record's value, so that the record still decodes.
     disk.flipBit(FORMER_SEGMENT, readWhole(disk, FORMER_SEGMENT).length - 2, 0)

@@ -80,7 +80,7 @@ async function expectConvergence(terms: readonly Term[]): Promise<void> {
   expect(others).toEqual([first, first])
 }
 
-test('planted: a leader looks at the end of an epoch, and not whether it is the same one', async () => {
+test('planted: a leader checks the end offset of an epoch, but not its number', async () => {
   // The second leader's batch lies where the third one has an older batch.
   await expectConvergence([
     { leader: 0, writes: 2, responses: [0, 0, 0] },

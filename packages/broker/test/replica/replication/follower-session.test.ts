@@ -125,7 +125,7 @@ test('a new high watermark travels with the records of another partition, and ne
   expect(clock.timerCount).toBe(0)
 })
 
-test('planted: what a broker had before its restart counts for it afterwards', async () => {
+test('planted: the progress of a follower before its restart still counts afterwards', async () => {
   const { sessions, following } = setup()
   const request = [following.request(1 << 20)]
   const codeFor = async (brokerEpoch: number) => (await sendFetch(sessions, request, { brokerEpoch })).errorCode

@@ -35,7 +35,7 @@ function setup(isr: readonly number[] = [1, 2, 3], lastPauseEndMs = () => 0) {
   return { clock, proposals, inSync, onFetch, membersOf }
 }
 
-test('planted: a change of the in-sync set without an answer counts as refused', async () => {
+test('planted: an ISR change without a response counts as rejected', async () => {
   const { clock, proposals, inSync, onFetch, membersOf } = setup([1, 2])
   const leader = { logEndOffset: 10, highWatermark: 10 }
   onFetch(2, 10, leader)
@@ -54,7 +54,7 @@ test('planted: a change of the in-sync set without an answer counts as refused',
   expect(proposals.slice(1).map(({ proposal }) => proposal)).toEqual([{ ...proposals[0]?.proposal, isRetry: true }])
 })
 
-test('planted: a follower that has less than what is committed stays in sync', () => {
+test('planted: a follower that lacks committed records stays in the ISR', () => {
   const { proposals, onFetch, membersOf } = setup()
   onFetch(2, 10, { logEndOffset: 10, highWatermark: 10 })
   onFetch(3, 4, { logEndOffset: 10, highWatermark: 10 })

@@ -67,7 +67,7 @@ test('a base offset that has moved beyond the end of the cut is not taken for a 
 })
 
 test.each([2, 9, 10, 29])(
-  'a range that starts at offset %i, whose base offset is too low, is refused',
+  'a range that starts at offset %i, whose base offset is too low, is rejected',
   async offset => {
     const { zeroBaseOffset, packFrom } = soleReplica()
     zeroBaseOffset(offset)

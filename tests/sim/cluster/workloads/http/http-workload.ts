@@ -19,7 +19,7 @@ const WRITERS = 3
 const READERS = 5
 const PAUSE_MS_MAX = 2_000
 const BURST_WRITES = 3
-/** Retries go on during faults, so without a limit the bursts would pile up. */
+/** Retries continue during faults, so without a limit the bursts would pile up. */
 const WRITES_IN_FLIGHT_MAX = 10
 const COMPARE_MS = 500
 
