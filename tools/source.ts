@@ -18,7 +18,8 @@ export interface FunctionLength extends Occurrence {
   readonly lines: number
 }
 
-export interface StringLiteral {
+/** A piece of source text, and the line on which it begins. */
+export interface Excerpt {
   readonly text: string
   readonly line: number
 }
@@ -34,7 +35,11 @@ export interface SourceFile {
   /** Uses of forbidden syntax: 'default export', 'enum', 'namespace', 'any'. */
   readonly syntax: readonly Occurrence[]
   /** String literals, and the fixed parts of template literals. */
-  readonly strings: readonly StringLiteral[]
+  readonly strings: readonly Excerpt[]
+  /** The fixed parts of the titles of tests and suites. */
+  readonly titles: readonly Excerpt[]
+  /** Comments, with their delimiters. */
+  readonly comments: readonly Excerpt[]
 }
 
 interface Node {
@@ -51,6 +56,7 @@ const SYNTAX: Readonly<Record<string, string>> = {
   TSAnyKeyword: 'any'
 }
 const FUNCTIONS = new Set(['FunctionDeclaration', 'FunctionExpression', 'ArrowFunctionExpression'])
+const TEST_FUNCTIONS = new Set(['test', 'it', 'describe'])
 const IMPORTS = new Set(['ImportDeclaration', 'ExportNamedDeclaration', 'ExportAllDeclaration', 'ImportExpression'])
 
 /** Parses a TypeScript file. Throws with the path when it does not parse. */
@@ -61,8 +67,10 @@ export function parseSource(file: string, text: string): SourceFile {
     functions: [] as FunctionLength[],
     globals: [] as Occurrence[],
     syntax: [] as Occurrence[],
-    strings: [] as StringLiteral[]
+    strings: [] as Excerpt[],
+    titles: [] as Excerpt[]
   }
+  const literals: Node[] = []
   const lineOf = (offset: number): number => lineAt(starts, offset)
   const visit = (node: Node, parent: Node | null): void => {
     const line = lineOf(node.start)
@@ -79,9 +87,39 @@ export function parseSource(file: string, text: string): SourceFile {
     if (used !== null) found.globals.push({ name: used, line })
     const literal = stringOf(node)
     if (literal !== null) found.strings.push({ text: literal, line })
+    if (node.type === 'Literal' || node.type === 'TemplateElement') literals.push(node)
+    for (const part of titleParts(node)) found.titles.push({ text: stringOf(part) ?? '', line: lineOf(part.start) })
   }
   walk(parse(file, text), null, visit)
-  return { path: file, text, ...found }
+  const comments = findComments(text, literals).map(match => ({ text: match[0], line: lineOf(match.index) }))
+  return { path: file, text, ...found, comments }
+}
+
+/** The syntax tree has no comments. Outside a literal, however, every `//` or `/*` begins one. */
+function findComments(text: string, literals: readonly Node[]): RegExpExecArray[] {
+  const isInLiteral = new Uint8Array(text.length)
+  for (const { start, end } of literals) isInLiteral.fill(1, start, end)
+  const comments: RegExpExecArray[] = []
+  const pattern = /\/\/.*|\/\*[\s\S]*?\*\//g
+  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
+    if (isInLiteral[match.index] === 1) pattern.lastIndex = match.index + 1
+    else comments.push(match)
+  }
+  return comments
+}
+
+/** The literals that make up the title in a call such as `test('title', …)` or `describe.each(rows)('title', …)`. */
+function titleParts(node: Node): readonly Node[] {
+  if (node.type !== 'CallExpression' || !TEST_FUNCTIONS.has(firstName(node) ?? '')) return []
+  const [title] = node['arguments'] as readonly Node[]
+  if (title?.type === 'TemplateLiteral') return title['quasis'] as readonly Node[]
+  return title !== undefined && stringOf(title) !== null ? [title] : []
+}
+
+/** The name with which a chain of calls and members begins: `test` in `test.skipIf(a).each(b)(c)`. */
+function firstName(node: Node): string | null {
+  const inner = node['callee'] ?? node['object']
+  return isNode(inner) ? firstName(inner) : identifier(node)
 }
 
 function stringOf({ type, value }: Node): string | null {

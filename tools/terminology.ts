@@ -1,4 +1,4 @@
-// Finds paraphrases of standard Kafka terms in the product's messages and in Markdown.
+// Finds paraphrases of standard Kafka terms in the product's messages, in comments, in test titles and in Markdown.
 import type { SourceFile } from './source.ts'
 
 /** Only phrases that are never the right term are listed, so that a finding needs no judgement. */
@@ -20,11 +20,19 @@ export function paraphrasesInStrings({ path, strings }: SourceFile): string[] {
   return strings.filter(({ text }) => text.includes(' ')).flatMap(({ text, line }) => findings(path, line, text))
 }
 
-/** Checks the prose of a Markdown file; code blocks and inline code may quote anything. */
+/** Checks the comments and test titles of any code. */
+export function paraphrasesInCode({ path, comments, titles }: SourceFile): string[] {
+  return [...comments, ...titles].flatMap(({ text, line }) => findingsInProse(path, line, text))
+}
+
 export function paraphrasesInMarkdown(path: string, text: string): string[] {
-  if (!path.endsWith('.md')) return []
+  return path.endsWith('.md') ? findingsInProse(path, 1, text) : []
+}
+
+/** Skips code blocks and inline code, which may quote anything. */
+function findingsInProse(path: string, firstLine: number, text: string): string[] {
   const prose = text.replace(/```[\s\S]*?```|`[^`]*`/g, code => code.replace(/[^\n]/g, '_'))
-  return prose.split('\n').flatMap((line, index) => findings(path, index + 1, line))
+  return prose.split('\n').flatMap((line, index) => findings(path, firstLine + index, line))
 }
 
 function findings(path: string, line: number, text: string): string[] {

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { FOLDERS } from '../folders.ts'
 import { parseSource, readSources, type SourceFile } from '../source.ts'
-import { paraphrasesInMarkdown, paraphrasesInStrings } from '../terminology.ts'
+import { paraphrasesInCode, paraphrasesInMarkdown, paraphrasesInStrings } from '../terminology.ts'
 import {
   committedFiles,
   contextSpreads,
@@ -39,6 +39,7 @@ const TOP_LEVEL_FOLDERS = [
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const sources = readSources(root)
 const texts = readTexts(root)
+const scripts = [...texts].filter(([file]) => /\.[cm]?js$/.test(file)).map(([file, text]) => parseSource(file, text))
 
 function source(code: string, file = 'packages/base/src/a.ts'): SourceFile {
   return parseSource(file, code)
@@ -54,6 +55,7 @@ describe('the repository', () => {
     ['periodic tasks', (): string[] => sources.flatMap(handWrittenTasks)],
     ['machine paths', (): string[] => [...texts].flatMap(([file, text]) => machinePaths(file, text))],
     ['terms in messages', (): string[] => sources.flatMap(paraphrasesInStrings)],
+    ['terms in comments and test titles', (): string[] => [...sources, ...scripts].flatMap(paraphrasesInCode)],
     ['terms in Markdown', (): string[] => [...texts].flatMap(([file, text]) => paraphrasesInMarkdown(file, text))],
     ['names', (): string[] => nameViolations(sources.map(({ path: file }) => file))],
     [
@@ -207,6 +209,34 @@ describe('terminology', () => {
       'packages/base/src/a.ts:3 has "go on": write continue or resume'
     ])
     expect(paraphrasesInStrings(source(code, 'packages/base/test/a.test.ts'))).toEqual([])
+  })
+
+  test.each([
+    "test('begins anew', run)",
+    'it(`in round ${round}, begins anew`, run)',
+    "describe.each(rows)('%s begins anew', run)",
+    "test.skipIf(isWindows).for(rows)('%s begins anew', run)",
+    "get('é😀 http://host/*') // It begins anew.",
+    '/** It begins anew. */'
+  ])('finds the paraphrase in %s', code => {
+    expect(paraphrasesInCode(source(`\n${code}`, 'tests/a.ts'))).toEqual([
+      'tests/a.ts:2 has "anew": write reset, rebuild, resync or reconnect'
+    ])
+  })
+
+  test('reports the line within a block comment', () => {
+    expect(paraphrasesInCode(source('/**\n * It left the in-sync set.\n */', 'a.ts'))).toEqual([
+      'a.ts:2 has "in-sync set": write ISR'
+    ])
+  })
+
+  test.each([
+    '// Runs as `nobody`.',
+    "get('http://nobody', `${host}//nobody`, /[//]nobody/)",
+    "pattern.test('nobody is here')",
+    "test.each(['nobody is here'])('%s', () => login('nobody is here'))"
+  ])('finds no paraphrase in %s', code => {
+    expect(paraphrasesInCode(source(code))).toEqual([])
   })
 
   test('finds a paraphrase in Markdown prose, but not in code or in ordinary English', () => {
