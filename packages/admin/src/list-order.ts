@@ -45,7 +45,7 @@ export function sortQueues<Queue>(queues: readonly Queue[], standingOf: (queue: 
     const standing = standingOf(queue)
     const problem = queueProblem(standing)
     const isAtRisk = problem?.cause === 'queue-retention-risk'
-    // A problem with its own hold time usually resolves itself.
+    // A problem that needs a special hold time, such as a queue without workers, is often temporary.
     const isLasting = problem !== null && problem.holdMs === undefined
     const ranks = [isAtRisk, isLasting, problem !== null, (standing.deadJobs ?? 0) > 0].map(Number)
     return { descending: [...ranks, standing.backlog ?? UNKNOWN_FIRST], name: standing.id }

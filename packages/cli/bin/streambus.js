@@ -3,8 +3,9 @@
 // Plain JavaScript, so that any Node can run it: an old one gets a sentence instead of a stack trace. With the compile
 // cache `--help` takes 40 ms instead of 90 ms.
 
-/** The first that runs TypeScript, as in a clone, and that has zstd. */
-const [MAJOR_MIN, MINOR_MIN] = [22, 18]
+/** The first Node version that runs TypeScript, as in a clone, and that has zstd. */
+const MAJOR_MIN = 22
+const MINOR_MIN = 18
 
 // Both report a recent Node version.
 const other = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)

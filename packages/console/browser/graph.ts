@@ -86,7 +86,8 @@ export function Graph({ title, lines, format, marks, subject }: GraphProps): VNo
 
 /** The marks are links over the plot. They are no tab stops, because the History page lists the same events. */
 function marksOver(times: readonly number[], marks: readonly Mark[], subject: string | undefined): VNode {
-  const [firstMs = 0, lastMs = 0] = [times[0], times.at(-1)]
+  const firstMs = times[0] ?? 0
+  const lastMs = times.at(-1) ?? 0
   const links = marks
     .filter(({ toMs }) => toMs >= firstMs)
     .map(({ id, kind, timeMs, text, count, fromMs, toMs }) => {

@@ -12,8 +12,10 @@ import {
 
 export const FATES: readonly Fate[] = [...OPEN_FATES, ...FINAL_FATES]
 
-/** A reader whose position has not moved for this long, although the record was there, is stuck. */
+/** A reader (a consumer group or a queue) is stuck if a record has waited this long while its position did not move. */
 const STUCK_MS = 60_000
+/** Two bounds of a time that are closer than this are shown as one time. */
+const EXACT_MS = 2_000
 
 export interface RecordPosition {
   readonly partition: number
@@ -25,9 +27,9 @@ export interface RecordFate {
   /** `none`: the record precedes the reader's first offset, so it is not the reader's work. */
   readonly fate: Fate | 'none'
   readonly reason: FateReason | null
-  /** When the record got its fate. For a finished record, this is the latest time at which it can have. */
+  /** When the record got its fate. For a finished record, this is only an upper bound. */
   readonly timeMs: number | null
-  /** The earliest time at which a consumer group can have finished the record. */
+  /** The lower bound of the time at which a consumer group finished the record. */
   readonly earliestMs: number | null
   readonly clientId: string | null
   /** A dead job's letter in the dead-letter topic, or a retried job's copy in its own topic. */
@@ -143,7 +145,7 @@ function finishedText({ timeMs, earliestMs }: RecordFate): string {
   if (earliestMs === null) return ` by ${timeText(timeMs)}`
   const earliest = timeText(earliestMs)
   const latest = timeText(timeMs)
-  return timeMs - earliestMs < 2_000 ? ` at ${latest}` : ` between ${earliest} and ${latest}`
+  return timeMs - earliestMs < EXACT_MS ? ` at ${latest}` : ` between ${earliest} and ${latest}`
 }
 
 function openText(reader: ReaderFate, record: TracedRecord, nowMs: number): string {

@@ -23,14 +23,14 @@ export function replaces(application: Application | undefined, record: BrokerRec
 }
 
 /**
- * Whether the lease of `holder` is a reason to keep running the broker that `owner` has spawned. Otherwise the holder
- * would rather start its own. Null stands for an application of a release that does not describe itself.
+ * Whether the lease of `holder` keeps the broker running that `owner` has spawned. If not, the holder should start its
+ * own broker. Null stands for an application of a release that does not describe itself.
  */
 export function keepsBroker(holder: Application | null, owner: Application | null): boolean {
   if (holder === null) return owner === null
   // Without its package, the holder cannot start a broker.
   if (releaseAt(holder.entry) === null) return true
-  // Node cannot start a thread without it.
+  // Node cannot start a thread once its working directory is deleted, so this broker must be replaced.
   if (!hasWorkingDirectory()) return false
   // A service manager kills what remains in the cgroup of a stopped service.
   if (owner === null || !runsSameBroker(holder, owner) || holder.cgroup !== owner.cgroup) return false

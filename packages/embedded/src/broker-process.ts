@@ -19,7 +19,10 @@ import {
 } from './protocol.ts'
 
 const ENTRY = 'bin/streambus-embedded.js'
-/** `node --watch` sets the first, the second configure Kafka or its clients, and the third come from `Settings`. */
+/**
+ * The variables that the broker does not inherit: the one that `node --watch` sets, those for Kafka or its clients, and
+ * the STREAMBUS_ variables, which it gets through `Settings`.
+ */
 const NOT_INHERITED = /^(WATCH_REPORT_DEPENDENCIES$|KAFKA_|STREAMBUS_)/
 /** Yarn's Plug'n'Play loaders, without which the broker could not be loaded. */
 const YARN_LOADER = /--(?:require|experimental-loader) (?:"[^"]*\.pnp\.[\w.]+"|\S*\.pnp\.[\w.]+)/g

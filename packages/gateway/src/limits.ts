@@ -4,7 +4,7 @@ const MIB = 1024 * 1024
 
 /** The size limit of a request body, before and after decompression. Vector's batches have 10 MB by default. */
 export const BODY_BYTES_MAX = 16 * MIB
-/** Such a batch has this many records of 50 bytes. */
+/** A batch of Vector's default size has this many records of 50 bytes. */
 export const RECORDS_MAX = 200_000
 /** An encoder may end a frame at each flush. Each frame needs a new decoder. */
 export const ZSTD_FRAMES_MAX = 1000

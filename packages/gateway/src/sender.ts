@@ -8,7 +8,7 @@ import { STALL_MS_MAX } from './limits.ts'
 export const SLICE_BYTES_MAX = 64 * 1024
 /** A write of this size is not charged, as long as its connection has no other. */
 export const SLICE_BYTES_MIN = 4 * 1024
-/** A response may have at most the free memory divided by this in bytes of its own. */
+/** A response may use at most the free memory divided by this, not counting shared bytes: 1 MiB if 64 MiB are free. */
 const FREE_MEMORY_DIVISOR = 64
 /** About 5 ms of socket writes. */
 const STEPS_PER_TURN = 256
@@ -40,7 +40,7 @@ export class Output {
     this.memory = memory
   }
 
-  /** How many bytes a response may collect or write at once. It is smallest from half of the memory limit. */
+  /** How many bytes a response may collect or write at once. It is SLICE_BYTES_MIN once half of the memory is used. */
   shareBytes(bytesMax: number): number {
     const freeBytes = this.memory.bytesMax / 2 - this.memory.usedBytes
     return Math.max(SLICE_BYTES_MIN, Math.min(bytesMax, Math.floor(freeBytes / FREE_MEMORY_DIVISOR)))
@@ -90,9 +90,9 @@ export class Sender implements Evictable {
   readonly #output: Output
   readonly #response: ServerResponse
   #pieces: SharedBytes[] = []
-  /** It follows the pieces. */
+  /** The text that follows `#pieces`. */
   #text = ''
-  /** The text, or during a flush the encrypted copy of a slice. */
+  /** The bytes that no other response shares: the text, or during a flush the encrypted copy of a slice. */
   #ownBytes = 0
   /** The next byte to write. */
   #index = 0
@@ -131,7 +131,7 @@ export class Sender implements Evictable {
   flush(): Promise<void> | null {
     const { socket } = this.#response
     const isSmall = this.#pieces.length === 0 && this.byteLength <= SLICE_BYTES_MIN
-    // The response would defer the write, and the writes of thousands of readers would then survive a minor GC.
+    // Write to the socket directly. `response.write` defers, so thousands of readers' writes would survive a minor GC.
     if (isSmall && this.#hasWritten && socket?.writableLength === 0) {
       socket.write(this.#text)
       this.discard()

@@ -94,7 +94,7 @@ export async function decommissionBrokers(
     const isDraining = canDrain && brokers.every(broker => broker.isThere || remainingIds.includes(broker.id))
     const id = await leaving.awaitNext(remainingIds, { isDraining })
     remainingIds = remainingIds.filter(each => each !== id)
-    // A drain can take hours. A restart of the broker during it must not discard records that were available before.
+    // Check again, because a drain can take hours. A restart during it must not cause the loss of available records.
     const isUnclean = options.isUnclean && offlinePartitionsOn(state, id).length > 0
     moves.push(...(await removeBroker({ ...decommission, isUnclean }, cluster, id)))
   }

@@ -5,7 +5,10 @@ import { ALL_TOPICS, type Draft, type Layout, type Role } from './replica-layout
 const BYTES_TOLERANCE = { share: 0.1, bytes: 64 * 1024 * 1024 }
 /** A swap is worth its copying only if it shifts this share of the larger replica, and this many bytes. */
 const SHIFT_MIN = { share: 0.25, bytes: 1024 * 1024 }
-/** A swap may shift this share of two brokers' difference, which leaves at most half of it in the other direction. */
+/**
+ * A swap may shift this share of two brokers' difference. With 100 GB between them, shifting 75 GB leaves a difference
+ * of 50 GB in the other direction.
+ */
 const SHIFT_SHARE_MAX = 0.75
 
 /** One pass over each topic, then over the totals. A move may enable others, so repeat it until nothing changes. */
@@ -71,7 +74,7 @@ export function* levelBytes(layout: Layout): Generator<void, void> {
   for (const from of ascendingIds.toReversed()) {
     for (const to of ascendingIds) {
       const swaps = swapReplicas(layout, draftsByBroker, from, to)
-      // After its first swap, a pair stops at the mean. Bytes that move beyond it would have to be replaced later.
+      // After its first swap, a pair stops once either broker reaches the mean. Further bytes would have to move again.
       while (!swaps.next().done && layout.bytesOf(from) > meanBytes && layout.bytesOf(to) < meanBytes) yield
       yield
     }

@@ -18,7 +18,7 @@ export interface SourceAcls {
 
 type Pattern = Pick<AclRule, 'resourceType' | 'resourceName' | 'patternType'>
 
-/** The ACLs that the mirror's user lacks. If the source may be open, each is on a pattern that has ACLs. */
+/** The ACLs that the mirror's user lacks. If the source may be open, they cover only patterns that have ACLs. */
 export function grantAcls({ rules, isOpen }: SourceAcls, principal: string): AclRule[] {
   const wanted = [...MIRROR_OPERATIONS].flatMap(([type, operations]) => {
     const patterns: readonly Pattern[] =
@@ -54,8 +54,8 @@ export function fenceAcls({ rules, isOpen }: SourceAcls, mirror: string, topic: 
 }
 
 /**
- * The ACLs that `fenceAcls` has added, by topic. Omits the ALLOW of a topic that has got other ACLs since, because
- * those alone would close the topic.
+ * The ACLs that `fenceAcls` has added, by topic. If a topic has got other ACLs since, its ALLOW is omitted, because
+ * removing it would lock out every user that those ACLs do not name.
  */
 export function fencesOf({ rules }: SourceAcls, mirror: string): Map<string, AclRule[]> {
   const markers = [...rules.all()].filter(({ principal }) => principal === markerPrincipal(mirror))

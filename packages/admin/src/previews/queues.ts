@@ -63,7 +63,7 @@ function summaryOf(job: JobDetails): JobSummary {
     stack,
     canCancel,
     canRetry: canCancel || state === 'dead' || state === 'discarded',
-    // A dead job without that time was found by its letter, and is not in the queue's list.
+    // A dead job without `sinceMs` was found only by its letter. The queue does not list it, and cannot discard it.
     canDiscard: state === 'dead' && sinceMs !== null,
     data: job.value?.slice(0, DATA_LENGTH_MAX) ?? null,
     error: job.error ?? job.deadLetter?.error ?? null,
@@ -188,7 +188,7 @@ function jobCluster(context: TaskContext): JobCluster {
   const queues = queuesOf(context)
   const node: JobCluster['node'] = async brokerId => {
     if (brokerId < 0) throw new BrokerError(Errors.LEADER_NOT_AVAILABLE, "the job's partition")
-    // The metadata.version that forwarding requires includes the latest version of ControlJob.
+    // Every broker has the latest ControlJob version at the metadata.version that forwarding requires.
     return { ...senderTo(queues, brokerId), versionOf: api => api.accepted.max, address: { host: '', port: 0 } }
   }
   const leadersOf = (topic: string): { partitionIndex: number; leaderId: number }[] =>

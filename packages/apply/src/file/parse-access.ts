@@ -114,7 +114,8 @@ export function parseQuotas(quotas: YamlValue): QuotaSpec[] {
   return quotas.items().map(quota => {
     const fields = quota.fields([...entityKeys, 'limits'])
     const entity = Object.entries(ENTITY_KEYS).flatMap(([entityType, [nameKey, defaultKey]]) => {
-      const [entityName = null, isDefault] = [fields[nameKey]?.text(), fields[defaultKey]?.boolean() === true]
+      const entityName = fields[nameKey]?.text() ?? null
+      const isDefault = fields[defaultKey]?.boolean() === true
       if (entityName !== null && isDefault) quota.fail(`${nameKey} and ${defaultKey} are mutually exclusive`)
       return entityName !== null || isDefault ? [{ entityType, entityName }] : []
     })

@@ -14,6 +14,8 @@ import type { HttpAccess } from '../security/acl/http-access.ts'
 const EXAMPLES_MAX = 4
 /** Keeps a report near 1 MB, so that it does not delay Raft heartbeats on the same connection. */
 const REPORT_BYTES_MAX = 1_000_000
+/** Allows for the numbers that accompany each name in a report. */
+const NAME_OVERHEAD_BYTES = 32
 const OTHER_CLIENTS = { clientId: '__other__', user: '__other__', hosts: [], software: [], topics: [], groups: [] }
 
 export interface ClientsReport extends Pick<ClientsFacts, 'clients' | 'symptoms' | 'writes'> {
@@ -36,8 +38,7 @@ export function withinOneMessage(clients: readonly ClientUsage[]): readonly Clie
   let bytes = 0
   const end = clients.findIndex(({ clientId, user, hosts, software, groups, topics }) => {
     const names = [clientId, user, ...hosts, ...software, ...groups, ...topics.map(({ topic }) => topic)]
-    // The constant allows for the numbers that accompany the names.
-    for (const name of names) bytes += Buffer.byteLength(name) + 32
+    for (const name of names) bytes += Buffer.byteLength(name) + NAME_OVERHEAD_BYTES
     return bytes > REPORT_BYTES_MAX
   })
   return end < 0 ? clients : [...clients.slice(0, end), { ...sumUsage(clients.slice(end)), ...OTHER_CLIENTS }]

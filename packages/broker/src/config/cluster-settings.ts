@@ -159,7 +159,8 @@ function listenerOf(input: ClusterInput, hasSeeds: boolean, problems: string[]):
       )
     return null
   }
-  const [ca, caKey] = ['cluster.ssl.ca.location', 'cluster.ssl.ca.key.location'] as const
+  const ca = 'cluster.ssl.ca.location'
+  const caKey = 'cluster.ssl.ca.key.location'
   if ((values[ca] === '') !== (values[caKey] === '') && !input.willHaveClusterCa) {
     problems.push(`${ca} and ${caKey} must be set together: set both or neither`)
   }

@@ -56,7 +56,8 @@ function heartbeatProblem(
   overrides: ReadonlyMap<string, string>,
   broker: ConfigValues
 ): string | null {
-  const [heartbeat, session] = [`${protocol}.heartbeat.interval.ms`, `${protocol}.session.timeout.ms`] as const
+  const heartbeat = `${protocol}.heartbeat.interval.ms` as const
+  const session = `${protocol}.session.timeout.ms` as const
   const heartbeatMs = groupValue(heartbeat, overrides, broker)
   const sessionMs = groupValue(session, overrides, broker)
   if (heartbeatMs < sessionMs || !(overrides.has(heartbeat) || overrides.has(session))) return null
@@ -64,7 +65,8 @@ function heartbeatProblem(
 }
 
 function backoffProblem(overrides: ReadonlyMap<string, string>, broker: ConfigValues): string | null {
-  const [initialName, max] = ['share.retry.backoff.ms', 'share.retry.backoff.max.ms'] as const
+  const initialName = 'share.retry.backoff.ms'
+  const max = 'share.retry.backoff.max.ms'
   const initialMs = groupValue(initialName, overrides, broker)
   const maxMs = groupValue(max, overrides, broker)
   return initialMs > maxMs ? `${initialName} (${initialMs}) must be at most ${max} (${maxMs})` : null

@@ -15,7 +15,7 @@ const COMMIT_WAIT_MS = 10_000
 /** An index is freed when it has been unused for this time, plus the window if it serves deduplication. */
 const IDLE_MS = 3_600_000
 const CLEANUP_INTERVAL_MS = 1000
-/** A partition with at most this fraction of the broker's limit is exempt, so that large queues do not stop it. */
+/** A partition with at most this fraction of the broker's limit is exempt, so that large queues cannot block it. */
 const EXEMPT_FRACTION = 1 / 1000
 /** Produce requests and failovers can exceed the limits. An index stops reading its log at this multiple of them. */
 const OVERLOAD_FACTOR = 2
@@ -87,7 +87,7 @@ export class JobIds {
 
   /** Calls `action` as `IdIndex.whenCurrent` does. */
   async withIndex<T>(leader: Leadership, action: (index: IdIndex) => T): Promise<T> {
-    // The index may lack the previous batch, and `action` may add another.
+    // Allow for two batches: the index may lack the previous one, and `action` may add another.
     const isNearLimit = this.limitProblem(leader, 2 * JOBS_MAX) !== null
     if (isNearLimit) await this.#cleanUp()
     else this.#cleanUpIfDue()

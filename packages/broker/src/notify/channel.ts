@@ -7,14 +7,14 @@ import { type HttpRequest, type HttpResponse, REQUEST_TIMEOUT_MS, type SendHttp 
 
 const BACKOFF_MS = { min: 5_000, max: 120_000 }
 const RETRY_AFTER_MS_MAX = 3_600_000
-/** With these, the destination may reject only this message. */
+/** The HTTP statuses that may concern only this message, so that others can still be delivered. */
 const REJECTED = [400, 413, 422]
 const GONE = 410
 
 export interface Failure {
-  /** Contains no part of the URL or of the response's body, which may quote it. */
+  /** Contains no part of the URL, which may be a secret, or of the response body, which may quote the URL. */
   readonly text: string
-  /** Whether it may end without an operator's help. */
+  /** Whether the failure may end without an operator's help. */
   readonly isTemporary: boolean
   readonly isRejection: boolean
 }
@@ -63,7 +63,7 @@ export class Channel {
     return null
   }
 
-  /** Forgets the failures if the last one precedes a success, which may be that of another broker. */
+  /** Forgets the failures if the last one was before `successMs`, the time of a success of any broker. */
   recoverIfBefore(successMs: number): void {
     if (this.#failedMs >= successMs) return
     this.failure = null

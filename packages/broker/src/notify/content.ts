@@ -7,10 +7,11 @@ import { CLUSTER, changedBefore, eventLine, type HistoryEvent, subjectText } fro
 const TITLE_LENGTH_MAX = 200
 const TEXT_LENGTH_MAX = 500
 const LINES_MAX = 5
-/** The evidence of a rule is followed by the facts of its subject. */
+/** Higher than LINES_MAX, because the facts of the subject follow the rule's own evidence. */
 const EVIDENCE_LINES_MAX = 8
 /** A line lists this many subjects or topics. */
 const NAMES_MAX = 3
+const NAME_LENGTH_MAX = 80
 
 export interface Content extends Pick<Finding, 'severity' | 'subject' | 'title' | 'evidence' | 'next'> {
   readonly cause: Finding['cause'] | 'several' | 'test'
@@ -58,13 +59,13 @@ function digestOf(
   }
 }
 
-/** The harm to a client or a reader comes with the first sentence of its evidence, which says how it happened. */
+/** The title of a consequence. For a client or a reader, adds the first evidence, which says how it was harmed. */
 function consequenceLine(finding: Finding): string {
   const [how] = isInfrastructure(finding) ? [] : finding.evidence
   return how === undefined ? titleLine(finding) : `${titleLine(finding)}. ${how}`
 }
 
-/** A title names no topic other than its subject. Internal topics come last. */
+/** The title, followed by the topics concerned, which a title does not name. Internal topics come last. */
 function titleLine({ title, subject, topics }: Finding): string {
   const isInternal = (name: string): number => Number(name.startsWith('__'))
   const names = topics.filter(name => subject.kind !== 'topic' || name !== subject.name)
@@ -74,7 +75,7 @@ function titleLine({ title, subject, topics }: Finding): string {
 }
 
 function listed(names: readonly string[]): string {
-  const shown = names.slice(0, NAMES_MAX).map(name => clipped(name, 80))
+  const shown = names.slice(0, NAMES_MAX).map(name => clipped(name, NAME_LENGTH_MAX))
   return shown.join(', ') + (names.length > shown.length ? ` and ${names.length - shown.length} more` : '')
 }
 

@@ -8,12 +8,14 @@ import type { HttpRequest } from './send-http.ts'
 
 /** Alertmanager resolves an open alert if it is not repeated within this time. */
 const ALERT_LIFETIME_MS = 300_000
-/** With the link, these stay within Discord's 2,000 characters, and half as much again within a Slack block's 3,000. */
+/** The length limits of a message's parts. Together with the link, they stay within Discord's 2,000 characters. */
 const SLACK_LENGTHS = { title: 200, evidence: 500, consequences: 250, next: 400, changedBefore: 250 }
+/** A Slack block may have 3,000 characters. */
+const BLOCK_LENGTH_FACTOR = 1.5
 const ZERO_WIDTH_SPACE = '\u200b'
 
 export interface Message {
-  /** A revision is `opened` for a destination that has missed the opening. */
+  /** A destination that has missed the opening gets any later revision as `opened`. */
   readonly type: Stage | 'updated' | 'test'
   readonly announcement: Announcement
 }
@@ -80,7 +82,7 @@ function slackText(message: Message, sender: Sender, { isBlock }: { readonly isB
   const part = (name: keyof typeof SLACK_LENGTHS, heading = ''): string[] => {
     const escaped = slackEscaped([content[name]].flat().join('\n'))
     const text = isBlock ? escaped : escaped.replace(/(?<=\S)[.。．｡](?=\p{L})/gu, `$&${ZERO_WIDTH_SPACE}`)
-    return text === '' ? [] : [heading + clipped(text, SLACK_LENGTHS[name] * (isBlock ? 1.5 : 1))]
+    return text === '' ? [] : [heading + clipped(text, SLACK_LENGTHS[name] * (isBlock ? BLOCK_LENGTH_FACTOR : 1))]
   }
   const severity = content.severity === 'critical' ? '🔴 *Critical*' : '🟠 *Warning*'
   const duration = formatDuration((announcement.closedMs ?? 0) - announcement.sinceMs)
@@ -113,7 +115,7 @@ function slackEscaped(text: string): string {
   return text.replace(/[&<>`]|@|:(?=\/\/)/g, each => replacements[each] ?? each + ZERO_WIDTH_SPACE)
 }
 
-/** Digests with the same causes can be open at the same time. */
+/** A digest uses its id, because two open digests with the same causes have the same key. */
 function alertKeyOf({ id, key, digestCauses }: Announcement): string {
   return digestCauses.length > 0 ? id : key
 }

@@ -17,10 +17,10 @@ export interface Revision {
 /** What identifies an alert in Alertmanager, apart from its key. */
 export type Labels = Pick<Content, 'cause' | 'severity' | 'subject'>
 
-/** Something that a message can tell about a subject: its cause, the cause of a consequence, or its severity. */
+/** One statement of a message about a subject: its cause, the cause of one of its consequences, or its severity. */
 export type Claim = `cause ${string}` | `harm ${string}` | Content['severity']
 
-/** One subject that an announcement covers, with the finding that was told last. */
+/** One subject that an announcement covers, with the finding that was last announced. */
 export interface Member {
   /** Identifies the finding. Release 0.3.0 follows the member by this key. */
   readonly key: string
@@ -46,13 +46,13 @@ export interface Announcement {
   readonly updated?: Revision & { readonly earlier: readonly Labels[] }
   /** The claims that its messages have made. Release 0.3.0 omits them. */
   readonly told?: readonly Claim[]
-  /** When the last member was last seen; null while it is open. */
+  /** When its last member was last observed; null while the announcement is open. */
   readonly closedMs: number | null
-  /** Those that have not ended. */
+  /** The members whose problem has not ended. */
   readonly members: readonly Member[]
   /** For a digest, the causes of its incidents. Otherwise empty. */
   readonly digestCauses: readonly string[]
-  /** The ids of the destinations that existed when it closed. One that is added later is not told of it. */
+  /** The ids of the destinations that existed when it closed. A destination that is added later does not receive it. */
   readonly destinations: readonly string[]
 }
 
@@ -72,7 +72,7 @@ export function isCritical(announcement: Announcement): boolean {
   return latestOf(announcement).content.severity === 'critical'
 }
 
-/** The time of the latest revision if that is an update, which it identifies. Otherwise null. */
+/** Identifies the latest revision by its time, if it is an update. Null if it is the opening or the escalation. */
 export function updateOf(announcement: Announcement): number | null {
   const latest = latestOf(announcement)
   return latest === announcement.updated ? latest.atMs : null
@@ -111,7 +111,10 @@ interface Records {
   readonly announcement: Announcement
   /** The last stage of one announcement that one destination has received. */
   readonly delivery: Stage
-  /** The same for its last update. Release 0.3.0 would repeat a message if `delivery` had another value. */
+  /**
+   * The last update that it has received. That is a separate record, because release 0.3.0 would repeat a message if
+   * `delivery` had a value that it does not know.
+   */
   readonly update: number
   readonly silence: Silence
 }
@@ -137,7 +140,7 @@ export class Ledger {
   deliveredStage({ id, closedMs }: Announcement, destinationId: string): Stage | null {
     const event = this.#table.get(eventId('delivery', `${id} ${destinationId}`))
     if (event !== undefined) return this.#valueOf<'delivery'>(event)
-    // An evicted record must not cause a repeat, whose record would evict another.
+    // If the record may have been evicted, assume a delivery. A repeat would write a record that evicts another one.
     const droppedUntilMs = this.#table.droppedUntilMs.get(`${PRIVATE_KIND_PREFIX}delivery`) ?? 0
     const updatedMs = this.#table.get(eventId('announcement', id))?.updatedMs ?? Infinity
     return closedMs !== null && updatedMs <= droppedUntilMs ? 'closed' : null
@@ -188,7 +191,7 @@ export class Ledger {
     return this.#values.get(event) as Records[Type]
   }
 
-  /** An earlier release lists the event, but only to a caller who may read the cluster's settings. */
+  /** An earlier release shows private events, so `isConfig` limits them to callers who may read cluster settings. */
   #put<Type extends keyof Records>(type: Type, key: string, value: Records[Type]): void {
     this.#table.put({
       id: eventId(type, key),

@@ -93,7 +93,7 @@ export class Notifier {
       onAttempt: (...attempt) => {
         if (this.#running === null) return
         onAttempt(...attempt)
-        // A sender that fails before another broker knows of the delivery causes a repeat.
+        // Share the delivery at once. If this broker failed before the others knew of it, they would repeat it.
         void this.share().catch(this.#options.onError)
       }
     }
@@ -168,7 +168,7 @@ export class Notifier {
     const running = this.#running
     const wasStable = this.#isStable
     this.#observe(running, diagnosis)
-    // Another broker may have chosen itself as the sender a moment before this one became stable.
+    // In its first stable round, a broker leaves the sending to others, because one may have just chosen itself.
     const mayCompete = !wasStable && this.#isStable
     const { destinations, plannerId } = await this.status()
     const chosenMs = clock.monotonicMs()
@@ -176,8 +176,8 @@ export class Notifier {
     await events.catchUp()
     const receivers = destinations.filter(({ type }) => type !== 'heartbeat')
     if (plannerId === nodeId && isCurrent()) await this.#plan(running, diagnosis, receivers)
-    // The heartbeat says that the cluster works, and that it can report its incidents.
-    // An event that PagerDuty has rejected is no longer pending, although it has paged no operator.
+    // The heartbeat means that the cluster works and can report incidents, so it stops if all destinations are stuck.
+    // PagerDuty is stuck even without pending messages, because a rejected event is dropped although it paged no one.
     const isStuck = ({ type, problem, pendingCount }: DestinationStatus): boolean =>
       problem !== null && (pendingCount > 0 || type === 'pagerduty')
     const isAlive = hasQuorum(diagnosis) && (receivers.length === 0 || !receivers.every(isStuck))

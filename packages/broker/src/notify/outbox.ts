@@ -9,11 +9,11 @@ import { type Message, requestsOf, type Sender } from './formats.ts'
 import { type Announcement, isCritical, type Ledger, stageOf, updateOf } from './ledger.ts'
 import type { Sighting, Sightings } from './sightings.ts'
 
-/** The interval of heartbeats, and of the open alerts that Alertmanager must be sent again. */
+/** The interval at which heartbeats are sent, and open alerts are repeated for Alertmanager. */
 const REPEAT_MS = 58_000
-/** A destination that has failed for this long is no longer told of closed incidents that it has not heard of. */
+/** An incident that closed this long ago is no longer sent to a destination that has never received it. */
 const EXPIRY_MS = 24 * 3_600_000
-/** Below the timeout of an RPC. */
+/** How long one call waits for a test. It is below the RPC timeout. */
 const TEST_WAIT_MS = 2_000
 
 const TEST: Content = {
@@ -116,17 +116,17 @@ export class Outbox {
     }
     const pending = this.pending()
     const key = pending[0]?.announcement.key
-    // The late end of a problem would resolve its recurrence, so it is sent first.
+    // Of the messages with this key, send the oldest first. A late `closed` would resolve the problem's recurrence.
     const [message] = pending
       .filter(each => each.announcement.key === key)
       .sort((a, b) => openedMsOf(a) - openedMsOf(b))
     if (key === undefined || message === undefined) return
     const failure = await this.#send([message])
     const isRejected = failure?.isRejection === true
-    // PagerDuty forbids the retry of a rejected event. Other receivers also reject a wrong signature in this way.
+    // PagerDuty forbids the retry of a rejected event. Other receivers get retries, as the cause may be a wrong secret.
     if (failure === null || (isRejected && channel.destination.type === 'pagerduty'))
       ledger.recordDelivery(message.announcement, channel.destination.id)
-    // The report of this very failure must not keep it alive.
+    // A lost page causes the finding `notification-failing`. If that finding's own page counted, it would never end.
     const isPage =
       channel.destination.type === 'pagerduty' && message.announcement.opened.content.cause !== 'notification-failing'
     if (failure === null) this.#lostPages.delete(message.announcement.id)
@@ -177,7 +177,7 @@ export class Outbox {
   }
 }
 
-/** Brokers that cannot reach each other announce the same incident separately, and one of these is enough. */
+/** Whether `a` makes `b` redundant. Brokers that cannot reach each other announce the same incident separately. */
 function covers(a: Announcement, b: Announcement): boolean {
   if (a.key !== b.key || a.digestCauses.length > 0) return false
   return b.closedMs === null

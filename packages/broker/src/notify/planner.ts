@@ -8,15 +8,21 @@ import { contentOf } from './content.ts'
 import { type Announcement, type Claim, isCritical, latestOf, type Member, revised } from './ledger.ts'
 import type { Sighting, Sightings } from './sightings.ts'
 
-/** Updates and new incidents of clients wait until nothing else has appeared for `quiet`, but at most for `max`. */
+/**
+ * Updates and new incidents of clients are collected into one message. It is sent when nothing new has appeared for
+ * `quiet`, and at the latest after `max`: news at 0 s and 10 s are sent at 22 s.
+ */
 const GATHER_MS = { quiet: 12_000, max: 30_000 }
 /** This many new incidents of clients make a digest. */
 const DIGEST_MIN = 4
-/** For this long, a digest takes in further incidents of its causes, and an incident that has ended is still news. */
+/**
+ * A digest takes in further incidents of its causes for this long. An incident that has already ended is still
+ * announced within this time, if it is critical or about a broker or the cluster.
+ */
 const RECENT_MS = 60_000
 /** A digest forgets its oldest members beyond this number, which is more than the diagnosis lists. */
 const MEMBERS_MAX = 2_000
-/** A claim that was already told is told again only after it has held for this long, because verdicts can alternate. */
+/** Verdicts can alternate. So a claim that was announced before is repeated only after it has held for this long. */
 const RETELL_MS = 600_000
 
 export interface PlanInput {
@@ -55,14 +61,14 @@ export function plan(input: PlanInput): Announcement[] {
 
 function belongsTo({ incident, member }: Sighting, announcement: Announcement, input: PlanInput): boolean {
   const { key, digestCauses, opened: first } = announcement
-  // A broker's problem has returned while another broker keeps their announcement open.
+  // The problem that opened the announcement has returned, while the same problem on another broker kept it open.
   if (key === member.key) return true
   if (!digestCauses.includes(incident.cause) || isInfrastructure(incident)) return false
   const mayHaveBeenOmitted = input.sightings.isTruncated(incident.cause) && incident.severity === first.content.severity
   return mayHaveBeenOmitted || input.clock.wallMs() - first.atMs < RECENT_MS
 }
 
-/** Adds the fields that release 0.3.0 does not write. The current harms count as told. */
+/** Adds the fields that release 0.3.0 does not write. The current consequences count as announced. */
 function adopted(announcement: Announcement, sightings: Sightings): Open {
   const members = announcement.members.map(member => {
     const incidentKey = member.incidentKey ?? sightings.of(member)?.member.incidentKey
@@ -99,7 +105,7 @@ function updated(announcement: Open, input: PlanInput): Announcement {
   const current = announcement.members.flatMap(member => {
     const sighting = sightings.of(member)
     if (sighting?.isAudible !== true) return []
-    // The incident that explains a subject is announced itself, and so does not make that subject critical.
+    // A subject does not become critical through the incident that explains it, which has its own message.
     const isSevere = sighting.member.isCritical && (member.isCritical || !sighting.isExplained)
     return { ...sighting, former: member, isSevere, news: newsOf(member, sighting, announcement, input) }
   })
@@ -115,7 +121,7 @@ function updated(announcement: Open, input: PlanInput): Announcement {
   })
   const content = contentOf(incidents as [Incident], diagnosis, events())
   const byFormer = new Map(current.map(each => [each.former, each]))
-  // A member stays critical while the announcement does, or members that take turns would escalate it endlessly.
+  // A member stays critical while the announcement is. Otherwise members that alternate would escalate it endlessly.
   const members = announcement.members.map(former => {
     const { member = former, isSevere = false } = byFormer.get(former) ?? {}
     return { ...member, isCritical: content.severity === 'critical' && (isSevere || former.isCritical) }
@@ -140,7 +146,7 @@ function newsOf(member: Member, { claims }: Sighting, announcement: Open, input:
   })
 }
 
-/** What a message about the member tells. A cause that later becomes a consequence is no new harm. */
+/** The claims of a message about the member. Its cause counts as a harm too, in case it becomes a consequence. */
 function claimsOf({ cause }: Member, incident: Incident | undefined): Claim[] {
   const harms = [cause, ...(incident?.consequences.map(each => each.cause) ?? [])]
   return [`cause ${cause}`, ...harms.map(each => `harm ${each}` as const)]

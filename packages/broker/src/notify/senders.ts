@@ -30,15 +30,16 @@ export interface DestinationStatus extends DestinationReport {
   readonly brokerIds: readonly number[]
 }
 
-/** The broker that has been stable for longest, so that a returning broker never takes over. */
+/** The planner is the broker that has been stable for longest, so that a returning broker never takes over. */
 export function plannerOf(reports: readonly NotifierReport[]): number | undefined {
   return byStability(reports).find(({ destinations }) => destinations.some(({ type }) => type !== 'heartbeat'))
     ?.brokerId
 }
 
 /**
- * A busy broker stays the sender, so a pause that the receiver asks for holds for all. Then the brokers take turns
- * until one succeeds, because the failure may be in the sender's own network. That broker stays the sender.
+ * Chooses the sender of each destination. A busy broker stays the sender, so that the receiver's Retry-After holds for
+ * the whole cluster. After that, the broker with the fewest failures sends, because a failure may be in the sender's
+ * own network. Among equals, the broker with the latest success sends.
  */
 export function withSenders(reports: readonly NotifierReport[]): DestinationStatus[] {
   const candidates = byStability(reports).flatMap(({ brokerId, stableSinceMs, destinations }) =>

@@ -1,5 +1,5 @@
-// Follows the subjects of successive diagnoses: what there is to tell about each, since when, and whether its absence
-// means its end.
+// Follows the subjects of successive diagnoses: what there is to announce about each, since when, and whether its
+// absence means that its problem has ended.
 
 import type { Clock } from '@streambus/base'
 import {
@@ -20,7 +20,7 @@ import type { Announcement, Claim, Member, Silence } from './ledger.ts'
 
 /** The time that the diagnosis gets to find a problem again after a broker has stopped or started. */
 const REDISCOVERY_MS = 150_000
-/** The time that findings which were omitted get to appear. */
+/** After the diagnosis has omitted findings of a cause, they get this long to appear. */
 const TRUNCATED_MS = 60_000
 /** The broker that computes the diagnosis sees these itself, and needs no time to find them again. */
 const LIVENESS_CAUSES = ['quorum-lost', ...LOST_BROKER]
@@ -35,14 +35,14 @@ export interface Sighting {
   /** Whether the incident of another subject explains it. */
   readonly isExplained: boolean
   readonly isObserved: boolean
-  /** False if a silence hides it, or this broker may be wrong about it. */
+  /** False if it must not be announced: it is silenced, or this broker has no quorum and may be wrong about it. */
   readonly isAudible: boolean
   readonly firstMs: number
   /** The current claims, each with the time since which it has held. */
   readonly claims: ReadonlyMap<Claim, number>
 }
 
-/** `quorum-lost` stays listed after its end if it is likely to return, but then has no consequences. */
+/** A `quorum-lost` that has ended and has no consequences does not count. It is listed only because it may return. */
 export function hasQuorum({ incidents }: Diagnosis): boolean {
   return !incidents.some(each => each.cause === 'quorum-lost' && (!hasEnded(each) || each.consequences.length > 0))
 }
@@ -52,7 +52,7 @@ export function silences({ subject, cause }: Omit<Silence, 'untilMs'>, finding: 
   return isSubject && (cause === null || cause === finding.cause)
 }
 
-/** Every broker keeps them, so that any can take over. All times are monotonic. */
+/** Every broker keeps the sightings, so that any broker can become the planner. All times are monotonic. */
 export class Sightings {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #clusterId: string
@@ -94,7 +94,8 @@ export class Sightings {
     this.#observeMembers(ledger.announcements, earlier)
     const byCause = Map.groupBy(findings, ({ cause }) => cause)
     const countMax = Math.max(...Array.from(byCause.values(), ({ length }) => length))
-    // The diagnosis does not say which causes it has truncated, but those have the most findings.
+    // The diagnosis does not say which causes it has truncated. Assume those with at least half as many findings as the
+    // most frequent one.
     for (const [cause, { length }] of byCause)
       if (diagnosis.omitted > 0 && 2 * length >= countMax) this.#truncatedMs.set(cause, nowMs)
     if (!isContinuous || diagnosis.missingBrokers.join() !== this.#missingBrokers.join()) this.#unsettledMs = nowMs
@@ -119,7 +120,7 @@ export class Sightings {
     return nowMs - (this.#members.get(this.#idOf(member))?.observedMs ?? nowMs)
   }
 
-  /** Whether the subject is absent although the diagnosis would have shown each of these causes. */
+  /** Whether the problem is over: the subject is absent, and the diagnosis would have shown any of these causes. */
   hasEnded(member: Member, causes: readonly string[]): boolean {
     if (!this.#hasQuorum || this.#members.get(this.#idOf(member))?.isAbsent !== true) return false
     if (member.brokerId !== null && this.#missingBrokers.includes(member.brokerId)) return false
@@ -132,8 +133,9 @@ export class Sightings {
     const known = this.#members
     this.#members = new Map()
     for (const id of announcements.flatMap(({ members }) => members.map(each => this.#idOf(each)))) {
-      const [sighting, observedMs = nowMs] = [this.#current.get(id), known.get(id)?.observedMs]
-      // This diagnosis may be older than an announcement that another broker has just made.
+      const sighting = this.#current.get(id)
+      const observedMs = known.get(id)?.observedMs ?? nowMs
+      // A member that is new here is not absent yet: its announcement may be newer than this broker's diagnosis.
       const isAbsent = sighting === undefined && (known.has(id) || earlier.has(id))
       this.#members.set(id, { observedMs: sighting?.isObserved ? nowMs : observedMs, isAbsent })
     }

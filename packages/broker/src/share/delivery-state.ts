@@ -18,7 +18,7 @@ const STEP_RECORDS_MAX = 10_000
 /** How many available records `stats` samples to find the oldest, since delays make them available out of order. */
 const AGE_SAMPLE_MAX = 2_000
 
-/** After this many lost deliveries in a row, each one counts, so that a record ends even if no member isolates it. */
+/** Limits the lost deliveries in a row that use no attempt, or a suspect that is never isolated would never end. */
 const LOST_COUNT_MAX = 100
 
 /**
@@ -74,7 +74,7 @@ export class DeliveryState {
   nextOffset = 0
   /** The latest dead-lettered or discarded records that a member which has lost its lock may still acknowledge. */
   readonly deadOffsets = new Set<number>()
-  /** The records that were completed, and the unread offsets that were deleted, since a state write has taken them. */
+  /** Since the last state write: the number of completed records, and the unread offsets that were deleted. */
   completedCount = 0
   readonly deletedUnread: FateRange[] = []
   readonly #options: DeliveryStateOptions
@@ -232,7 +232,7 @@ export class DeliveryState {
 
   /** Visits, in no particular order, the offsets of all records in these states, and possibly of others. */
   forEachIn(states: ReadonlySet<string>, visit: (offset: number) => void): void {
-    // A burst of due records leaves its heap in steps.
+    // Due records leave their heap a limited number at a time, so it may still have some that are ready.
     const mayHave = (heap: OffsetHeap): boolean => states.has('ready') && heap.firstPriority <= this.#now.wallMs
     if (states.has('ready')) this.#availableOffsets.forEach(visit)
     if (states.has('delayed') || mayHave(this.#delayedOffsets)) this.#delayedOffsets.forEach(visit)
@@ -414,7 +414,10 @@ export class DeliveryState {
     }
   }
 
-  /** Ends a delivery that has no acknowledgement. Unless the record ran alone, another may have crashed the member. */
+  /**
+   * Ends a delivery that has no acknowledgement, as after the member's crash. Unless the record ran alone, another
+   * record may have caused that crash, so a suspect or a last attempt is not charged for it.
+   */
   #loseDelivery(record: InFlightRecord, cause: RetryCause): void {
     record.mayBeHeld = true
     const isLastAttempt = record.deliveryCount >= this.#options.settings().deliveryCountLimit
@@ -456,7 +459,7 @@ export class DeliveryState {
     heap.remove(heap === this.#availableOffsets ? record.offset : record.dueMs, record.offset)
   }
 
-  /** The heap with a record that is neither acquired, archiving nor blocked. */
+  /** The heap that holds the record, which must be neither acquired, archiving nor blocked. */
   #heapOf(record: InFlightRecord): OffsetHeap {
     const heap = isBackoff(record) ? this.#backoffOffsets : this.#delayedOffsets
     if (record.dueMs < heap.firstPriority) return this.#availableOffsets

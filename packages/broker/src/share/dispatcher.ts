@@ -153,7 +153,7 @@ export class Dispatcher {
     let countMax = acquirableCount
     let endsResponse = false
     for (let record = delivery.peek(), drops = 0; record !== undefined && drops < DROPS_MAX; record = delivery.peek()) {
-      // Smaller batches are the only protection against a poison record for a member that does not isolate suspects.
+      // A member that isolates suspects (`isProtected`) gets each alone. Other members get smaller batches instead.
       const isAlone = isProtected ? isSuspect(record) : isLastAttempt(record, deliveryCountLimit)
       const batchSize = isProtected ? countMax : batchSizeFor(record, acquirableCount, deliveryCountLimit)
       const countLimit = Math.min(countMax, isAlone ? 1 : batchSize)

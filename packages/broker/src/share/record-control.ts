@@ -141,7 +141,7 @@ export class RecordControl {
     return page.until(Math.min(offset, endOffset))
   }
 
-  /** A new leader's high watermark can be below records that the previous leader has acknowledged. */
+  /** Where a listing ends. Throws while a new leader's high watermark may still be below acknowledged records. */
   #listEndOffset(offset: number): number {
     const { replica, isHighWatermarkCurrent } = this.#options
     if (offset < replica.highWatermark || isHighWatermarkCurrent()) return replica.highWatermark

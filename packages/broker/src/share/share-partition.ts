@@ -410,7 +410,7 @@ export class SharePartition {
   /** Starts the writes, deliveries and timers that a state change requires. */
   #onStateChanged(): void {
     if (this.#writer?.hasChanges === true) void this.commit()
-    // Until the group works on a mirror's copy, the source writes its dead letters.
+    // In a mirrored topic, the source cluster writes the dead letters until the group has had a member here.
     if (this.#hasHadMember || !this.leadership.replica.limits.isMirrored) this.#relay.start()
     this.#scheduleWaiters()
     const { now, idleMs } = this.#delivery

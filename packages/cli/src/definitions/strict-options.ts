@@ -35,7 +35,8 @@ function rejectMissingValues(command: Command, words: readonly string[]): void {
   const options = optionsOf(command)
   const find = (word = ''): Option | undefined => options.find(({ long, short }) => word === long || word === short)
   for (const [index, word] of words.entries()) {
-    const [option, next = ''] = [find(word), words[index + 1]]
+    const option = find(word)
+    const next = words[index + 1] ?? ''
     if (option?.required !== true || find(next.split('=')[0]) === undefined) continue
     const remedy = option.long === undefined ? '' : `; if that is the value, write ${option.long}=VALUE`
     command.error(`error: option '${option.flags}' is followed by another option instead of a value${remedy}`)

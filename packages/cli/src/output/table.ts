@@ -41,7 +41,8 @@ export function renderTable<Row>(
   const lastIndex = columns.length - 1
   const lines = rows.flatMap((_, row) => {
     const cells = columns.map(({ cells: columnCells, wraps }, index) => {
-      const [cell = '', width = 0] = [columnCells[row], widths[index]]
+      const cell = columnCells[row] ?? ''
+      const width = widths[index] ?? 0
       return wraps && index === lastIndex ? wrapText(cell, width) : [truncateMiddle(cell, width)]
     })
     const height = Math.max(...cells.map(parts => parts.length))

@@ -25,7 +25,7 @@ const SIGNATURES = {
   add: {
     parameters: ['data', 'options'],
     hint: JOB_NAME_HINT,
-    // A wrapper passes undefined as its third argument, and data such as a Date or a Map has no unknown option.
+    // Detects `add(name, data)` also if a wrapper passes undefined options, or if the data is a Date or a Map.
     isForeign: args => typeof args[0] === 'string' && (args.length > 2 || !isOptions(args[1]))
   },
   work: {

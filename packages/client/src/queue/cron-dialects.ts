@@ -55,7 +55,7 @@ function fieldsOf(cron: string): string[] {
   return cron.trim().split(/\s+/)
 }
 
-/** EventBridge requires one ? in a day field. With the second first, that would be the hour or the month. */
+/** EventBridge requires one ? in a day field. If the seconds came first, those fields would be hour and month. */
 function isEventBridge(fields: readonly string[]): boolean {
   const hasOneMark = fields.filter(field => field === '?').length === 1
   return fields.length === 6 && hasOneMark && (fields[2] === '?' || fields[4] === '?') && YEAR.test(fields[5] ?? '')

@@ -216,8 +216,9 @@ export class JobRunner<Data> implements PausableWorker {
   }
 
   /**
-   * Handlers that block between two awaits can run back to back, with no code of the worker between them. The only
-   * remedy is to acquire fewer jobs: as many as would have blocked for a third of the lock duration.
+   * Handlers that block between two awaits can run back to back, with no chance to renew locks between them. The only
+   * remedy is to acquire fewer jobs: as many as would have blocked for a third of the lock duration. If 100 jobs have
+   * blocked for 25 s and locks last 30 s, the limit becomes 40.
    */
   #adaptJobLimit(blockedMs: number): void {
     const targetMs = this.#lockDurationMs / 3

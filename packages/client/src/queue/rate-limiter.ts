@@ -9,7 +9,7 @@ import type { HandlerSlices } from './handler-slices.ts'
 
 /** A waiting worker asks at least this often, because a test may advance the broker's time. */
 const WAIT_MS_MAX = 1000
-/** Waits get a random part of this share of the window, so that the nearest worker does not get every permit. */
+/** Each wait gets a random extra of up to this share of the window, so that no worker always gets the permits first. */
 const JITTER = { share: 0.02, maxMs: 250 }
 /**
  * A permit expires this share of the window after it was requested. The coordinator counts it from the grant, so jobs

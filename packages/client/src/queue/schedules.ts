@@ -46,7 +46,7 @@ export async function declareSchedule<Data>(
   }
   // A translated expression names its dialect, so only the typed text can be ambiguous.
   const ambiguity = cronAmbiguity(cron) ?? zoneAmbiguity(timeZone)
-  // A machine can report such a name as its own zone, and then means the first reading.
+  // Allow a name such as Etc/GMT+1, which a machine can report as its own zone.
   const isRejected = cronAmbiguity(cron) !== null || !timeZone.startsWith('Etc/')
   // The CLI and the alerts find a queue's topic through the group's offsets, which a producer's setup may not create.
   const setup = context.setup.runWithGroup()
@@ -60,7 +60,10 @@ export async function declareSchedule<Data>(
   return { name, nextRunAt: new Date(nextMs) }
 }
 
-/** A stored timing stays valid, so that its application still starts. True also if the user may not list schedules. */
+/**
+ * Whether the schedule already has this timing, or the user may not check that. An ambiguous timing is then accepted,
+ * so that an existing application still starts.
+ */
 async function mayBeStored(
   cluster: ClusterClient,
   queue: ScheduleQueue,

@@ -27,7 +27,9 @@ export async function serializeField(
   body: ProduceBody,
   field: 'key' | 'value'
 ): Promise<Serialized> {
-  const [text, choice = {}] = [body[field], body[`${field}Schema`]]
+  const text = body[field]
+  const given = body[`${field}Schema`]
+  const choice = given === undefined ? {} : given
   if (text === null) return { bytes: null }
   // Text that begins with the wire format's magic byte is not JSON: the caller has serialized it already.
   const isSerialized = choice?.subject === undefined && text.startsWith('\0')

@@ -5,6 +5,9 @@ import { type Cause, traitsOf } from './causes.ts'
 import { aboutPartitions, type BrokerLiveness, FAILURE_WINDOW_MS, type PartitionName } from './cluster.ts'
 import { EXAMPLES_MAX, type Finding, hasEnded, type Incident, isInfrastructure, UNUSUAL_FACTOR } from './finding.ts'
 
+/** A ranking omits a contributor if the first has over this multiple of its amount: 50 requests beside 1,000. */
+const MINOR_CONTRIBUTOR_FACTOR = 16
+
 /** A partition of which a broker has a replica. */
 export interface HostedPartition extends PartitionName {
   readonly replicationFactor: number
@@ -22,7 +25,7 @@ export interface ClusterFacts {
   readonly partitionsOf: (id: number) => readonly HostedPartition[]
 }
 
-/** A sentence of the evidence, with what the ACLs must apply to. */
+/** A sentence of evidence, and the topics and clients that it names, so that the ACLs can hide it. */
 type Fact = Pick<Finding, 'evidence'> & Partial<Pick<Finding, 'topics' | 'clients'>>
 type FactOf = (id: number, cluster: ClusterFacts) => Fact | null
 
@@ -56,7 +59,7 @@ function described<Found extends Finding>(found: Found, cluster: ClusterFacts): 
   }
 }
 
-/** A notification shows only the first lines, so the resource that is short comes first. */
+/** The facts for a cause, the most relevant first, because a notification shows only the first lines. */
 function factsFor(cause: Cause): readonly FactOf[] {
   const { scope, needs = [] } = traitsOf(cause)
   const common = [lastError, restarts, differences]
@@ -66,7 +69,7 @@ function factsFor(cause: Cause): readonly FactOf[] {
   return scope === 'disk' ? [...common, partitionsAtRisk, load] : [load, ...common]
 }
 
-/** `cluster leave` copies from the other replicas, and needs a controller. */
+/** The advice for a broker that will not return. `cluster leave` needs another in-sync replica, and a controller. */
 function stepIfGone(id: number, { partitionsOf, hasController }: ClusterFacts): string {
   const leave = `streambus cluster leave ${id}`
   if (partitionsOf(id).some(({ otherIsrCount }) => otherIsrCount === 0))
@@ -93,10 +96,10 @@ function lastError(id: number, { facts }: ClusterFacts): Fact | null {
   return { evidence: [`The last error in the log of broker ${id} was ${name}, ${formatDuration(ageMs)} ago.`] }
 }
 
-/** The age of the process tells a crash from a network partition. */
+/** The broker's recent failures and its uptime. A short uptime points to a crash, a long one to a network partition. */
 function restarts(id: number, cluster: ClusterFacts): Fact | null {
   const { failureAgesMs = [], state } = cluster.brokers.find(each => each.id === id) ?? {}
-  // A single failure that still lasts is the finding itself.
+  // The finding already says that the broker is down, so a single failure adds nothing.
   if (state === 'failed' && failureAgesMs.length === 1 && !cluster.facts.has(id)) return null
   const { uptimeMs = Infinity } = cluster.facts.get(id) ?? {}
   const usualMs = peerMedian(id, cluster, each => each.uptimeMs) ?? 0
@@ -116,7 +119,10 @@ function restarts(id: number, cluster: ClusterFacts): Fact | null {
 const count = (value: number): string => formatCount(Math.round(value))
 const byteRate = (value: number): string => `${formatBytes(value)}/s`
 
-/** Each vital with its name and format, and the floor below which a difference means nothing. */
+/**
+ * Each vital with its name and format. A difference counts only if the higher value reaches `floor`: an fsync time of
+ * 4 ms is four times 1 ms, but harmless.
+ */
 const VITALS: readonly (readonly [keyof Vitals, name: string, format: (value: number) => string, floor: number])[] = [
   ['fsyncMs', 'fsync time', formatDuration, 20],
   ['loopDelayMs', 'event loop delay', formatDuration, 20],
@@ -175,7 +181,7 @@ function retentionOf({ retentionMs, retentionBytes, isCompacted }: StoredTopic):
   return limits.length > 0 ? `retention ${limits.join(' or ')}` : isCompacted ? 'compacted' : 'unlimited retention'
 }
 
-/** A follower's topics are written at other brokers. */
+/** The main producers of the broker's largest topics. A follower sees no producers, so this uses all brokers' facts. */
 function producers(id: number, { facts }: ClusterFacts): Fact | null {
   const all = [...facts.values()].flatMap(({ contributors }) => contributors?.producers ?? [])
   all.sort((a, b) => b.amount - a.amount)
@@ -203,10 +209,10 @@ function connections(id: number, { facts }: ClusterFacts): Fact | null {
 
 type Ranking = readonly [heading: string, list: readonly Contributor[], format: (amount: number) => string]
 
-/** Omits those who contribute little in comparison with the first. */
+/** One sentence for each ranking, without the minor contributors. */
 function ranking(rankings: readonly Ranking[]): Fact | null {
   const shown = rankings.flatMap(([heading, all, format]) => {
-    const list = all.filter(({ amount }) => amount >= 1 && UNUSUAL_FACTOR ** 2 * amount >= (all[0]?.amount ?? 0))
+    const list = all.filter(({ amount }) => amount >= 1 && MINOR_CONTRIBUTOR_FACTOR * amount >= (all[0]?.amount ?? 0))
     const text = `${heading}: ${list.map(each => `${nameOf(each)} (${format(each.amount)})`).join(', ')}.`
     return list.length === 0 ? [] : { text, clients: list.map(({ client }) => client) }
   })

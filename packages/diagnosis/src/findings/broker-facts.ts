@@ -33,7 +33,7 @@ export interface Contributors {
 export interface StoredTopic {
   readonly topic: string
   readonly bytes: number
-  /** Since `BrokerFacts.past`; null without one. */
+  /** The growth since the time of `BrokerFacts.past`; null if that is null. */
   readonly grownBytes: number | null
   /** The limits of the local log; −1 if there is none. */
   readonly retentionMs: number
@@ -46,7 +46,7 @@ export interface BrokerFacts {
   readonly vitals: Vitals
   /** The vitals of up to FAILURE_WINDOW_MS ago. */
   readonly past: { readonly ageMs: number; readonly vitals: Vitals } | null
-  /** The event and the error code of the latest error in its log. The message may name any topic or group. */
+  /** The event and the error code of the latest error in its log. The message is omitted, as it may name any topic. */
   readonly lastError: { readonly ageMs: number; readonly name: string } | null
   /** The largest topics of the log directory with the least free space, and the one that has grown most. */
   readonly topics: readonly StoredTopic[]

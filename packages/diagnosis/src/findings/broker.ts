@@ -5,6 +5,7 @@ import { aboutPartitions, type CopyRates, type PartitionName, stalledReassignmen
 import { aboutBroker, CLUSTER, finding, type Observation } from './finding.ts'
 import { THRESHOLDS } from './thresholds.ts'
 
+/** A disk is slow from this mean fsync time, which every write with acks=all has to wait. */
 const SLOW_FSYNC_MS = 200
 /** The minimum span of free-space samples that a disk-full forecast needs. */
 const FREE_SPAN_MS_MIN = 10 * 60_000
@@ -117,7 +118,8 @@ export function brokerFindings(signals: BrokerSignals): Observation[] {
     const [cause, isCritical = false] = CHECK_CAUSES[`${name} ${state}`] ?? []
     if (cause !== undefined) problems.push([cause, `Broker ${id}: ${message}`, isCritical])
   }
-  // The event loop measures an fsync, so a delayed loop makes a fast disk look slow.
+  // The event loop measures the fsync, so a delayed loop makes a fast disk look slow. Subtract twice the mean delay:
+  // 250 ms with a delay of 50 ms count as 150 ms.
   if (fsyncMs !== null && fsyncMs - 2 * (loopDelayMs ?? 0) >= SLOW_FSYNC_MS) {
     problems.push(['disk-slow', `An fsync takes ${Math.round(fsyncMs)} ms on average, which delays acks=all`])
   }
@@ -141,7 +143,7 @@ function findingOf(id: number, [cause, evidence, isCritical = false]: Problem): 
     cause,
     severity: isCritical ? 'critical' : 'warning',
     title: title.replace('#', String(id)),
-    // The advice in a log directory's message does not say that it deletes records.
+    // Remove the advice from a log directory's message. Unlike `next`, it does not warn that it deletes records.
     evidence: [evidence.replace(/([:;] free space or shorten retention|\.?)$/, '.')],
     next
   })

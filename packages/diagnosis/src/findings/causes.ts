@@ -1,9 +1,12 @@
 // The table of causes: how long each must last before it is reported, and through which resources it spreads.
 
-/** What a problem can impair, and another can depend on. explanations.ts says when two findings share a resource. */
+/**
+ * Something that one problem `impairs` and another `needs`, so that the first can explain the second. `disk-slow`
+ * impairs a broker, for example, and `requests-slow` needs one. explanations.ts checks that it is the same broker.
+ */
 export type Resource =
   | 'quorum'
-  /** Some leader or coordinator is missing, and those who need it cannot tell which. */
+  /** Some leader or coordinator is missing. The findings that follow from that do not show which one. */
   | 'availability'
   /** Some stored records cannot be read or uploaded. */
   | 'records'
@@ -21,7 +24,7 @@ export type Resource =
   | 'process'
 
 export interface CauseTraits {
-  /** Default: two consecutive rounds, which is enough for a rule that has its own time window. */
+  /** How long the problem must last before it is reported. Default: two consecutive rounds of the diagnosis. */
   readonly holdSeconds?: number
   /** The family of the cause in the alert rules. */
   readonly scope?: 'outage' | 'disk' | 'load'
@@ -29,7 +32,7 @@ export interface CauseTraits {
   readonly needs?: readonly Resource[]
   /** It begins and ends apart from the other problems of its subject, and so is an incident of its own. */
   readonly standsAlone?: boolean
-  /** It is what happens to a reader's records, and so does not replace the finding that says why. */
+  /** It says what happened to a reader's records, such as a loss, and so does not replace the finding that says why. */
   readonly isOutcome?: boolean
 }
 
@@ -43,16 +46,19 @@ const REJECTED = { impairs: ['process'] } as const
 const MEMBERSHIP = { impairs: ['process'], needs: ['quorum', 'requests'] } as const
 const CHURN = { needs: ['process'] } as const
 const ABSENT = { needs: ['topic', 'requests'] } as const
-/** Their hold time is for the findings of clients that may explain them, which take longer to establish. */
+/** The hold time lets a client's finding, which takes longer to establish, appear first and explain the lag. */
 const BEHIND = { holdSeconds: 8, needs: ['quorum', 'topic', 'requests'] } as const
-/** A reader's finding lists only the lost brokers, so a busy broker does not explain it. */
+/** A reader's finding lists only brokers that are lost, so a broker that is merely busy does not explain a stall. */
 const STALLED = { needs: [...BEHIND.needs, 'broker'] } as const
 const UNCOMMITTED = { needs: [...STALLED.needs, 'writes'] } as const
 const OUTCOME = { isOutcome: true } as const
 const LOSS = { ...OUTCOME, needs: ['retention'] } as const
 const ALONE = { standsAlone: true } as const
 
-/** From upstream to downstream. A cause can explain only those that follow it. docs/DIAGNOSIS.md describes each. */
+/**
+ * The causes from upstream to downstream: a cause can explain only those below it, as `broker-down` explains
+ * `under-replicated`. docs/DIAGNOSIS.md describes each.
+ */
 const TRAITS = {
   'quorum-lost': { holdSeconds: 10, scope: 'outage', impairs: ['quorum'], standsAlone: true },
   'disk-failed': DISK,
@@ -65,7 +71,7 @@ const TRAITS = {
   'broker-overloaded': { holdSeconds: 20, scope: 'load', impairs: ['broker'] },
   'broker-unresponsive': { ...LOST, holdSeconds: 20 },
   'replica-corrupt': DISK,
-  // It may be the only sign of a broken link between two brokers.
+  // Counts as a lost broker, because it may be the only sign of a broken link between two brokers.
   'replica-lagging': { ...LOST, holdSeconds: 20 },
   'broker-slow': { impairs: ['broker'], needs: ['quorum'] },
   'partitions-offline': { ...REPLICAS, holdSeconds: 20, impairs: ['availability', 'records', 'topic', 'writes'] },
@@ -145,6 +151,7 @@ export type Cause = keyof typeof TRAITS
 
 export const CAUSES = Object.keys(TRAITS) as readonly Cause[]
 
+/** Shorter than the 5 s between two rounds, so that the second observation opens the finding. */
 const DEFAULT_HOLD_SECONDS = 3
 const BY_CAUSE = new Map<string, CauseTraits>(Object.entries(TRAITS))
 
@@ -162,5 +169,5 @@ export const LOST_BROKER: readonly string[] = [
   'broker-unresponsive'
 ] satisfies Cause[]
 
-/** How a consumer appears while its coordinator does not respond. */
+/** The causes that a group gets while its coordinator does not respond. */
 export const COORDINATOR_STALLS: readonly string[] = CAUSES.filter(cause => traitsOf(cause) === UNCOMMITTED)

@@ -13,7 +13,7 @@ const RESOURCES: Readonly<Record<string, readonly [option: string, kind?: Subjec
   CLUSTER: ['--cluster']
 }
 
-/** `parts` has the finding's main symptom from each broker. The first of them stands for the latest event. */
+/** `parts` has the finding's main symptom as each broker has counted it. The details come from the first. */
 export function withClientFacts(found: Finding, parts: readonly ClientSymptom[]): Finding {
   const latest = parts[0] as ClientSymptom
   const { limit, denial } = latest
@@ -39,7 +39,7 @@ function reasonOf({ kind, limit, denial, message, detail, user }: ClientSymptom)
   return FAILURE_KINDS.test(kind) ? explainError(errorOf(detail)).meaning : ''
 }
 
-/** A detail may continue after the error name. */
+/** The error name with which a symptom's `detail` begins. */
 export function errorOf(detail: string): string {
   return detail.split(' ', 1)[0] as string
 }
@@ -74,12 +74,12 @@ function pastOf(parts: readonly ClientSymptom[]): string {
   if (latest <= 1) return `${since} Some of its ${request}s still succeed.`
   if (latest < Infinity)
     return `${since} Its last successful ${request} was ${formatDuration(latest * CLIENT_INTERVAL_MS)} ago.`
-  // A client with another id in each run has no past.
+  // A client that changes its id may have succeeded under an earlier one.
   const isKnown = !hasSeveralIds && parts.every(({ successIntervals }) => successIntervals === null)
   return isKnown ? `${since} No earlier ${request} of it is known to have succeeded.` : since
 }
 
-/** Describe on a group shows its clients, but not their users. */
+/** Identifies the client. A group's finding omits the user, because the Describe ACL on a group does not show users. */
 function originOf(found: Finding, parts: readonly ClientSymptom[]): string {
   const { clientId, user, host } = parts[0] as ClientSymptom
   const hasSeveralIds = parts.some(part => part.hasSeveralIds || part.clientId !== clientId)

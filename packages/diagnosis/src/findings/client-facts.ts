@@ -111,7 +111,7 @@ export interface ClientSymptom extends ClientIdentity {
   readonly groupId?: string | undefined
   /** The API of the latest event. */
   readonly api?: string | undefined
-  /** The failures without a success in between, of a request that is too rare for `counts`. */
+  /** The failures without a success in between. Set for a request that is sent too rarely to show in `counts`. */
   readonly run?: { readonly failures: number; readonly seconds: number } | undefined
   /** For `lookups`: the hash of the client's ClientContact. */
   readonly clientHash?: number | undefined
@@ -133,7 +133,7 @@ export interface ClientSymptom extends ClientIdentity {
   readonly counts: IntervalCounts
 }
 
-/** The most frequent key of a busy partition. A record with that key stands for it, because keys are record data. */
+/** The most frequent key of a busy partition. Keys are user data, so this has the offset of a record with that key. */
 export interface FrequentKey {
   readonly partition: number
   readonly offset: number
@@ -162,7 +162,7 @@ export interface CommitWait {
 /** What one broker knows of a client. A hash stands for the client id and user, to keep the list small. */
 export interface ClientContact {
   readonly hash: number
-  /** The number of intervals since it used this broker as a leader or coordinator. Null if it has not. */
+  /** The intervals since the client last used this broker as a leader or coordinator. Null if it never has. */
   readonly unservedIntervals: number | null
   /** The number of intervals in which it was connected to this broker. */
   readonly activeIntervals: number
@@ -175,7 +175,7 @@ export interface BrokerReach {
   readonly id: number
   /** Null if there are too many clients to tell. */
   readonly contacts: readonly ClientContact[] | null
-  /** Why it could not connect to its own advertised address, as a sentence. Null once a client has done so. */
+  /** Why the broker could not connect to its own advertised address, as a sentence. Null once a client has used it. */
   readonly advertisedProblem: string | null
   /** The slow writes that it has sampled as a leader in the last 30 s, and the brokers for which they waited. */
   readonly commitSamples: number

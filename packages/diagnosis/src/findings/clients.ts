@@ -29,8 +29,24 @@ import { reachabilityFindings } from './reachability.ts'
 import { slowBrokerFindings, slownessOf, slownessRemedy } from './slow-requests.ts'
 
 const FINDINGS_PER_CAUSE_MAX = 10
+/** A leak needs this many idle connections, and this share of the client's open ones: 120 of 200, but not of 300. */
 const LEAKED_CONNECTIONS_MIN = 100
+const LEAKED_SHARE_MIN = 0.6
+/** Discarded producer ids per interval that count as churn: almost one per second. */
+const DISCARDED_IDS_MIN = 4
+/** Short connections per interval that count as churn if they produce or fetch. Each broker adds one more. */
+const SHORT_DATA_CONNECTIONS_MIN = 3
+/** The same for other connections. It is higher, because monitoring tools connect often for a single request. */
+const SHORT_CONNECTIONS_MIN = 25
+/** A client is throttled if its connections together wait for a fifth of each interval. */
+const THROTTLED_MS_MIN = CLIENT_INTERVAL_MS / 5
+/** A key with fewer records loads no partition, whatever its share is. */
 const HOT_RECORDS_PER_SECOND_MIN = 100
+/**
+ * A hot key has `factor` times a partition's even share of its topic, so 50 % with four partitions. The limits suit
+ * very many partitions (30 % with 100) and very few (80 % with two).
+ */
+const HOT_KEY_SHARE = { factor: 2, min: 0.3, max: 0.8 }
 const REFUSALS: readonly string[] = ['wrong-protocol', 'authentication-failing'] satisfies SymptomKind[]
 
 /** A symptom with the sum of all brokers' counts. */
@@ -77,7 +93,8 @@ const REUSE_RULES: readonly Rule[] = [
     kind: 'discarded-producer-ids',
     cause: 'producer-id-churn',
     isHint: true,
-    duration: ({ counts }, open) => (isFleetStart(counts, open) ? 0 : steady(counts.map(count => count >= 4))),
+    duration: ({ counts }, open) =>
+      isFleetStart(counts, open) ? 0 : steady(counts.map(count => count >= DISCARDED_IDS_MIN)),
     title: 'keeps creating new producers',
     evidence: total => `it discarded ${formatCount(total)} producer ids, whose state the brokers keep until it expires`,
     next: () => REUSE_CLIENT
@@ -85,14 +102,16 @@ const REUSE_RULES: readonly Rule[] = [
   {
     ...CONNECTION_CHURN,
     kind: 'short-data-connections',
-    // One run of a job may connect to every broker, so the threshold for the sum grows with their number.
-    duration: ({ counts, parts }) => steady(counts.map(count => count >= 3 + parts.length))
+    // One run of a job may connect to every broker, so the threshold grows with their number: 4 connections per
+    // interval on one broker, and 8 on five.
+    duration: ({ counts, parts }) => steady(counts.map(count => count >= SHORT_DATA_CONNECTIONS_MIN + parts.length))
   },
   {
     ...CONNECTION_CHURN,
     kind: 'short-connections',
     evidence: total => `${CONNECTION_CHURN.evidence(total)}, without producing or fetching on them`,
-    duration: ({ counts }, open) => (isFleetStart(counts, open) ? 0 : steady(counts.map(count => count >= 25)))
+    duration: ({ counts }, open) =>
+      isFleetStart(counts, open) ? 0 : steady(counts.map(count => count >= SHORT_CONNECTIONS_MIN))
   },
   {
     ...CONNECTION_CHURN,
@@ -109,7 +128,7 @@ const REUSE_RULES: readonly Rule[] = [
     isHint: true,
     duration({ counts }, open) {
       const [idleCount = 0] = counts
-      if (idleCount < LEAKED_CONNECTIONS_MIN || idleCount < 0.6 * (open[0] ?? 0)) return 0
+      if (idleCount < LEAKED_CONNECTIONS_MIN || idleCount < LEAKED_SHARE_MIN * (open[0] ?? 0)) return 0
       // A connection counts as idle one interval after its last request, so the leak is one interval older.
       const growth = counts.slice(0, -1).map((count, age) => count > (counts[age + 1] ?? 0))
       return steady(growth, SUSTAINED_INTERVALS - 1)
@@ -160,7 +179,7 @@ const RULES: readonly Rule[] = [
   {
     kind: 'throttle-ms',
     cause: 'client-throttled',
-    duration: ({ counts }) => steady(counts.map(ms => ms >= CLIENT_INTERVAL_MS / 5)),
+    duration: ({ counts }) => steady(counts.map(ms => ms >= THROTTLED_MS_MIN)),
     title: 'is throttled by a quota',
     evidence: total => `its connections were throttled for ${formatCount(Math.round(total / 1000))} s in total`,
     next: () => "Reduce the client's traffic, or raise its quota with `streambus quota set`."
@@ -182,14 +201,14 @@ export function clientFindings(facts: ClientsFacts): Observation[] {
     const sizeMax = findings.size + FINDINGS_PER_CAUSE_MAX
     for (const symptom of byKind.get(rule.kind) ?? []) {
       const open = sumByInterval(openByClient.get(clientKey(symptom))?.map(each => each.counts) ?? [])
-      // The clients of one transactional id, group or broker may take turns at failing, so they count together.
+      // Different clients of one transactional id, group or broker may fail in turn, so add up their counts.
       const rivals = subjectOf(symptom).kind === 'client' ? undefined : bySubject.get(keyOfSubject(symptom))
       const counts = sumByInterval((rivals ?? [symptom]).map(each => each.counts))
       const intervals = rule.duration({ ...symptom, counts }, open)
       if (intervals === 0 || findings.size === sizeMax) continue
       const added = findingOf(rule, symptom, intervals)
       const key = `${REUSE_RULES.includes(rule) ? 'reuse' : rule.kind} ${added.subject.kind} ${added.subject.name}`
-      // Some of a client's random ids may match a pattern, while the others count for its host.
+      // A client with random ids can be counted twice: by the pattern of some ids, and by its host (`*`).
       const isSameMistake = ({ cause, clients }: Finding): boolean =>
         cause === added.cause && clients[0]?.host === symptom.host
       if (symptom.pattern === '*' && [...findings.values()].some(isSameMistake)) continue
@@ -206,11 +225,11 @@ export function clientFindings(facts: ClientsFacts): Observation[] {
   return [...described, ...hotKeys.slice(0, FINDINGS_PER_CAUSE_MAX), ...compared]
 }
 
-/** Omits the reconnects and lookups that follow from a client's recent failures, which make a better finding. */
+/** Omits the reconnects and lookups of a client with recent failures. The failures cause them, and say more. */
 function unexplained(symptoms: readonly ClientSymptom[]): ClientSymptom[] {
   const failures = symptoms.filter(({ kind, counts }) => FAILURE_KINDS.test(kind) && isRecent(counts))
   const failingClients = new Set(failures.map(({ clientId }) => clientId))
-  // A client whose connections a broker closes does reach that broker.
+  // A client that a broker rejects has reached that broker, so its lookups do not show a network problem.
   const refusals = new Set(
     failures.filter(({ kind }) => REFUSALS.includes(kind)).map(({ broker, clientId }) => `${broker} ${clientId}`)
   )
@@ -287,7 +306,7 @@ function findingOf(rule: Rule, symptom: Symptom, intervals: number): Finding {
     evidence: [`In the last ${intervals * INTERVAL_SECONDS} s, ${rule.evidence(total, symptom)}.`],
     next: rule.next(symptom),
     brokers: parts.map(({ broker }) => broker),
-    // Describe on a group shows its clients, but not their users.
+    // The Describe ACL on a group reveals its clients, but not their users.
     clients: [{ clientId, user: subject.kind === 'group' || subject.kind === 'queue' ? null : user, host }],
     topics: topic === null ? [] : [topic],
     lastedMs: lastedMsOf(intervals)
@@ -323,8 +342,7 @@ function hotKeyFindings(writes: readonly TopicWrites[]): Finding[] {
   for (const { topic, broker, frequentKey } of writes) {
     if (frequentKey === null) continue
     const { partition, offset, partitionCount, producer, records } = frequentKey
-    // Twice a partition's even share of the topic, within limits that suit very few and very many partitions.
-    const shareMin = Math.min(0.8, Math.max(0.3, 2 / partitionCount))
+    const shareMin = Math.min(HOT_KEY_SHARE.max, Math.max(HOT_KEY_SHARE.min, HOT_KEY_SHARE.factor / partitionCount))
     const countMin = HOT_RECORDS_PER_SECOND_MIN * INTERVAL_SECONDS
     const intervals = steady(records.map((count, age) => count >= Math.max(countMin, shareMin * (totals[age] ?? 0))))
     if (intervals === 0) continue
@@ -353,7 +371,10 @@ function hotKeyFindings(writes: readonly TopicWrites[]): Finding[] {
   return []
 }
 
-/** Starting clients close their bootstrap connections too, but they keep other connections open. */
+/**
+ * Whether many clients are just starting. Each closes its bootstrap connection, but unlike a client that churns, it
+ * keeps another open. So 200 closed connections are a start if the number of open ones has grown by more than 50.
+ */
 function isFleetStart(counts: IntervalCounts, open: IntervalCounts): boolean {
   return (open[0] ?? 0) - (open.at(-1) ?? 0) > sum(counts) / 4
 }

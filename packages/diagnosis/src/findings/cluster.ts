@@ -19,7 +19,7 @@ export interface BrokerLiveness {
   readonly state: 'live' | 'stopped' | 'failed'
   /** How long ago the state changed; Infinity if no change was observed. */
   readonly stateAgeMs: number
-  /** The broker has not been in all its ISRs since it became live. */
+  /** The broker has not yet rejoined all its ISRs since it became live. */
   readonly isCatchingUp: boolean
   /** How long ago each failure within FAILURE_WINDOW_MS occurred. */
   readonly failureAgesMs: readonly number[]
@@ -60,8 +60,8 @@ export function livenessFindings(broker: BrokerLiveness, hasResponded: boolean):
 }
 
 /**
- * Applies the hold time to a consequence too. When a network partition ends, the requests of the broker that was cut
- * off still time out once.
+ * Makes a finding wait for its hold time even as a consequence, which otherwise opens with its cause. After a network
+ * partition ends, the requests of the broker that was cut off still time out once.
  */
 function confirmed(observation: Observation): Observation {
   return { ...observation, holdMs: holdMsOf(observation.cause) }
@@ -105,7 +105,7 @@ export function quorumFindings({ brokerId, voters, brokers, unreachable }: Quoru
         ? 'Check the logs and the disks of the voters.'
         : `Start broker ${lostVoters.join(', ')}, or repair the network between the brokers.`
   })
-  // A broker that is alone may be isolated, so it reports only the brokers that were already fenced.
+  // A broker that reaches no other may be the isolated one, so it reports only the brokers that were already fenced.
   const down = brokers.filter(({ id, state }) => unreachable.includes(id) && !(isAlone && state === 'live'))
   return [quorumLost, ...down.map(({ id }) => confirmed(brokerDown(id, `It does not respond to broker ${brokerId}.`)))]
 }

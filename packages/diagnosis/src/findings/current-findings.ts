@@ -1,4 +1,4 @@
-// What is left of an incident whose findings are ending, for `doctor`, `top` and the console.
+// The part of an incident that is still observed, for `doctor`, `top` and the console.
 import { type Finding, hasEnded, type Incident } from './finding.ts'
 
 type Family = Omit<Incident, 'sinceMs'>

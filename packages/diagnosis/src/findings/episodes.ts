@@ -2,7 +2,10 @@
 // alerts follow the result, and so need no damping of their own.
 import { endedFinding, hasEnded, type Incident, incidentKeyOf } from './finding.ts'
 
-/** Each closing within `window` makes the next one wait `step` longer, up to `max`. */
+/**
+ * Damps an incident that keeps returning. Each time that it has closed within `window` keeps it open `step` longer, up
+ * to `max`. After two closings in the last hour, it closes only after 10 min without a finding.
+ */
 const FLAP_MS = { window: 3_600_000, step: 300_000, max: 1_800_000 }
 
 interface Episode {
@@ -11,7 +14,10 @@ interface Episode {
   readonly seenMs: number
 }
 
-/** Every broker keeps them, so that they outlast a controller failover. Times are monotonic. */
+/**
+ * An episode lasts from the opening of a subject's incident to its closing. Every broker keeps the episodes, so that
+ * they outlast a controller failover. Times are monotonic.
+ */
 export class Episodes {
   #open = new Map<string, Episode>()
   #closings: { readonly key: string; readonly atMs: number }[] = []
@@ -44,7 +50,7 @@ export class Episodes {
   }
 
   #replace(next: readonly Episode[], nowMs: number): void {
-    // An incident that another one now explains has not closed.
+    // An incident that has become the consequence of another has not closed.
     const keys = keysOf(next.map(({ incident }) => incident))
     const closed = [...this.#open.keys()].filter(key => !keys.has(key)).map(key => ({ key, atMs: nowMs }))
     this.#closings = [...this.#closings.filter(({ atMs }) => nowMs - atMs < FLAP_MS.window), ...closed]

@@ -27,7 +27,7 @@ const ROWS: readonly Row[] = [
   [['REBALANCE_IN_PROGRESS', 'MEMBER_ID_REQUIRED', 'DUPLICATE_SEQUENCE_NUMBER', 'REPLICA_NOT_AVAILABLE'], 'answer', ''],
   [['TOPIC_ALREADY_EXISTS', 'ELECTION_NOT_NEEDED', 'NO_REASSIGNMENT_IN_PROGRESS', 'SECURITY_DISABLED'], 'answer', ''],
   [['RESOURCE_NOT_FOUND', 'TRANSACTIONAL_ID_NOT_FOUND', 'NON_EMPTY_GROUP', 'GROUP_SUBSCRIBED_TO_TOPIC'], 'answer', ''],
-  // These have their own symptoms, which know the user and the throttle time.
+  // These are counted as separate symptoms, which also have the user and the throttle time.
   [['SASL_AUTHENTICATION_FAILED', 'THROTTLING_QUOTA_EXCEEDED'], 'answer', ''],
   [
     (Object.keys(Errors) as ErrorName[]).filter(name => name.endsWith('_AUTHORIZATION_FAILED')),
@@ -144,7 +144,7 @@ export function stepForLimit(setting: string): string | undefined {
   return Object.hasOwn(LIMIT_STEPS, setting) ? LIMIT_STEPS[setting] : undefined
 }
 
-/** With these errors, the broker that responds admits a fault of its own. */
+/** The errors with which a broker reports a fault of its own. */
 export const BROKER_FAULTS: readonly string[] = ['UNKNOWN_SERVER_ERROR', 'KAFKA_STORAGE_ERROR'] satisfies ErrorName[]
 
 const ROW_BY_ERROR = new Map<string, Row>(ROWS.flatMap(row => row[0].map(name => [name, row] as const)))

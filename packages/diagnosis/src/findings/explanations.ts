@@ -1,4 +1,5 @@
-// Decides which findings explain another: those upstream of it that have its subject, or impair a resource it needs.
+// Decides which findings explain another. An explanation comes earlier in the table of causes, and either has the same
+// subject or impairs a resource that the other finding needs.
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol/internal-topics'
 import { CAUSES, type Cause, type Resource, traitsOf } from './causes.ts'
 import { type Finding, incidentKeyOf, isReader, type Observation } from './finding.ts'
@@ -8,7 +9,10 @@ type Test = (cause: Finding, consequence: Finding) => boolean
 const always: Test = () => true
 const shareBroker: Test = (a, b) => a.brokers.some(id => b.brokers.includes(id))
 const shareTopic: Test = (a, b) => a.topics.some(name => b.topics.includes(name))
-/** Unrelated applications share a library's default client id, so their topics must match too, if both have any. */
+/**
+ * Whether two findings concern the same client. Unrelated applications often share a library's default client id, so if
+ * both findings have topics, those must overlap too.
+ */
 const shareClient: Test = (a, b) =>
   !(isReader(a) && isReader(b)) &&
   a.clients.some(({ clientId }) => b.clients.some(other => other.clientId === clientId)) &&
@@ -51,7 +55,7 @@ export function explainer<Entry extends Explained>(all: readonly Entry[]): (cons
   const byKey = Map.groupBy(all, ({ finding }) => incidentKeyOf(finding))
   return entry => {
     const { finding } = entry
-    // A hint is no problem of its subject, so it explains only through a resource.
+    // A hint does no harm to its own subject, so it can explain a finding only through a resource.
     const own = byKey.get(incidentKeyOf(finding))?.filter(each => each.finding.isHint !== true) ?? []
     const upstream = (UPSTREAM.get(finding.cause) ?? []).flatMap(([cause, resources]) =>
       (resources.length > 0 ? (byCause.get(cause) ?? []) : own).filter(
@@ -66,7 +70,10 @@ export function explainer<Entry extends Explained>(all: readonly Entry[]): (cons
   }
 }
 
-/** The one explanation against the order of the causes. A Fetch request names no group, so it fails for a client. */
+/**
+ * Whether a client's requests fail with OFFSET_OUT_OF_RANGE because its group has lost records. This is the only
+ * explanation against the order of the causes. A Fetch request names no group, so match by client and topic.
+ */
 function isOutOfRange(loss: Finding, other: Finding): boolean {
   const isClient = other.cause === 'requests-rejected' && other.subject.kind === 'client'
   return isClient && shareClient(loss, other) && shareTopic(loss, other)

@@ -4,9 +4,9 @@ import { type Cause, traitsOf } from './causes.ts'
 const ENDED_SUFFIX = ' (no longer observed)'
 /** The evidence lists this many examples of one kind, which leaves room for the facts in a notification. */
 export const EXAMPLES_MAX = 3
-/** This many failures or samples in a row are no coincidence. */
+/** An event counts as repeating from this many occurrences in a row. Fewer may be a coincidence. */
 export const REPEATS_MIN = 3
-/** A value is unusual if it differs by this factor from its own past, or from its peers. */
+/** A value is unusual if it differs by this factor from its own past or from its peers, as 80 ms do from 20 ms. */
 export const UNUSUAL_FACTOR = 4
 
 /** What a finding is about. */
@@ -38,7 +38,7 @@ export interface Finding {
   readonly brokers: readonly number[]
   readonly clients: readonly ClientIdentity[]
   readonly topics: readonly string[]
-  /** A mistake that is no harm by itself. It is part of an incident only as the cause or the consequence of one. */
+  /** Marks a hint: a mistake that is harmless by itself. It appears in an incident only as a cause or a consequence. */
   readonly isHint?: boolean | undefined
   /** The record that a consumer cannot get past, if any. */
   readonly record: { readonly topic: string; readonly partition: number; readonly offset: number } | null
@@ -49,8 +49,8 @@ export interface Finding {
 }
 
 /**
- * An episode of harm to one subject, named after its finding that is furthest upstream. That name can change while the
- * incident lasts. Its severity is the highest among it and its consequences.
+ * A period of harm to one subject. The incident has the fields of its root cause, the finding that is furthest
+ * upstream, and that can change while the incident lasts. Its severity is the highest of all its findings.
  */
 export interface Incident extends Finding {
   /** When the problem began, as far as the evidence reaches back, in epoch milliseconds. */
@@ -68,7 +68,7 @@ export interface Diagnosis {
   readonly unmeasuredBrokers?: readonly number[] | undefined
   /** The most urgent first. */
   readonly incidents: readonly Incident[]
-  /** The mistakes that have done no harm yet. Brokers of earlier releases omit this. */
+  /** The mistakes that have done no harm so far. Brokers of earlier releases omit this. */
   readonly hints?: readonly Finding[] | undefined
   /** The number of findings that were left out, because too many have the same cause. */
   readonly omitted: number
@@ -82,11 +82,11 @@ export interface Observation extends Finding {
   readonly lastedMs?: number
   /** The condition is harmless by itself, and is reported only when it explains another finding. */
   readonly needsConsequence?: boolean
-  /** What it impaired is back, so it explains only the fates of records. */
+  /** The resource that it impaired is back, so it explains only what has happened to records, such as their loss. */
   readonly isOver?: boolean
 }
 
-/** A controller of an earlier release does not look for symptoms, and so is unmeasured itself. */
+/** A controller of an earlier release omits the list. It does not count symptoms, so it is unmeasured itself. */
 export function unmeasuredBrokersOf({
   unmeasuredBrokers,
   computedBy
@@ -109,7 +109,7 @@ export function identityOf({ cause, subject }: Finding): string {
 /** An incident's identity, which stays the same while its cause changes. */
 export function incidentKeyOf({ cause, subject: { kind, name } }: Pick<Finding, 'cause' | 'subject'>): string {
   const { standsAlone, scope = cause } = traitsOf(cause)
-  // The cluster is the subject of unrelated problems.
+  // The cluster can have unrelated problems at once, and each scope or cause is an incident of its own.
   const aspect = kind === 'cluster' ? scope : ''
   return `${standsAlone === true ? cause : aspect} ${kind} ${name}`
 }
@@ -119,7 +119,7 @@ export function isInfrastructure({ subject }: Finding): boolean {
   return subject.kind === 'cluster' || subject.kind === 'broker'
 }
 
-/** Whether a finding is about a consumer group or a queue. */
+/** Whether a finding is about a *reader*: a consumer group or a queue. */
 export function isReader({ subject }: Finding): boolean {
   return subject.kind === 'group' || subject.kind === 'queue'
 }

@@ -24,7 +24,7 @@ export function groupFindings(group: GroupFacts, nowMs: number): Observation[] {
   return [finding({ ...fields, cause }), ...consequences]
 }
 
-/** Whether records wait without progress. That opens no incident, but one that is open has not ended. */
+/** Whether records wait without progress. That alone opens no incident, but it keeps an open one from closing. */
 function isWaiting({ isHealthy, partitions }: GroupFacts, nowMs: number): boolean {
   const waits = ({ lagSeconds, commitMs }: PartitionLagFacts): boolean =>
     Math.min((lagSeconds ?? 0) * 1000, nowMs - commitMs) >= PROBLEM_MS

@@ -14,7 +14,10 @@ import {
 } from './finding.ts'
 
 const FINDINGS_PER_CAUSE_MAX = 100
-/** A longer subject name counts as several findings, because an id can have 32 KiB and the diagnosis is one RPC. */
+/**
+ * The diagnosis must fit into one RPC, and an id can have 32 KiB. So each NAME_LENGTH characters of a subject's name
+ * count as one more finding, up to NAME_WEIGHT_MAX: a name of 1,000 characters counts as four.
+ */
 const NAME_LENGTH = 256
 const NAME_WEIGHT_MAX = 25
 /** The number of topics that a reported finding about the cluster or a broker lists. */
@@ -25,13 +28,14 @@ const CLOSE_MS = 15_000
 const SLOW_CLOSE_MS = 75_000
 /** The longest hold time of a finding with a critical consequence. */
 const CRITICAL_HOLD_MS = 40_000
-/** How long a finding may outlast a cause that was too brief to be reported. */
+/** After a cause that was too brief to be reported, its consequences get this long to end before they are reported. */
 const RECOVERY_MS = 15_000
 /** Findings that begin within this time count as simultaneous. */
 const TOGETHER_MS = 60_000
 /**
- * A lost broker explains a stall that is first observed this long after the loss. A stall takes at least 30 s to be
- * observed, so an earlier one began before the loss. By the end, the clients' requests to the broker have timed out.
+ * A lost broker explains a reader's stall only if the stall is first observed within this range after the loss. A stall
+ * takes 30 s to show, so one that shows after 10 s began before the loss. By `max`, the clients' requests to that
+ * broker have timed out.
  */
 const FAILOVER_STALL_MS = { min: 15_000, max: 90_000 }
 /** A stall that lasts this long after the loss of a broker has another cause. */
@@ -44,12 +48,12 @@ interface Entry {
   readonly sinceMs: number
   firstSeenMs: number
   lastSeenMs: number
-  /** When an unreported cause last explained this finding. */
+  /** When this finding last had to wait for a cause that is not reported yet. */
   deferredMs: number
-  /** The first such cause. */
+  /** The first cause for which it waited. */
   deferrer?: Entry
   isOpen: boolean
-  /** Whether its last observation was one of another problem of the same reader. */
+  /** True if the finding is no longer observed, and stays open only because its reader has another problem. */
   isSustained?: boolean
   parent: Entry | null
 }
@@ -131,9 +135,10 @@ export class IncidentTracker {
       this.#interrupted.delete(identity)
       this.#entries.set(identity, { ...times, finding, isOpen: false, parent: null })
     } else {
-      // The time for which a condition was expected, as in a planned restart, does not count against a shorter limit.
+      // A shorter hold time starts from zero. A broker that fails 4 min into a planned restart, for which the hold time
+      // is 5 min, still gets the full 10 s of a failure.
       if (!known.isOpen && holdOf(finding) < holdOf(known.finding)) known.firstSeenMs = monotonicMs
-      // A reader's work that merely still waits does not end its harm.
+      // A reader whose problem has shrunk to waiting records has not recovered, so its finding stays harmful.
       const isLasting = known.isOpen && isReader(finding) && !isHarmless(known.finding) && finding.isHint !== true
       known.finding = isLasting ? { ...finding, needsConsequence: false } : finding
       known.isSustained = false
@@ -141,7 +146,7 @@ export class IncidentTracker {
     }
   }
 
-  /** A reader's incident lasts while its work still waits, even if that is not yet or no longer a finding. */
+  /** Keeps a reader's open findings open while it has another finding that is not reported, such as waiting records. */
   #sustainReaders(nowMs: number): void {
     const readers = [...this.#entries.values()].filter(({ finding }) => isReader(finding) && finding.isHint !== true)
     for (const own of Map.groupBy(readers, ({ finding }) => incidentKeyOf(finding)).values()) {
@@ -152,7 +157,7 @@ export class IncidentTracker {
     }
   }
 
-  /** A reader's former findings close as soon as it has a new one, which revises the cause of its incident. */
+  /** Closes a reader's former findings as soon as it has a new one, so that its incident shows the current cause. */
   #closeReplacedVerdicts(nowMs: number): void {
     const readers = [...this.#entries.values()].filter(({ finding, isOpen }) => isReader(finding) && isOpen)
     for (const own of Map.groupBy(readers, ({ finding }) => incidentKeyOf(finding)).values()) {
@@ -163,7 +168,7 @@ export class IncidentTracker {
     }
   }
 
-  /** A harmless condition is part of an incident only while that has a harm. */
+  /** Closes the hints and other harmless findings whose incident no longer has a harmful one. */
   #closeHarmless(): void {
     const open = [...this.#entries.values()].filter(({ isOpen }) => isOpen)
     const harms = open.filter(({ finding }) => !isHarmless(finding))
@@ -171,7 +176,10 @@ export class IncidentTracker {
     for (const entry of open) entry.isOpen = roots.has(entry) || ancestorsOf(entry).some(each => roots.has(each))
   }
 
-  /** A slow disk may get its broker fenced, and would otherwise never last for its hold time. */
+  /**
+   * Saves the progress of a hold time while a broker does not report. A slow disk can get its broker fenced again and
+   * again, and would otherwise never be observed for its whole hold time.
+   */
   #interrupt(observations: readonly Observation[], nowMs: number, isUncertain: (finding: Finding) => boolean): void {
     const lost = new Set(observations.filter(({ cause }) => LOST_BROKER.includes(cause)).map(each => each.subject.name))
     for (const [identity, entry] of this.#entries) {
@@ -214,7 +222,7 @@ function link(entries: readonly Entry[]): void {
   const explanationsOf = explainer(entries)
   for (const entry of entries) {
     const { finding, parent } = entry
-    // A stall keeps its cause, because `adopt` does not know when a consequence was first observed.
+    // A stall keeps its cause without `fitsInTime`, because `adopt` has lost the time of its first observation.
     const keepsCause = parent?.isOpen && isFailoverStall(parent.finding, finding) && !outlastsFailover(entry, parent)
     if (keepsCause && entries.includes(parent)) continue
     const candidates = explanationsOf(entry).filter(cause => fitsInTime(entry, cause))
@@ -224,8 +232,8 @@ function link(entries: readonly Entry[]): void {
 }
 
 /**
- * Links the open entries to each other. A finding about the cluster concerns different brokers over time. It keeps its
- * former cause if it has ended or its next cause is not yet open, or it would briefly become an incident.
+ * Links the open entries to each other. A finding about the cluster, such as `under-replicated`, gets a new cause with
+ * each broker of a rolling restart. Between two causes it keeps the former one, or it would briefly be an incident.
  */
 function linkOpen(entries: readonly Entry[], formerParents: ReadonlyMap<Entry, Entry | null>, nowMs: number): void {
   const betweenCauses = entries.filter(
@@ -268,7 +276,7 @@ function ancestorsOf({ parent }: Entry): Entry[] {
   return parent === null ? [] : [parent, ...ancestorsOf(parent)]
 }
 
-/** A finding waits for its cause to be reported. Otherwise it would be an incident first, and page separately. */
+/** Opens a finding after its hold time. A consequence waits for its cause, or it would page as an incident first. */
 function openIfDue(entry: Entry, nowMs: number): void {
   if (entry.isOpen || entry.finding.needsConsequence === true) return
   const ancestors = ancestorsOf(entry)
@@ -295,7 +303,10 @@ function isHarmless({ needsConsequence, isHint }: Observation): boolean {
   return needsConsequence === true || isHint === true
 }
 
-/** A client's problem outlasts only its first cause, or a cause that comes and goes would hide it forever. */
+/**
+ * Makes a finding wait for a cause that is not reported yet. A client's finding waits only for its first such cause,
+ * because a cause that comes and goes would otherwise hide it forever.
+ */
 function defer(entry: Entry, cause: Entry, nowMs: number): void {
   entry.deferrer ??= cause
   if (entry.deferrer === cause || isInfrastructure(entry.finding)) entry.deferredMs = nowMs

@@ -1,7 +1,7 @@
 // Findings about the limits on job ids, at which `add` rejects jobs with new ids.
 import { aboutBroker, finding, type Observation } from './finding.ts'
 
-/** Leaves a quarter of the time that it takes to reach the limit. */
+/** At a steady rate of new ids, the warning comes with a quarter of the time to the limit left. */
 const WARNING_RATIO = 0.75
 const SHORTER_WINDOW =
   'A shorter deduplicationWindow (streambus.job.id.window.ms) helps too, but a job that is added again after it runs twice.'

@@ -4,9 +4,10 @@ import { finding, type Observation } from './finding.ts'
 
 /** Not imported from the protocol package, whose types the console's pages cannot load. */
 export const KEEP_JOBS_SETTING = 'streambus.retention.keep.unfinished.jobs'
+/** Records that are kept beyond their retention are reported after this time, or from KEPT_BYTES on. */
 const OVERDUE_MS = 86_400_000
 const KEPT_BYTES = 64 * 1024 * 1024
-/** Outlasts the failover of a coordinator. */
+/** The hold time while a coordinator does not respond. It is longer than a failover. */
 const UNKNOWN_HOLD_MS = 60_000
 
 /** The records of a partition that retention would delete if its share groups had finished them. */

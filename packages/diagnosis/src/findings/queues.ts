@@ -9,15 +9,17 @@ import { finding, hasEnded, type Incident, type Observation } from './finding.ts
 import { KEEP_JOBS_SETTING } from './kept-jobs.ts'
 import type { BacklogTrend, ReaderPace } from './reader-facts.ts'
 
-/** The time that workers get to start or resume. An autoscaler may stop all workers of an idle queue. */
+/** The time that workers get to start or resume, because an autoscaler may stop all workers of an idle queue. */
 const WORKER_HOLD_MS = 40_000
+/** Jobs are failing from this many failed attempts, if those outnumber the successes by FAILURE_RATIO: 7 against 3. */
 const FAILURES_MIN = 3
+const FAILURE_RATIO = 2
 
 interface Queue extends JobFacts {
   readonly id: string
   readonly topics: readonly string[]
   readonly workerCount: number
-  /** Waiting jobs are then intended. */
+  /** In a paused queue, jobs wait on purpose. */
   readonly isPaused?: boolean
   readonly pause?: ReaderPace['pause']
   /** Omitted if the queue was measured only once. */
@@ -63,7 +65,7 @@ export function queueFindings(queue: Queue, earlier: JobTotals | null): Observat
     )
 }
 
-/** The problem of each queue that the diagnosis reports. Jobs that have left a queue are none of its current state. */
+/** The problem that the diagnosis reports for each queue, without findings about dead or deleted jobs. */
 export function diagnosedProblems(incidents: readonly Incident[]): Map<string, QueueProblem> {
   const findings = incidents.flatMap(each => [each, ...each.consequences])
   const current = findings.filter(
@@ -88,7 +90,10 @@ function backlogFacts({ jobs, oldestAgeSeconds: seconds }: Queue): string[] {
   ]
 }
 
-/** The end of an attempt is to a queue what a commit is to a group, so it is overdue after the same time. */
+/**
+ * Finds handlers that hang. The end of an attempt shows a queue's progress, as a commit shows a group's, so it is
+ * overdue by the same rule. If the longest pause between two ends was 20 s, a pause of 60 s is a hang.
+ */
 function hangProblem({ jobs, pause = null, isPaused }: Queue): QueueProblem | null {
   if (jobs === null || pause === null || isPaused === true || jobs.ready + jobs.blocked === 0) return null
   if (jobs.inFlight === 0 || pause.currentMs < commitDueMs(pause.longestMs)) return null
@@ -134,7 +139,7 @@ function backlogProblem(queue: Queue): QueueProblem | null {
   return { cause: 'queue-stalled', label: 'old jobs', text, next: oldJobStep(jobs, workerCount) }
 }
 
-/** Jobs that wait open no incident, but one that is open has not ended. */
+/** Waiting jobs alone open no incident, but they keep an open one from closing. */
 function waitingProblem({ jobs, workerCount, trend }: Queue): QueueProblem | null {
   if (jobs === null || trend !== 'waiting') return null
   const text = 'Jobs still wait.'
@@ -163,7 +168,7 @@ function progressProblem({ id, jobs, totals, workerCount, isPaused }: Queue, ear
   if (isPaused === true) return null
   const failures = recent('retried') - recent('postponed') + recent('deadLettered') + recent('discarded')
   const successes = recent('completed') + recent('postponed')
-  if (failures >= FAILURES_MIN && failures > 2 * successes) {
+  if (failures >= FAILURES_MIN && failures > FAILURE_RATIO * successes) {
     const state = jobs.backingOff > 0 ? '--state backing-off ' : ''
     const text = `${failures} of the last ${failures + successes} attempts failed or timed out.`
     return {

@@ -4,15 +4,16 @@ import type { BrokerReach, ClientContact, ClientSymptom } from './client-facts.t
 import { aboutBroker, EXAMPLES_MAX, finding, type Observation } from './finding.ts'
 import { INTERVAL_SECONDS, lastedMsOf, repeated, steady, sum, TIMEOUT_INTERVALS } from './interval-counts.ts'
 
-/** Shorter than for other symptoms, because a client may first wait 30 s for its request to time out. */
+/** How long lookups must last. That is shorter than other symptoms, as the client may first wait 30 s for a timeout. */
 const LOOKUP_INTERVALS = 4
-/** No healthy process refreshes its metadata this often in each interval. */
+/** A healthy process refreshes its metadata less often than this in one interval. */
 const URGENT_LOOKUPS = 3
 const DESERTED = 'No client uses the broker as a leader or coordinator.'
 
 /**
- * `lookups` are summed over the brokers. No single sign is enough: monitoring tools look up brokers too, a producer
- * need not write to every partition, and behind NAT a broker cannot connect to itself.
+ * A *lookup* is a Metadata or FindCoordinator response that refers a client to a broker. `lookups` has the sums of all
+ * brokers. A finding needs several signs, because each alone can be harmless: monitoring tools make lookups too, a
+ * producer need not write to every partition, and behind NAT a broker cannot connect to itself.
  */
 export function reachabilityFindings(
   lookups: readonly ClientSymptom[],
@@ -66,7 +67,10 @@ function isServed(contact: ClientContact | undefined): boolean {
   return (contact?.unservedIntervals ?? Infinity) <= TIMEOUT_INTERVALS
 }
 
-/** Whether the lookups are frequent. All processes with the client's id count together, and each has connections. */
+/**
+ * Whether the lookups are frequent. Processes with the same client id count together, so the threshold grows with their
+ * connections: 20 connections to one broker need 20 lookups per interval.
+ */
 function isUrgent({ counts }: ClientSymptom, contacts: readonly ClientContact[]): boolean {
   const countMin = Math.max(URGENT_LOOKUPS, ...contacts.map(({ connections }) => connections))
   return (
@@ -77,7 +81,7 @@ function isUrgent({ counts }: ClientSymptom, contacts: readonly ClientContact[])
   )
 }
 
-/** Whether the client used the broker for a while without such lookups, and they began when it stopped. */
+/** Whether the lookups began when the client lost the broker: it had used the broker without them, and then stopped. */
 function beganAtLoss({ intervals = Infinity }: ClientSymptom, contact: ClientContact | undefined): boolean {
   if (contact === undefined || contact.unservedIntervals === null) return false
   // Lookups that began long before the client's last request to the broker are its routine.
@@ -95,7 +99,7 @@ function cutOffClient(id: number, client: ClientSymptom): Observation {
   })
 }
 
-/** A client that uses no broker at all may just as well fail before it connects. */
+/** The finding for a client that uses no broker at all. It may fail before it connects, so the cause is unknown. */
 function stalledClient(id: number, client: ClientSymptom): Observation {
   return {
     ...cutOffClient(id, client),
@@ -116,7 +120,7 @@ function aboutSeekers(id: number, seekers: readonly ClientSymptom[], signs: read
     evidence: [...evidence, ...signs],
     clients: seekers.map(({ clientId, user, host }) => ({ clientId, user, host })),
     topics: [...new Set(seekers.flatMap(({ topic }) => topic ?? []))],
-    // Earlier lookups may be a client's routine.
+    // Count only the minimum duration, because earlier lookups may have been the client's routine.
     lastedMs: lastedMsOf(LOOKUP_INTERVALS),
     holdMs: 0
   }

@@ -6,7 +6,7 @@ import { BACKLOG_AGE_MS_MAX, commitDueMs } from '../lag/observation.ts'
 import { PROBLEM_MS } from '../lag/verdict.ts'
 import { type Observation, UNUSUAL_FACTOR } from './finding.ts'
 
-/** The usual rates follow the current ones with this time constant, while the reader has no finding. */
+/** The time constant of the moving average that gives the usual rates. Periods with a problem are left out of it. */
 const USUAL_MS = 1_800_000
 
 /** Records per second. */
@@ -19,14 +19,14 @@ interface Sample extends Rates {
   readonly atMs: number
 }
 
-/** `fine`: the work is fresh, or is being worked off. `waiting`: it is neither, but that is no harm so far. */
+/** `fine`: the backlog is young or shrinks. `waiting`: it is old and does not shrink, but is no problem yet. */
 export type BacklogTrend = 'fine' | 'waiting' | 'falling-behind'
 
 /** Follows a reader's counts of fates, to compare its present with its past. Times are monotonic. */
 export class ReaderPace {
   #current: Rates | null = null
   #usual: Rates | null = null
-  /** The rates of the period before the current one. A problem is found too late to keep them out of `#usual`. */
+  /** The rates of the previous period. They enter `#usual` one period late, because a problem takes time to show. */
   #previous: Rates | null = null
   #usualPeriods = 0
   #sample: Sample | null = null
@@ -34,7 +34,7 @@ export class ReaderPace {
   /** The longest time for which records have been in progress without any of them ending; null before one has. */
   #longestPauseMs: number | null = null
   #pauseMs = 0
-  /** The backlog when its oldest record had just waited PROBLEM_MS; null while none has. */
+  /** The backlog at the moment when its oldest record had waited PROBLEM_MS; null while no record is that old. */
   #aged: { readonly records: number; readonly ageMs: number; isBurst: boolean; hasGrown: boolean } | null = null
 
   /** `failedCount` counts the attempts that have ended without finishing their record. */
@@ -62,8 +62,9 @@ export class ReaderPace {
   }
 
   /**
-   * Records the work that is due. The reader falls behind if that work has kept ageing and growing. After a burst, or
-   * without a usual rate, it may age to BACKLOG_AGE_MS_MAX.
+   * Records the backlog, and returns its trend. The backlog is noted once its oldest record is 30 s old. The reader
+   * falls behind if that record is 60 s old, the backlog has grown, and records arrive faster than they are finished.
+   * After a burst, or without a usual rate, the limit is BACKLOG_AGE_MS_MAX instead of 60 s.
    */
   observeBacklog(records: number, ageMs: number): BacklogTrend {
     if (ageMs < PROBLEM_MS) this.#aged = null
@@ -80,7 +81,7 @@ export class ReaderPace {
 
   #observeEnds(count: number, failedCount: number, inProgress: number, nowMs: number): void {
     const ended = this.#ended
-    // A hang ends with failed attempts, as when its worker is restarted, and must not become the usual pause.
+    // A hang ends with failed attempts, as when its worker is restarted. Do not learn it as the longest pause.
     const wasHang = failedCount !== ended.failedCount && this.#pauseMs >= commitDueMs(this.#longestPauseMs ?? Infinity)
     if (count > ended.count && ended.count >= 0 && !wasHang)
       this.#longestPauseMs = Math.max(this.#longestPauseMs ?? 0, this.#pauseMs)

@@ -5,8 +5,10 @@ import type { BrokerReach, CommitWait, RequestStage, SlowRequests } from './clie
 import { aboutBroker, finding, type Observation, REPEATS_MIN } from './finding.ts'
 import { sum } from './interval-counts.ts'
 
-/** A broker differs from its peers if it accounts for this share of the waiting. */
+/** A broker is the slow one if this share of the slow writes waits for it. */
 const WAIT_SHARE_MIN = 0.6
+/** No broker stands out if a second one has this share of the first one's waits, as with 95 against 100. */
+const RUNNER_UP_SHARE_MAX = 0.9
 /** Longer than a round trip between continents. */
 const ROUND_TRIP_MS_MAX = 350
 
@@ -44,8 +46,8 @@ export function slownessRemedy({ stage }: SlowRequests): string {
 }
 
 /**
- * Finds the brokers whose network is slow, which their own latencies do not show unless they replicate. `roundTripsMs`
- * has the times of a trivial request from broker `ownId`. If all its peers seem slow, that broker is the slow one.
+ * Finds the brokers with a slow network, which a broker's own latencies show only if it replicates. `roundTripsMs` has
+ * the time of a trivial request from broker `ownId` to each peer. If all peers seem slow, `ownId` is the slow one.
  */
 export function roundTripFindings(ownId: number, roundTripsMs: ReadonlyMap<number, number>): Observation[] {
   const peers = [...roundTripsMs].filter(([id]) => id !== ownId)
@@ -76,7 +78,7 @@ export function slowBrokerFindings(brokers: readonly BrokerReach[]): Observation
   const roles = heaviestFirst(Map.groupBy(slowest, ({ role }) => role))
   const main = roles[0]?.[0]
   if (main === undefined || total < REPEATS_MIN || share < WAIT_SHARE_MIN) return []
-  if (samplesOf(runnerUp) >= 0.9 * samplesOf(slowest)) return []
+  if (samplesOf(runnerUp) >= RUNNER_UP_SHARE_MAX * samplesOf(slowest)) return []
   const textsOf = ({ role }: CommitWait) => WAITS[role] ?? WAITS.follower
   const id = main.broker
   const byRole = roles.map(list => {

@@ -7,11 +7,11 @@ export interface SubjectState {
   readonly finding: Finding
   /** The incident that has this finding as its cause or as a consequence. */
   readonly incident: Incident
-  /** False if it is only listed because it may return. */
+  /** False if the problem has ended, and the subject is listed only because the problem may return. */
   readonly isObserved: boolean
 }
 
-/** By `incidentKeyOf`, the most urgent first. The subject of a consequence is listed too, since its problem lasts. */
+/** The subjects by `incidentKeyOf`, the most urgent first. The subjects of consequences are listed too. */
 export function subjectsOf({ incidents }: Pick<Diagnosis, 'incidents'>): Map<string, SubjectState> {
   const states = incidents.flatMap((incident): SubjectState[] => [
     { finding: incident, incident, isObserved: ![incident, ...incident.consequences].every(hasEnded) },

@@ -5,7 +5,7 @@ import { finding, type Observation } from './finding.ts'
 
 /** From this age, an open transaction can explain a blocked consumer. */
 export const BLOCKING_MS = 15_000
-/** From this age, it is a hint, unless it is still being written, as during a long checkpoint interval. */
+/** From this age, an open transaction is a hint, unless its producer still writes, as in a long checkpoint interval. */
 const LONG_MS = 15 * 60_000
 const OPEN_STATES = new Set(['Ongoing', 'PrepareCommit', 'PrepareAbort'])
 
@@ -52,6 +52,7 @@ export function transactionFindings(
   for (const transaction of transactions) {
     const { transactionalId: name, state, startedMs, timeoutMs, timedOutMs = -Infinity } = transaction
     const ageMs = nowMs - startedMs
+    // Report a timeout until the producer has had time for two more transactions, so that the finding does not flap.
     if (nowMs - timedOutMs < 2 * (timeoutMs + PROBLEM_MS)) findings.push(timeoutFinding(transaction))
     if (!OPEN_STATES.has(state) || ageMs < BLOCKING_MS) continue
     const { isWritten, evidence, next } = activityOf(transaction)
@@ -88,7 +89,7 @@ function timeoutFinding(transaction: Transaction): Observation {
     ...aboutTransaction(transaction, ['The coordinator aborted one at its timeout, and none has committed since.']),
     title: `The transactions of ${transaction.transactionalId} time out`,
     next: "Commit more often, or raise the producer's transaction.timeout.ms.",
-    // The last transaction of a crashed producer times out too.
+    // A single timeout is normal after a producer's crash.
     needsConsequence: true
   })
 }
@@ -99,7 +100,7 @@ interface Activity {
   readonly next: string
 }
 
-/** An abort loses the records of a running job, so it is mentioned only if the producer is known to be idle. */
+/** An abort loses a running job's records, so the advice mentions it only if the producer is known to be idle. */
 function activityOf({ state, idleMs = null, isIdleKnown = false }: Transaction): Activity {
   if (state !== 'Ongoing') {
     const next = 'It ends once its markers are written. Check that its partitions have a leader and accept writes.'

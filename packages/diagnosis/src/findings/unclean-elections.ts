@@ -10,7 +10,7 @@ interface Election {
   readonly wallMs: number
 }
 
-/** Remembers the elections of this broker's controller for as long as dead jobs count as recent. */
+/** Remembers the unclean elections of this broker's controller, and reports each for DEAD_WINDOW_MS. */
 export class UncleanElections {
   readonly #byPartition = new Map<string, Election>()
 

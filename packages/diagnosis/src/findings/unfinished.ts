@@ -1,12 +1,12 @@
-// Findings about work that has left a reader unfinished, by the fates of its records. They are the same for consumer
-// groups and queues. An operator's offset reset, cancellation or discard is deliberate, and is no finding.
+// Findings about records that a consumer group or a queue will never finish: skipped, dead or deleted ones. An
+// operator's offset reset, cancellation or discard is deliberate, and is no finding.
 import { counted, formatDuration, formatTimestamp, shellArguments, shellWord } from '@streambus/base/format'
 import type { ExceptionRange } from '../fates.ts'
 import { finding, type Observation, type Subject } from './finding.ts'
 
 /** A skip or a deletion is reported for this long. */
 export const UNFINISHED_WINDOW_MS = 3_600_000
-/** Dead jobs are an incident if they are this share of the jobs that ended within DEAD_WINDOW_MS. Else a hint. */
+/** Dead jobs are an incident from this share of the jobs that ended within DEAD_WINDOW_MS, and a hint below it. */
 const DEAD_SHARE_MIN = 0.05
 export const DEAD_WINDOW_MS = 600_000
 const RESET_STEP =
@@ -41,7 +41,7 @@ export function unfinishedFindings(work: UnfinishedWork, nowMs: number): Observa
   ]
 }
 
-/** The topic's finding is the same for all its readers, and explains the loss of each. */
+/** A finding for the topic, which is the same for all its readers, and one for this reader's loss. */
 function deletionFindings(reader: Subject, deleted: TopicDeletion): Observation[] {
   const { topic, timeMs, records, canBeUndeleted, isNameTaken } = deleted
   const command = `streambus topic undelete ${isNameTaken ? '--as NEW_NAME ' : ''}${shellArguments([topic])}`
@@ -72,7 +72,7 @@ function deletionFindings(reader: Subject, deleted: TopicDeletion): Observation[
   return [deletion, { ...deletion, ...loss }]
 }
 
-/** An application may seek on purpose, so that is only a hint. */
+/** A skip for lack of a committed offset is an incident. A seek may be intended, so it is only a hint. */
 function skipFindings({ subject, ranges }: UnfinishedWork): Observation[] {
   const unplanned = ranges.filter(({ reason }) => reason === 'no-offset')
   const skips = unplanned.length > 0 ? unplanned : ranges.filter(({ reason }) => reason === 'seek')
@@ -104,7 +104,7 @@ function skipFindings({ subject, ranges }: UnfinishedWork): Observation[] {
 
 function deadFindings({ subject, ranges, deadJobs, endedCount }: UnfinishedWork, nowMs: number): Observation[] {
   const recent = ranges.filter(({ timeMs }) => nowMs - timeMs < DEAD_WINDOW_MS)
-  // Only an operator's discard names a client.
+  // Count only the jobs that the broker has discarded. An operator's discard has a client id.
   const discarded = recent.filter(({ reason, clientId }) => reason === 'discarded' && clientId === null)
   const discardedCount = sizeOf(discarded)
   const recentCount = sizeOf(recent.filter(({ reason }) => reason === 'dead-lettered')) + discardedCount

@@ -5,7 +5,7 @@ import { ANY_TOPIC, concernedKeys, eventKeys, isInRange, newestFirst, subjectKey
 
 /** How long before an incident a change counts as related. */
 const WINDOW_MS = 15 * 60_000
-/** A symptom is counted in intervals, so an incident may be dated this long before the change that began it. */
+/** The start of an incident is an estimate, so the change that caused it may seem up to this much later. */
 const ESTIMATE_MS = 20_000
 const CHANGES_MAX = 5
 /** A new queue gets its settings within this time of the creation of its topic. */
@@ -41,7 +41,7 @@ export function changedBefore(incidents: readonly Incident[], events: readonly H
   })
 }
 
-/** Deliberate changes come first, starting with those of the subject. Rebalances follow from other events. */
+/** Deliberate changes of the subject come first. Rebalances come last, because they follow from other events. */
 function rankOf(event: HistoryEvent, { subject }: Incident): number {
   if (event.kind === 'rebalance' || isCreation(event)) return 3
   if (!isDeliberate(event)) return 2
@@ -63,8 +63,8 @@ function creationOf({ subject }: Incident, events: readonly HistoryEvent[]): His
 }
 
 /**
- * What an event has changed. That excludes the client that made the change, and the topics of another group's reset.
- * Only a deliberate change of the cluster concerns every incident.
+ * The keys of the subjects that an event has changed. They exclude the client that made the change, and the topics of
+ * an offset reset. The cluster's key matches every incident, so only a deliberate change gets it.
  */
 function changedKeys(event: HistoryEvent): string[] {
   const keys = eventKeys({ ...event, clients: [], ...(event.kind === 'offset-reset' && { details: [], topics: [] }) })

@@ -20,7 +20,7 @@ function valueText(value: string): string {
   return value === '' ? '(empty)' : value
 }
 
-/** A client chooses its own id, which must not disguise the authenticated user after it. */
+/** A client chooses its own id, so it is escaped. Otherwise it could hide the authenticated user that follows it. */
 function identityText({ clientId, user, host }: ClientIdentity): string {
   const facts = [...(user === null ? [] : [`user ${user}`]), ...(host === null ? [] : [`from ${host}`])]
   const name = clientId === '' ? 'a client without an id' : printable(clientId)

@@ -16,10 +16,13 @@ import { type LagReason, PROBLEM_MS, partitionText, verdict } from './verdict.ts
 
 /** Arrival times may be estimated from samples that are this far apart. */
 const AGE_ERROR_MS = 10_000
-/** Without commits, or after a change of owner, the rules that can name a cause get this long to do so. */
+/** The margin for a group that does not commit or has just rebalanced. It lets a rule that names a cause go first. */
 const GRACE_MS = 60_000
 
-/** Whether the backlog has aged by more than the group's commits explain. It may be a burst that is worked off. */
+/**
+ * Whether the backlog has aged more than the group's commit interval explains. With a commit every 5 s, a commit is
+ * overdue after 30 s, so a rise of 40 s counts. The cause may still be a burst that the group works off.
+ */
 export function isRising(progress: PartitionProgress, observed: ObservedGroup): boolean {
   const { age, assignedMs = Number.POSITIVE_INFINITY } = progress
   if (!age || lagIn(progress) === 0 || isDelayed(progress)) return false
@@ -28,7 +31,7 @@ export function isRising(progress: PartitionProgress, observed: ObservedGroup): 
   if (!age.isAdvancing) return age.riseMs >= stallLimitMs(observed) + GRACE_MS
   const dueMs = commitDueMs(age.intervalMs ?? observed.group.commitIntervalMs)
   const limitMs = dueMs + (assignedMs < PROBLEM_MS ? GRACE_MS : AGE_ERROR_MS)
-  // If the lag stays the same, the age stops rising once the group reaches the records that arrive now.
+  // If the lag has not grown, the rise may end by itself, once the group reaches the records that arrive now.
   return age.riseMs >= (age.hasLagGrown ? limitMs : Math.max(limitMs, BACKLOG_AGE_MS_MAX))
 }
 

@@ -3,11 +3,14 @@ import { formatDuration } from '@streambus/base/format'
 import { expiresWithin, lagIn, maxBy, type ObservedGroup, type PartitionProgress } from './observation.ts'
 import { type LagReason, PROBLEM_MS, partitionText, verdict } from './verdict.ts'
 
-/** How long a record of a retry topic may wait until the group has shown its delay. */
+/** How long a record of a retry topic may wait while the group's delay is still unknown. */
 const FIRST_DELAY_MS = 15 * 60_000
-/** A shorter constant wait is only the time between two commits. */
+/** A constant wait below this is just the time between two commits, not a delay. */
 const DELAY_MS_MIN = 10_000
+/** A larger number in a topic's name is not taken for a delay. */
 const NAMED_DELAY_MS_MAX = 86_400_000
+/** A record may be late by this share of its delay, and at least PROBLEM_MS: by 75 s with a delay of 5 min. */
+const LATE_SHARE = 0.25
 /** The name of a retry topic, which may include the delay: `mail-retry`, `mail-retry-60000`, `mail.delay.30m`. */
 const RETRY_TOPIC = /(?:retry|retries|delay(?:ed)?|backoff)(?:[-_.]?(\d+)(ms|s|m|h)?)?/i
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 }
@@ -25,21 +28,21 @@ function allowedAgeMs({ facts, age }: PartitionProgress): number {
   if (name === null) return shownMs
   const namedMs = Number(name[1] ?? 0) * (UNIT_MS[name[2]?.toLowerCase() ?? ''] ?? 1)
   const firstMs = Math.max(FIRST_DELAY_MS, namedMs > NAMED_DELAY_MS_MAX ? 0 : withMargin(namedMs))
-  // With a random or exponential backoff, the records of one topic have different delays.
+  // With a random or exponential backoff, the delays in one topic differ, so allow twice the longest wait so far.
   return delayMs === null
     ? firstMs
     : Math.max(shownMs, Math.min(firstMs, 2 * Math.max(delayMs, recoveredMs) + PROBLEM_MS))
 }
 
 function withMargin(delayMs: number): number {
-  return delayMs + Math.max(PROBLEM_MS, delayMs / 4)
+  return delayMs + Math.max(PROBLEM_MS, delayMs * LATE_SHARE)
 }
 
 /** The verdict of a group whose records have waited for long only because it delays them. */
 export function delayedReason({ group, partitions }: ObservedGroup): LagReason | null {
   const delayed = partitions.filter(each => {
     const ageMs = each.age?.ageMs ?? 0
-    // A group that commits rarely also commits its records at a constant age, but has processed them before.
+    // A group that commits rarely also commits at a constant age, although it processes its records at once.
     const awaitsCommit = ageMs < 2 * (group.commitIntervalMs ?? 0) && each.fetch?.state !== 'idle'
     return (
       lagIn(each) > 0 && ageMs >= PROBLEM_MS && isDelayed(each) && (!awaitsCommit || RETRY_TOPIC.test(each.facts.topic))

@@ -24,7 +24,7 @@ export interface PartitionLagFacts {
   readonly lag: number | null
   /** Records that were deleted before the group read them. They are reported until the next commit. */
   readonly lostRecords: number | null
-  /** `lostRecords` until the loss is a day old, plus the deleted records that commits skipped in the last hour. */
+  /** The recent losses: `lostRecords` for one day, plus the deleted records that commits skipped in the last hour. */
   readonly newlyLostRecords?: number | null
   /** Set if the partition's latest deletion was an early expiry. */
   readonly earlyExpiry?: EarlyExpiry | undefined

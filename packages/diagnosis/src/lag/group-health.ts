@@ -16,15 +16,16 @@ export function isHealthy(observed: ObservedGroup, { kind, cause }: LagReason): 
     return isBetweenRuns && !lagging.some(each => expiresWithin(each, allowedMs - absentMs))
   }
   if (kind === 'waiting' && lagging.every(writtenTransactionTest(observed))) return true
-  // A replay needs a few lag samples to show whether it catches up.
+  // After a rewind, it takes a few lag samples to see whether the group catches up.
   if (kind === 'steady' || kind === 'waiting' || (kind === 'rewound' && observed.standingLagMs === null)) {
-    // One commit does not show that more will follow. A lag of 1 remains if a consumer commits its last offset.
+    // One commit does not show that more will follow. Ignore a lag of 1, which remains if a consumer commits the offset
+    // of its last record instead of the next one.
     if (
       observed.group.commitIntervalMs === null &&
       lagging.some(each => each.stalledMs > 0 || (each.facts.lag ?? 0) > 1)
     )
       return false
-    // A new coordinator gives these verdicts to a stuck group too, until it has observed the group for long enough.
+    // A new coordinator also gives these verdicts to a stuck group at first, so require signs of progress.
     const dueSeconds = commitDueMs(observed.group.commitIntervalMs ?? 0) / 1000
     return lagging.every(
       ({ facts, hasKeptUp, stalledMs, fetchStalledMs }) =>

@@ -41,12 +41,12 @@ export function explainLag(group: GroupFacts, members: readonly MemberFacts[], n
 export function decideVerdict(observed: ObservedGroup): LagReason {
   const reason = reasonByRules(observed)
   const maySkip = observed.partitions.some(each => each.facts.commitMs < 0 && lagIn(each) > 0)
-  // Whatever the step, its repair usually starts a consumer.
+  // Most remedies start a consumer, which could then skip the records of a partition without a commit.
   return maySkip && reason.cause !== null ? { ...reason, next: `${reason.next} ${NO_COMMIT_WARNING}` } : reason
 }
 
 function reasonByRules(observed: ObservedGroup): LagReason {
-  // A consumer that loses its membership gets errors too, so these rules precede that for rejected requests.
+  // A consumer that loses its membership also gets errors, so check the membership before the rejected requests.
   const overriding = unknownLagReason(observed) ?? membershipReason(observed)
   if (overriding !== null) return overriding
   const named = consumptionReason(observed)
@@ -94,7 +94,10 @@ function hiddenLagReason({ partitions }: ObservedGroup): LagReason | null {
   })
 }
 
-/** Until its absence is a problem, a consumer that left while it retried a record counts as stuck at that record. */
+/**
+ * The verdict of a group without consumers. If a consumer left while it retried a record, the group counts as stuck at
+ * that record until the absence itself is a problem.
+ */
 function inactiveReason(observed: ObservedGroup): LagReason {
   const stopped = stoppedReason(observed)
   if (stopped.kind !== 'stopped' || stopped.cause !== null) return stopped

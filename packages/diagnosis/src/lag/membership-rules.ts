@@ -11,11 +11,13 @@ import {
 } from './observation.ts'
 import { consumerText, type LagReason, PROBLEM_MS, partitionText, verdict } from './verdict.ts'
 
+/** Older exits of members do not count toward a crash loop. */
 const CRASH_WINDOW_MS = 30 * 60_000
 /** Records may wait this long before a lag sample shows them. */
 const UNNOTICED_MS = 10_000
 /** The partitions of one lag sample are measured within this time. */
 const SAME_SAMPLE_MS = 1_000
+/** Older rebalances do not count toward a rebalance loop. */
 const REBALANCE_WINDOW_MS = 120_000
 /** Short, or a crash loop that has just been repaired would be reported again as a rebalance loop. */
 const REBALANCE_QUIET_MS = 5_000
@@ -27,12 +29,14 @@ const REBALANCES_MIN = 5
 const RESTART_MS = 3_000
 /** Consumers that leave the group within this time of joining are taken for a finished job. */
 const SHORT_RUN_MS = 20_000
-/** A job exits at the log end, so a consumer that keeps consuming there for this long is taken for a service. */
+/** A job exits at the log end. A consumer that stays there for this long is taken for a service. */
 const FOLLOWING_MS = 10_000
-/** Consumers that leave while their topics are idle for this long may have been scaled to zero. */
+/** If the topics were idle for this long before new records arrived, an autoscaler may have stopped the consumers. */
 const IDLE_MS = 20_000
 /** The time that an autoscaler gets to notice new records and start a consumer, which may need a new machine. */
 const SCALE_UP_MS = 300_000
+/** A poll timeout needs this share of max.poll.interval.ms. Otherwise any early exit would match a short limit. */
+const POLL_LIMIT_SHARE_MIN = 0.75
 
 const ABANDONED = verdict('abandoned', {
   text: 'The group id looks generated and its consumer has left, so no consumer is expected to return.',
@@ -75,7 +79,7 @@ export function membershipReason(observed: ObservedGroup): LagReason | null {
   })
 }
 
-/** A rebalance that waits for no member waits for the initial delay. */
+/** A rebalance that waits for no member is held up by group.initial.rebalance.delay.ms. */
 function delayedRebalanceReason({ group, events, members, nowMs }: ObservedGroup): LagReason | null {
   const waitedMs = nowMs - (events.at(-1)?.timeMs ?? nowMs)
   if (group.group.stateName !== 'PreparingRebalance' || waitedMs < PROBLEM_MS) return null
@@ -111,8 +115,8 @@ function membershipsOf(events: readonly GroupEvent[]): Membership[] {
 }
 
 /**
- * The memberships that followed one another and ended after `sinceMs`. Empty unless they form a current loop. A loop is
- * over after twice its period without a restart, and at least `quietMs`.
+ * The memberships that followed one another and ended after `sinceMs`. Empty unless they form a loop that still runs. A
+ * loop is over after two periods without a restart, and at least `quietMs`: with a restart every 20 s, after 40 s.
  */
 function restartLoop(
   memberships: readonly Membership[],
@@ -145,7 +149,8 @@ function crashLoopReason(observed: ObservedGroup, memberships: readonly Membersh
   const restarts = loop.length > 0 ? loop : failedStarts(observed, suspect, memberships)
   const latest = restarts.at(-1)
   if (latest === undefined) return null
-  // An operator has reset an offset since. The other partitions only waited for that one, and must not be blamed now.
+  // An operator has reset an offset since the last crash. The other partitions only waited for that one, so do not
+  // blame one of them now.
   if (members.length === 0 && partitions.some(({ facts }) => facts.commitMs > latest.toMs)) return null
   const endings = new Set(restarts.map(({ hasExpired }) => (hasExpired ? 'timed out' : 'left')))
   // The coordinator keeps only a group's latest events, so the loop may have begun before them.
@@ -161,7 +166,11 @@ function crashLoopReason(observed: ObservedGroup, memberships: readonly Membersh
   })
 }
 
-/** A consumer leaves by itself, while its process keeps running, if it does not poll for max.poll.interval.ms. */
+/**
+ * A consumer that does not poll for max.poll.interval.ms leaves its group, although its process keeps running. This
+ * rule matches if the last member left about that long after its last progress: for a limit of 300 s and a commit every
+ * 5 s, after 285 to 315 s.
+ */
 function pollTimeoutReason(
   { group, nowMs }: ObservedGroup,
   { facts, waitingMs }: PartitionProgress,
@@ -172,7 +181,7 @@ function pollTimeoutReason(
   const busyMs = toMs - Math.max(fromMs, facts.commitMs, nowMs - waitingMs - UNNOTICED_MS)
   // The last poll is up to one commit interval away from the last commit.
   const errorMs = UNNOTICED_MS + (group.commitIntervalMs ?? 0)
-  if (busyMs < Math.max(limitMs - errorMs, 0.75 * limitMs) || busyMs > limitMs + errorMs) return null
+  if (busyMs < Math.max(limitMs - errorMs, POLL_LIMIT_SHARE_MIN * limitMs) || busyMs > limitMs + errorMs) return null
   return verdict('poll-timeout', {
     text: `Consumer ${clientId} left the group after ${formatDuration(busyMs)} without a commit in ${partitionText(facts)}, which matches its max.poll.interval.ms of ${formatDuration(limitMs)}. It cannot commit the batch that it is still processing, so that batch is repeated.`,
     next: 'Find out why processing has become slow or hangs. If a batch needs that long, poll fewer records at a time (max.poll.records), or raise max.poll.interval.ms.',
@@ -189,7 +198,7 @@ function firstBlocked(partitions: readonly PartitionProgress[]): PartitionProgre
   return maxBy(earliest, ({ facts }) => facts.lagSeconds ?? 0)
 }
 
-/** The members that joined and timed out without any progress, if the current owner has made none either. */
+/** The members that joined and timed out while the partition was stalled. Empty if its owner has fetched further. */
 function failedStarts(
   { nowMs }: ObservedGroup,
   { owner, fetch, facts, waitingMs }: PartitionProgress,
@@ -200,7 +209,7 @@ function failedStarts(
   return memberships.filter(({ hasExpired, fromMs }) => hasExpired && fromMs >= sinceMs)
 }
 
-/** What the way in which a member was removed says about the cause. */
+/** The likely cause of a member's exit, from how it ended: by leaving, or by one of two timeouts. */
 function departureAdvice({ hasExpired, sessionTimeoutMs }: Membership): string {
   if (!hasExpired)
     return 'The consumer leaves the group, so it probably fails and restarts, or exceeds max.poll.interval.ms.'
@@ -211,7 +220,7 @@ function departureAdvice({ hasExpired, sessionTimeoutMs }: Membership): string {
 
 function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
   const { members, nowMs, sameLeadersMs = Number.POSITIVE_INFINITY } = observed
-  // KafkaJS rejoins whenever a leader changes, and so rebalances often during a rolling restart.
+  // KafkaJS rejoins whenever a leader changes, as in a rolling restart. So count only the time since the last change.
   const windowMs = Math.min(REBALANCE_WINDOW_MS, sameLeadersMs)
   const sinceMs = nowMs - windowMs
   const events = observed.events.filter(({ timeMs }) => timeMs >= sinceMs)
@@ -229,7 +238,7 @@ function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Memb
       consumers: restarts.toReversed()
     })
   }
-  // With a cooperative assignor, each change of members takes two rebalances.
+  // With a cooperative assignor, each change of members causes a second rebalance, so subtract the changes.
   const unexplained = rebalances.filter(each => 'reason' in each && /rejoined|subscription/.test(each.reason))
   const isCurrent = nowMs - (unexplained.at(-1)?.timeMs ?? 0) < PROBLEM_MS
   if (!isCurrent || unexplained.length - changes.length < REBALANCES_MIN) return null
@@ -251,7 +260,10 @@ function lastRun(memberships: readonly Membership[]): { readonly runMs: number; 
   return { runMs: endMs - startMs, pauseMs: 0 }
 }
 
-/** A periodic job also joins and leaves repeatedly, but its group is empty for a good part of the time. */
+/**
+ * Tells a periodic job from a crash loop, which also joins and leaves repeatedly. A job's group is empty for more than
+ * half as long as it then runs: a run of 60 s needs a pause of over 30 s before it.
+ */
 function isPeriodic(memberships: readonly Membership[]): boolean {
   const { runMs, pauseMs } = lastRun(memberships)
   return 2 * pauseMs > runMs
@@ -271,7 +283,7 @@ export function stoppedReason(observed: ObservedGroup): LagReason {
   const wasIdle = partitions.every(({ unchangedMs = 0 }) => unchangedMs >= waitingMs + IDLE_MS)
   const mayScaleUp = wasIdle && waitingMs <= absentMs && !isStandalone && lastMember?.hasExpired !== true
   const isProblem = absentMs >= allowedMs && waitingMs >= (mayScaleUp ? SCALE_UP_MS : PROBLEM_MS)
-  // An empty group has no subscription, so a new coordinator cannot tell which topics it has left.
+  // An empty group has no subscription, so a new coordinator must guess from old commits that it has left a topic.
   const mayHaveLeft = lastMember === null && (commitMs ?? 0) - (latest?.facts.commitMs ?? nowMs) >= RARE_COMMIT_MS
   let next =
     'Start its consumers. If they stop again, they may be failing on it. If it is unused, delete the group, which loses its position.'
@@ -307,7 +319,7 @@ export function absenceOf(observed: ObservedGroup): Absence {
   const { group, partitions, events, commitTimes, reliesOnCommits, nowMs } = observed
   const memberships = membershipsOf(events)
   const commitMs = maxBy(group.partitions, each => each.commitMs)?.commitMs
-  // The timeline lacks the last consumer if it never joined, or if it left under another coordinator.
+  // The timeline lacks the last consumer if that never joined the group, or left under another coordinator.
   const lastMember = memberships.findLast(({ toMs }) => toMs >= (commitMs ?? 0)) ?? null
   const allowedMs =
     lastMember === null ? allowedCommitPauseMs(commitTimes) : allowedPauseMs(memberships, observed.caughtUpMs)
@@ -324,7 +336,10 @@ export function absenceOf(observed: ObservedGroup): Absence {
   }
 }
 
-/** How long a group may be empty. A service must return at once, but a periodic job only for its next run. */
+/**
+ * How long a group may be empty. A service gets PROBLEM_MS. A periodic job gets twice its last pause, and at least
+ * RARE_COMMIT_MS: a job that runs every hour is missed after about two hours.
+ */
 function allowedPauseMs(memberships: readonly Membership[], caughtUpMs: number | null): number {
   if (memberships.at(-1)?.hasExpired) return 0
   const { runMs, pauseMs } = lastRun(memberships)

@@ -12,7 +12,12 @@ export const NON_REBALANCING_STATES: ReadonlySet<string> = new Set(['Stable', 'E
 export const RARE_COMMIT_MS = 15 * 60_000
 /** The time allowed for a commit while the commit interval is unknown. Kafka Connect commits every 60 s by default. */
 const FIRST_COMMIT_MS = 75_000
-/** The time lag that is a problem unless the group catches up or delays its records, as in ConsumerLagSecondsHigh. */
+/** A commit is overdue after this many of the group's usual intervals, so one or two failed commits are tolerated. */
+const OVERDUE_INTERVALS = 3
+/**
+ * From this time lag on, a group has a problem unless it catches up or delays its records on purpose. The alert
+ * ConsumerLagSecondsHigh has the same limit.
+ */
 export const BACKLOG_AGE_MS_MAX = 300_000
 /** Unread records are at risk if retention may delete them within this time. */
 export const HEADROOM_SECONDS_MIN = THRESHOLDS.retentionHeadroomSeconds.warning
@@ -46,14 +51,14 @@ export interface RejectedRequest {
 }
 
 /**
- * How the age of a partition's oldest unprocessed record develops. A *rise* lasts for as long as commits do not bring
- * that age back down.
+ * How the age of a partition's oldest unprocessed record develops. A *rise* is a period in which commits do not bring
+ * that age back down. If three commits leave it at 5 s, 20 s and 45 s, it has risen by 40 s.
  */
 export interface BacklogAge {
   readonly ageMs: number
   /** The increase of the age during the current rise. */
   readonly riseMs: number
-  /** Whether the group has committed new offsets during the rise, which left ever older records. */
+  /** True if the group commits new offsets, but so slowly that the age still rises. False if it is stalled. */
   readonly isAdvancing: boolean
   /** The usual commit interval before the rise; null if unknown. */
   readonly intervalMs: number | null
@@ -61,11 +66,11 @@ export interface BacklogAge {
   readonly hasLagGrown: boolean
   /** Whether the lag is past its peak, so that the rise will end. */
   readonly isWorkedOff: boolean
-  /** Whether the consumers leave repeatedly, each time with more and older records than before. */
+  /** Whether a periodic job falls behind: each of its last runs has left more and older records than the one before. */
   readonly risesAcrossRuns: boolean
   /** The constant age at which the group processes its records; null if it has shown none. */
   readonly delayMs: number | null
-  /** The highest age from which the backlog has recovered. */
+  /** The highest age that the backlog has reached before commits brought it down again. */
   readonly recoveredMs: number
 }
 
@@ -76,7 +81,7 @@ export interface PartitionProgress {
   readonly fetch: FetchPosition | null
   /** How long records have waited at the current offset. */
   readonly waitingMs: number
-  /** The part of `waitingMs` that no change of owner, open transaction or backlog in another partition explains. */
+  /** The part of `waitingMs` that has no excuse, such as a new owner, an open transaction or a busy other partition. */
   readonly stalledMs: number
   /** How long the fetch offset has stayed the same below the end offset. */
   readonly fetchStalledMs: number
@@ -90,7 +95,7 @@ export interface PartitionProgress {
   readonly hasKeptUp?: boolean
   /** Whether the stall began before this coordinator first measured the partition. */
   readonly isStallInherited?: boolean
-  /** How long records have waited without a rise of the retention headroom. */
+  /** How long the retention headroom has only fallen while the group was behind. */
   readonly headroomFallingMs?: number
   /** How long records had waited when the committed offset last changed. */
   readonly lastWaitMs?: number
@@ -102,7 +107,7 @@ export interface PartitionProgress {
   readonly ownerSilentMs?: number | null
   /** The time since the offset last changed, or since the first measurement. */
   readonly unchangedMs?: number
-  /** How often the committed offset has gone back, at most 5 min apart, since the group last had no lag. */
+  /** How often the committed offset has gone back in a row, at most 5 min apart, while the group had lag. */
   readonly rewindCount?: number
   /** Whether a member subscribes to the topic. */
   readonly isSubscribed?: boolean
@@ -116,7 +121,7 @@ export interface GroupObservation {
   readonly events: readonly GroupEvent[]
   /** The wall times of the recent commits of the partition that was committed last. */
   readonly commitTimes: readonly number[]
-  /** The first of `commitTimes` that left no lag and was followed by another; null if there is none. */
+  /** When the group had caught up: the first of `commitTimes`, except the last, that left no lag. Otherwise null. */
   readonly caughtUpMs: number | null
   /** Whether the last commit was made without members. */
   readonly isStandalone: boolean
@@ -128,7 +133,7 @@ export interface GroupObservation {
   readonly growingMs: number
   /** The recent change of the lag in records per second. */
   readonly lagPerSecond: number
-  /** If the lag does not shrink over time, how long the producers take to write that many records; otherwise null. */
+  /** A lag that does not shrink, as time: 6,000 records at 100 new records per second are 60 s. Null if it shrinks. */
   readonly standingLagMs: number | null
   /** The longest wait for a transaction that has since ended. */
   readonly transactionMs: number
@@ -139,7 +144,7 @@ export interface GroupObservation {
   /** How long all of the group's partitions are known to have kept their leaders. */
   readonly sameLeadersMs?: number
   readonly rejected?: RejectedRequest | null
-  /** Whether the traffic is far above its usual rate, and the group can work off the excess once it returns to it. */
+  /** Whether the traffic is far above its usual rate, and the group could work off the lag at the usual rate. */
   readonly isBurst?: boolean
   /** Whether the members have shown that the group id is permanent, even if it looks generated. */
   readonly hasPermanentId?: boolean
@@ -154,9 +159,9 @@ export interface ObservedGroup extends GroupObservation {
   readonly nowMs: number
 }
 
-/** The time after which a commit is overdue. */
+/** The time after which a commit is overdue: 3 min for an interval of 60 s, and PROBLEM_MS for one of 5 s. */
 export function commitDueMs(intervalMs: number | null = null): number {
-  return intervalMs === null ? RARE_COMMIT_MS : Math.max(PROBLEM_MS, 3 * intervalMs)
+  return intervalMs === null ? RARE_COMMIT_MS : Math.max(PROBLEM_MS, OVERDUE_INTERVALS * intervalMs)
 }
 
 /** How long records may wait for a commit. */
@@ -170,7 +175,7 @@ export function stallLimitMs({ group, partitions, reliesOnCommits }: ObservedGro
   return group.partitions.length > 0 ? dueMs : Number.POSITIVE_INFINITY
 }
 
-/** Whether the consumer reads up to the log end, and may just commit more rarely than its group has shown so far. */
+/** Whether a missing commit may be harmless: the consumer fetches at the log end, and has no known commit interval. */
 export function mayCommitRarely({ fetchesAtEnd, stalledMs }: PartitionProgress, { group }: ObservedGroup): boolean {
   return fetchesAtEnd === true && (group.commitIntervalMs ?? null) === null && stalledMs < RARE_COMMIT_MS
 }
@@ -180,7 +185,7 @@ export function expiresWithin({ facts }: PartitionProgress, ms: number): boolean
   return (facts.headroomSeconds ?? Number.POSITIVE_INFINITY) < Math.min(HEADROOM_SECONDS_MIN, ms / 1000)
 }
 
-/** Kafka's console consumer, or a broadcast consumer with a UUID in its group id, generates an id for each run. */
+/** Whether the group id seems to be new in each run: it is that of Kafka's console consumer, or contains a UUID. */
 export function hasGeneratedId({ group }: Pick<GroupFacts, 'group'>): boolean {
   return /^console-consumer-\d+$|[\da-f]{8}(-?[\da-f]{4}){3}-?[\da-f]{12}/i.test(group.groupId)
 }
@@ -194,7 +199,7 @@ export function lagIn({ facts }: PartitionProgress): number {
   return facts.lag ?? 0
 }
 
-/** Whether the owner does not fetch the partition, and no commit or earlier fetch shows how many records wait. */
+/** Whether records may wait unnoticed: the owner does not fetch the partition, and no position gives its lag. */
 export function hidesLag({ facts, owner, fetch }: PartitionProgress): boolean {
   return facts.lag === null && owner !== null && fetch?.state === 'idle'
 }

@@ -22,6 +22,8 @@ const DOMINANT_LAG_SHARE = 0.8
 const HOT_TRAFFIC_RATIO = 2
 /** A group that needs longer than this to catch up is too slow. */
 const CATCH_UP_MS_MAX = 86_400_000
+/** The retention headroom must have fallen for this share of what is left of it. */
+const HEADROOM_FALL_SHARE = 0.25
 
 export function progressReason(observed: ObservedGroup): LagReason {
   const { group, partitions } = observed
@@ -59,7 +61,8 @@ function backlogOf(observed: ObservedGroup): { readonly behind: PartitionProgres
   const { group, partitions, growingMs } = observed
   const intervalMs = group.commitIntervalMs ?? null
   const behindMsMin = intervalMs === null ? commitDueMs() : Math.max(BEHIND_SECONDS * 1000, 2 * intervalMs)
-  // A checkpoint commits the offsets from its start, so the group never reaches the end although it keeps up.
+  // A checkpoint commits the offsets at which it began, so such a group never reaches the log end, even if it keeps up.
+  // Records that are younger than two commit intervals therefore do not count as a backlog.
   const isFresh = ({ facts }: PartitionProgress): boolean =>
     facts.lagSeconds !== null && facts.lagSeconds * 1000 < 2 * (intervalMs ?? 0)
   const isBehind = (each: PartitionProgress): boolean =>
@@ -125,9 +128,12 @@ function scalingAdvice({ partitions, members, assignor }: ObservedGroup, behind:
     : 'Some members have no partition while others have several. Check the assignor and the subscriptions.'
 }
 
-/** A replay starts with little headroom, but gains some with each segment. It may use a fifth of it to show that. */
+/**
+ * Whether retention is catching up with the group. A replay starts with little headroom, and gains some only with each
+ * finished segment. So the headroom must have fallen for a while: from 50 min, for 10 min.
+ */
 function losesToRetention({ facts, headroomFallingMs = 0 }: PartitionProgress): boolean {
-  return headroomFallingMs >= Math.max(PROBLEM_MS, ((facts.headroomSeconds ?? 0) * 1000) / 4)
+  return headroomFallingMs >= Math.max(PROBLEM_MS, (facts.headroomSeconds ?? 0) * 1000 * HEADROOM_FALL_SHARE)
 }
 
 /** Returns a verdict if one partition or one member has nearly all of the lag. */

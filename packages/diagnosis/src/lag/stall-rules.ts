@@ -13,7 +13,7 @@ import {
 } from './observation.ts'
 import { consumerText, type LagReason, PROBLEM_MS, partitionText, verdict } from './verdict.ts'
 
-/** How long a group without commits may process its first batch without fetching. A hang is still reported in 60 s. */
+/** How long a group without commits may process its first batch without a fetch. A hang still shows within 60 s. */
 const FIRST_BATCH_MS = 50_000
 /** A member that has missed its heartbeats for this long may have exited. Clients send one every 3 to 5 s. */
 const SILENT_MS = 15_000
@@ -28,6 +28,7 @@ export function openTransactionReason(observed: ObservedGroup): LagReason | null
   )
   const longest = idle ?? maxBy(blocked, each => each.waitingMs)
   if (longest === undefined) return null
+  // Allow twice the longest earlier transaction: after one of 40 s, an idle one is a problem from 80 s on.
   const isProblem = idle !== undefined && idle.waitingMs >= Math.max(PROBLEM_MS, 2 * transactionMs)
   if (!isProblem && partitions.some(each => lagIn(each) > 0 && !each.facts.isHeldBack)) return null
   const text = `The group has read everything up to an open transaction in ${partitionText(longest.facts)}.`
@@ -100,6 +101,7 @@ function explainStall(stalled: PartitionProgress, { partitions, nowMs }: Observe
   const record = nextRecord(stalled)
   const details = { record, topics: [facts.topic], consumers: [owner] }
   const next = 'Inspect the next record: the consumer probably cannot process it.'
+  // Recent means in the second half of the stall: within the last 30 s of a stall of 60 s.
   const commits = (each: PartitionProgress): boolean => nowMs - each.facts.commitMs < stalledMs / 2
   const repeats = (action: string): LagReason =>
     verdict('stuck', { ...details, next, text: `${consumer} keeps ${action} offset ${record?.offset} of ${name}.` })

@@ -51,7 +51,7 @@ export class Admission {
     this.#uploads.delete(reservation)
   }
 
-  /** Otherwise a client could hold the memory by announcing a body. Only uploads that would time out are aborted. */
+  /** Aborts the uploads that would time out at their pace, or a client could hold memory by announcing a body. */
   abortSlowUploads(claimant: Reservation): void {
     const nowMs = this.#clock.monotonicMs()
     for (const [reservation, { upload, startedMs }] of this.#uploads) {
@@ -97,7 +97,7 @@ export class Reservation {
     return true
   }
 
-  /** The only request in memory may have any size, or a small budget would never take it. */
+  /** A request that is alone in memory always fits. Otherwise a body above a small budget could never be accepted. */
   #fits(bytes: number): boolean {
     const { admission } = this
     if (bytes <= this.#bytes || admission.budget.usedBytes === this.#bytes) return true

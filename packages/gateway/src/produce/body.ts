@@ -49,7 +49,7 @@ export function receiveBody(responder: Responder, codec: StreamCodec, reservatio
   return new Promise((resolve, reject) => {
     if (length > BODY_BYTES_MAX) throw tooLarge('the body')
     if (request.destroyed) throw closedEarly()
-    /** The whole of an admitted body, whose chunks are garbage at once. */
+    /** The buffer for a body that was admitted in advance. Its chunks are copied here and freed at once. */
     let body: Buffer | null = null
     const chunks: Buffer[] = []
     let size = 0

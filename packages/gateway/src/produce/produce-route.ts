@@ -13,7 +13,7 @@ import { idempotencyKeyOf } from './idempotency.ts'
 import { type SplitRequest, split } from './parts.ts'
 import { type RecordResult, SLICE_MS, Writer } from './writer.ts'
 
-/** Such a body has too few records to need a turn of its own. */
+/** A body below this size is parsed without waiting for its turn (see `takeTurn`), because it has few records. */
 const SMALL_BODY_BYTES = 4096
 /** Each record repeats the key and the headers of the URL, so the product of both lengths must be small too. */
 const SMALL_LENGTH_PRODUCT = 1024 * 1024

@@ -14,7 +14,7 @@ const BASE64 = /^[\w+/-]*={0,2}$/
 
 /** The length limit of the body without its records' objects, which has little more than their separators. */
 const OUTLINE_LENGTH_MAX = 4 * 1024 * 1024
-/** Escapes make a record's strings longer than its bytes. */
+/** A JSON escape such as \u0001 takes six characters for one byte. */
 const SOURCE_LENGTH_FACTOR = 6
 
 export interface V2Options {

@@ -48,7 +48,7 @@ export class Writer {
     const { name, partitionCount } = topic
     const sticky = this.#stickyPartitions.get(name)
     if (sticky !== undefined && sticky < partitionCount) return sticky
-    // A plain counter would give each topic the same partition if a sender takes turns between topics.
+    // Pseudo-random, because a counter could always give the same partition to a sender that alternates topics.
     this.#rotation = (Math.imul(this.#rotation, 1_664_525) + 1_013_904_223) >>> 0
     let partition = Math.floor((this.#rotation / 2 ** 32) * partitionCount)
     for (let count = 1; count < partitionCount && !topic.hasLeader(partition); count++)

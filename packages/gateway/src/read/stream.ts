@@ -103,7 +103,7 @@ export class EventStream {
     this.#keepAliveMs = nowMs + KEEP_ALIVE_MS
     if (host.isIsolated()) throw new HttpError('unavailable', 'this broker has lost contact with the controller')
     this.#sender.add(':\n\n')
-    // The position also passes records that are not sent. If the client did not learn that, retention would delete it.
+    // The position also advances past records that are not sent. Send it, or the client's would fall behind retention.
     if (cursor.position !== this.#sentPosition) this.#addStatus({ isForced: true })
   }
 

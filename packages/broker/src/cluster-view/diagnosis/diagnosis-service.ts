@@ -40,9 +40,9 @@ const WAIT_MS = 2_000
 const RPC_TIMEOUT_MS = 3_000
 /** An older diagnosis is not served. */
 const STALE_MS = 30_000
-/** An older diagnosis is not sent to other brokers, so that they compute their own before their copy is stale. */
+/** An older diagnosis is not sent to other brokers. They then compute their own, before their copy becomes stale. */
 const COPY_AGE_MS_MAX = 20_000
-/** After a broker stops or starts, new coordinators and leaders need this long to observe their clients. */
+/** After a broker stops or starts, new coordinators and leaders need this long to see their clients' problems again. */
 const FAILOVER_MS = 75_000
 
 interface DiagnosisCopy {
@@ -230,7 +230,7 @@ export class DiagnosisService {
     this.#publish(diagnosis, time.monotonicMs)
   }
 
-  /** Every release serves `wallClock`, so a broker that is not yet upgraded does not count as unresponsive. */
+  /** Tests each broker with `wallClock`, which every release serves, so an older one does not seem unresponsive. */
   async #queryBrokers(): Promise<{
     reports: Map<number, FindingsReport>
     facts: Map<number, BrokerFacts>

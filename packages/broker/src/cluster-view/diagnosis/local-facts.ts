@@ -8,6 +8,9 @@ import type { Replica } from '../../replica/replica.ts'
 import type { BrokerView } from '../broker-view.ts'
 import { SampleWindow } from './sample-window.ts'
 
+/** A topic that is this many times smaller than the largest does not explain a full disk, unless it grows fastest. */
+const MINOR_TOPIC_FACTOR = 100
+
 export interface LocalFactsOptions {
   readonly view: BrokerView
   readonly clock: Clock
@@ -37,7 +40,7 @@ export class LocalFacts {
     this.#vitals = vitals
     const { clock } = this.#options
     this.#oldest = this.#samples.sample(clock.monotonicMs(), () => {
-      // A sample is compared only with later rounds, so it may be completed after this turn.
+      // The sizes are first read in a later round, so they can be filled in after this returns.
       const sizes = new Map<string, Map<string, number>>()
       void runSliced(clock, addSizes(sizes, replicas), PERIODIC_SLICE_MS)
       return { vitals, sizes }
@@ -60,7 +63,7 @@ export class LocalFacts {
   }
 
   #storedTopics(replicas: Replicas): StoredTopic[] {
-    // A quota can fill a directory whose file system has free space.
+    // A directory that rejects writes ranks first, because a quota can fill it although its file system has space.
     const ranked = this.#options.view.logDirectories().map(({ path, refusal, space }) => {
       return { path, freeBytes: refusal === null ? (space?.availableBytes ?? Number.MAX_VALUE) : -1 }
     })
@@ -71,8 +74,7 @@ export class LocalFacts {
     })
     const fastest = all.toSorted((a, b) => (b.grownBytes ?? 0) - (a.grownBytes ?? 0)).slice(0, 1)
     all.sort((a, b) => b.bytes - a.bytes)
-    // A topic below a hundredth of the largest explains nothing, unless it grows fastest.
-    const largest = all.filter(({ bytes }) => bytes > (all[0]?.bytes ?? 0) / 100)
+    const largest = all.filter(({ bytes }) => bytes > (all[0]?.bytes ?? 0) / MINOR_TOPIC_FACTOR)
     const growing = fastest.filter(({ grownBytes }) => (grownBytes ?? 0) > 0)
     const chosen = [...new Set([...largest.slice(0, 1), ...growing, ...largest])].slice(0, EXAMPLES_MAX)
     const settingsByTopic = new Map(Array.from(replicas.all(), ({ topic, settings }) => [topic, settings]))

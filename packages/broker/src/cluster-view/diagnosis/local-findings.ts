@@ -24,7 +24,7 @@ import { SampleWindow } from './sample-window.ts'
 
 const WINDOW_MS = 10_000
 const FORECAST_WINDOW_MS = 3_600_000
-/** After a scan of the groups, the next one waits this long for each group and each partition of a group. */
+/** Limits the cost of scanning: the next scan waits this long per group and per partition, so 10 s after 5,000 rows. */
 const SCAN_PAUSE_MS_PER_ROW = 2
 const SCAN_PAUSE_MS_MAX = 30_000
 /** A report waits this long for a scan, and then uses the previous one unless that is stale. */
@@ -122,7 +122,7 @@ export class LocalFindings {
   async #measureCopies(): Promise<void> {
     const { view, clock, running, settings } = this.#options
     const parts = running()
-    // The balancer raises its own throttle until its moves catch up.
+    // Ignore the moves of the balancer, which raises its own throttle until they catch up.
     const copies =
       parts?.controller.image.balance.moves.length === 0 ? [...replicasBeingAdded(parts, view.brokerId)] : []
     const queries = copies.map(({ topic, index }) => ({ topic, partition: index, group: '', committedOffset: -1 }))
@@ -145,7 +145,7 @@ export class LocalFindings {
     }
     this.#copyRates = undefined
     if (!(written > 0)) return
-    // The throttle counts by itself, because one large batch lets a throttled replica catch up for a moment.
+    // Compare with the throttle too, because one large batch lets a throttled replica exceed it for a moment.
     const throttle = settings()['follower.replication.throttled.rate']
     if (written >= Math.min(copied, throttle)) this.#copyRates = { written, copied, throttle }
   }

@@ -41,7 +41,7 @@ export interface ReaderFindingsOptions {
 export class ReaderFindings {
   readonly #options: ReaderFindingsOptions
   readonly #jobTotals = new SampleWindow<ReadonlyMap<string, JobTotals | null>>(WINDOW_MS)
-  /** Keeps the leaders' counts, which a partition's next leader lacks. */
+  /** The counts of deleted jobs. They are kept here because a partition's next leader starts from 0. */
   readonly #deletedJobs: RecentCounts
   /** By group id. */
   #paces = new Map<string, ReaderPace>()
@@ -118,7 +118,7 @@ export class ReaderFindings {
     const work = this.#options.running()?.lag?.readers?.unfinishedWork(subject.name, nowMs)
     const all = [...own, ...(work ? unfinishedFindings({ ...work, subject }, nowMs) : [])]
     const isHarm = (each: Observation): boolean => !each.isHint && !each.needsConsequence
-    // A waiting backlog only keeps an incident open. It must not become the explanation of another finding.
+    // Beside a harmful finding, drop those that only keep an incident open. They must not become its explanation.
     const findings = all.some(isHarm) ? all.filter(each => !each.needsConsequence || each.isHint) : all
     if (!findings.some(isHarm)) return findings
     const facts = this.factsOf(subject, nowMs)

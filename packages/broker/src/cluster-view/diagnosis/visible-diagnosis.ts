@@ -19,7 +19,7 @@ export function visibleDiagnosis(diagnosis: Diagnosis, access: Access): Diagnosi
   return { ...diagnosis, incidents, hints: diagnosis.hints?.flatMap(each => visibleFinding(each, access) ?? []) }
 }
 
-/** A caller who may not see all the facts gets what the rule alone has reported. */
+/** Null if the caller may not see the subject. Without access to all facts, it gets only the rule's own evidence. */
 function visibleFinding(finding: Finding, access: Access): Finding | null {
   const { subject, record, resource, withoutFacts } = finding
   const seesTopic = (name: string): boolean => access.wouldAllow('DESCRIBE', 'TOPIC', name)
@@ -38,7 +38,7 @@ function visibleFinding(finding: Finding, access: Access): Finding | null {
   return { ...finding, topics, evidence, next, record: null, resource: undefined }
 }
 
-/** An error message may quote the job's data. */
+/** Whether the caller may see a job's error message, which may quote the job's data. */
 function seesJobError({ subject, topics, withoutFacts }: Finding, access: Access): boolean {
   if (subject.kind !== 'queue' || withoutFacts === undefined) return true
   return (

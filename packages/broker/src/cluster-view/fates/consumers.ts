@@ -77,7 +77,10 @@ export class Consumers {
   }
 }
 
-/** Early enough that a delayed query covers the member's first fetches, but not those of a member that has left. */
+/**
+ * The time from which fetches count for a member. It is a little before its join, to allow for a delayed query, but at
+ * most halfway back to the previous member's exit.
+ */
 function memberSinceMs(events: readonly TimelineEvent[], memberId: string): number {
   const index = events.findIndex(each => each.kind === 'joined' && memberId.startsWith(each.memberId))
   const joined = events[index]

@@ -226,7 +226,7 @@ export class FateTracker {
     const topic = image.topicById(topicId)
     if (topic !== undefined) return edit.set({ topic: topic.name, deletedMs: -1, endOffset: -1 })
     const deletedMs = Math.floor(image.retained.byId(topicId)?.deletedMs ?? nowMs)
-    // Otherwise the group may have committed more than a former coordinator had saved.
+    // The end offset is kept only if the ledger is current. If not, the group may have committed more than it shows.
     const isCurrent = edit.head.isQueue || shard.consumerFates.current.has(ledger)
     edit.set({ deletedMs, endOffset: isCurrent ? log.endOffset : -1 })
   }

@@ -17,7 +17,7 @@ const DETAILS_LENGTH_MAX = 16_000
 const DETAIL_OVERHEAD = 60
 const TOPICS_MAX = 100
 const CLIENTS_MAX = 10
-/** A run is a series of like events, each within RUN_GAP_MS of the last. Its third event absorbs all later ones. */
+/** A run is a series of similar events, each within RUN_GAP_MS of the last. Later ones are merged into its third. */
 const RUN_EVENTS_MAX = 3
 /** Longer than the default `max.poll.interval.ms`, after which a stuck consumer leaves its group each time. */
 const RUN_GAP_MS = 360_000
@@ -155,14 +155,17 @@ export function withConcerned<Event extends Written>(
   }
 }
 
-/** The events of a group are alike whatever their details. Any other event is merged only with its copies. */
+/** Events with the same result are merged. Those of a group may differ in their details; all others must be copies. */
 function likenessOf({ kind, summary, clients, details, brokers, topics }: Written): string {
   const isAlike = kind === 'rebalance' || kind === 'member' || kind === 'offset-reset'
   const author = kind === 'member' ? [] : clients
   return EventWriter.sharedId(JSON.stringify([summary, author, isAlike ? [] : [details, brokers, topics]]))
 }
 
-/** Two changes of a value share a line only if the second continues the first. Others would read as one change. */
+/**
+ * Merges two events. A change from 1 to 2 and one from 2 to 3 become one line, from 1 to 3. Changes that do not
+ * continue each other keep their own lines.
+ */
 function merged(earlier: Written, later: Written, isPart: boolean): Written {
   const details = [...earlier.details]
   const lastIndexes = new Map(details.map(({ text }, index) => [text, index]))

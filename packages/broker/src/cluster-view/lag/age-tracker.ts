@@ -4,12 +4,13 @@ import { ConstantDelay } from './constant-delay.ts'
 
 /** A smaller change of the age may be an error of the estimated arrival times. */
 const NOISE_MS = 15_000
+/** A smaller fall of the age is no sign of a recovery. */
 const JITTER_MS = 2_000
-/** After this many commits that left older records, only a fall by NOISE_MS ends the rise. */
+/** After this many commits with a higher age, a rise is established: a dip of JITTER_MS no longer suspends it. */
 const ESTABLISHED_RISES = 3
 /** A lag that has had no new peak for this long is being worked off. */
 const PAST_PEAK_MS = 20_000
-/** This many runs in a row must leave a larger and older backlog than the run before. */
+/** A periodic job falls behind if this many runs in a row each leave a larger and older backlog. */
 const LOSING_RUNS_MIN = 2
 
 export interface AgeSample {
@@ -25,13 +26,13 @@ export interface AgeSample {
   readonly obstacle: 'no-consumer' | 'transaction' | null
 }
 
-/** The time since commits last brought the age down. The ages are those right after a commit. */
+/** A period in which commits do not bring the age down. Its ages are those right after a commit. */
 interface Rise {
   readonly fromMs: number
   readonly fromRecords: number
   readonly intervalMs: number | null
   highMs: number
-  /** The number of commits that left clearly older records than all before. */
+  /** The number of commits that raised `highMs` to at least NOISE_MS above `fromMs`. */
   count: number
   isEasing: boolean
   /** The highest lag after a commit, and the latest one. */
@@ -90,9 +91,12 @@ export class AgeTracker {
     }
     if (ageMs > rise.highMs && ageMs - rise.fromMs >= NOISE_MS) rise.count++
     rise.highMs = Math.max(rise.highMs, ageMs)
-    // The first commit after a stall leaves old records too, and only the next ones show a recovery.
+    // The first commit after a stall still leaves old records. If the next ones lower the age, the group recovers.
     rise.isEasing = rise.count < ESTABLISHED_RISES && ageMs < rise.highMs - JITTER_MS
-    if (records >= rise.peakRecords) [rise.peakRecords, rise.peakAtMs] = [records, atMs]
+    if (records >= rise.peakRecords) {
+      rise.peakRecords = records
+      rise.peakAtMs = atMs
+    }
     rise.records = records
   }
 

@@ -18,11 +18,14 @@ const COMMITS_MAX = 10
 /** Skipped records are reported for this long. */
 export const SKIPPED_MS = 3_600_000
 
-/** A commit keeps at least this fraction of the usual commit interval, so that one early commit matters little. */
+/**
+ * The usual commit interval is the longest recent pause, and shrinks by at most this factor with each commit. So one
+ * early commit lowers an interval of 60 s only to 48 s.
+ */
 const INTERVAL_DECAY = 0.8
 /** A longer pause between two commits counts as this long. */
 const INTERVAL_MS_MAX = 1_200_000
-/** Many clients commit only new offsets, so a time without lag adds at most this much to the commit interval. */
+/** Many clients do not commit while a topic is idle, so an idle time adds at most this much to the commit interval. */
 const IDLE_MS_MAX = 60_000
 
 const COMMIT_WINDOW_DEFAULTS: CommitWindowOptions = {

@@ -2,7 +2,7 @@
 
 /** The waits of one delay differ by at most this much, because the age is sampled. */
 const TOLERANCE_MS = 15_000
-/** The waits must stay the same for as long as the delay, and at least this long. */
+/** The waits must stay the same for as long as the delay, and at least this long. A delay of 5 min takes 5 min. */
 const SPAN_MS_MIN = 60_000
 
 export class ConstantDelay {
@@ -12,7 +12,7 @@ export class ConstantDelay {
   /** The current series of similar waits. */
   #series: { lowMs: number; highMs: number; readonly sinceMs: number } | null = null
 
-  /** Otherwise the delay only falls, so that a consumer that slowly falls behind is not taken for one that waits. */
+  /** Lets the delay rise once. Otherwise it only falls, or a slow consumer would look like one that waits. */
   allowIncrease(): void {
     this.#mayIncrease = true
     this.#series = null

@@ -5,9 +5,12 @@ import type { TopicLookup } from '../broker-calls.ts'
 import type { ClusterBacklogs } from './cluster-backlogs.ts'
 import type { GroupLagView } from './lag-view.ts'
 
-/** Longer than it takes to report that a group has stopped. */
+/** Long enough that a stopped group is reported before it becomes dormant. */
 const DORMANT_AFTER_MS = 120_000
-/** Ages grow without any change. The limit is above the minute after which the history measures all groups anyway. */
+/**
+ * A dormant group is measured again after this time, because its records keep ageing. The history measures all groups
+ * once a minute, which normally comes first.
+ */
 const VIEW_AGE_MS_MAX = 70_000
 
 interface Measurement {
@@ -51,7 +54,7 @@ export class Dormancy {
     let offsetSum = 0
     for (const { backlog } of consumed) {
       if (backlog === null || backlog.isEstimate || backlog.transaction) return this.interrupt()
-      // Without a position, an unidentified client may be fetching for the group.
+      // Unless the leader reports the partition as idle, an unidentified client may be fetching for the group.
       if (backlog.fetch?.state !== 'idle') return this.interrupt()
       offsetSum += backlog.logStartOffset + backlog.endOffset
     }

@@ -34,8 +34,8 @@ export interface GroupLagOptions {
   readonly timelines: Pick<GroupTimelines, 'eventsOf'>
   readonly rejectedRequest: (groupId: string) => RejectedRequest | null
   /**
-   * Selects the topics in which a mirror imports the group's offsets. Those trail its commits at the source, so the
-   * deleted records after them may have been consumed there.
+   * Selects the topics for which a mirror imports the group's offsets. Imported offsets are older than the group's
+   * commits at the source, so deleted records after them may have been consumed there, and are no loss.
    */
   readonly importedTopics: (groupId: string) => (topic: string) => boolean
   readonly image: TopicLookup
@@ -171,7 +171,7 @@ export class GroupLag implements GroupListener {
     return this.#tracked.get(groupId)?.tracker
   }
 
-  /** Null unless the group is dormant. A member may have joined, or been rejected, since the last measurement. */
+  /** Null unless the group is dormant. Checks again for members and rejected requests, which may be new. */
   #dormantTracker(groupId: string): GroupTracker | null {
     const { shardOf, rejectedRequest, backlogs } = this.#options
     const tracker = this.#trackerOf(groupId)
@@ -206,7 +206,8 @@ export class GroupLag implements GroupListener {
     groupIds: readonly string[],
     onDormant?: DormantHandler
   ): Generator<void, { groups: GroupSnapshot[]; queries: BacklogQuery[] }> {
-    const [groups, queries]: [GroupSnapshot[], BacklogQuery[]] = [[], []]
+    const groups: GroupSnapshot[] = []
+    const queries: BacklogQuery[] = []
     for (const group of groupIds) {
       yield
       const dormant = onDormant && this.#dormantTracker(group)

@@ -84,7 +84,7 @@ export class GroupTracker {
   #deletedRecords = 0
   #wasAhead = true
   #lossMs = Number.NEGATIVE_INFINITY
-  /** The last wall time at which no committed offset was deleted; Infinity if the consumers were failing by then. */
+  /** The last wall time at which all committed offsets were in the log; Infinity if the group already had a problem. */
   #inRangeMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, image: TopicLookup) {
@@ -105,7 +105,8 @@ export class GroupTracker {
     const nowMs = this.#clock.monotonicMs()
     const owners = ownersOf(members)
     const isStable = stateName === 'Stable' && protocolTypeName === CONSUMER_PROTOCOL_TYPE
-    const [consumed, unsubscribed]: [ConsumedPartition[], GroupOffset[]] = [[], []]
+    const consumed: ConsumedPartition[] = []
+    const unsubscribed: GroupOffset[] = []
     this.#observeMembers(live, nowMs, silentMsOf)
     this.#leftTopics.observe(members, offsets, this.#clock.wallMs())
     const subscribed = new Set([...owners.keys(), ...(isStable ? live.subscribedTopics() : [])])
@@ -146,7 +147,8 @@ export class GroupTracker {
       }
       if (trackers.size > 0) this.#topics.set(topic, trackers)
     }
-    // An operator has reset an offset. The other partitions only waited for that one, and must not be blamed now.
+    // A commit in an empty group is an offset reset. The other partitions only waited for the one that was reset, so
+    // they must not count as stuck now.
     if (members.length === 0 && consumed.some(({ offset }) => offset.commitMs > this.emptySinceMs))
       for (const { tracker } of consumed) tracker.hasGivenUp = false
     const group: GroupSummary = { groupId, type, stateName, protocolName, protocolTypeName }
@@ -184,7 +186,7 @@ export class GroupTracker {
 
   /**
    * Records how many records were deleted before their commit, and returns whether they count as lost. They do not if
-   * the consumers were ahead of their commits both before and after each deletion.
+   * the consumers had read beyond their commits (`isAhead`) both before and after each deletion.
    */
   observeLoss(deletedRecords: number | null, isAhead: boolean): boolean {
     if (deletedRecords === null) return false
@@ -198,7 +200,10 @@ export class GroupTracker {
     return isLost
   }
 
-  /** Records a verdict, and returns whether it is about consumers that joined after their offset was deleted. */
+  /**
+   * Records a verdict, and returns whether a loss explains it: the stalled consumers joined after their offset was
+   * deleted, and so fail with OFFSET_OUT_OF_RANGE.
+   */
   followsLoss({ kind, cause }: LagReason, { group, events, nowMs }: ObservedGroup): boolean {
     const deleted = group.partitions.filter(each => each.lostRecords)
     if (deleted.length === 0 && kind !== 'unknown')
@@ -208,8 +213,8 @@ export class GroupTracker {
   }
 
   /**
-   * Records a verdict, and returns the one to report. A restart can reset the stall durations, so a group that was
-   * stuck at a record stays so until it fetches or commits beyond that record, or has another problem.
+   * Records a verdict, and returns the one to report. A consumer's restart resets the stall durations, which would make
+   * a stuck group look healthy. So it stays stuck until it gets beyond that record, or has another problem.
    */
   observeVerdict(reason: LagReason, { group, partitions, events, nowMs }: ObservedGroup): LagReason {
     const lastEventMs = events.at(-1)?.timeMs ?? 0

@@ -50,7 +50,7 @@ interface MeasuredGroup {
   readonly isStandalone: boolean
 }
 
-/** Takes two steps per partition. */
+/** Computes a group's view. Yields twice per partition. */
 export function* groupViewSteps(snapshot: GroupSnapshot, sources: ViewSources): Generator<void, GroupLagView> {
   const { group, members, consumed, tracker } = snapshot
   const { clock, windows, events, loadedMs } = sources
@@ -94,7 +94,7 @@ export function* groupViewSteps(snapshot: GroupSnapshot, sources: ViewSources): 
   if (reason.kind !== 'unknown') for (const each of consumed) each.tracker.hasProblem = reason.cause !== null
   const isAhead = facts.isActive && mayBeAheadOfCommits(observed, reason)
   const hasLostRecords = tracker.observeLoss(facts.newlyLostRecords, isAhead) && reason.kind !== 'abandoned'
-  // The verdict of a current problem stays if it explains the loss.
+  // A problem that has caused the loss stays the verdict. One that follows from the loss is replaced by it.
   const isExplained = !tracker.followsLoss(reason, observed) && reason.cause !== null
   const loss = hasLostRecords && !isExplained ? lossReason(observed, reason) : null
   const isWorking = !hasLostRecords && isHealthy(observed, reason)
@@ -105,7 +105,8 @@ function* totalSteps(snapshot: GroupSnapshot, sources: ViewSources, nowMs: numbe
   const { group, members, consumed, unsubscribed, tracker } = snapshot
   const { backlogs, windows, events } = sources
   const committedTopics = new Set(consumed.filter(each => each.isCommitted).map(each => each.offset.topic))
-  const [views, intervals]: [PartitionLagView[], number[]] = [[], []]
+  const views: PartitionLagView[] = []
+  const intervals: number[] = []
   const reliesOnCommits = commitRelianceOf(snapshot, sources)
   for (const each of consumed) {
     const { offset, backlog, isCommitted } = each
@@ -124,7 +125,8 @@ function* totalSteps(snapshot: GroupSnapshot, sources: ViewSources, nowMs: numbe
   const lastCommit = maxBy(partitions, each => each.commitMs)
   const isStandalone = lastCommit !== undefined && wasEmptyAt(lastCommit.commitMs, snapshot, events)
   const commitAgeMs = isStandalone ? nowMs - lastCommit.commitMs : Number.POSITIVE_INFINITY
-  // An offset reset is also a commit without members, but it goes back, or no fetch or similar commit accompanies it.
+  // A commit without members comes from a consumer with manual assignment, or from an offset reset. It counts as a
+  // consumer's if it moves forward, and a client fetches or has just committed in the same way before.
   const previous = isStandalone ? windows.find(lastCommit)?.commits().at(-2) : undefined
   const isRewound = (previous?.offset ?? -1) > (lastCommit?.committedOffset ?? -1)
   const isRepeated = commitIntervalMs !== null && wasEmptyAt(previous?.timeMs ?? 0, snapshot, events)
@@ -185,11 +187,11 @@ function uncommittedLag(
   if (backlog === null) return partitionLag(offset, null, null, nowMs)
   const { fetch, logStartOffset, endOffset } = backlog
   const isObserved = expectsCommits || Boolean(fetch) || tracker.owner === null
-  // A consumer that joined under an earlier coordinator may have reached the log end without processing anything.
+  // A consumer that joined under an earlier coordinator may have jumped to the log end, so a lag of 0 proves nothing.
   const hasUnknownStart = offset.committedOffset < 0 || (expectsCommits === null && backlog.records === 0)
   const isKnown = logStartOffset === endOffset || (isObserved && !hasUnknownStart)
   const view = partitionLag(offset, isKnown ? backlog : null, null, nowMs)
-  // Time lag can page, so it is unknown for a fetching consumer that may store its offsets elsewhere.
+  // A consumer that fetches may store its offsets elsewhere. Leave its time lag unknown, or that could raise an alert.
   let lagSeconds = expectsCommits === null && view.lag !== 0 && fetch?.state === 'fetching' ? null : view.lagSeconds
   if (expectsCommits === false && view.lag) lagSeconds = backlog.fetchLagSeconds ?? lagSeconds
   // Only a commit shows that a deleted record was not processed.

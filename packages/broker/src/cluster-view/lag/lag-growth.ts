@@ -8,10 +8,13 @@ const SAMPLES_MAX = 30
 const STANDING_SAMPLES_MIN = 5
 /** This many falling samples in a row are not a fluctuation. */
 const FALLS_MAX = 5
-/** The usual traffic is a moving average in which each sample has this weight. It needs two samples. */
+/** The usual traffic is a moving average in which the latest sample has this weight. */
 const TRAFFIC_WEIGHT = 0.2
 const TRAFFIC_SAMPLES_MIN = 2
-/** A burst has this multiple of the usual traffic, and the group could work it off within WORK_OFF_MS_MAX. */
+/**
+ * A burst has over this multiple of the usual traffic, and the group could work it off within WORK_OFF_MS_MAX. If it
+ * consumes 150 records per second and 100 are usual, it has 50 to spare, which is enough for a lag of 180,000.
+ */
 const BURST_RATIO = 3
 const WORK_OFF_MS_MAX = 3_600_000
 
@@ -30,7 +33,7 @@ export class LagGrowth {
   #trafficSamples = 0
   #burstMs = Number.NEGATIVE_INFINITY
 
-  /** Call only if an offset has advanced, so that the growth between rare commits is omitted. */
+  /** Call only if an offset has advanced. Between two commits, the lag grows even in a healthy group. */
   add(sample: Sample, isBehind: boolean): void {
     const previous = this.#samples.at(-1)
     // Once the growth is a problem, a single lower sample does not end it.
@@ -46,7 +49,7 @@ export class LagGrowth {
     else if (this.#isBurst(sample.lag)) this.#burstMs = sample.timeMs
   }
 
-  /** A group that is not behind has consumed what arrived before the previous sample. */
+  /** Learns from the period before the previous sample, which a group that is not behind has certainly consumed. */
   #learnTraffic(): void {
     if (this.#samples.length < 3) return
     const weight = Math.max(TRAFFIC_WEIGHT, 1 / ++this.#trafficSamples)
@@ -74,6 +77,10 @@ export class LagGrowth {
     return { growingMs, lagPerSecond, standingLagMs: this.#standingLagMs(), isBurst }
   }
 
+  /**
+   * See `GroupObservation`. The lag counts as shrinking if the last third of the samples is wholly below the first
+   * third, or if the latest samples keep falling.
+   */
   #standingLagMs(): number | null {
     if (this.#behindCount < STANDING_SAMPLES_MIN) return null
     const lags = this.#samples.map(({ lag }) => lag)

@@ -4,7 +4,7 @@ import type { CommittedOffset } from '../../coordinator/group/offsets/offset-sto
 
 /** A member that joins within this time of another's departure replaces it, as in a rolling deploy. */
 const REPLACEMENT_MS = 120_000
-/** Members that join within this time were started together, so neither replaces the other. */
+/** A member that joins within this time of another was started with it, and so is not its replacement. */
 const STARTUP_MS = 15_000
 
 export type TopicOffsets = ReadonlyMap<number, CommittedOffset>
@@ -41,7 +41,7 @@ export class LeftTopics {
       this.#leftMs.set(topic, Math.max(this.#leftMs.get(topic) ?? this.#nowMs, this.#nowMs - RARE_COMMIT_MS))
     }
     const sinceMs = this.#leftMs.get(topic)
-    // A later commit shows that a consumer reads the topic without subscribing to it.
+    // A later commit shows that a consumer still reads the topic, with manual assignment.
     return sinceMs !== undefined && [...commits.values()].every(({ commitMs }) => commitMs <= sinceMs)
   }
 

@@ -11,7 +11,7 @@ import type { Backlog, BacklogQuery } from '../../partition-access/backlog/backl
 import { type AgeSample, AgeTracker } from './age-tracker.ts'
 import type { GroupOffset } from './lag-view.ts'
 
-/** Fetches are attributed to a former owner for this long, so that a sample sees a consumer that crashed at once. */
+/** Fetches count for a former owner for this long, so that the next sample sees a consumer that crashed at once. */
 const FORMER_OWNER_MS = 15_000
 /** The same for an owner that was retrying a record. KafkaJS waits up to 30 s before it restarts such a consumer. */
 const FORMER_RETRYING_OWNER_MS = 45_000
@@ -39,7 +39,7 @@ export class PartitionTracker {
   /** The partition's leader at the last snapshot. */
   leader: number | undefined
   isSubscribed = false
-  /** Whether the partition has had no owner since one left while it retried a record. */
+  /** True if the last owner left while it retried a record, and the partition has had no owner since. */
   hasGivenUp = false
   readonly #age = new AgeTracker()
   #lastOwner: MemberFacts | null = null
@@ -147,7 +147,7 @@ export class PartitionTracker {
     const { fetch, endOffset, isHeldBack, headroomSeconds } = backlog
     const records = commitMs < 0 ? backlog.records : this.#recordsAfterCommit(backlog)
     const sinceMs = this.#estimatedMs ?? nowMs
-    // Another estimate of the start offset is no progress.
+    // Until the owner fetches, the start offset is an estimate. A change of that estimate is no progress.
     if (commitMs < 0 && this.owner !== null && !this.#isStartFetched) this.#offset = this.#sampledOffset = offset
     this.#estimatedMs = null
     this.#firstObservedMs ??= nowMs
@@ -162,14 +162,17 @@ export class PartitionTracker {
     }
     if (offset !== this.#offset) this.#offsetChangedMs = nowMs
     if (records === 0 || nowMs - this.#rewoundMs > BACKLOG_AGE_MS_MAX) this.#rewindCount = 0
-    if (offset < this.#offset && commitMs >= 0) [this.#rewindCount, this.#rewoundMs] = [this.#rewindCount + 1, nowMs]
+    if (offset < this.#offset && commitMs >= 0) {
+      this.#rewindCount++
+      this.#rewoundMs = nowMs
+    }
     this.#offset = offset
     if (records > 0) this.#waitingSinceMs ??= sinceMs
     if (records === 0 || isHeldBack) this.#behindSinceMs = null
     if (isHeldBack) this.resetStall(nowMs)
     this.#wasHeldBack ||= isHeldBack
     const fetchOffset = fetch && fetch.offset < endOffset ? fetch.offset : null
-    // A read_committed consumer keeps fetching the last stable offset while a transaction is open.
+    // A read_committed consumer keeps fetching the last stable offset while a transaction is open. That is no retry.
     const mayBeBlocked = backlog.hasTransactions && fetch?.state === 'fetching'
     if (fetchOffset === null || fetchOffset !== this.#fetchOffset || mayBeBlocked) this.#fetchMovedMs = sinceMs
     this.#fetchOffset = fetchOffset
@@ -206,7 +209,8 @@ export class PartitionTracker {
     const lagMs = records === 0 ? 0 : facts.lagSeconds * 1000
     this.#age.observe({
       atMs,
-      // A leader that has restarted, or runs an earlier release, knows only the timestamps.
+      // A restarted or older leader knows only record timestamps, which may be far in the past. So cap the age until
+      // the samples confirm that the group is behind.
       ageMs: this.isBehind || obstacle !== null ? lagMs : Math.min(lagMs, UNCONFIRMED_MS),
       offset: facts.committedOffset,
       records,
@@ -220,7 +224,7 @@ export class PartitionTracker {
   progress(facts: PartitionLagFacts, backlog: Backlog | null, nowMs: number): PartitionProgress {
     const waitingMs = nowMs - (this.#waitingSinceMs ?? nowMs)
     const position = backlog?.fetch ?? null
-    // A consumer that gives up on a record is still stalled by it while it restarts, and if it then fetches it again.
+    // A consumer that has given up on a record is still stalled by it: during its restart, and if it fetches it again.
     const fetch: FetchPosition | null = position && this.hasGivenUp ? { ...position, state: 'retrying' } : position
     const interruptedMs = this.#isRefetching && fetch?.state !== 'idle' ? 0 : this.#interruptedMs
     const stalledMs = Math.min(waitingMs, nowMs - Math.max(this.#stallResetMs, interruptedMs))

@@ -7,7 +7,7 @@ const STARTUP_MS = 30_000
 /** Whether the group has a static member, or more than one process has used it. */
 export function showsPermanentId(members: readonly MemberFacts[], events: readonly GroupEvent[]): boolean {
   if (members.some(({ clientHost }) => clientHost !== members[0]?.clientHost)) return true
-  // A process rejoins under the same client id after its session has expired.
+  // A process rejoins under the same client id after its session has expired, so that join is no second process.
   const expiredClients = new Set<string>()
   const startMs = events[0]?.timeMs ?? 0
   for (const event of events) {

@@ -76,7 +76,7 @@ export const GROUP_CHANGES: readonly AuditedApi[] = [
           const from = current?.shareStartOffset(groupId, topic, partition) ?? null
           const facts = resetFacts('queue', groupId, 'offsets reset', offsetDetail({ topic, partition, from, to }))
           const name = `${topic}-${partition}`
-          // The setup of a queue sends `ifUnset` at every start.
+          // The history omits a request with `ifUnset`, which a queue sends at every start.
           yield [name, `share group ${groupId}: start offset of ${name} set to ${to}`, ifUnset ? undefined : facts]
         }
       }
@@ -123,7 +123,7 @@ export const GROUP_CHANGES: readonly AuditedApi[] = [
     const facts = factsOf('queue', groupId, 'state restored', ofTopic(`topic ${topic}`, topic))
     return [[groupId, `group ${groupId}: queue state restored in topic ${topic}`, facts]]
   }),
-  // An application's cancellations and moves are its ordinary work, like a consumer's commits.
+  // Only an operator's cancellations and moves are audited. An application's are ordinary work, like commits.
   auditedApi(
     controlJobApi,
     ({ groupId, topic, partitions, jobId, offset, cancel, runAtMs, isAdministrative }) => {

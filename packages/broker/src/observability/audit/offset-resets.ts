@@ -25,11 +25,12 @@ const CONSUMER_COMMITS = 3
 /** A consumer is forgotten after this time without a commit. It exceeds the usual checkpoint intervals. */
 const CONSUMER_EXPIRY_MS = 30 * 60_000
 const COMMITTERS_MAX = 20_000
-/** The length of ids that counts as one committer. */
+/** Bounds the memory: a committer counts once more for each this many characters of its ids. */
 const COMMITTER_ID_LENGTH = 256
 /**
- * After a failover, a consumer may commit before its first fetch from the new leader, or retry an old commit after a
- * newer one. It then shows itself within this time, which exceeds the default `auto.commit.interval.ms`.
+ * How long a suspected reset waits for another commit or fetch, which would show that the client is a consumer. After a
+ * failover, a consumer may commit before its first fetch from the new leader, or retry an old commit after a newer one.
+ * The time exceeds the default `auto.commit.interval.ms`.
  */
 const RECHECK_MS = 6_000
 /** An admin client that has joined the group leaves within this time of its first commit. KafkaJS takes 5 s. */
@@ -192,8 +193,9 @@ export class OffsetResets {
   }
 
   /**
-   * A fetch proves little by itself, because an admin client may have the default client id of its library, as the
-   * consumers do. A commit that bypasses the group's members, or moves an offset back, therefore needs more proof.
+   * Whether a commit without membership is an offset reset. A fetch under the same client id proves little, because an
+   * admin client and the consumers may all use their library's default id. So a commit that bypasses the group's
+   * members, or moves an offset back, is a reset unless further commits show a consumer.
    */
   async #isReset(reset: OffsetReset, committer: Committer): Promise<boolean> {
     const { clock, hasHadMembers, onError } = this.#options
@@ -228,7 +230,6 @@ export class OffsetResets {
     if (nowMs - committer.lastMs > CONSUMER_EXPIRY_MS) committer.fetchedCommits = 0
     committer.lastMs = nowMs
     if (known !== undefined) return known
-    // Long ids count as several committers, which bounds the memory.
     this.#committerCount += 1 + Math.floor((groupId.length + key.length) / COMMITTER_ID_LENGTH)
     if (this.#committerCount > COMMITTERS_MAX) {
       this.#committers.clear()

@@ -9,8 +9,9 @@ import type { RequestLatency } from './latency.ts'
 import { NAME_LENGTH_MAX } from './names.ts'
 
 /**
- * Each interval ends with at most ACCOUNTS_KEPT accounts, the busiest. New ids may then fill the table up to
- * NEW_ACCOUNTS_MAX. The rest is reserved for connections that keep their id, so that they get in during a flood of ids.
+ * The table has three limits. Each interval ends with the ACCOUNTS_KEPT busiest accounts. Any new id may then fill it
+ * up to NEW_ACCOUNTS_MAX. The rest is reserved for connections that keep their id, so a flood of ids cannot exclude
+ * them.
  */
 const ACCOUNTS_KEPT = 1_500
 const NEW_ACCOUNTS_MAX = 1_750
@@ -23,6 +24,7 @@ const IDLE_INTERVALS_MAX = 60
 export const RATE_INTERVALS = 3
 /** In the ranking of accounts, this many record bytes weigh as much as one request. */
 const BYTES_PER_REQUEST = 16_384
+/** A score keeps this share of its value in each interval, so it halves in about 35 s. */
 const SCORE_DECAY = 0.9
 
 export class Traffic {
@@ -55,7 +57,7 @@ export class Counts extends Traffic {
   }
 }
 
-/** Moves `current` to the front of `recent`. It reuses the oldest entry, because each would survive a minor GC. */
+/** Moves `current` to the front of `recent`. Reuses the oldest entry, because a new one would survive a minor GC. */
 function rotate<T extends Traffic>(current: T, recent: T[], Entry: new () => T): void {
   const entry = (recent.length === RATE_INTERVALS ? recent.pop() : undefined) ?? new Entry()
   current.moveTo(entry)
@@ -66,7 +68,7 @@ function rotate<T extends Traffic>(current: T, recent: T[], Entry: new () => T):
 export class TopicUsage {
   readonly current = new Traffic()
   readonly recent: Traffic[] = []
-  /** The bytes of all completed intervals. Unlike a rate, they still name the producer once a disk is full. */
+  /** The bytes of all completed intervals. Once a full disk rejects writes, only this shows who filled it. */
   producedBytes = 0
   isProducer = false
   isConsumer = false
@@ -100,7 +102,7 @@ export class Account implements ClientContact {
   isRemoved = false
   /** When the client last closed a short connection, in monotonic time. */
   shortCloseMs = -Infinity
-  /** When its last lasting connection closed. −Infinity if one is open, or the client also made short ones then. */
+  /** When its last lasting connection closed. −Infinity while one is open, or if it was already making short ones. */
   lastingCloseMs = -Infinity
   readonly #recent: Counts[] = []
 

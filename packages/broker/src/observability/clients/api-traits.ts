@@ -8,9 +8,9 @@ export interface ApiTraits {
   readonly isWrite: boolean
   /** A long poll, which a client may abandon without harm. */
   readonly isFetch: boolean
-  /** It asks about something, so "that does not exist" is an answer and no failure. */
+  /** The request is a query, so a "not found" error is a normal result and no failure. */
   readonly isQuery: boolean
-  /** Any broker answers it, so a client may send it to a bootstrap address instead of an advertised one. */
+  /** Any broker serves it, so a client may send it to a bootstrap address instead of an advertised one. */
   readonly isBootstrap: boolean
   /** Its response refers the client to a leader or a coordinator. */
   readonly isLookup: boolean

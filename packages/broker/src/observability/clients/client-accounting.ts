@@ -25,7 +25,7 @@ import { KeySampler } from './key-sampler.ts'
 import { PROBE_CLIENT_ID, patternOf } from './names.ts'
 import { NO_COUNTS, type SymptomEvent, Symptoms } from './symptoms.ts'
 
-/** A write is slow from this multiple of its SLO. Merely missing the SLO is a matter for the error budget. */
+/** A write is slow from this multiple of its SLO. Smaller misses only count against the error budget. */
 const SLO_FACTOR = 2
 
 /** A request for a group that its coordinator keeps rejecting. */
@@ -140,7 +140,7 @@ export class ClientAccounting {
 
   #withLastSuccess(symptom: ClientSymptom): ClientSymptom {
     const { kind, clientId, user, api } = symptom
-    // A client with the wrong protocol succeeds with its first request.
+    // A client with the wrong protocol still succeeds with its first request, so its last success means nothing.
     if (user === null || kind === 'wrong-protocol' || !FAILURE_KINDS.test(kind)) return symptom
     const latencies = this.#tables.accounts.find({ clientId, user })?.latencies
     if (latencies === undefined) return symptom
@@ -164,7 +164,7 @@ export class ClientAccounting {
       }))
     return {
       id: this.#options.brokerId,
-      // The list is incomplete while the counts of the symptoms may include a client without an account.
+      // If a client without an account has used this broker within the window of the counts, the list is incomplete.
       contacts: (accounts.other.unservedIntervals ?? Infinity) <= NO_COUNTS.length ? null : contacts,
       advertisedProblem: this.#advertisedProblem,
       ...this.#commitWaits.report()
@@ -182,7 +182,7 @@ export class ClientAccounting {
   #startInterval(): void {
     const { clock, settings } = this.#options
     const write = SLO_FACTOR * settings()['slo.produce.latency.ms']
-    // A threshold of 0 logs every request, but does not make it slow.
+    // `slow.request.ms=0` logs every request, but must not make every request a symptom.
     this.#tables.floorsMs = { write, other: Math.max(write, settings()['slow.request.ms']) }
     this.#startTimesMs = [clock.monotonicMs(), ...this.#startTimesMs.slice(0, RATE_INTERVALS)]
   }
@@ -191,7 +191,7 @@ export class ClientAccounting {
   *#nextIntervalSteps(): Generator<void, void> {
     const { accounts, symptoms, keys, connections } = this.#tables
     let hasSlowRequests = false
-    // First, so that a report between two steps never divides an account's first counts by 0 seconds.
+    // Start the interval first. Otherwise a report between two steps could divide the first counts by 0 seconds.
     this.#startInterval()
     for (const account of accounts.all()) {
       this.#series.endInterval(account)

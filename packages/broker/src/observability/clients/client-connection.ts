@@ -51,7 +51,7 @@ export interface ClientTables {
   readonly keys: KeySampler
   readonly connections: Set<ClientConnection>
   readonly clock: Clock
-  /** A faster request is never slow. */
+  /** The minimum latencies of a slow request. */
   floorsMs: { readonly write: number; readonly other: number }
   readonly topicNameOf: (topicId: string) => string | undefined
   readonly settingsOf: (topic: string | null) => Pick<Rejection, 'settings' | 'topicConfigs'>
@@ -66,7 +66,7 @@ export class ClientConnection implements ClientReporter {
   #software: ClientSoftware | null = null
   /** Null before the first request that follows authentication. */
   #account: Account | null = null
-  /** The current counts of the account and of the last topic. With many clients, a lookup misses the CPU cache. */
+  /** The current counts of the account and of the last topic, cached because a lookup would miss the CPU cache. */
   #counts = new Counts()
   #traffic = new Traffic()
   #topic: string | null = null
@@ -76,7 +76,7 @@ export class ClientConnection implements ClientReporter {
   /** The latest request other than a long poll: its API, and whether it is a lookup. */
   #api: ApiTraits | null = null
   #isLookup = false
-  /** Such requests without a response, and how many intervals have ended since the last response to one. */
+  /** The number of those requests without a response, and of intervals that have ended since the last response. */
   #pendingCount = 0
   #stalledIntervals = 0
   /** The group of the latest request that had one. */
@@ -124,7 +124,7 @@ export class ClientConnection implements ClientReporter {
     if (!api.isFetch) {
       this.#api = api
       this.#pendingCount++
-      // A request for all topics is a survey, not a search for a leader.
+      // A Metadata request for all topics only lists them. It does not show that the client seeks a leader.
       this.#isLookup = api.isLookup && (apiKey !== metadataApi.key || !!(request as TopicResults).topics?.length)
     }
     const account = this.#account
@@ -374,7 +374,7 @@ export class ClientConnection implements ClientReporter {
   #measure(latency: RequestLatency, api: ApiTraits, times: RequestTimes): void {
     const { arrivedMs, receivedMs, handledMs } = times
     const activeMs = activeMsOf(times, api.completionPhase)
-    // Other requests wait behind the long poll of their connection on purpose.
+    // Queue time counts only for writes. Other requests may wait behind their own connection's long poll by design.
     const queueMs = api.isWrite ? receivedMs - arrivedMs : 0
     if (!latency.add(activeMs + queueMs, this.#floorMsOf(api))) return
     const throttle = Math.min(queueMs, Math.max(0, this.#throttledUntilMs - arrivedMs))

@@ -1,4 +1,4 @@
-// Samples for which replica the slow writes of this leader wait. It runs only while a client has slow requests.
+// Samples which replica the slow writes of this leader wait for. It runs only while a client has slow requests.
 
 import type { Clock } from '@streambus/base'
 import type { PeriodicTask, PeriodicTasks } from '@streambus/base/scheduling'
@@ -7,6 +7,8 @@ import type { LateCommit } from '../../replica/leadership.ts'
 
 const SAMPLE_MS = 130
 const PARTITIONS_PER_SAMPLE_MAX = 50
+/** If a partition's only follower is late, that follower gets a full sample, and the leader this part of one. */
+const SOLE_LINK_WEIGHT = 0.5
 
 export interface CommitWaitOptions {
   readonly brokerId: number
@@ -82,5 +84,5 @@ function suspectsOf(leader: number, { isLeaderLate, followers }: LateCommit): Co
   if (late.length === 0 || late.length < followers.length) return suspects
   // If all followers are late, the leader is what they have in common. With one follower, either end may be slow.
   if (late.length > 1) return [{ broker: leader, role: 'links', samples: 1 }]
-  return [...suspects, { broker: leader, role: 'links', samples: 0.5 }]
+  return [...suspects, { broker: leader, role: 'links', samples: SOLE_LINK_WEIGHT }]
 }

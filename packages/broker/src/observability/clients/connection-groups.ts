@@ -1,6 +1,9 @@
 // Counts connections by the pattern of their client ids, their host and their user.
 import { ANY_ID, type SymptomEvent } from './symptoms.ts'
 
+/** A pattern with fewer connections may be a single random id. */
+const PATTERN_CONNECTIONS_MIN = 3
+
 interface Group {
   readonly firstClientId: string
   latest: SymptomEvent
@@ -25,8 +28,10 @@ export class ConnectionGroups {
   *largestFirst(): Generator<[SymptomEvent, number]> {
     const groups = [...this.#byPattern.values()].flatMap(each => [...each.groups.values()])
     for (const { firstClientId, latest, count } of groups.sort((a, b) => b.count - a.count)) {
-      // A pattern with one or two connections may be a random id, so it counts for its host.
-      const pattern = (this.#byPattern.get(latest.pattern)?.count ?? 0) > 2 ? latest.pattern : ANY_ID
+      // `patternOf` misses random ids such as `qzkfw`, and each then is a pattern of its own. So rare patterns are
+      // counted together by host.
+      const pattern =
+        (this.#byPattern.get(latest.pattern)?.count ?? 0) >= PATTERN_CONNECTIONS_MIN ? latest.pattern : ANY_ID
       yield [{ ...latest, pattern, hasSeveralIds: firstClientId !== latest.clientId }, count]
     }
   }

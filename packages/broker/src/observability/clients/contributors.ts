@@ -4,6 +4,9 @@ import { type Contributor, type Contributors, EXAMPLES_MAX } from '@streambus/di
 import type { ClientTables } from './client-connection.ts'
 import { PROBE_CLIENT_ID, patternOf } from './names.ts'
 
+/** More than a finding shows, because the topics that fill another broker's disk may not be the busiest ones here. */
+const PRODUCERS_MAX = 27
+
 /** `seconds` is the length of the intervals that the accounts' rates cover. */
 export function contributorsOf({ accounts, connections }: ClientTables, seconds: number): Contributors {
   const clients = accounts
@@ -31,8 +34,7 @@ export function contributorsOf({ accounts, connections }: ClientTables, seconds:
     bytes: ranked('bytes'),
     connections: byClient(open),
     hosts: largest(Array.from(byHost, ([name, list]) => sumOf(name, list))),
-    // The topics that another broker lists may not be the busiest ones here.
-    producers: largest(producers, EXAMPLES_MAX ** 3)
+    producers: largest(producers, PRODUCERS_MAX)
   }
 }
 

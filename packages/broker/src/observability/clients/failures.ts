@@ -19,10 +19,12 @@ import type { SymptomEvent } from './symptoms.ts'
 const NOT_FOUND = /^(UNKNOWN_TOPIC_|GROUP_ID_NOT_FOUND)/
 /** An error that healthy clients get too counts once its retries have failed for this long. */
 const RETRY_MS = 3_000
-/** A longer pause ends the run of a request that a client sends periodically. PAUSE_INTERVALS end a run of retries. */
+/** A run of failures ends after this pause. For an error that clients retry, PAUSE_INTERVALS apply instead. */
 const PERIOD_MS_MAX = 120_000
-/** Requests with a longer period are too rare to be sustained in the counts of the last minute. */
+/** A request with this period or a longer one leaves too many gaps in the counts, so its run is reported instead. */
 const RARE_PERIOD_MS = 10_000
+/** A rare request no longer counts as failing after this many of its periods: 90 s if it is sent every minute. */
+const OVERDUE_PERIODS = 1.5
 const RUNS_MAX = 8
 
 export interface PartitionResult {
@@ -61,7 +63,7 @@ export interface Target {
 
 export function meaningOfError(api: ApiTraits, error: string): Pick<ErrorMeaning, 'kind' | 'needsRetry'> {
   const meaning = explainError(error)
-  // Tools find out which broker they have reached by asking for the settings of each.
+  // Tools request the settings of each broker to find out which one they have reached, so this error is expected.
   const isOtherBroker = api.name === 'DescribeConfigs' && error === 'INVALID_REQUEST'
   if (isOtherBroker || (api.isQuery && NOT_FOUND.test(error))) return { ...meaning, kind: 'answer' }
   return meaning.kind === 'records-rejected' && !api.isWrite ? { ...meaning, kind: 'requests-rejected' } : meaning
@@ -82,7 +84,7 @@ export function locateError(
     const name = nameOf(topic)
     isExpected = code === Errors.UNKNOWN_TOPIC_OR_PARTITION.code && isManagedTopic(name ?? '')
     if (isExpected) continue
-    // A run keeps the topic, but must keep neither its records nor a long invalid name.
+    // The run keeps this object, so copy only the topic's id and shortened name, and not its records.
     return {
       topic: { name: name && ownText(name), topicId: topic.topicId ?? '' },
       partition: failed ? indexOf(failed) : null,
@@ -116,7 +118,7 @@ function hasSucceeded({ topic, partition }: Target, response: TopicResults, erro
   return partition === null || partitionsOf(result).some(each => indexOf(each) === partition && !each.errorCode)
 }
 
-/** The failures of one target without a success in between. */
+/** A run: the failures of one target without a success in between. */
 interface Run {
   readonly target: Target
   readonly firstMs: number
@@ -168,7 +170,7 @@ export class FailureRuns {
       const periodMs = (lastMs - firstMs) / (failures - 1)
       const hasLasted = failures >= REPEATS_MIN && lastMs - firstMs >= TIMEOUT_INTERVALS * CLIENT_INTERVAL_MS
       const isRare = hasLasted && periodMs >= RARE_PERIOD_MS
-      if (!isRare || nowMs - lastMs > 1.5 * periodMs) return []
+      if (!isRare || nowMs - lastMs > OVERDUE_PERIODS * periodMs) return []
       return { ...event, run: { failures, seconds: Math.round((nowMs - firstMs) / 1000) } }
     })
   }

@@ -7,11 +7,13 @@ import { NO_COUNTS, withNewest } from './symptoms.ts'
 const TOPICS_MAX = 2_000
 /** A partition with fewer records in an interval is not sampled. */
 const RECORDS_MIN = 250
+/** A partition is sampled only if it has this multiple of the other partitions' mean: 600 records against 300. */
+const SKEW_FACTOR = 2
 /** The partitions that are sampled in one interval, and the batches and decompressed bytes that are read of each. */
 const SAMPLES_MAX = 8
 const BATCHES_PER_SAMPLE = 32
 const BYTES_PER_SAMPLE = 256 * 1024
-/** The samples for topics with a frequent key. The other samples rotate through the remaining topics. */
+/** At most this many samples stay on topics with a frequent key. The others rotate through the remaining topics. */
 const CONTINUOUS_SAMPLES_MAX = 6
 const KEYS_PER_BATCH = 16
 const READ_LIMITS = { decompressedBytesMax: 4 * 1024 * 1024 }
@@ -47,6 +49,7 @@ class Sample {
     const recordCount = readRecordCount(batch, 0)
     this.#recordsToSkip -= recordCount
     if (this.#recordsToSkip > 0 || this.batchCount >= BATCHES_PER_SAMPLE || this.#bytes >= BYTES_PER_SAMPLE) return
+    // A random distance of up to twice the mean one spreads BATCHES_PER_SAMPLE batches over the interval.
     this.#recordsToSkip = Math.ceil((2 * this.#random() * this.expectedRecords) / BATCHES_PER_SAMPLE)
     this.batchCount++
     const keyCount = Math.min(recordCount, KEYS_PER_BATCH)
@@ -90,7 +93,7 @@ class TopicState {
   frequentKey: FrequentKey | null = null
   #keyHash = -1
 
-  /** Returns the partition that may have a hot key, if any. */
+  /** Returns the busiest partition if it may have a hot key, or else null. */
   endInterval(): { readonly partition: number; readonly records: number } | null {
     const { current } = this
     const counts = Object.values(current)
@@ -101,7 +104,9 @@ class TopicState {
     this.current = []
     this.sample = null
     const othersMean = (total - records) / Math.max(1, counts.length - 1)
-    return records >= Math.max(RECORDS_MIN, 2 * othersMean) ? { partition: current.indexOf(records), records } : null
+    return records >= Math.max(RECORDS_MIN, SKEW_FACTOR * othersMean)
+      ? { partition: current.indexOf(records), records }
+      : null
   }
 
   #updateFrequentKey(): void {

@@ -5,9 +5,9 @@ import { CLIENT_INTERVAL_MS, type RequestStage, type SlowRequests, UNUSUAL_FACTO
 const SLOW_SHARE_MIN = 0.1
 /** The weight of the latest interval in the usual values. */
 const LEARNING_RATE = 0.1
-/** A client that writes this much in an interval, and twice as much as usual, causes its own latency: a backfill. */
+/** A *backfill* writes this much in an interval (10 MB/s), and twice as much as usual. It causes its own latency. */
 const BULK_BYTES = 50_000_000
-/** A client's new behavior, such as a backfill or short connections, is its routine after this long. */
+/** A client's new behavior, such as a backfill or short connections, counts as its routine after this long. */
 export const ROUTINE_MS = 15 * 60_000
 
 export type StageTimes = Record<RequestStage, number>
@@ -15,7 +15,7 @@ export type StageTimes = Record<RequestStage, number>
 export class RequestLatency {
   /** The number of intervals that have ended since the last response without an error. Null if there was none. */
   successIntervals: number | null = null
-  /** Only requests below the floor teach the usual latency, so that lasting slowness never becomes normal. */
+  /** Learned only from requests below the floor, so that lasting slowness never becomes the usual latency. */
   #usualMs: number | null = null
   #usualBytes = 0
   #backfillIntervals = 0
@@ -46,7 +46,7 @@ export class RequestLatency {
     const isSlow = count > 0 && count >= SLOW_SHARE_MIN * this.#count
     const isBulk = bytes >= Math.max(BULK_BYTES, 2 * this.#usualBytes)
     this.#backfillIntervals = isSlow && isBulk ? this.#backfillIntervals + 1 : 0
-    // A new client has no usual traffic, so it may only seem to be a backfill.
+    // The excuse expires, because a new client has no usual traffic, and its normal load looks like a backfill.
     const isBackfill = isBulk && this.#backfillIntervals * CLIENT_INTERVAL_MS <= ROUTINE_MS
     const symptom = isSlow && !isBackfill ? { count, slow: this.#describe() } : null
     if (!isSlow && this.#fastCount > 0) {

@@ -7,7 +7,7 @@ import type { ConfigValues } from '../../config/schema.ts'
 import type { QuotaLimit } from '../../security/quota/quota-table.ts'
 import { clientText } from '../logs/log.ts'
 
-/** The messages of other errors may name a resource that is not the request's topic or group. */
+/** The errors whose message a finding may quote. Other messages may name a resource that the ACLs should hide. */
 const QUOTABLE: ReadonlySet<string> = new Set([
   'CORRUPT_MESSAGE',
   'GROUP_MAX_SIZE_REACHED',
@@ -95,7 +95,7 @@ function limitOf(rejection: Rejection): ClientLimit | undefined {
     case 'OFFSET_METADATA_TOO_LARGE':
       return ofBroker('It commits longer metadata', 'offset.metadata.max.bytes')
     case 'GROUP_MAX_SIZE_REACHED':
-      // The other APIs have a message. A classic member of a consumer group has another limit.
+      // Only JoinGroup has no error message to quote. If group.max.size is unlimited, another limit was reached.
       if (api !== 'JoinGroup' || settings['group.max.size'] === 2 ** 31 - 1) return undefined
       return ofBroker('The group would have more members', 'group.max.size')
     default:

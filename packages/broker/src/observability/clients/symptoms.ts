@@ -9,10 +9,14 @@ import {
 } from '@streambus/diagnosis'
 import { patternOf } from './names.ts'
 
+/** One minute of intervals. */
 export const NO_COUNTS: IntervalCounts = Array.from({ length: 12 }, () => 0)
 /** Failures and reconnects are kept for two minutes, because they also count if they recur with long pauses. */
 const NO_FAILURES: IntervalCounts = [...NO_COUNTS, ...NO_COUNTS]
-/** For each kind: the entries that remain after an interval, and the limits for new patterns and new hosts. */
+/**
+ * The limits for each kind of symptom. ENTRIES_KEPT remain after an interval. New patterns may then fill the table up
+ * to PATTERN_ENTRIES_MAX, and new hosts up to ENTRIES_MAX.
+ */
 const ENTRIES_KEPT = 50
 const PATTERN_ENTRIES_MAX = 150
 const ENTRIES_MAX = 200
@@ -32,7 +36,7 @@ interface Entry {
   intervals: number
   /** The failed requests by API and error. */
   readonly errors: Map<string, number>
-  /** A run is reported again in each interval for as long as it lasts. */
+  /** The run of failures in the current interval, and in the last completed one. Each interval reports it again. */
   currentRun: SymptomEvent['run']
   run: SymptomEvent['run']
 }
@@ -44,7 +48,10 @@ export function withNewest(counts: IntervalCounts, count: number): IntervalCount
 export class Symptoms {
   readonly #byKind = new Map<SymptomKind, Map<string, Entry>>()
 
-  /** The first event of a pattern also counts for its host, which reveals a client whose ids are entirely random. */
+  /**
+   * Counts an event. The first event of a pattern also counts for its host, because a client with entirely random ids
+   * never repeats a pattern.
+   */
   count(event: SymptomEvent, amount = 1): void {
     const isNew = this.add(event, amount)
     if (isNew && event.pattern !== ANY_ID && event.kind !== 'reconnects')
@@ -123,18 +130,18 @@ function countError(entry: Entry | undefined, { kind, api, detail }: SymptomEven
 
 function keyOf(event: SymptomEvent): string {
   const { kind, user, pattern, host } = event
-  // A leak is in one process, whereas a growing fleet has many hosts.
+  // Count idle connections by host: a leak is in one process, whereas a growing fleet has many hosts.
   const isByHost = pattern === '' || pattern === ANY_ID || kind === 'idle-connections'
   return [kind, user, pattern, isByHost ? host : '', scopeOf(event)].join('\n')
 }
 
-/** What else the events of one symptom have in common. */
+/** What the events must also have in common to count as one symptom. */
 function scopeOf({ kind, topic, groupId, api, clientId, detail }: SymptomEvent): string | null | undefined {
-  // A client that looks up each new topic before it creates it makes no mistake.
+  // By topic, because a client that looks up each new topic before it creates it makes no mistake.
   if (kind === 'unknown-topic') return topic
-  // In a fleet, some client is always looking something up.
+  // By broker and client id, because in a fleet some client is always making a lookup.
   if (kind === 'lookups') return `${detail} ${clientId}`
-  // In a rolling deployment, each client reconnects once.
+  // By client id, because in a rolling deployment each client reconnects once.
   if (kind === 'reconnects') return clientId
   if (kind === 'requests-slow') return api
   return groupId && patternOf(groupId)

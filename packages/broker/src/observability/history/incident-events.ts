@@ -16,7 +16,7 @@ import { detail, type EventDetail, type HistoryEvent, isOpenIncident, subjectTex
 import type { EventHistory } from '../../cluster-view/history/event-history.ts'
 import { EventWriter, withConcerned } from '../../cluster-view/history/event-writer.ts'
 
-/** An open incident is updated this often. That gives it an end if all brokers crash, and keeps it from eviction. */
+/** An open incident is updated this often. That prevents its eviction, and dates its end if all brokers crash. */
 const REFRESH_MS = 60_000
 /** An incident that no broker has updated for this long has ended with its last update. */
 const ABANDONED_MS = 3 * REFRESH_MS
@@ -46,7 +46,7 @@ export class IncidentEvents {
     const open = new Map<string, number | null>()
     for (const [key, state] of subjectsOf(diagnosis)) {
       const { finding, incident, isObserved } = state
-      // A consequence continues the event that it had as an incident, but opens none.
+      // Only an incident opens an event. If it later becomes the consequence of another, its event continues.
       const isEpisode = (each: HistoryEvent): boolean =>
         each.timeMs === Math.floor(incident.sinceMs) && keyOf(each) === key
       const events = openByKey.get(key) ?? (finding === incident ? [all.find(isEpisode) ?? this.#add(incident)] : [])
@@ -81,7 +81,7 @@ function keyOf({ cause, subject }: HistoryEvent): string {
   return incidentKeyOf({ cause: cause as Cause, subject: subject as Subject })
 }
 
-/** A broker's facts name clients and topics, for which the ACLs would hide the whole event. */
+/** The finding without a broker's facts, whose clients and topics would make the ACLs hide the whole event. */
 function ownPart(finding: Finding): Finding {
   return { ...finding, ...finding.withoutFacts }
 }
@@ -116,7 +116,7 @@ function revised(event: HistoryEvent, finding: Finding): HistoryEvent {
   const causes = [event.cause, ...revisions.flatMap(({ oldValue, newValue }) => [oldValue, newValue])]
   if (hasEnded(finding) || causes.includes(cause)) return event
   const isName = isUpstream(cause, event.cause ?? '')
-  // An event without room for the revision would otherwise be revised in every round.
+  // A full event would drop the new detail, and so be revised again in every round.
   if (event.omittedDetails > 0 && !isName) return event
   const revision = detail(REVISION, { oldValue: causes.at(-1) ?? null, newValue: cause })
   return {

@@ -120,7 +120,7 @@ function fillGauges(
     const workerCount = otherQueues.reduce((sum, each) => sum + each.workerCount, 0)
     const partitions = otherQueues.flatMap(each => each.partitions)
     const fates = otherQueues.some(each => each.fates) ? otherQueues.flatMap(each => each.fates ?? []) : undefined
-    // Paused queues must not make the alerts of the others fire.
+    // Leave out paused queues, whose waiting jobs would raise alerts for `__other__`.
     const active = queueSum(otherQueues.flatMap(each => (each.isPaused === true ? [] : each.partitions)))
     const all = withTotals({ groupId: OVERFLOW_LABEL, workerCount, partitions, fates })
     setGauges(cells, QUEUE_GAUGES, { ...all, runnable: active.runnable, oldestAgeSeconds: active.oldestAgeSeconds })

@@ -18,9 +18,9 @@ class MissingJobs extends Error {
 }
 
 /**
- * While a topic keeps its jobs, a follower only adopts its leader's log start, so one check per leader epoch is enough.
- * The follower may have deleted more before the topic had that setting, under release 0.3.0 on a full disk, or for a
- * DeleteRecords request that a failover has interrupted.
+ * Checks each follower once per leader epoch. That is enough, because while a topic keeps its jobs, a follower only
+ * adopts its leader's log start. It can have deleted more before the topic had that setting, under release 0.3.0 on a
+ * full disk, or for a DeleteRecords request that a failover has interrupted.
  */
 export class FollowerCheck {
   readonly #options: FollowerCheckOptions

@@ -205,8 +205,8 @@ export class ConsumerFates {
   }
 
   /**
-   * The client of commits that a former coordinator had not settled. While the last known one is still a member, the
-   * group has not been empty, so no operator can have reset its offsets.
+   * Guesses the client of commits that a former coordinator had not settled. If the last known committer is still a
+   * member, the group has not been empty since, so the commits cannot be an operator's offset reset.
    */
   #lastCommitter({ id, head }: Ledger): Committer {
     const member = this.#options.find(id.groupId)?.members.get(head.memberId ?? '')

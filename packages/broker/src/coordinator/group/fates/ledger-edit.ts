@@ -13,8 +13,9 @@ const HEAD_BYTES = 1_400
 const PUT_RECORDS_MAX = 6
 
 /**
- * A coordinator applies records only after it has appended them. So an edit changes the ledger's ranges only until
- * `finish`, which undoes that and returns the records. Nothing else may use the ledger in between.
+ * A change of one ledger. A coordinator applies records only after it has appended them, so the edit changes the
+ * ledger's ranges only temporarily: `finish` undoes that, and returns the records. Nothing else may use the ledger
+ * before.
  */
 export class LedgerEdit {
   head: LedgerHead
@@ -98,7 +99,7 @@ export class LedgerEdit {
 
   /** Removes these offsets from the selected ranges. */
   clear(fromOffset: number, toOffset: number, isSelected: (range: FateRange) => boolean = () => true): void {
-    // A sorted list loses its last entries fastest.
+    // Go backwards, because removing from the end of a sorted list is cheapest.
     for (const range of this.#ledger.rangesIn(fromOffset, toOffset).filter(isSelected).reverse()) {
       const rest = [partOf(range, range.fromOffset, fromOffset), partOf(range, toOffset, range.toOffset)]
       this.#setSlot(range.slot, null)

@@ -59,7 +59,7 @@ export interface TimedRange extends FateRange {
 
 export interface StoredRange extends TimedRange {
   readonly generation: number
-  /** The reusable part of the record's key. A key per offset would fill the compacted log with tombstones. */
+  /** The range's number in its record's key. Slots are reused, or keys would fill the log with tombstones. */
   readonly slot: number
 }
 

@@ -42,7 +42,7 @@ function cutAt(times: readonly number[], offset: number): number[] {
   return result
 }
 
-/** Merges the two marks whose span is shortest in relation to its age. */
+/** Merges the two adjacent marks that cover the least time for their age, so old marks lose their precision first. */
 function mergeClosest(times: number[], nowMs: number): void {
   let closestIndex = 0
   let lowestRatio = Number.POSITIVE_INFINITY
@@ -50,9 +50,13 @@ function mergeClosest(times: number[], nowMs: number): void {
     const firstMs = times[index + 1] as number
     const lastMs = times[index + MARK_SIZE + 2] as number
     const ratio = (lastMs - firstMs) / Math.max(1, nowMs - firstMs)
-    if (ratio < lowestRatio) [closestIndex, lowestRatio] = [index, ratio]
+    if (ratio < lowestRatio) {
+      closestIndex = index
+      lowestRatio = ratio
+    }
   }
-  const [[, ...first], [offset, ...second]] = [markAt(times, closestIndex), markAt(times, closestIndex + MARK_SIZE)]
+  const [, ...first] = markAt(times, closestIndex)
+  const [offset, ...second] = markAt(times, closestIndex + MARK_SIZE)
   times.splice(closestIndex, 2 * MARK_SIZE, offset, Math.min(...first, ...second), Math.max(...first, ...second))
 }
 

@@ -36,7 +36,10 @@ export class QueueFates {
     this.#options = options
   }
 
-  /** Adds the completions that the former coordinator had not saved. It has saved all other fates at once. */
+  /**
+   * Adds the completions that the former coordinator had not saved. Only they can be missing: other fates are saved at
+   * once.
+   */
   loaded(nowMs: number): void {
     const { ledgers, store } = this.#options
     for (const ledger of ledgers.all()) {
@@ -144,7 +147,7 @@ export class QueueFates {
   }
 }
 
-/** Counts the skipped jobs to which a reset had gone back, if the queue does not resume there after all. */
+/** Counts the skipped jobs to which a reset had gone back, if the queue does not read them after all. */
 function countSkipped(ledger: Ledger, edit: LedgerEdit, fromOffset: number, toOffset: number): void {
   for (const range of fromOffset < 0 || fromOffset >= toOffset ? [] : ledger.rangesIn(fromOffset, toOffset)) {
     if (range.fate !== 'skipped') continue

@@ -20,7 +20,7 @@ export interface ConsumerState {
   readonly hasHadMembers: boolean
 }
 
-/** A reader passes a gap without a trace, so only the log can confirm that a finished offset had a record. */
+/** A reader passes offsets without records too, such as markers. So `finished` needs the log to confirm a record. */
 export function unlessGap(fate: RecordFate, { head }: Ledger, offset: number, { log }: Evidence): RecordFate {
   if (fate.fate !== 'finished' || (log !== null && head.deletedMs < 0 && offset >= log.startOffset)) return fate
   return head.hasGaps || log?.hasGaps === true ? { ...fate, fate: 'unknown', reason: 'possible-gap' } : fate
@@ -55,7 +55,7 @@ export function jobFate(ledger: Ledger, offset: number, { log }: Evidence, store
   if (offset >= (log?.epochEndOffset ?? Number.POSITIVE_INFINITY) && offset < nextOffset)
     return unknownFate('truncated')
   if (job === undefined && offset < nextOffset) {
-    // Only the next leader reports the unread records that a reset has passed.
+    // After an offset reset, the ledger lacks the skipped unread records until the partition's leader reports them.
     if (head.resetMs >= 0 && offset >= head.readOffset) return passedByReset(ledger, offset, log)
     const mayBeUnfinished = progress === undefined && offset >= startOffset
     return storedFate(ledger, offset) ?? (mayBeUnfinished ? unknownFate('not-recorded') : completed(ledger, offset))

@@ -100,8 +100,8 @@ function decideAhead(head: LedgerHead, { consumer, fetches, log }: Case, offset:
 }
 
 /**
- * An admin client commits without membership, as does a consumer with manual assignment. In a group of subscribers, a
- * client that has not fetched the partition is no such consumer.
+ * Whether the commit is an offset reset. Both an admin client and a consumer with manual assignment commit without
+ * membership. The client is taken for an admin client if the group has had members, and it has not fetched.
  */
 function isOffsetReset({ memberId }: LedgerHead, { consumer, hasHadMembers, fetches }: Case): boolean {
   if (consumer?.kind === 'operator') return true
@@ -149,7 +149,7 @@ export function settle(ledger: Ledger, edit: LedgerEdit, facts: Case, verdicts: 
   edit.set({ leaderEpoch: log.leaderEpoch, hasGaps: edit.head.hasGaps || log.hasGaps })
 }
 
-/** Earlier records are not the group's work, unless one of its consumers may have fetched them. */
+/** Sets the group's first position. Earlier records are not its work, unless its consumers may have fetched them. */
 function begin(edit: LedgerEdit, facts: Case): void {
   const position = firstPosition(facts)
   if (position < 0) return

@@ -90,7 +90,7 @@ export class FinishedJobs {
       const { record, letter, outcome, offset } = job
       if (filter?.matches(record, letter?.error ?? null) === false) continue
       if (record === null && !isFailed(outcome) && outcome !== 'cancelled' && outcome !== 'deleted') {
-        // In the log, such an offset is a transaction marker or an aborted record.
+        // An offset that is still in the log but has no record is a transaction marker or an aborted record.
         if (toOffset > fromOffset + 1 || offset >= (await this.#logStart(scope, partition))) continue
       }
       jobs.push({ ...job, record: record && ownRecord(record) })

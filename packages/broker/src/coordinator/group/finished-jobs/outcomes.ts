@@ -57,7 +57,7 @@ export function selectFinished(shard: GroupShard, id: SharePartitionId, query: O
   if (!outcomes.has('completed') && !outcomes.has('unknown')) return rangeJobs
   const { firstOffset = 0, knownOffset = toOffset, resetMs = -1, readOffset = 0 } = ledger?.head ?? {}
   const floor = Math.max(rangeJobs.lowOffset, logStartOffset, firstOffset, outcomes.has('unknown') ? 0 : knownOffset)
-  // Only the next leader reports the unread records that a reset has passed.
+  // After an offset reset, the ledger lacks the skipped unread records until the partition's leader reports them.
   const skippedOffset = resetMs < 0 ? toOffset : Math.min(readOffset, toOffset)
   const gapJobs: FinishedJob[] = []
   const add = (fromOffset: number, untilOffset: number): void => {

@@ -25,7 +25,7 @@ export function parseCron({ cron, timeZone }: Timing): NextOccurrence {
     for (let fromMs = afterMs; fromMs < afterMs + SEARCH_MS_MAX; ) {
       const foundMs = nextAcross(offsetChangeNear(timeZone, fromMs), nextLocal, isFixed, fromMs)
       if (foundMs <= fromMs + WINDOW_MS) return foundMs
-      // The offset may be different by then, so search again from shortly before.
+      // The UTC offset may have changed by then, so search again from shortly before.
       fromMs = foundMs - WINDOW_MS / 2
     }
     return NEVER

@@ -4,9 +4,9 @@ import type { ScheduleDefinition } from '@streambus/protocol'
 import type { ScheduleValue } from '@streambus/protocol/group-records'
 import { latestOccurrence, NEVER, parseCron } from './cron.ts'
 
-/** Every occurrence is added if it is at most this late. It is also the clock skew that causes no repetition. */
+/** An occurrence that is at most this late is still added. A clock that is set back by less repeats no occurrence. */
 export const CATCH_UP_MS = 300_000
-/** Exceeds the occurrences in CATCH_UP_MS, so it mainly limits what one time skip of a test adds. */
+/** Limits the due occurrences. CATCH_UP_MS has at most 300, so this matters mainly when a test skips time. */
 const DUE_MAX = 1_000
 export const NO_TARGET = { partition: -1, fromOffset: -1 }
 export const NO_LAST_JOB = { lastPartition: -1, lastOffset: -1 }
@@ -106,7 +106,8 @@ function collectedBeforeChange(value: ScheduleValue, time: Time): Update {
 
 /**
  * Appends the occurrences until now to `dueMs`. With `skipIfUnfinished`, at most one stays due, because the jobs of
- * several would overlap: the latest, or none if the last job is unfinished. An intent always stays as it is.
+ * several would overlap: the latest, or none if the last job is unfinished. Occurrences that already have a target
+ * partition (an *intent*) are never dropped.
  */
 export function collected(before: ScheduleValue, time: Time, isLastUnfinished = false): Update {
   const update = withDueOccurrences(before, time)

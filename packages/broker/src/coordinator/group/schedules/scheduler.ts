@@ -36,7 +36,7 @@ import type { QueueSchedules, ScheduleKey, ScheduleStore, StoredSchedule } from 
 /** How many schedules of one queue add occurrences at once. A queue that is stuck thus delays no other. */
 const QUEUE_CONCURRENCY = 32
 const SLICE_MS = 5
-/** The backoff is a quarter of the time for which a schedule has been failing, up to this limit. */
+/** The backoff is a quarter of the time for which a schedule has been failing (2 s after 8 s), up to this limit. */
 const BACKOFF_MS_MAX = 10_000
 /** One failure per queue is reported in this time, because an offline partition can fail thousands of schedules. */
 const REPORT_INTERVAL_MS = 60_000
@@ -198,7 +198,7 @@ export class Scheduler {
     const { sender } = this.#options
     const before = schedule.value
     if (before.skipIfUnfinished && before.partition < 0 && before.lastOffset >= 0) {
-      // The response shows nothing about the occurrences that become due after the request.
+      // Take the time before the request, whose response says nothing about occurrences that become due later.
       const time = this.#time()
       if (await sender.isLastUnfinished(schedule.key, before))
         return void (await this.#collect(schedule, before, {}, () => collected(before, time, true)))
