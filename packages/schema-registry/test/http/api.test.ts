@@ -207,6 +207,16 @@ describe('settings', () => {
     expect((await client.get('/config/s?defaultToGlobal=true')).body).toEqual({ compatibilityLevel: 'NONE' })
   })
 
+  test("a subject's own mode lifts the registry's READONLY, but not its READONLY_OVERRIDE", async () => {
+    const client = new TestClient()
+    const register = () => client.register('s', ORDER)
+    await client.send('PUT', '/mode/s', { mode: 'READWRITE' })
+    await client.send('PUT', '/mode', { mode: 'READONLY_OVERRIDE' })
+    expect(await register()).toMatchObject({ status: 422 })
+    await client.send('PUT', '/mode', { mode: 'READONLY' })
+    expect(await register()).toMatchObject({ status: 200 })
+  })
+
   test('READONLY mode rejects writes; IMPORT mode keeps the given ids and versions', async () => {
     const client = new TestClient()
     await client.send('PUT', '/mode/s', { mode: 'READONLY' })
