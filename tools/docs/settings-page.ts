@@ -17,9 +17,10 @@ const TOPIC_INTRODUCTION = `The *Default* column gives either a value or the bro
 If it lists several broker settings, the first one that is set applies. All topic settings are dynamic:
 \`streambus config set topic NAME retention.ms=3d\`.`
 
-const GROUP_INTRODUCTION = `These settings apply to members that use the consumer protocol (KIP-848). Set them with
-\`streambus config set group NAME …\`. A value must be within the broker's \`group.consumer.min.…\` and
-\`group.consumer.max.…\`.`
+const GROUP_INTRODUCTION = `These settings apply to one consumer group or job queue. Set them with
+\`streambus config set group NAME …\`. The broker's \`group.consumer.min.…\`, \`group.consumer.max.…\`,
+\`group.share.min.…\` and \`group.share.max.…\` limit their values. The heartbeat interval and the session timeout of a
+consumer group apply only to members that use the consumer protocol (KIP-848).`
 
 export function settingsPage(): string {
   const { broker, topic, group } = settingsReference()

@@ -52,12 +52,12 @@ test('the CLI shows, moves, retries and cancels a waiting job, and the history h
 test('the CLI redrives a dead job once, and removes a schedule', async () => {
   const deadLetter = { topic: 'dlq.triple', error: expect.stringContaining(MARKUP) }
   expect(await json('job', 'mail', 'dead-1')).toMatchObject([{ state: 'dead', attempts: 1, deadLetter }])
-  expect(await queues('retry', 'mail', 'dead-1', '--yes')).toContain('Redrove dead job dead-1')
+  expect(await queues('retry', 'mail', 'dead-1', '--yes')).toContain('Retried dead job dead-1')
   expect(await queue.cancel('dead-1')).toBe(true)
   expect(await json('job', 'mail', 'dead-1')).toMatchObject([
     { state: 'redriven', redrivenTo: expect.stringMatching(/^\d+:\d+$/) }
   ])
-  await expect(queues('retry', 'mail', 'dead-1', '--yes')).rejects.toThrow('already redriven')
+  await expect(queues('retry', 'mail', 'dead-1', '--yes')).rejects.toThrow('already retried')
   await queue.schedule('yearly', { cron: '@yearly', data: '' })
   expect(await json('unschedule', 'mail', 'yearly', '--yes')).toMatchObject({ removed: true })
   await expect(queues('unschedule', 'mail', 'yearly', '--yes')).rejects.toThrow('does not exist')
@@ -92,7 +92,7 @@ test.skipIf(!HAS_CHROMIUM)('the page retries and cancels jobs, and removes a sch
   await expect.poll(() => queue.schedules()).toMatchObject([{ skipped: {} }])
   await tab.open('#/queues/mail')
   await lookUp('dead-2')
-  await apply('Retry', 'dead-2', 'job', 'Redrove dead job dead-2')
+  await apply('Retry', 'dead-2', 'job', 'Retried dead job dead-2')
   await lookUp('<b>b</b>')
   await tab.sees('"<i>later</i>"')
   await tab.sees(/\d occurrences? skipped since \d{4}-/)

@@ -113,11 +113,11 @@ export class JobOperations {
     }
     const copy = job.redrivenTo === undefined ? '' : ` to ${job.redrivenTo}`
     const redrive = async (isDryRun: boolean): Promise<string> => {
-      if (await send(isDryRun)) return `Redrove dead job ${job.id}: it starts again with its first attempt.`
-      throw new JobError('INVALID_JOB_STATE', `job ${job.id} is dead, and was already redriven${copy}`)
+      if (await send(isDryRun)) return `Retried dead job ${job.id}: it starts again with its first attempt.`
+      throw new JobError('INVALID_JOB_STATE', `job ${job.id} is dead, and was already retried${copy}`)
     }
     await redrive(true)
-    const effect = 'redriven as a new job'
+    const effect = 'added again as a new job'
     const warnings = [REDRIVE_WARNING, ...(SCHEDULE_GROUP_HEADER in job.headers ? [OVERLAP_WARNING] : [])]
     return { action: 'redriven', jobs: [job], effect, warnings, apply: () => redrive(false) }
   }

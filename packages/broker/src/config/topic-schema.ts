@@ -178,7 +178,7 @@ export const TOPIC_SETTINGS = {
     long({
       default: 24 * HOUR_MS,
       min: 1000,
-      doc: 'How long after a job is due its id still prevents duplicates and can be looked up.'
+      doc: 'How long after a job is due its id still prevents duplicates.'
     })
   ),
   'streambus.key.schema.validation': topicOnly(

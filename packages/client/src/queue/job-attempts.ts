@@ -38,6 +38,7 @@ export class JobAttempts<Data> {
   /** Jobs that have timed out but still hold their lock. Resolving an entry releases its job. */
   readonly #overdueJobs = new Set<PromiseWithResolvers<unknown>>()
   #lastAcknowledgement = Promise.resolve()
+  #isAborted = false
 
   constructor(options: JobAttemptsOptions<Data>) {
     this.#options = options
@@ -79,6 +80,7 @@ export class JobAttempts<Data> {
       this.#complete(delivery, job)
     } catch (error) {
       if (isRetryError(error)) this.#retry(delivery, job, error)
+      else if (this.#isInterrupted(delivery, error)) this.#acknowledge(delivery, 'release', { retryDelayMs: 0 })
       else this.#fail(delivery, job, error)
     } finally {
       this.#runningJobs.delete(delivery)
@@ -95,9 +97,15 @@ export class JobAttempts<Data> {
 
   /** Aborts the running jobs' signals, and cancels all timers, which would keep the process alive. */
   abort(reason: Error): void {
+    this.#isAborted = true
     for (const timeout of this.#timeouts) timeout.cancel()
     for (const { resolve } of this.#overdueJobs) resolve(null)
     for (const job of this.#runningJobs.values()) this.#abortJob(job, reason)
+  }
+
+  /** A handler that the worker's shutdown has aborted keeps its attempt, so that a deploy cannot make a job dead. */
+  #isInterrupted(delivery: Delivery, error: unknown): boolean {
+    return this.#isAborted && delivery.group.hasJobControl && !isRejectError(error)
   }
 
   #abortJob(job: RunningJob<Data>, reason: Error): void {

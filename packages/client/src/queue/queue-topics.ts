@@ -12,15 +12,18 @@ import type { QueueClient } from './queue-client.ts'
 
 /** A job with the largest delay header is retained for a week after it is due. */
 const RETENTION_MS = 2 * DELAY_MS_MAX
+/** As long as the broker lists a dead job, so that every listed job can be retried. */
+const DEAD_LETTER_RETENTION_MS = 30 * 86_400_000
 const DEAD_LETTER_OPT_IN = 'errors.deadletterqueue.group.enable'
 /** Added to the dead-letter topic's max.message.bytes, because a dead letter has more headers than its job. */
 const DEAD_LETTER_HEADROOM_BYTES = 64 * 1024
 const ACCEPT_DEAD_LETTERS = { name: DEAD_LETTER_OPT_IN, value: 'true' }
 const KEEP_JOBS = { name: KEEP_JOBS_SETTING, value: 'true' }
 
-function topicConfigs(retentionMsMin = 0): { name: string; value: string }[] {
+function topicConfigs(topic: string, retentionMsMin = 0): { name: string; value: string }[] {
+  const retentionMs = topic.startsWith(DEAD_LETTER_PREFIX) ? DEAD_LETTER_RETENTION_MS : RETENTION_MS
   return [
-    { name: 'retention.ms', value: String(Math.max(RETENTION_MS, retentionMsMin)) },
+    { name: 'retention.ms', value: String(Math.max(retentionMs, retentionMsMin)) },
     // The broker's default may be compaction, which would delete all but the last job of each key.
     { name: 'cleanup.policy', value: 'delete' }
   ]
@@ -28,7 +31,7 @@ function topicConfigs(retentionMsMin = 0): { name: string; value: string }[] {
 
 /** Creates a queue's topic if it is missing. Resolves to whether it was missing. */
 export function ensureQueueTopic(client: QueueClient, topic: NewTopic, retentionMsMin: number): Promise<boolean> {
-  const configs = topicConfigs(retentionMsMin)
+  const configs = topicConfigs(topic.name, retentionMsMin)
   const ensurePlainTopic = (): Promise<boolean> => ensureTopic(client, { ...topic, configs })
   // The reader of a dead-letter topic may start before the queue that it belongs to.
   const extraConfig = topic.name.startsWith(DEAD_LETTER_PREFIX) ? ACCEPT_DEAD_LETTERS : KEEP_JOBS
@@ -63,7 +66,7 @@ export async function ensureDeadLetterTopic(client: QueueClient, name: string, s
   const sourceConfigs = await client.describe({ type: 'topic', name: source.name })
   const bytesMax = Number(sourceConfigs?.get('max.message.bytes')?.value) + DEAD_LETTER_HEADROOM_BYTES
   const sizeConfigs = bytesMax < 2 ** 31 ? [{ name: 'max.message.bytes', value: String(bytesMax) }] : []
-  const configs = [...topicConfigs(), ...sizeConfigs, ACCEPT_DEAD_LETTERS]
+  const configs = [...topicConfigs(name), ...sizeConfigs, ACCEPT_DEAD_LETTERS]
   await ensureTopic(client, { name, replicationFactor: source.replicationFactor, configs })
   const resource = { type: 'topic', name } as const
   const current = await client.describe(resource)

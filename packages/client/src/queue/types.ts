@@ -148,7 +148,7 @@ export interface WorkerOptions<Data = unknown> {
    * StreamBus, and 0 on other brokers.
    */
   readonly prefetch?: number | undefined
-  /** A limit for all workers of the group together. Each of them must pass the same one. */
+  /** A limit for all workers of the group together. Give each of them the same one. */
   readonly rateLimit?: RateLimit | undefined
   /** The time limit of one attempt. It aborts the signal and fails the attempt with JOB_TIMEOUT. Default: none. */
   readonly timeout?: Duration | undefined

@@ -227,8 +227,8 @@ describe('a worker', () => {
     expect(errors).toEqual([])
   })
 
-  test('aborts the signal at the shutdown deadline, and releases the job', async () => {
-    const { queue } = open()
+  test('aborts the signal at the shutdown deadline, and releases the job without using an attempt', async () => {
+    const { queue, errors } = open({ attempts: 1 })
     await queue.add(1)
     const started = Promise.withResolvers<AbortSignal>()
     const worker = queue.work(({ signal }) => {
@@ -238,7 +238,8 @@ describe('a worker', () => {
     const signal = await started.promise
     await worker.close({ timeout: 1 })
     expect(signal.reason).toMatchObject({ code: 'CLOSED' })
-    expect(await new Promise(resolve => queue.work(resolve))).toMatchObject({ attempt: 2 })
+    expect(errors).toEqual([])
+    expect(await new Promise(resolve => queue.work(resolve))).toMatchObject({ attempt: 1 })
   })
 
   test('stops with a fatal error if its group is a consumer group', async () => {

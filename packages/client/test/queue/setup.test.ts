@@ -211,3 +211,11 @@ test('a queue does not lower the limits that an existing dead-letter topic inher
   const names = Object.keys(await ownConfigs(other.bootstrap, { type: 'topic', name: 'dlq.small' }))
   expect(names).toEqual(['cleanup.policy', 'errors.deadletterqueue.group.enable'])
 })
+
+test.for([true, false])('a dead job keeps its data for 30 days; its reader came first: %s', async isSecond => {
+  const { queue, name } = open({})
+  if (isSecond) await open({ deadLetter: false }, `dlq.${name}`).queue.ready()
+  await queue.ready()
+  const configs = await ownConfigs(broker.bootstrap, { type: 'topic', name: `dlq.${name}` })
+  expect(configs['retention.ms']).toBe(String(30 * 86_400_000))
+})

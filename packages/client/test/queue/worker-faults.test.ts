@@ -23,12 +23,13 @@ test.each(['a stall', 'a shutdown'])('prefetched jobs lose no attempt and get no
     blocked.resolve()
     return untilAborted(signal)
   }
-  const worker = queue.work(handler, { onFailed: () => {} })
+  const worker = queue.work(handler)
   await blocked.promise
   if (cause === 'a shutdown') await worker.close({ timeout: 0 })
   const attempts: number[] = []
   queue.work(job => attempts.push(job.attempt))
-  await expect.poll(() => attempts).toEqual(range(9).map(() => 1))
+  // A shutdown also returns the job that was running.
+  await expect.poll(() => attempts).toEqual(range(cause === 'a stall' ? 9 : 10).map(() => 1))
 })
 
 test('a later, shorter timeout ends a close although the broker does not respond', async () => {
