@@ -61,7 +61,7 @@ spec:
               app: "streambus"
       containers:
         - name: streambus
-          image: streambus:0.3.0
+          image: streambus:0.4.0
           imagePullPolicy: IfNotPresent
           ports:
             - name: kafka

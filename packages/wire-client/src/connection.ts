@@ -78,7 +78,7 @@ export interface ResponseSource {
 }
 
 /** Reported to the broker in ApiVersions v3+. A share group's coordinator recognizes queue workers by this name. */
-const SOFTWARE = { clientSoftwareName: 'streambus', clientSoftwareVersion: '0.3.0' } as const
+const SOFTWARE = { clientSoftwareName: 'streambus', clientSoftwareVersion: '0.4.0' } as const
 
 const CONNECT_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000
