@@ -3,6 +3,7 @@ import { formatDuration } from '@streambus/base/format'
 import type { GroupEvent } from './group-facts.ts'
 import {
   hasGeneratedId,
+  lagIn,
   maxBy,
   nextRecord,
   type ObservedGroup,
@@ -13,6 +14,8 @@ import { consumerText, type LagReason, PROBLEM_MS, partitionText, verdict } from
 
 /** Older exits of members do not count toward a crash loop. */
 const CRASH_WINDOW_MS = 30 * 60_000
+/** Restarts are a crash loop once a partition has not advanced for this long. */
+const CRASH_WAIT_MS = PROBLEM_MS / 2
 /** Records may wait this long before a lag sample shows them. */
 const UNNOTICED_MS = 10_000
 /** The partitions of one lag sample are measured within this time. */
@@ -23,6 +26,8 @@ const REBALANCE_WINDOW_MS = 120_000
 const REBALANCE_QUIET_MS = 5_000
 /** This many restarts in a row are a loop. A rolling deploy restarts each consumer once. */
 const RESTARTS_MIN = 3
+/** The period of a loop is measured over this many of its latest restarts, which leaves out earlier deploys. */
+const PERIOD_RESTARTS = 6
 /** This many rebalances without a change of members are a loop. */
 const REBALANCES_MIN = 5
 /** A group that is empty for less than this time was restarted, not scheduled. */
@@ -133,14 +138,24 @@ function restartLoop(
     if (each.toMs >= sinceMs && follows) chain.push(each)
   }
   if (chain.length < RESTARTS_MIN) return []
-  const firstMs = chain[0]?.toMs ?? 0
-  const lastMs = chain.at(-1)?.toMs ?? 0
-  return nowMs - lastMs > Math.max(quietMs, (2 * (lastMs - firstMs)) / (chain.length - 1)) ? [] : chain
+  const recent = chain.slice(-PERIOD_RESTARTS)
+  const firstMs = recent[0]?.toMs ?? 0
+  const lastMs = recent.at(-1)?.toMs ?? 0
+  return nowMs - lastMs > Math.max(quietMs, (2 * (lastMs - firstMs)) / (recent.length - 1)) ? [] : chain
 }
 
-function crashLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
-  const { partitions, members, events, nowMs } = observed
-  const candidates = partitions.filter(({ facts, waitingMs }) => !facts.isHeldBack && waitingMs >= PROBLEM_MS / 2)
+/** Whether an operator has reset an offset of the empty group since this member left. */
+function isResetSince({ members, partitions }: ObservedGroup, { toMs }: Membership): boolean {
+  return members.length === 0 && partitions.some(({ facts }) => facts.commitMs > toMs)
+}
+
+function crashLoopReason(
+  observed: ObservedGroup,
+  memberships: readonly Membership[],
+  waitMsMin = CRASH_WAIT_MS
+): LagReason | null {
+  const { partitions, events, nowMs } = observed
+  const candidates = partitions.filter(({ facts, waitingMs }) => !facts.isHeldBack && waitingMs >= waitMsMin)
   const suspect = firstBlocked(candidates)
   if (suspect === undefined) return null
   const late = pollTimeoutReason(observed, suspect, memberships.at(-1))
@@ -149,9 +164,8 @@ function crashLoopReason(observed: ObservedGroup, memberships: readonly Membersh
   const restarts = loop.length > 0 ? loop : failedStarts(observed, suspect, memberships)
   const latest = restarts.at(-1)
   if (latest === undefined) return null
-  // An operator has reset an offset since the last crash. The other partitions only waited for that one, so do not
-  // blame one of them now.
-  if (members.length === 0 && partitions.some(({ facts }) => facts.commitMs > latest.toMs)) return null
+  // The other partitions only waited for the one that was reset, and must not be blamed now.
+  if (isResetSince(observed, latest)) return null
   const endings = new Set(restarts.map(({ hasExpired }) => (hasExpired ? 'timed out' : 'left')))
   // The coordinator keeps only a group's latest events, so the loop may have begun before them.
   const isPartial = suspect.waitingMs > Math.min(CRASH_WINDOW_MS, nowMs - (events[0]?.timeMs ?? nowMs))
@@ -232,6 +246,10 @@ function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Memb
   if (latest !== undefined && rebalances.length >= RESTARTS_MIN) {
     const newIds = new Set(changes.filter(({ timeMs }) => timeMs >= latest.fromMs).map(each => each.memberId))
     if (members.every(each => newIds.has(each.memberId)) && isPeriodic(memberships)) return null
+    if (isResetSince(observed, latest)) return null
+    // The group has a problem either way, so three missed commits are enough to name the partition.
+    if (beganWithStall(observed, memberships))
+      return crashLoopReason(observed, memberships, 3 * (observed.group.commitIntervalMs ?? CRASH_WAIT_MS))
     return verdict('rebalance-loop', {
       text: `${text}, because ${latest.clientId} keeps ${latest.hasExpired ? 'timing out' : 'leaving'} and rejoining.`,
       next: `${departureAdvice(latest)} Check its log.`,
@@ -247,6 +265,19 @@ function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Memb
     next: 'Check that each consumer subscribes once, and not before every poll.',
     consumers: members
   })
+}
+
+/** Whether a partition has just stopped advancing, and the consumers were not yet in a loop when it did. */
+function beganWithStall({ partitions, nowMs }: ObservedGroup, memberships: readonly Membership[]): boolean {
+  // `unchangedMs` counts from a measurement, and a commit may repeat an offset, so either can be too short.
+  const stallOf = ({ facts, waitingMs, unchangedMs = 0 }: PartitionProgress): number =>
+    Math.min(Math.max(unchangedMs, nowMs - facts.commitMs), waitingMs + UNNOTICED_MS)
+  const waiting = partitions.filter(each => lagIn(each) > 0 && !each.facts.isHeldBack)
+  const stallMs = waiting.reduce((longestMs, each) => Math.max(longestMs, stallOf(each)), 0)
+  if (stallMs === 0 || stallMs >= PROBLEM_MS) return false
+  const startMs = nowMs - stallMs
+  const earlier = memberships.filter(({ toMs }) => toMs < startMs)
+  return restartLoop(earlier, startMs - REBALANCE_WINDOW_MS, startMs, REBALANCE_QUIET_MS).length === 0
 }
 
 /** The last period in which the group had members, and how long it was empty before that; 0 if it never was. */

@@ -71,6 +71,29 @@ describe.each(['classic', 'consumer'])('a %s group', protocol => {
     expect([...scenario.causes]).toEqual(causes)
   })
 
+  test.each([0, 2])('keeps failing at a record after %i deploys, and never has a rebalance loop', async deploys => {
+    const scenario = await started()
+    for (let count = 0; count < deploys; count++) {
+      await scenario.leave()
+      await scenario.join()
+      await scenario.run(30)
+    }
+    for (let run = 1; run <= 10; run++) {
+      await scenario.leave()
+      await scenario.run(2, ABSENT)
+      await scenario.join()
+      if (run === 6) expect([...scenario.causes]).toEqual(['consumer-crash-loop'])
+    }
+    await scenario.leave()
+    await scenario.run(1, ABSENT)
+    await scenario.resetOffsets()
+    expect((await scenario.view()).reason?.cause).toBeNull()
+    await scenario.run(5, ABSENT)
+    await scenario.join()
+    await scenario.run(10)
+    expect([...scenario.causes]).toEqual(['consumer-crash-loop'])
+  })
+
   test('has a rebalance loop if its consumer exceeds max.poll.interval.ms with each record', async () => {
     const scenario = await Scenario.open(protocol)
     for (let run = 0; run < 4; run++) {
