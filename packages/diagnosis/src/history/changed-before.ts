@@ -30,7 +30,7 @@ export function changedBefore(incidents: readonly Incident[], events: readonly H
       isInRange(each, isDeliberate(each) ? { ...range, toMs: range.toMs + ESTIMATE_MS } : range)
     const related = [...new Set(keys.flatMap(key => eventsByKey.get(key) ?? []))].filter(isRelated)
     const setup = creationOf(incident, related)
-    const changes = related.filter(each => !setup.includes(each)).sort(newestFirst)
+    const changes = related.filter(each => !setup.includes(each) && !isFailoverOf(incident, each)).sort(newestFirst)
     // An automatic event is listed once. If it keeps repeating during the incident, it is a symptom.
     const runs = Map.groupBy(changes, each => (isDeliberate(each) ? each : `${each.kind} ${each.summary}`))
     const isSymptom = (each: HistoryEvent): boolean => !isDeliberate(each) && (each.endMs ?? 0) > incident.sinceMs
@@ -46,6 +46,11 @@ function rankOf(event: HistoryEvent, { subject }: Incident): number {
   if (event.kind === 'rebalance' || isCreation(event)) return 3
   if (!isDeliberate(event)) return 2
   return subjectKey(event.subject) === subjectKey(subject) ? 0 : 1
+}
+
+/** The elections that follow the loss of a broker are over by the time that the diagnosis first observes the loss. */
+function isFailoverOf({ cause, sinceMs }: Incident, { kind, timeMs }: HistoryEvent): boolean {
+  return cause === 'broker-down' && kind === 'election' && timeMs >= sinceMs - ESTIMATE_MS
 }
 
 function isCreation({ kind, subject, summary }: HistoryEvent): boolean {

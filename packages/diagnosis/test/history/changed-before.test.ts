@@ -85,3 +85,11 @@ test('a deliberate change just after the estimated start is listed', () => {
   const [early, late] = [event('topic:t', -0.25), event('topic:t', -1)]
   expect(changedBefore([INCIDENT], [early, late])).toEqual([[early]])
 })
+
+test('the failover from a broker that is down is not a change before it, but an earlier election is', () => {
+  const down = { ...INCIDENT, cause: 'broker-down', subject: { kind: 'broker', name: '2' }, brokers: [2] } as const
+  const fenced = event('broker:2', 0.05, { kind: 'broker' })
+  const failover = event('cluster', 0.05, { kind: 'election', brokers: [1, 2], summary: 'moved to broker 1' })
+  const earlier = event('cluster', 3, { kind: 'election', brokers: [1, 2], summary: 'moved to broker 2' })
+  expect(changedBefore([down], [earlier, failover, fenced])).toEqual([[fenced, earlier]])
+})
