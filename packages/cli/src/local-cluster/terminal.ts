@@ -6,11 +6,25 @@ import { type GreetingRow, greeting } from '../output/greeting.ts'
 
 /** These info events explain why a startup takes long, and end a warning. */
 const SHOWN_INFO_EVENTS: ReadonlySet<unknown> = new Set(['cluster_awaited', 'incident_closed'])
+/** Every broker logs these events of the whole cluster, so that each log is complete. One terminal needs them once. */
+const CLUSTER_EVENTS: ReadonlySet<unknown> = new Set([
+  'broker_fenced',
+  'isr_shrunk',
+  'partitions_offline',
+  'metadata_version_unsafe',
+  'incident_opened',
+  'incident_updated',
+  'incident_closed'
+])
+/** The brokers log such an event within this time of each other. */
+const SAME_EVENT_MS = 20_000
 
 export class ClusterTerminal {
   readonly #config: Config
   readonly #omittedEvents: ReadonlySet<unknown>
   readonly #isColoured: boolean
+  /** The recently printed lines of CLUSTER_EVENTS. */
+  #printed: LogLine[] = []
 
   /** `config` has the settings that the brokers share. */
   constructor(config: Config, { isColoured }: { readonly isColoured: boolean }) {
@@ -24,7 +38,14 @@ export class ClusterTerminal {
     const line = parseLogLine(output)
     if (line === null) return output
     const isRoutine = line['level'] === 'info' && !SHOWN_INFO_EVENTS.has(line['event'])
-    return isRoutine || this.#omittedEvents.has(line['event']) ? '' : textLine(line, this.#isColoured).trimEnd()
+    if (isRoutine || this.#omittedEvents.has(line['event'])) return ''
+    if (CLUSTER_EVENTS.has(line['event'])) {
+      this.#printed = this.#printed.filter(each => timeOf(line) - timeOf(each) < SAME_EVENT_MS)
+      const earlier = this.#printed.findLast(each => each['message'] === line['message'])
+      if (earlier !== undefined && earlier['broker_id'] !== line['broker_id']) return ''
+      this.#printed.push(line)
+    }
+    return textLine(line, this.#isColoured).trimEnd()
   }
 
   /** `pids` are the process ids of the brokers 1, 2 and so on. */
@@ -38,6 +59,10 @@ export class ClusterTerminal {
     const http = config.httpListener?.port === 0 ? null : config.httpListener
     return greeting({ config, admin, http, workingDirectory: process.cwd(), rows })
   }
+}
+
+function timeOf(line: LogLine): number {
+  return Date.parse(String(line['timestamp']))
 }
 
 /** Null for other output, such as a configuration error. */
